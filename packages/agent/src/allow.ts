@@ -19,7 +19,7 @@ export interface Allowance {
   readonly grants: Readonly<Record<string, readonly string[]>>;
 }
 
-/** The option as a shell takes it. A repository chooses the text of a grant, so each word is quoted where needed. */
+/** Formats the option for a shell. A repository chooses the text of a grant, so each word is quoted where needed. */
 export function allowOption({ targets, powers, places, grants }: Allowance): string {
   const words = [
     ...targets.map((target) => `targets=${target}`),
@@ -59,7 +59,7 @@ function withWord(text: string, word: string, file: string): Outcome<string> {
   return ok(withSetting(text, 'grants', target, listOf([...new Set([...had, value])])));
 }
 
-/** Adds all of the words or none, and keeps the rest of the file. It creates a file that is missing. */
+/** Adds all of the words to agent.toml, or none if one is invalid. Creates the file if it is missing. */
 export async function allow(file: string, words: readonly string[]): Promise<Outcome<unknown>> {
   const real = existsSync(file) ? await realpath(file) : null;
   let text = real === null ? NEW_FILE : (await readFile(real, 'utf8')).replaceAll(/^\ufeff|\r(?=\n)/g, '');

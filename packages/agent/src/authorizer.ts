@@ -39,14 +39,16 @@ export function createAuthorizer(
     const begins = /^(?:release|site)\./.test(method) ? plan !== undefined : (launch ?? call.route) !== undefined;
     const called = call.onlyEnds === true ? [] : powersOfCall(method);
     const isExcused = !begins && called.length === 0 && target !== undefined && context.wasGranted(target);
-    // A launch alone takes nothing over, so a restart needs no such grant.
+    // The take-over is read from the call or its plan, never from a bare launch, so that a restart needs no take-over
+    // grant.
     const takeOver = call.takeOver ?? projectOf(plan?.launch)?.takeOver;
     const needs = needsOf(
       begins
         ? { ...(plan ?? call), takeOver, migrates: method.startsWith('migration.') }
         : { target: isExcused ? undefined : target, state, paths: call.paths, secrets: call.secrets, takeOver },
     );
-    // A call that starts nothing needs no power for its state, or else nobody could lock a program out.
+    // A call that starts nothing does not need the powers that its state implies. Otherwise, once the owner had
+    // withdrawn such a power, nobody could lock a program out of its database.
     const powers = [...(begins ? needs.powers : []), ...called];
     if (withCommandSecrets(call.secrets ?? []).some((one) => 'storedFor' in one)) powers.push('secrets');
     const paths = [...needs.paths, ...backupPaths(context.directories, call)];
@@ -54,7 +56,7 @@ export function createAuthorizer(
     const { granted, fault } = context.config.read();
     if (method === 'release.accepts' && fault !== null) return fault;
     const grants = new Grants(context);
-    // `migrationsWithinGrants` deals with the grants of a project's live version.
+    // The incumbent's Compose grants are not checked here, because `migrationsWithinGrants` removes the withdrawn ones.
     const lacking =
       grants.whyNot(context.machine, { ...needs, powers, paths }) ??
       (incumbent ? grants.whyNot(context.machine, { ...needsOf({ ...incumbent, runners: {} }), grants: [] }) : null);
@@ -62,7 +64,8 @@ export function createAuthorizer(
     if (method !== 'release.accepts' && method !== 'workload.start') return null;
     const replaced = await context.system.checkReplaced(granted.replaces);
     if (!replaced.ok) return replaced.refusal;
-    // A service with logs here has moved already. Its owner may since have deleted what it replaced (I9).
+    // Only a new service is refused for a missing name under `replaces`. A service with logs here has moved already,
+    // and the owner may since have deleted the unit or task that it replaced (I9).
     const isNew = plan?.launch !== undefined && !existsSync(join(context.directories.logs, plan.target));
     return method === 'release.accepts' && isNew ? whyMissing(replaced.value.missing) : null;
   };
@@ -78,7 +81,7 @@ export function authorizedHost(
     async look(asked) {
       const grants = new Grants(context);
       const { target, disk } = asked;
-      // For a stateless target, `disk` is the daemon's own releases directory.
+      // For a stateless target, `disk` is the daemon's own releases directory, so it needs no grant on this machine.
       const root = disk !== undefined && asked.sandbox === true ? [disk] : [];
       const programs = [...asked.interpreters, ...asked.programs];
       const paths = [...root, ...asked.secrets, ...asked.mounts, ...(asked.devices ?? []), ...(asked.givenRoots ?? [])];

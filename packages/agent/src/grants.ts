@@ -1,3 +1,5 @@
+// Works out what a call needs on this machine, and compares that with what agent.toml grants.
+
 import { realpathSync } from 'node:fs';
 import { basename, dirname, isAbsolute, join, relative, sep } from 'node:path';
 import {
@@ -35,12 +37,15 @@ export interface AgentNeeds {
   readonly grants?: readonly string[];
 }
 
-/** Most projects use these too. The first refusal offers them, so that the owner is asked only once. */
+/** Most Compose projects also need these powers. The first refusal offers them, so the owner is asked only once. */
 const USUAL_FOR_PROJECTS: readonly AgentPower[] = ['route', 'secrets', 'acme'];
 
 const isPort = (grant: string): boolean => grant.startsWith('port:');
 
-/** The power `compose` covers root inside a container, and `route` covers ports. */
+/**
+ * Whether a grant needs its own entry under `[grants]`. The power `compose` already covers root inside a container, and
+ * the power `route` covers ports.
+ */
 export const needsEntry = (grant: string): boolean => grant !== 'root' && !isPort(grant);
 
 interface Asked extends PlanParts {
@@ -54,7 +59,10 @@ interface Asked extends PlanParts {
   readonly secrets?: readonly SecretGrant[] | undefined;
 }
 
-/** Programs inside a release are not listed, because the target's grant covers them. */
+/**
+ * Lists what agent.toml must grant for a call. Programs inside a release are left out, because the target's grant
+ * covers them.
+ */
 export function needsOf(asked: Asked): Required<AgentNeeds> {
   const { target, launch, state = null, health, route, site, runners = {} } = asked;
   const secrets = withCommandSecrets([
@@ -69,9 +77,10 @@ export function needsOf(asked: Asked): Required<AgentNeeds> {
   const confined = [...Object.values(runners), ...manager].filter((one) => 'mounts' in one);
   const mounted = launch?.manager?.driver === 'container' ? launch.manager.stores : [];
   const stores = state ? [...state.stores, ...mounted].map(({ path }) => join(state.root, path)) : [];
-  // The programs of a container are files of its image.
+  // A container's programs are files of its image, so they need no grant on the host.
   const onHost = Object.values(runners).filter(({ kind }) => kind !== 'container');
-  // Before each build and start, this machine's driver refuses a model that needs more than these grants (I11).
+  // It is enough to check the launch's grants: before each build and start, this machine's driver refuses a Compose
+  // model that needs more (I11).
   const { grants = [], ports = [] } = projectOf(launch) ?? {};
   const listens = ports.length > 0 || grants.some(isPort);
   // A step's sandbox mounts the installed tools. They count as programs, so no state can lie among them.
@@ -127,7 +136,10 @@ export class Grants {
     return isAbsolute(path) && this.#ownIn(real) === undefined && places.some((place) => holds(realOf(place), real));
   }
 
-  /** A call without a target starts nothing. It only compares a launch's secrets. */
+  /**
+   * The Compose grants that agent.toml lacks. A call without a target needs none, because it starts nothing and only
+   * compares a launch's secrets.
+   */
   lackedGrants({ target, grants = [] }: AgentNeeds): readonly string[] {
     return target === undefined ? [] : grants.filter((grant) => !this.#grantsOf(target).includes(grant));
   }

@@ -1,3 +1,5 @@
+// Defines the context that all agent commands share, and stores which fleet the agent has joined.
+
 import { homedir } from 'node:os';
 import { join } from 'node:path';
 import type { Directories } from '@idunn/config';
@@ -37,7 +39,7 @@ export interface AgentHome extends AgentEdges {
   readonly directories: Directories;
 }
 
-/** Creates no files or directories. */
+/** Reads agent.toml and derives the agent's directories from it. Creates nothing on disk. */
 export function openHome(file: string, edges: AgentEdges): Outcome<AgentHome> {
   const config = openConfig(file);
   if (!config.ok) return config;
@@ -81,5 +83,8 @@ export async function writeEnrolment(home: AgentHome, enrolment: AgentEnrolment)
   return written.kind === 'failed' ? refused(refusal('files-unusable', written.because)) : ok(enrolment);
 }
 
-/** Fleet ids contain no dot, so an agent never shares a unit or control group with a daemon on the same system. */
+/**
+ * The agent's name on its system. Fleet ids contain no dot, so an agent never shares a unit or control group with a
+ * daemon on the same system.
+ */
 export const nameOf = ({ fleet, machine }: AgentEnrolment): string => `${fleet}.${machine}`;

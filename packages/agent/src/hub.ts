@@ -1,3 +1,5 @@
+// Joins a fleet and dials its hub, which is the daemon's end of the agents' connections.
+
 import { readFile } from 'node:fs/promises';
 import { networkInterfaces } from 'node:os';
 import { type KeyFile, type Outcome, refusal, refused } from '@idunn/kernel';
@@ -6,7 +8,10 @@ import { openKeyring } from '@idunn/system';
 import { type AgentEnrolment, type AgentHome, readEnrolment, writeEnrolment } from './home.ts';
 
 const CARDS_LIMIT = 32;
-/** Docker's interfaces change at each boot, and many of them would push the machine's own past the limit. */
+/**
+ * Docker's network interfaces are left out of the greeting. They change at each boot, and could push the machine's own
+ * interfaces past `CARDS_LIMIT`.
+ */
 const OF_DOCKER = /^(?:docker0|br-[0-9a-f]{12}|veth[0-9a-f]{7})$/;
 /** A machine that has only joined runs nothing yet. Each later session reports the drivers' capabilities. */
 const NOTHING_YET = {

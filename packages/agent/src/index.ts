@@ -1,4 +1,4 @@
-// The names that were released.
+// These aliases keep the names under which the types were released.
 export type {
   AgentCheck,
   AgentStart,

@@ -51,7 +51,8 @@ const BY_CALL: Readonly<Record<string, AgentPower>> = {
   'certificates.send': 'offsite',
   restore: 'restore',
   migration: 'migrations',
-  // It changes only a copy. If the plan has a migration, its feature needs the powers for that.
+  // A replay changes only a copy, so it needs no `migrations` power. A plan with a migration needs that power anyway,
+  // through `BY_FEATURE`.
   'migration.replay': 'route',
   tools: 'tools',
   'servers.redisWrites': 'route',
@@ -62,13 +63,13 @@ const BY_CALL: Readonly<Record<string, AgentPower>> = {
   transfers: 'uploads',
   'transfers.download': 'export',
   'transfers.image': 'export',
-  // It runs the operator's command on the service's data, and returns the result.
+  // A scrub runs the operator's command on the service's data and returns the result, so it counts as `exec`.
   'transfers.scrubbed': 'exec',
 };
 
 /**
- * The exceptions, by port. They only watch or end what a power began. Without them nobody could take a target down or
- * remove it after the owner has withdrawn that power.
+ * The methods of each port that need no power. They only watch or end what a power began. If they needed that power,
+ * nobody could take a target down or remove it after the owner had withdrawn the power.
  */
 const FREE: Readonly<Record<string, readonly string[]>> = {
   route: ['read', 'open', 'openOlderThan', 'switchReport', 'tally', 'release', 'shun', 'drain', 'remove'],

@@ -13,17 +13,21 @@ export function presenceListeners(
   log: (text: string) => void,
 ) {
   const servers = new Map<string, Promise<PrivateServer>>();
-  // Under root, programs run as other users. Each presence is signed, as on the observer's own socket.
+  // Under root, programs run as other users, so everybody may connect. Each presence is signed, as on the observer's
+  // own socket.
   const audience = ownUser().uid === 0 ? 'everybody' : 'this-user';
   const pathOf = (activation?: string): string => system.presencePath(directories.runtime, activation);
   const close = (path: string): void => {
-    // Closing waits for the open connections, and a program that hangs never ends its own.
+    // The close is not awaited: it waits for the open connections, and a hung program never ends its connection.
     void servers.get(path)?.then((server) => server.close(), Boolean);
     servers.delete(path);
   };
   return {
     pathOf,
-    /** Without an activation: the shared socket, which the programs of an older agent use on Windows too. */
+    /**
+     * Listens on the activation's socket. Without an activation, listens on the shared socket, which the programs of an
+     * older agent use on Windows too.
+     */
     async open(activation?: string): Promise<void> {
       const path = pathOf(activation);
       const waits = (): void => log(`another process holds ${path}; no presence is relayed from it until that ends`);

@@ -1,3 +1,5 @@
+// The agent's command line: its options, its commands and their output.
+
 import { resolve } from 'node:path';
 import { faultsOf, renderFaults } from '@idunn/config';
 import { DISMISSED } from '@idunn/host';
@@ -70,7 +72,7 @@ export function agentProgram(edges: AgentEdges, { folder, out, err, stopped, exi
         })
       : done;
 
-  // The option needs no command. Without either, the program prints its help.
+  // `--allow` works without a command. The action is added only here, so a call with neither still prints the help.
   program.on('option:allow', () => {
     program.action(() => act(async ({ config }) => lined(ok([`Wrote ${config.file}. The agent needs no restart.`]))));
   });

@@ -11,7 +11,7 @@ import { setupPort } from './setup.ts';
 
 type Unusable = Exclude<DriverTrial, { readonly kind: 'usable' }>;
 
-/** Why this process cannot run projects, whatever engine the machine has. */
+/** Why this agent cannot run Compose projects even with a working Docker. `null` if it can. */
 function whyUnfit(machine: string): Unusable | null {
   if (ownUser().uid !== 0) {
     const remedy = `On ${machine}, join and install the agent as root.`;
@@ -30,7 +30,10 @@ export function projectPorts(
 ): Required<Pick<AgentPorts, 'projects' | 'containers'>> {
   const { directory, config } = home;
 
-  /** The host's advice is for a daemon's machine, which has `idunn setup` and fleet.toml. */
+  /**
+   * Checks Docker. The host's remedies are replaced, because they assume `idunn setup` and fleet.toml, which only a
+   * daemon's machine has.
+   */
   async function tryEngine(): Promise<DriverTrial> {
     const unfit = whyUnfit(machine);
     if (unfit !== null) return unfit;
@@ -56,14 +59,14 @@ export function projectPorts(
         return trial.kind === 'usable' ? ok(join(directory, 'data', target)) : cannotRun(target, trial);
       },
       async forgetDraft(target) {
-        // Records from a backup may not know a project that runs here.
+        // A project that exists here is kept, because a daemon with records from a backup may not know of it.
         if (!containers.has(target)) await forget(target);
       },
       createRoot: (target, root) => setupPort(home, machine).createRoot(target, root, [join(root, PROJECT_STORE.path)]),
     },
     containers: {
       ...containers,
-      // These calls need no power. So they reach the engine only for a project that was granted once.
+      // These calls need no power, so they are passed to Docker only for a project that was granted at some time.
       status: async (target, request) =>
         containers.has(target) ? containers.status(target, request) : { containers: [], unprotected: [] },
       usage: async (target) => (containers.has(target) ? containers.usage(target) : []),

@@ -1,6 +1,9 @@
 import { type Refusal, refusal } from '@idunn/kernel';
 
-/** A missing name under `replaces` may be misspelt, and then the real unit or task still starts the program. */
+/**
+ * Refuses names under `replaces` that match no unit or task. Such a name may be misspelt, and then the real unit or
+ * task would still start the program.
+ */
 export function whyMissing(missing: readonly string[]): Refusal | null {
   if (missing.length === 0) return null;
   const names = missing.join(', ');

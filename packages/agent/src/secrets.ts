@@ -2,7 +2,9 @@ import { type KeyFile, ok, refusal, refused } from '@idunn/kernel';
 import type { SecretsPort } from '@idunn/machine';
 import { notSet, openBox, type StoredSecrets } from '@idunn/system';
 
-/** The stored secrets that the daemon has sent. They stay in memory, because it sends them again before each use. */
+/**
+ * Keeps the stored secrets that the daemon sends. Memory is enough, because the daemon resends them before each use.
+ */
 export function receiveSecrets({ record, signingKey }: KeyFile) {
   const byTarget = new Map<string, Map<string, Buffer>>();
   const store: StoredSecrets = {

@@ -11,7 +11,10 @@ import { powersOfFeature } from './powers.ts';
 
 type Home = Pick<AgentHome, 'config' | 'directory' | 'directories' | 'command'>;
 
-/** The daemon learns nothing about the machine's users on behalf of a service that is not granted. */
+/**
+ * The service's users that this machine lacks. For a service that is not granted, all users count as missing, so that
+ * the daemon learns nothing about the machine's accounts.
+ */
 async function missingUsers(grants: Grants, { target, users }: ServiceNeeds): Promise<ServiceNeeds['users']> {
   if (!grants.hasTarget(target)) return users;
   const found = await Promise.all(users.map(({ name }) => accountOf(name)));

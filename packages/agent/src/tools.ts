@@ -6,7 +6,7 @@ import type { AgentPorts } from '@idunn/machine';
 export const toolPorts = (host: PortableHost, machine: string): Required<Pick<AgentPorts, 'tools' | 'servers'>> => ({
   tools: {
     provide(order, signal, progress) {
-      // The installation may first wait for another. This note makes the daemon extend its deadline meanwhile.
+      // The installation may have to wait for another one. This progress note makes the daemon extend its deadline.
       const onInstall = (): void => progress({ step: 'tools', text: `installing on ${machine}` });
       return host.provideTools({ ...order, progress, onInstall }, signal);
     },

@@ -29,8 +29,8 @@ interface TransferDeps {
 }
 
 /**
- * Keeps uploads where the daemon's machine keeps them, so a build finds them in the same way. The release service needs
- * `builds` and `served`.
+ * Handles uploads and downloads. Uploads are stored in the same places as on the daemon's machine, so a build finds
+ * them in the same way. `builds` and `served` are returned for the release service.
  */
 export function createTransfers(
   { directories, clock, ids }: AgentHome,
@@ -39,7 +39,7 @@ export function createTransfers(
   const { cache, releases } = directories;
   const stages = stagesDirectory(cache);
   const builds = createBuildShelf({ directory: join(cache, 'builds'), releases, stages, key, ids });
-  /** The daemon repeats this before each build, so it need not be durable. */
+  /** What each target served last. The daemon sends it before each build, so it need not be durable. */
   const served = new Map<string, Parameters<TransferPort['prepare']>[1]>();
 
   async function here<T>(doing: string, work: () => Promise<Outcome<T>>): Promise<Outcome<T>> {
@@ -53,7 +53,7 @@ export function createTransfers(
     const { target, source, prebuilt } = plan;
     switch (what.kind) {
       case 'commit':
-        // The daemon has applied push_max_bytes, and sends only commits that it keeps.
+        // No size limit is needed: the daemon has applied push_max_bytes, and sends only commits that it keeps.
         return git.push(
           { ...source, ...(what.tags && { tags: what.tags }), target, preview: false, limitBytes: Infinity },
           content,
@@ -62,7 +62,7 @@ export function createTransfers(
       case 'artifact':
         return storeUpload({ cache, clock, ids }, { target, content, limitBytes: prebuilt?.maxBytes ?? 0 });
       case 'image':
-        // The authorizer asks for the power of Compose only with a project's plan.
+        // A project's plan is required, because only then has the authorizer checked the power `compose`.
         if (!('schema' in plan) || projectOf(plan.launch) === null)
           return refused(refusal('request-invalid', 'The upload of an image needs the plan of its project.'));
         return host().projectImages.load(what.id, content, signal);
@@ -92,7 +92,7 @@ export function createTransfers(
     },
     image: (target, id) => here(`Reading an image of ${target}`, () => host().projectImages.archive(target, id)),
     async scrubbed(order, signal, progress) {
-      // Nothing checks these against the grants, so none may name a file or a command of this machine.
+      // Nothing checks these secrets against the grants, so none may name a file or a command of this machine.
       if (order.project?.secrets.some((secret) => !('storedFor' in secret)))
         return refused(refusal('scrub-failed', `On ${machine}, a copy can use only staging’s stored secrets.`));
       return here(`Scrubbing a copy of ${order.plan.target}`, () => openScrubbed(host(), order, signal, progress));

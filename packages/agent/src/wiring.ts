@@ -190,7 +190,8 @@ export async function wireAgent(home: AgentHome, { enrolment, keyring, key, log 
     },
     upkeep: {
       ...upkeep,
-      // The time is the daemon's, whose clock may be behind this one. The agent has one key for all its life.
+      // `sealedAtMs` comes from the daemon's clock, which may be behind, so the seal could seem older than the key.
+      // Raising the time is safe, because the agent has one key for all its life.
       audit: (target, { sealedAtMs, ...asked }, signal) =>
         upkeep.audit(target, { ...asked, sealedAtMs: Math.max(sealedAtMs, Date.parse(key.record.notBefore)) }, signal),
       ...(upkeep.tryDriver && { tryDriver: ifGranted(home, machine, upkeep.tryDriver) }),
@@ -263,7 +264,7 @@ const withRejoinRemedy = (keyring: Keyring, machine: string): Keyring => ({
   },
 });
 
-/** Watches the running programs, so that they are attended while the hub is away. Answers their activations. */
+/** Watches the running programs, so that they are attended while the hub is away. Returns their activations. */
 async function watchLaunched(workload: AgentPorts['workload'], log: Standing['log']): Promise<readonly string[]> {
   const launched = await workload.launched?.();
   const launches = launched?.kind === 'seen' ? launched.value : [];

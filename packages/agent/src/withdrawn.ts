@@ -1,4 +1,5 @@
-// Some calls about a Compose project carry a second launch. They go on without it if it is not granted.
+// Some calls about a Compose project name a second version: the next launch or the incumbent. If agent.toml does not
+// grant that version, these wrappers let the call go on without it.
 
 import { projectOf } from '@idunn/config';
 import type { PortableHost } from '@idunn/host';

@@ -5,7 +5,7 @@ import { type AttendedRecord, attendedFileSchema } from './model/record.ts';
 /** The largest file that is read. It easily fits 10,000 programs. */
 const BOOK_LIMIT_BYTES = 67_108_864;
 
-/** A change of one program rewrites the whole file, so the text of each unchanged record is kept. */
+/** Caches each record's JSON, because a change to one program rewrites the whole file. */
 const texts = new WeakMap<AttendedRecord, string>();
 
 function textOf(record: AttendedRecord): string {

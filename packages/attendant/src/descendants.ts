@@ -1,6 +1,6 @@
 import { readdirSync, readFileSync } from 'node:fs';
 
-/** The ids of all processes below this one. */
+/** The ids of all descendants of this process. */
 export function descendants(): readonly number[] {
   const all = readdirSync('/proc').flatMap((name) => (/^\d+$/.test(name) ? Number(name) : []));
   const children = Map.groupBy(all, parentOf);

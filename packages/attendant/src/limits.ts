@@ -16,14 +16,17 @@ export const LIMITS = {
   commandEndMs: 2_000,
   /** How long to wait for remaining output after a command exits. */
   outputEndMs: 100,
-  /** The reply of a probe server. JSON may need six bytes for each byte of output. */
+  /** The limits for a probe server's reply. JSON may need six bytes for each byte of output. */
   reply: { bytes: 2_097_152, saidCharacters: 500 },
 
   /** The first probe interval while a program starts. It grows by `growth` up to the program's normal interval. */
   quickMs: { connection: 10, command: 100, growth: 1.2 },
-  /** The probe interval from a grant until the program first answers: this share of the time so far. */
+  /**
+   * From a grant until the program first answers, the probe interval is `shareOfStart` of the time since the grant, and
+   * at least `leastMs`.
+   */
   afterGrant: { leastMs: 2, shareOfStart: 0.02 },
-  /** The ticks on which good programs are probed together. A program takes the longest that its interval allows. */
+  /** Healthy programs are probed together on these ticks. Each uses the longest tick that its interval allows. */
   probeTicksMs: [5_000, 1_000, 250],
   /** After the attendant restarts, the first probes are spread over this period. */
   spreadMs: 1_000,

@@ -13,9 +13,10 @@ const { probe } = JSON.parse(readFileSync(process.argv[2] ?? '', 'utf8')) as {
 };
 let running: Promise<ProbeResult> | null = null;
 
-// The service is this process's parent, and PostgreSQL takes a child that a signal ended for a crash.
+// Exit normally on SIGTERM. The service is this process's parent, and PostgreSQL treats a child that dies of a signal
+// as a crash.
 process.on('SIGTERM', () => process.exit(0));
-// A service may send these to its whole process group, to reload its workers.
+// Ignore these signals, because a service may send them to its whole process group to reload its workers.
 for (const name of ['SIGHUP', 'SIGUSR1', 'SIGUSR2'] as const) process.on(name, () => {});
 
 createServer((client) => {

@@ -100,7 +100,7 @@ export class Prober {
     this.#link = observer === null ? null : new ObserverLink(observer.socket, parts.machine, connected, log);
   }
 
-  /** The same object while nothing in it changes. */
+  /** Returns the same object until the epoch or the verdict changes, so that `AttendedFile` can cache its JSON. */
   get record(): AttendedRecord {
     const [epoch, { verdict }] = [this.#epoch, this.#health];
     if (this.#record.epoch !== epoch || this.#record.verdict !== verdict) {
@@ -169,7 +169,8 @@ export class Prober {
   }
 
   get #state(): PresenceState | null {
-    // Idunn restarts a `failed` program. A `degraded` one would stay without its helper for ever.
+    // A program that has lost its helper is reported as `failed`, because Idunn restarts it then. A `degraded` program
+    // would stay without its helper for ever.
     if (this.#withoutHelper >= this.#contract.failures) return 'failed';
     const { runsBeforeGrant = false } = this.#contract;
     return stateOf(this.#health, { stateful: this.#stateful, runsBeforeGrant, epoch: this.#epoch });
@@ -223,7 +224,8 @@ export class Prober {
     const { intervalMs } = this.#contract;
     if (wasGood) return togetherMs(intervalMs, this.#parts.machine.monotonicMs());
     if (this.#health.verdict !== 'unproven') return intervalMs;
-    // Requests are held while a granted program starts, and a refused connection costs it nothing.
+    // Probe very often here: requests are held while a granted program starts, and a refused connection costs the
+    // program nothing.
     if (this.#grantedAtMs !== null && this.#kind === 'connection' && status === null) {
       const { leastMs, shareOfStart } = LIMITS.afterGrant;
       const startingMs = this.#parts.machine.monotonicMs() - this.#grantedAtMs;

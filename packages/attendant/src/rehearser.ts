@@ -91,7 +91,7 @@ const begunMs = statSync(ordersFile).mtimeMs;
 const startedMs = machine.monotonicMs();
 let program = runsBesideFirst(orders) ? Object.assign(new EventEmitter() as ChildProcess, { pid: 1 }) : begin(orders);
 const waitedMs = watchCpuWait(machine, () => (program.pid === 1 ? [1, ...descendants()] : descendants()));
-/** A rehearsal has a low priority, so time in which the program waits for CPU is not held against it. */
+/** A rehearsal has a low priority, so these timers do not count the time in which the program waits for CPU. */
 const patientMachine = { ...machine, ...withoutWaiting(machine, waitedMs) };
 const withdrawTimeout = patientMachine.after(orders.timeoutMs, () =>
   end(false, {
@@ -129,12 +129,12 @@ async function look(): Promise<void> {
     const isSilent = probe.kind !== 'command' && !newest.good && newest.status === null;
     const share = isSilent ? LIMITS.afterGrant.shareOfStart : LIMITS.quickMs.growth - 1;
     const pauseMs = Math.min(Math.max(FIRST_PAUSE_MS, share * (machine.monotonicMs() - startedMs)), longestMs);
-    // Where only running is asked for, nothing but time tells.
+    // A `process` probe only shows that the program still runs, so it needs the full interval to prove anything.
     await pause(probe.kind === 'process' ? orders.intervalMs : pauseMs);
   }
 }
 
-/** A mere replay does not check the companions. */
+/** A replay that is not a rehearsal starts the companions, but does not wait for them to settle. */
 function replayAtOnce(): void {
   beginCompanions();
   end(true, newest);
@@ -180,7 +180,7 @@ async function recover(restartMs: number): Promise<boolean> {
   return true;
 }
 
-/** The process may have ended, and the pipe of the output may be full. */
+/** Runs the call and ignores two expected errors: the process has ended (ESRCH), or the pipe is full (EAGAIN). */
 function unlessRefused(call: () => unknown): void {
   try {
     call();
@@ -206,13 +206,16 @@ function howEnded(code: number | null, signal: string | null): string {
   return code === null ? `was ended by ${signal}` : `ended with ${code}`;
 }
 
-/** The rehearser may see the whole machine, including the ports of other processes. */
+/** Finds who listens on the port. The rehearser may see the whole machine, so another process could have answered. */
 function listener(port: number): Promise<Listener> {
   const { IDUNN_ACTIVATION: activation = '' } = orders.environment;
   return listenerOf({ pid: program.pid ?? 0, activation }, port);
 }
 
-/** Only the first verdict counts. So during the requests, an exit is the fault of a page. */
+/**
+ * Reports the first verdict and ignores later ones. An exit during the replay therefore counts against a page, and does
+ * not change the verdict.
+ */
 function end(passed: boolean, last: ProbeResult): void {
   if (over) return;
   over = true;

@@ -14,9 +14,9 @@ interface Order {
   readonly port: number;
   readonly probe: Extract<AttendedProbe, { kind: 'http' | 'tcp' }>;
   readonly timeoutMs: number;
-  /** The time in which these processes wait for CPU is not held against the website. */
+  /** The time in which these processes wait for CPU does not count towards a timeout. */
   readonly pids: readonly number[];
-  /** Without it, the order is one probe. */
+  /** The requests to replay. If this is absent, the visitor sends one probe. */
   readonly replay?: { readonly requests: readonly PageRequest[]; readonly repeated: 'failing' | 'working' };
 }
 

@@ -1,3 +1,6 @@
+// Opens a command's context: a local fleet, a server behind `--host`, or a tenant's socket. This file also prints the
+// daemon's answers and refusals.
+
 import {
   type Answer,
   type Client,
@@ -68,7 +71,7 @@ function tellingMember(environment: Environment, json: boolean): { onForwarded: 
   };
 }
 
-/** For a command that works on this machine's files: none of its calls goes to a service's home elsewhere. */
+/** A context whose calls are never forwarded to another member. Commands that use this machine's files need that. */
 export const onThisMachine = (context: Context): Context => ({ ...context, client: context.client.on(THIS_MEMBER) });
 
 /** The client for a command with `--machine`. */
@@ -91,7 +94,7 @@ async function openRemote(environment: Environment, json: boolean, server: SshTu
     server,
     ...(found.value.isTenant && { isTenant: true }),
   };
-  // A copy of the context must not call the getter.
+  // The getter throws, so hide it from spreads that copy the context.
   Object.defineProperty(context, 'directories', { enumerable: false });
   return { ok: true, value: context };
 }

@@ -59,7 +59,7 @@ export async function run(typed: Environment): Promise<number> {
   }
 }
 
-/** The command's name, unless help is asked for: that may list every command. */
+/** The command's name. `undefined` if help is requested, because help may have to list every command. */
 const commandIn = (argv: readonly string[]): string | undefined =>
   argv.includes('--help') || argv.includes('-h') ? undefined : argv[commandAt(argv)];
 

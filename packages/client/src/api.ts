@@ -12,7 +12,7 @@ export const KEY_HEADER = 'idunn-key';
  * the other member that did answer.
  */
 export const MEMBER_HEADER = 'idunn-member';
-/** The value of that header for the machine that is asked, whatever its name. */
+/** The value of `MEMBER_HEADER` that means the machine which receives the request, whatever its name. */
 export const THIS_MEMBER = '.';
 
 /** Where the relay of `idunn open` sends a browser's request; the header holds the relay's port and the real path. */

@@ -1,7 +1,7 @@
 import type { BackupAnswer } from '@idunn/schemas';
 import { versionBeside } from '@idunn/schemas/traits';
 
-/** Follows a backup's commit. It is empty if that commit is known to have migrated the data last. */
+/** The note to print after a backup's commit. It is empty if that commit is known to have migrated the data last. */
 export function versionNote({
   revision,
   migratedBy = [],

@@ -49,7 +49,7 @@ interface RelayedRequest {
 
 /** The daemon's API. Every call returns a value or a refusal, and none throws for an error that a user can run into. */
 export interface Client extends ReturnType<typeof methodsOver> {
-  /** A client whose JSON calls, uploads and logs this member of the region answers, wherever their service runs. */
+  /** Returns a client that sends JSON calls, uploads and log reads to this member, instead of the service's home. */
   on(member: string): Client;
 }
 
@@ -69,7 +69,7 @@ function methodsOver(socket: DaemonAddress, choice: MemberChoice) {
     socket: nameOfAddress(socket),
     version: call('getVersion'),
     fleet: call('getFleet'),
-    /** With a `target`, `targets` holds only that one; an older daemon answers with all. */
+    /** With a `target`, the answer lists only that target. An older daemon lists all targets anyway. */
     status: (target?: string) => ask('getStatus', { query: { target } }),
     plan: anyPlan as (
       target: string,
@@ -101,7 +101,7 @@ function methodsOver(socket: DaemonAddress, choice: MemberChoice) {
     life: (build: string, waitMs?: number) => ask('getLife', { of: build, query: { waitMs } }),
     changeLife: <V extends keyof LifeRequests>(build: string, verb: V, body: LifeRequests[V]): Answered<'getLife'> =>
       ask<`${keyof LifeRequests}Build`>(`${verb}Build`, { of: build, body }),
-    /** Builds and starts on throwaway data. The last event is the observation or a refusal, if the daemon lives. */
+    /** Runs a trial on throwaway data. The last event is the observation or a refusal, unless the daemon dies. */
     try: (body: CallRequest<'try'>, signal: AbortSignal) => stream('try', { body, signal }),
     command: call('command'),
     /** The target's newest rollout, ended or not. */
@@ -131,7 +131,7 @@ function methodsOver(socket: DaemonAddress, choice: MemberChoice) {
     setMaintenance: call('setMaintenance'),
     makeWebhook: call('makeWebhook'),
     events: (request: Omit<FollowRequest, 'socket'>) => follow({ ...request, socket }),
-    /** Runs a command, which ends when its events are no longer read. They stop short of `ended` if the daemon dies. */
+    /** Runs a command, and ends it when the caller stops reading events. If the daemon dies, no `ended` event comes. */
     exec: (body: CallRequest<'exec'>) => stream('exec', { body }),
     /** Resolves once the command has read the input. Send the next chunk only then. */
     execInput: call('sendExecInput'),
@@ -142,7 +142,7 @@ function methodsOver(socket: DaemonAddress, choice: MemberChoice) {
     incidents: (query: { subject?: string; all?: boolean } = {}) => ask('listIncidents', { query }),
     /** The dependency graph of a target, `profile:NAME` or the fleet. Reads the sources of stopped targets. */
     graph: (subject?: string) => ask('getGraph', { query: { subject } }),
-    /** What fills a machine's disks. Ask again while it `isMeasuring`. */
+    /** Reports what fills a machine's disks. Repeat the call while the answer has `isMeasuring`. */
     machineDisks: call('getMachineDisks'),
     /** A service's history: by default the last hour. `until` is a time in ISO 8601. */
     usage: (target: string, query: { rangeMs?: number; stepMs?: number; until?: string } = {}) =>
@@ -181,7 +181,7 @@ function methodsOver(socket: DaemonAddress, choice: MemberChoice) {
     /** Resolves once the move is recorded. `latestMove` shows its progress and its result. */
     moveService: call('moveService'),
     latestMove: call('getMove'),
-    /** The last event is the result or a refusal, if the daemon lives. */
+    /** Streams the change's progress. The last event is the result or a refusal, unless the daemon dies. */
     changeStaging: (target: string, body: CallRequest<'changeStaging'>, signal: AbortSignal) =>
       stream('changeStaging', { of: target, body, signal }),
     /** Resolves once a new backup is scrubbed. The caller reads or destroys the stream. */
@@ -223,7 +223,7 @@ function methodsOver(socket: DaemonAddress, choice: MemberChoice) {
     backups: call('listBackups'),
     /** Loads a backup into a throwaway store, and starts the service on it. May be slow. */
     tryBackup: call('tryBackup'),
-    /** Loads a backup. The one line says where; the copy is deleted when `signal` aborts. */
+    /** Loads a backup into a copy, and streams one line with its location. Aborting `signal` deletes the copy. */
     openBackup: (body: CallRequest<'openBackup'>, signal: AbortSignal) => stream('openBackup', { body, signal }),
     /** Checks a file's digests, and that it fits the target. Loads nothing. */
     verifyBackup: (target: string, file: string) => ask('verifyBackup', { body: { target, file } }),
@@ -239,7 +239,10 @@ function methodsOver(socket: DaemonAddress, choice: MemberChoice) {
     build: call('getBuild'),
     exportBuild: call('exportBuild'),
     takeBuild: (target: string, directory: string) => ask('takeBuild', { body: { target, directory } }),
-    /** Packs, pushes or pulls while its events are read. The last is the package or a refusal, if the daemon lives. */
+    /**
+     * Packs, pushes or pulls a package for as long as the caller reads the events. The last event is the package or a
+     * refusal, unless the daemon dies.
+     */
     transferPackage: (body: CallRequest<'transferPackage'>) => stream('transferPackage', { body }),
     /** Previews what removing the target would leave behind. */
     removal: (target: string, query: { deleteState: boolean }) => ask('previewRemoval', { of: target, query }),
@@ -247,7 +250,7 @@ function methodsOver(socket: DaemonAddress, choice: MemberChoice) {
     endFleet: call('endFleet'),
     /** Records an upgrade, or a backup of the fleet, in the history. */
     recordMaintenance: call('recordMaintenance'),
-    /** The region, read from the bucket and the routers now. `status` has it as it was last read. */
+    /** Reads the region's state from the bucket and the routers now. `status` returns only the previous reading. */
     region: call('getRegion'),
     /** Runs one action on the region. A move resolves once it is requested, and `region` shows its result. */
     askRegion: call('askRegion') as <R extends RegionRequest>(
@@ -263,7 +266,7 @@ function methodsOver(socket: DaemonAddress, choice: MemberChoice) {
     page: call('getPage'),
     pageLink: call('makeLink'),
     channels: call('listChannels'),
-    /** These three answer with only the channels concerned. */
+    /** Adding, testing and removing return only the affected channels, not the whole list. */
     addChannel: call('addChannel'),
     testChannels: call('testChannels'),
     removeChannel: call('removeChannel'),

@@ -27,7 +27,7 @@ export const unprotectedText = (paths: readonly string[]): string =>
 export const isOfContainer = ({ activation }: { readonly activation: string }): boolean =>
   activation.startsWith('container-');
 
-/** What a Compose project's backup lacks although it is exact. */
+/** Sentences that say what even an exact backup of a Compose project does not contain. */
 export const backupLimits = ({ project }: Pick<BackupAnswer, 'project'>): readonly string[] => [
   ...(typeof project?.frozenMs === 'number'
     ? ['It holds what the app had saved to disk, and nothing that was only in memory.']

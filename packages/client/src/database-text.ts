@@ -4,7 +4,7 @@ import { bytes, duration } from './format.ts';
 
 export type MigrationEffect = NonNullable<Preview['migration']>;
 
-/** What a store in a server promises about writers, for the plan, the status and the page. */
+/** Says which versions may write to a database server during a deployment. Plan, status and page show this text. */
 export function writersText({
   overlap,
   hasFiles,
@@ -19,13 +19,13 @@ export function writersText({
   return `one version writes at a time${reason}; a deployment pauses it`;
 }
 
-/** The same for SQLite and file stores. */
+/** Like `writersText`, for SQLite and file stores. */
 export const fileWritersText = (sharedWriters: boolean): string =>
   sharedWriters
     ? 'old and new version both write during a deployment, if the old one survives and SQLite is in WAL mode'
     : writersText({ overlap: false, hasFiles: false });
 
-/** Whether a deployment takes a backup before its migration. One that changes the schema's name always does. */
+/** Says whether a deployment takes a backup before it migrates. It always does if the schema's name changes. */
 export const backupText = (state: PlanAnswer['state'] | undefined, keepsSchema: boolean): string =>
   !traitsOf(state).comparesEveryRelease || traitsOf(state).backsUpEveryRelease || !keepsSchema
     ? 'a backup'
@@ -42,7 +42,7 @@ const some = (items: readonly string[], separator: string): string =>
 
 type Findings = NonNullable<NonNullable<TransactionAnswer['migration']>['database']>;
 
-/** The findings of a Compose project's trial. */
+/** The findings of a Compose project's rehearsal, as labelled lines. */
 function projectRows(findings: Findings, { replaced, notes, hasOldSurvived }: NonNullable<Findings['containers']>) {
   const { untried, copiedBytes, copyMs, leftOut, changesState, breaksOld } = findings;
   const rows: [string, string][] = [
@@ -111,7 +111,7 @@ const RUNS = /^(?:candidate-started|incumbent-fenced)$/;
 export const mayHaveRun = (phases: readonly { readonly phase: string }[]): boolean =>
   phases.some(({ phase }) => RUNS.test(phase));
 
-/** Idunn cannot know what a program reaches, so every failure after a start says this. */
+/** Shown for every failure after a start, because Idunn cannot know which databases a program has reached. */
 export const UNMANAGED_DATA = 'If the new version changed a database that Idunn does not manage, those changes remain.';
 
 export const previewTitle = ({ branch, pull }: Pick<Preview, 'branch' | 'pull'>): string =>

@@ -25,7 +25,7 @@ export const withoutOutput = (reason: string): string =>
 
 /** The line of the program's output that most likely says what went wrong. */
 export function errorLineOf(failure: Failure): string | undefined {
-  // The machine that ran a build has searched its whole output.
+  // Prefer the line that the build's machine found, because that machine searched the whole output.
   const { errorLine } = Object(failure.detail) as { errorLine?: unknown };
   if (typeof errorLine === 'string') return errorLine;
   const lines = outputIn(failure);

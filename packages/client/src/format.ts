@@ -1,3 +1,4 @@
+// Formats durations, sizes, ids and status facts as text for people.
 import type { AnyPlanAnswer, StagedStatus, TargetStatus } from '@idunn/schemas';
 import type { DeepReadonly } from '@idunn/schemas/answer';
 import { commitOfVersion } from '@idunn/schemas/traits';
@@ -155,7 +156,7 @@ export function silence(since: string, nowMs: number): string {
 /** Whether a process of the target may be running on a machine that Idunn cannot observe. */
 export function isOutOfSight({ machine, admitted, static: site, transaction, incidents }: Sighted): boolean {
   if (machine === undefined || (admitted ?? site ?? transaction) === null) return false;
-  // The engine notices an unanswered call before the connection counts as lost.
+  // Check the incident too, because the engine notices an unanswered call before the connection counts as lost.
   return machine.state !== 'attached' || incidents.some(({ code }) => code === 'agent-silent');
 }
 
@@ -166,7 +167,9 @@ type Sighted = DeepReadonly<
 /** In these phases the old process may have stopped, and the route does not lead to another one yet. */
 const BETWEEN_PROCESSES = /^(?:incumbent-fenced|write-lease-granted|ready-observed|route-published|returning)$/;
 
-/** `phase` is that of the target's transaction, if it has one. */
+/**
+ * Says how long a machine has been silent, and what to do. `phase` is the phase of the target's transaction, if any.
+ */
 export function silenceNote(
   machine: string,
   since: string,
@@ -205,7 +208,7 @@ export const HOLD_IN_CLUSTER = 'Kubernetes goes on restarting and replacing pods
 
 export { hasMark, MARKS, matchesAny, missingVariablesOf, SENTENCES, startsWithMark } from '@idunn/kernel/messages';
 
-/** What a machine of a region has measured. */
+/** The free memory and disk space that a machine of a region has measured. */
 export const roomText = (room: { readonly freeMemoryBytes: number; readonly freeDiskBytes: number | null }): string =>
   `${bytes(room.freeMemoryBytes)} memory${room.freeDiskBytes === null ? '' : `, ${bytes(room.freeDiskBytes)} disk`}`;
 export { looksSecret, SECRET_VALUE } from '@idunn/schemas/variable-names';
@@ -215,7 +218,10 @@ export { hasInternalTerm, shownCode, shownStep } from './internal-terms.ts';
 export { plainChecks } from './plain-checks.ts';
 export { howToKeep, refusedWrite } from './writes-text.ts';
 
-/** Fills in the service, which `_fleet` is not. Advice to change its binding gets the command that opens it. */
+/**
+ * Replaces SERVICE in a remedy with the service's name, unless the subject is the whole fleet. If the remedy advises a
+ * change of the binding, appends the command that opens the binding.
+ */
 export function remedyFor(subject: string, remedy: string): string {
   if (subject === '_fleet') return remedy;
   const needsEditor =

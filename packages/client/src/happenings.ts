@@ -1,3 +1,4 @@
+// Groups raw history entries into happenings: one summary for each deployment, job run, incident or other event.
 import type { HistoryEntryAnswer } from '@idunn/schemas';
 import { runEnd, short } from './format.ts';
 
@@ -28,7 +29,7 @@ const words = (...all: readonly string[]): string => all.filter((word) => word !
 const codeIn = ({ refusal }: Body): string => text(refusal) || text(objectIn(refusal)['code']);
 const withCode = (outcome: string, code: string): string => (code === '' ? outcome : `${outcome}: ${code}`);
 
-/** Steps of something that already has a line. */
+/** Kinds of entries that get no line, because they are steps of a happening that already has one. */
 const STEPS = /^(?:transaction\.|target\.admitted$|continuity\.waiting$)/;
 /** Entries that close what an earlier entry opened. */
 const ENDS = /^(?:exec\.ended|incident\.closed)$/;
@@ -53,8 +54,8 @@ export function happeningsOf(entries: readonly HistoryEntryAnswer[]): readonly H
 }
 
 /**
- * For a page session, the daemon writes the fleet's own file and names the session in it. A steward's file could
- * contain any name.
+ * Returns who changed a freeze or hold. For a page session, the daemon writes the fleet's own file and names the
+ * session in `by`. A steward's file could contain any name, so the file's owner is used instead.
  */
 function whoStopped(entry: HistoryEntryAnswer): string {
   const { by, steward } = bodyOf(entry);
@@ -98,7 +99,7 @@ export const isWithdrawal = (request: unknown): boolean =>
 
 /** For a rollout, only Idunn's own verdicts get a line. An operator's action already has one as a command. */
 function isQuiet(entry: HistoryEntryAnswer): boolean {
-  // A wake is routine. One that fails has an incident.
+  // Waking a sleeping service is routine, so it gets no line. A failed wake appears as an incident.
   if (entry.kind === 'continuity.restart' && bodyOf(entry)['cause'] === 'woken') return true;
   const { verdict, by } = objectIn(bodyOf(entry)['decision']);
   return (
@@ -209,7 +210,7 @@ const CAUSES: Body = {
   stranded: 'it served, but was not recorded as live',
 };
 
-/** Requests that concern a commit. Next to a restore, a commit would be mistaken for the backup's. */
+/** Requests whose line shows a commit. A restore shows none, because readers would take it for the backup's commit. */
 const STARTING: ReadonlySet<string> = new Set(['up', 'rollback', 'restart', 'arrive', 'replicate']);
 
 /** Outcomes that name the commit which keeps serving, not the one that was tried. */

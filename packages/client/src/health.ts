@@ -7,7 +7,7 @@ const NOT_ABOUT_WHAT_SERVES: ReadonlySet<string> = new Set(['deployment-failed',
 /** A target's health in one word. Never-run, unknown, waiting and healthy are always kept distinct (I4, I10). */
 export function targetHealthOf(status: DeepReadonly<Omit<TargetStatus, 'health'>>, isAsleep = false): TargetHealth {
   const target = { ...status, incidents: status.incidents.filter(({ code }) => !NOT_ABOUT_WHAT_SERVES.has(code)) };
-  // Even a report that is still fresh does not show what has happened since.
+  // The machine cannot be observed. Even a report that is still fresh does not show what has happened there since.
   if (isOutOfSight(target)) return 'unknown';
   if (isAsleep && (target.transaction?.kind ?? 'continuity') === 'continuity') return 'asleep';
   const { replicas, admitted, pods } = target;

@@ -1,4 +1,4 @@
-/** For the codes that do not read well as they are. */
+/** Titles for the incident codes that do not read well as they are. */
 const TITLES: Readonly<Record<string, string>> = {
   'admitted-process-lost': 'The app has exited',
   'admitted-unjudged': 'The app could not be checked',

@@ -1,4 +1,4 @@
-// What the command line and the tab "Settings" both print or read.
+// Texts and parsers that the command line shares with the page's "Settings" tab.
 import type { Webhook } from '@idunn/schemas';
 
 const ON_GITEA = 'On Forgejo or Gitea: Settings > Webhooks > Add webhook. As custom events, choose Push and Delete.';
@@ -9,7 +9,7 @@ const PLACES = {
   gitea: ON_GITEA,
 } as const;
 
-/** Where to paste a webhook. An unknown forge gets every sentence. */
+/** Says where to paste a webhook. If the forge is unknown, returns the instructions for every forge. */
 export const webhookPlaces = (forge: Webhook['forge']): string[] =>
   forge === null ? [...new Set(Object.values(PLACES))] : [PLACES[forge]];
 
@@ -20,7 +20,10 @@ export const isPublicHook = (url: string | null): boolean =>
 export const recoveryKeyText = (restore: string, recipient: string, key: string): string =>
   `# Opens the off-site backups of Idunn. On a new machine:\n#   ${restore}\n# public key: ${recipient}\n${key}\n`;
 
-/** Splits a typed command at spaces outside quotes. A backslash escapes only a space or a quote, as paths have them. */
+/**
+ * Splits a typed command at spaces outside quotes. A backslash escapes only a space or a quote, because paths may
+ * contain backslashes.
+ */
 export const splitWords = (line: string): string[] =>
   (line.match(/(?:\\[ '"]|"[^"]*"|'[^']*'|\S)+/g) ?? []).map((word) =>
     word.replaceAll(/\\([ '"])|"([^"]*)"|'([^']*)'/g, '$1$2$3'),

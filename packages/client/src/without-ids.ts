@@ -1,4 +1,7 @@
-/** Says “the app” for a launch that exited or is awaited. The id of an unknown writer stays: `takeover` asks for it. */
+/**
+ * Replaces the id of a launch that exited or is awaited with “the app”. The id of an unknown writer is kept, because
+ * `takeover` asks for it.
+ */
 export const withoutLaunchIds = (text: string): string =>
   text
     // Earlier releases stored this wait with the lease's number.
@@ -6,7 +9,7 @@ export const withoutLaunchIds = (text: string): string =>
     .replaceAll(/(?<=\b[Tt]he )process (?:of )?act-[0-9a-f]{8,}/g, 'app')
     .replaceAll(/act-[0-9a-f]{8,}(?= (?:to|has said|has stopped|failed)\b)/g, 'the app');
 
-/** `login:ada/page:grace` is Grace, whom Ada let in. */
+/** An actor's display name. For `login:ada/page:grace` it is `grace`, the person whom Ada gave access to the page. */
 export const nameOfActor = (actor: string): string =>
   /^(?:idunn|continuity|watch|poll|policy|region)$/.test(actor)
     ? 'Idunn'

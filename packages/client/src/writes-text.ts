@@ -3,7 +3,7 @@ import { refusedWrites } from '@idunn/kernel/writes';
 const IN_RELEASE = /^.*\/[0-9a-f]{64}\/[^/]+\/|^\.\//;
 
 const MAKES_DIRECTORY = /mkdir|makedirs|create ?director/i;
-/** Python names the call in another line of its traceback. */
+/** How many characters around an error are searched for the call. Python names it in another line of the traceback. */
 const NEAR = 200;
 
 /** The first refused write in a program's output, with its path as a recipe would name it. */

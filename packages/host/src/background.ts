@@ -9,7 +9,7 @@ import type { HostOptions } from './options.ts';
 const rootsOf = ({ roots }: AnyPlan): readonly string[] =>
   [roots?.output, roots?.release].flatMap((one) => (one ? dirname(one) : []));
 
-/** Makes builds yield to what serves, and returns the means to do so for other work. */
+/** Wraps builds as background work, which yields to the services. Also returns `inBackground` for other work. */
 export function openBackground({ directories, clock, timers, warn }: HostOptions, releases: ReleaseService) {
   const { cache, state, releases: installed } = directories;
   const freeCaches = () => releases.freeCaches().catch((error: unknown) => warn('caches', messageOf(error)));

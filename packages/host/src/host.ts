@@ -32,7 +32,7 @@ import type { ReadRedisWrites } from './upkeep/redis-writes.ts';
 export interface Host extends MachinePorts {
   readonly logs: LogReader;
   readonly upkeep: HostUpkeep;
-  /** An older agent has none. */
+  /** Absent on an older agent. */
   readonly keys?: HostKeys;
   /** Absent on Windows, and on an older agent. */
   readonly exec?: ExecPort;
@@ -41,7 +41,7 @@ export interface Host extends MachinePorts {
   readonly certificates?: CertificatePort;
   readonly routeSettings?: RouteSettingsPort;
   readonly traffic?: TrafficPort;
-  /** Whether this machine can run Compose projects. A cluster has none. */
+  /** Checks whether this machine can run Compose projects. Absent in a cluster. */
   readonly tryProjects?: () => Promise<DriverTrial>;
   /** Absent on Windows, in a cluster, and on an older agent. */
   readonly containers?: Omit<ProjectContainers, 'has'>;

@@ -1,3 +1,5 @@
+// Decides which of an app's remaining variables are generated, corrected for production, or asked of the operator.
+
 import { posix } from 'node:path';
 import { parseEnv } from 'node:util';
 import { MARKS, startsWithMark } from '@idunn/kernel/messages';
@@ -21,7 +23,10 @@ import { isVariableName } from './names.ts';
 import { login, loginPartOf } from './postgres/logins.ts';
 import { needed } from './stacks/python/requirements.ts';
 
-/** Keys that only the app itself checks, so that any random value will do. Not so `STRIPE_SECRET_KEY`. */
+/**
+ * Names of keys that only the app itself checks, so that any random value will do. A key for an outside service, such
+ * as `STRIPE_SECRET_KEY`, must not match.
+ */
 const SIGNS = '(?:JWT|SESSION|COOKIE|CSRF|(?:NEXT_?|BETTER_)?AUTH|(?:JWT_)?(?:ACCESS|REFRESH)(?:_TOKEN)?|TOKEN)';
 const LINKS = '(?:RESET_PASSWORD|PASSWORD_RESET|VERIFICATION|MAGIC_LINK)(?:_TOKEN)?';
 export const SIGNING_KEY = new RegExp(
@@ -29,14 +34,14 @@ export const SIGNING_KEY = new RegExp(
     `(?:${SIGNS}|${LINKS}|[A-Z]+_(?:SESSION|COOKIE|CSRF))_(?:SECRET(?:_KEY)?|SIGNING_KEY))$`,
 );
 const KEY_NAME = String.raw`\b(?:(?:wtf_csrf_|jwt_)?secret_key|(?:jwt|session)_?secret|secret(?=:))(?:["']\])?`;
-/** A phrase is a key only if it is assigned. After a colon, it is usually a label. */
+/** A string with spaces counts as a key only in an assignment. After a colon, it is usually a label. */
 const KEY_VALUE = String.raw`(?::?= *b?["'][^"'\n]{3,}|: *b?["'][^"'\s]{3,})["']`;
 const FIXED_KEY = new RegExp(String.raw`^(?!.*\benv)[^#/\n]*(${KEY_NAME}) *${KEY_VALUE}[,;)\s]*$`, 'gim');
 /** Flask's call, or the app's own, that lets each variable with a prefix replace a setting. */
 const FROM_PREFIXED = /\.from_prefixed_env\((?:\)|(?:prefix=)?["'](\w+))|from_env\w*\(.*\bprefix=["']([A-Z]\w*)_["']/;
 const OWN_ADDRESS =
   /^(?:(?:(?:SITE|BASE|PUBLIC|EXTERNAL|ROOT|NEXTAUTH|AUTH|BETTER_AUTH)_)?URL|SITE_ROOT|ORIGIN|(?:DEFAULT_)?DOMAIN)$/;
-/** Such a path is part of a URL, and not of a disk. */
+/** Names of variables whose value is the path of a URL, not a path on disk. */
 const OF_A_URL =
   /(?:(?:API|URL|PATH|ROUTE)_?PREFIX|(?:BASE|STATIC|MEDIA|API)_?URL|(?:CONTEXT|SUB|URL)_?PATH|URL_ROOT)$/;
 export const IS_PATH = /^(?:file:|sqlite\w*:\/*)?(?:\/\w|\.(?:\/|$))|\.(?:db|sqlite3?)$/;
@@ -73,7 +78,7 @@ export const generatedSecret = (name: string, why: string): Variable => ({
 export const carriedVariables = (facts: Facts, stores: readonly Store[]): readonly Variable[] =>
   declaredOf(facts).variables.flatMap(({ name, value, isSecret, where }) => {
     if (value === null || isSecret || !isVariableName(name)) return [];
-    // A path or a local server of the earlier machine does not hold here.
+    // A path or a local server of the previous machine would be wrong here, so such a value is dropped.
     const isThere =
       (OF_A_URL.test(name) && value.startsWith('/')) ||
       isTracked(facts, posix.normalize(value)) ||
@@ -83,9 +88,9 @@ export const carriedVariables = (facts: Facts, stores: readonly Store[]): readon
   });
 
 /**
- * Settles the variables that are left: keys are generated, development is turned off, and what only the operator knows
- * is asked for. An image, and an app with a complete declaration, only get a question for each. `preset` holds the
- * values that an image has by itself, and `keys` the variables that its framework signs with.
+ * Settles the remaining variables: generates keys, turns development modes off, and asks for what only the operator
+ * knows. For an image or a completely declared app, each change becomes a question instead. `preset` has the values
+ * that the image sets itself, and `keys` names the variables that the framework signs with.
  */
 export function withAskedVariables(
   facts: Facts,
@@ -105,7 +110,8 @@ export function withAskedVariables(
   const onlyAsks = proposal.image !== undefined || isComplete(facts);
   const questions: Doubt[] = [];
   const question = (name: string, why: string, value: string, isUnsafe: boolean): void => {
-    // A Dockerfile leaves its secrets to the operator. A trial asks Django and Flask for their key, and no other app.
+    // A Dockerfile leaves its secrets to the operator, so they are asked for here. The key of Django or Flask is the
+    // exception, because a trial checks that one.
     const isTried = name.endsWith('SECRET_KEY') && needed(facts).some((one) => one === 'django' || one === 'flask');
     if (isUnsafe && value === '' && !stated && !preset.has(name) && !isTried)
       return void asked.set(name, { name, why, isSecret: true });
@@ -124,7 +130,7 @@ export function withAskedVariables(
     ...signing.map((one) => ({ ...one, fallback: null, purpose: 'secret' as const })),
   ];
   for (const name of new Set([...declared, ...read].map((one) => one.name).concat([...preset.keys()]))) {
-    // Rails then has its key in its encrypted credentials.
+    // With a master key, Rails reads SECRET_KEY_BASE from its encrypted credentials.
     if (name === 'SECRET_KEY_BASE' && !stated?.has(name) && stated?.has('RAILS_MASTER_KEY')) continue;
     if (proposal.image && (variables.has(name) || asked.has(name) || stated?.has(name))) continue;
     const [inFile, inCode] = [declared.find((one) => one.name === name), read.find((one) => one.name === name)];
@@ -141,7 +147,7 @@ export function withAskedVariables(
     };
     const bare = name.replace(own, '');
     const isSecret = (inFile?.isSecret === true || purposeOf(name) === 'secret') && !isSetting(name, value);
-    // An example's address is no reason to ask for what the code does without.
+    // If the code accepts an empty value, an address in an example file is no reason to ask for one.
     const shown = inCode?.fallback === '' && ENV_EXAMPLES.test(inFile?.where ?? '') ? null : inFile?.written;
     const local = OWN_ADDRESS.test(bare) ? LOCAL.exec(value || (shown ?? '')) : null;
     const origin = value === '' ? inFile?.where : where;
@@ -162,7 +168,8 @@ export function withAskedVariables(
     };
     const part =
       proposal.postgres && !proposal.image && (inFile?.isRequired || inFile?.value) ? loginPartOf(bare) : null;
-    // The author ships a login for another service. A new secret would not match its id.
+    // If the code has defaults for both NAME_SECRET and NAME_ID, its author ships a login for another service. A new
+    // secret would not match that id, so none is asked for.
     const id = name.replace(/_(?:SECRET|KEY)$/, '_ID');
     const isShipped = where === inCode?.where && read.some((one) => one.name === id && id !== name && one.fallback);
     if (part !== null && part !== 'url') {
@@ -176,7 +183,7 @@ export function withAskedVariables(
     ) {
       set(generatedSecret(name, `${where} names it as a key`), `${name} gets a random value once, as a secret`);
     } else if (selectsDevelopment(bare, value) && Object.hasOwn(OFF, value)) {
-      // A declared line stays, and gets a question of its own.
+      // A value that the image or a deployment file declares is kept. It gets a separate question.
       if (preset.has(name) || inFile?.value === value) continue;
       set({ name, value: OFF[value] ?? '', why: `${where} would make it ${value}` }, `${name} is set to ${OFF[value]}`);
     } else if (local !== null && domain !== undefined) {
@@ -209,7 +216,10 @@ export function withAskedVariables(
   };
 }
 
-/** The keys that an entry script or Phoenix's settings name. Without one, they may fall back to a public key. */
+/**
+ * The signing keys that an entry script or a Phoenix app reads. If such a variable is unset, the app may fall back to a
+ * publicly known value.
+ */
 const keysBesideCode = (facts: Facts): readonly Pick<ReadVariable, 'name' | 'where'>[] =>
   [
     ...facts.texts
@@ -236,7 +246,7 @@ function fixedKeys(facts: Facts): readonly { readonly name: string | null; reado
     );
 }
 
-/** What is unsafe, and no variable can change. */
+/** Warns of unsafe things that no variable can fix: a development server, a debugger, or a key in the code. */
 function unsafe(facts: Facts, { service, args, image }: Proposal): readonly Doubt[] {
   const start = [service.module ?? service.path, ...(service.interpreterArgs ?? []), ...args]
     .filter((word) => typeof word === 'string')

@@ -1,3 +1,5 @@
+// Detects directories that other users cannot enter, and chooses a place for services' files that they can reach.
+
 import { stat } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { shortDigest } from '@idunn/kernel';
@@ -12,7 +14,10 @@ export async function closedDirectory(path: string): Promise<string | null> {
   return status?.isDirectory() === true && (status.mode & OTHERS_PASS) === 0 ? path : null;
 }
 
-/** Services of a root daemon run as other users, who cannot reach a fleet below /root. Their files go here then. */
+/**
+ * A root daemon's services run as other users, who cannot reach a fleet below a directory such as /root. Returns where
+ * their files go in that case, and otherwise `null`.
+ */
 export const openDirectoryOf = async (fleet: string, isRoot: boolean): Promise<string | null> =>
   isRoot && (await closedDirectory(fleet)) ? `/var/lib/idunn-${shortDigest(fleet)}` : null;
 

@@ -20,7 +20,10 @@ export interface Manifest {
 
 export interface InstalledTool {
   readonly version?: string;
-  /** `access`: a service's user cannot reach it. `program`: it would download the real one at each step. */
+  /**
+   * Why the tool cannot be used. `pip`: Python has no pip. `access`: a service's user cannot reach the tool. `program`:
+   * it is a stub that would download the real program at each step.
+   */
   readonly lacks?: 'pip' | 'access' | 'program';
 }
 
@@ -87,7 +90,7 @@ export interface Facts {
   readonly programs: Readonly<Record<string, string | null>>;
   /** Programs that come earlier on root's path, and that other users cannot reach. */
   readonly closedPrograms?: Readonly<Record<string, string>>;
-  /** The version of `python` in `installed`, under its released name. */
+  /** Repeats the version of `python` in `installed`. The field stays because a release has exported it. */
   readonly pythonVersion?: string;
   /** The machine's own languages and package tools, by their names under `[tools]`. */
   readonly installed?: Readonly<Record<string, InstalledTool>>;

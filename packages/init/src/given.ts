@@ -1,3 +1,5 @@
+// Decides which variables tell a program its address and the place of its data, and warns if none does.
+
 import type { ReadVariable } from './guess/environment.ts';
 import { placeOfState, storeNamedBy } from './guess/state.ts';
 import {
@@ -42,7 +44,7 @@ export function give(variables: readonly ReadVariable[], launch: ProposedLaunch,
     const { name, where, fallback, purpose } = variable;
     if (purpose === 'known' || launch.variables.some((one) => one.name === name)) continue;
     const isAddress = purpose === 'port' || purpose === 'host';
-    // One variable is enough for each part of the address.
+    // One variable is enough for the port, and one for the host. The shortest name is taken.
     const usual = variables.filter((one) => one.purpose === purpose).toSorted((a, b) => a.name.length - b.name.length);
     if (isAddress && usual[0] !== variable) continue;
     const value = isAddress ? { slot: `endpoint-${purpose}` } : placeOfState(variable, stores);
@@ -52,7 +54,7 @@ export function give(variables: readonly ReadVariable[], launch: ProposedLaunch,
       if (purpose === 'secret') doubts.push(unsetSecret(variable));
       continue;
     }
-    // Every service gets PORT.
+    // PORT is no guess, because every service gets it.
     const isGuess = name !== 'PORT';
     given.push({ name, value, why, isGuess });
     const meaning = purpose === 'port' ? 'its port' : isAddress ? 'the address to listen on' : 'the place of its data';

@@ -3,7 +3,7 @@ import type { ImageService } from './write/image.ts';
 
 export interface ImageSummary {
   readonly ports: readonly number[];
-  /** The one to serve, if anything tells. */
+  /** The port to serve; `null` if nothing shows which. */
   readonly port: number | null;
   readonly volumes: readonly string[];
 }
@@ -16,7 +16,10 @@ interface ImageChoices extends Pick<ImageService, 'image' | 'registryUser'> {
   readonly tcp?: boolean;
 }
 
-/** `facts` is `null` for an image that could not be read yet, which is taken for a web app with data. */
+/**
+ * Describes the service for a ready-made image. If `facts` is `null`, the image could not be read yet, and is assumed
+ * to be a web app with data.
+ */
 export function imageServiceOf(
   facts: ImageSummary | null,
   options: ImageChoices,

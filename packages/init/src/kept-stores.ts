@@ -1,3 +1,5 @@
+// Preserves a service's existing stores and settings when `init` runs again.
+
 import { sectionsOf, valueAt, valueIn } from '@idunn/config/toml';
 import { MARKS } from '@idunn/kernel/messages';
 import { generatedSecret } from './asked.ts';
@@ -5,7 +7,7 @@ import { IN_IMAGE } from './dockerfile/container.ts';
 import { type AnyProposal, declaredFact, type Store, type Variable } from './model.ts';
 import { isWithin } from './paths.ts';
 
-/** None if the text is no TOML. */
+/** The sections of a TOML text; empty if the text is invalid. */
 function sectionsIn(text: string): ReturnType<typeof sectionsOf> {
   try {
     return sectionsOf(text);
@@ -21,7 +23,7 @@ export const storesIn = (recipe: string): readonly Store[] =>
     .map(({ entries }) => Object.fromEntries(entries.map(({ key, value }) => [key, value])) as unknown as Store)
     .filter(({ path }) => typeof path === 'string');
 
-/** A proposal that would lay out stores with data anew keeps them as they are, or the app would start empty. */
+/** Keeps the existing stores if the proposal would rearrange them. Otherwise the app would start without its data. */
 export function withKeptStores(proposal: AnyProposal, kept: readonly Store[]): AnyProposal {
   if (proposal.kind === 'static') return proposal;
   const replaces = (old: Store, store: Store): boolean =>
@@ -37,13 +39,13 @@ export function withKeptStores(proposal: AnyProposal, kept: readonly Store[]): A
   return {
     ...proposal,
     stores: kept,
-    // The binding's own lines lead to the kept stores.
+    // The new paths are dropped, because the existing binding already points to the kept stores.
     variables: proposal.variables.filter(({ value }) => !JSON.stringify(value).includes('state-path:')),
     guesses: [...others, declaredFact('its stores stay as they are', 'they hold data')],
   };
 }
 
-/** An earlier `init` gave an image keys, settings and a migration from its code. The app must not lose them. */
+/** Keeps the keys, settings and migration that an earlier `init` derived from an image's code. */
 export function withKeptSettings(proposal: AnyProposal, recipe: string, binding: string): AnyProposal {
   if (proposal.kind !== 'dockerfile') return proposal;
   const wasImage = valueIn(sectionsIn(recipe), 'service', 'image') !== undefined;
@@ -56,7 +58,7 @@ export function withKeptSettings(proposal: AnyProposal, recipe: string, binding:
     .filter(({ key }) => proposal.variables.every(({ name }) => name !== key))
     .flatMap(({ key: name, value: written, lead }): Variable | [] => {
       if (valueIn(sections, `secret.${name}`, 'generate') === true) return generatedSecret(name, why);
-      // A value that came from a deployment file goes when that file drops it.
+      // Only values derived from the code are kept. One from a deployment file disappears when that file drops it.
       const isFromCode = wasImage && lead.includes('#') && !lead.includes(`# ${MARKS.carried}`);
       if (isFromCode && typeof written === 'string' && !written.includes('{')) return { name, value: written, why };
       const value = typeof written === 'string' ? written : `{${String(valueAt(written, ['slot']))}}`;

@@ -8,13 +8,13 @@ export type ProposedArgument = string | { readonly slot: string };
 /** A fact of a proposal, and its source. */
 export interface Guess {
   /**
-   * `declared`: by a flag, a deployment file, a manifest or a framework's convention. `observed`: in a trial.
-   * `suspected`: from other text, and never ticked. That is also the default.
+   * How the fact is known. `declared`: from a flag, a deployment file, a manifest or a framework's convention.
+   * `observed`: in a trial. `suspected`, the default: from other text, and never shown with a tick.
    */
   readonly kind?: 'declared' | 'observed' | 'suspected';
   readonly what: string;
   readonly because: string;
-  /** The id of the build step with which it stands or falls. Not shown. */
+  /** The id of the build step that the guess is about. Without that step, the guess is dropped. Not shown. */
   readonly step?: string;
   /** The path that it says is kept as state. Not shown. */
   readonly keptPath?: string;
@@ -22,7 +22,7 @@ export interface Guess {
   readonly variable?: string;
 }
 
-/** A line of code may run only under a condition, or never. So what cites one is no more than a suspicion. */
+/** A declared fact, or only a suspicion if `because` cites a line of code. Such a line may never run. */
 export const declaredFact = (what: string, because: string): Guess =>
   /\.(?:[cm]?[jt]sx?|py|go|java|kt|rb|rs):\d/.test(because)
     ? suspicion(what, because)
@@ -33,11 +33,11 @@ export const suspicion = (what: string, because: string): Guess => ({ kind: 'sus
 export interface Doubt {
   readonly what: string;
   readonly remedy: string;
-  /** It would go live with a public key, in debug mode or on a server for development. */
+  /** The app would go live with a publicly known secret key, in debug mode, or on a development server. */
   readonly isUnsafe?: true;
   /** Until it is settled, the app or one of its parts is unlikely to work. */
   readonly isBlocking?: true;
-  /** For code, and not shown. */
+  /** What the doubt is about, for code to test. It is not shown to the user. */
   readonly about?: {
     /** A server's title. */
     readonly server?: string;
@@ -52,9 +52,9 @@ export interface Doubt {
     readonly isOfDevelopment?: true;
     /** The file whose translation settles it. */
     readonly servicesOf?: string;
-    /** Unused. A release has exported it. */
+    /** Unused. The field stays because a release has exported it. */
     readonly mountOf?: string;
-    /** Compose would run what the translation lacks. */
+    /** The translation leaves out something that Compose would run. */
     readonly isLeftOut?: true;
   };
 }
@@ -167,7 +167,7 @@ export interface ProposedServer {
 
 export type ProposedLink = { readonly service: string; readonly port: number; readonly wait?: false };
 
-/** How a service belongs to an app of several. */
+/** How a service is connected to the other services of its app. */
 export interface ProposedWiring {
   readonly partOf?: string | undefined;
   /** The ready image that it runs. `shown` hides what came from a file that Git does not track. */
@@ -176,9 +176,9 @@ export interface ProposedWiring {
   readonly checksItself?: boolean;
   /** The name of its recipe, beside the app's. */
   readonly recipe?: string;
-  /** The machine's port at which it was reached so far. */
+  /** The port that the service's earlier deployment published on the machine. */
   readonly published?: number | undefined;
-  /** The compose files, if they do not translate whole. */
+  /** The compose files, if the translation leaves part of them out. */
   readonly partlyTranslated?: readonly string[];
   /** `null`: it has no port. */
   readonly route?: 'http' | 'tcp' | null;
@@ -219,7 +219,7 @@ export interface ProposedImage {
   readonly args: Readonly<Record<string, string>>;
   readonly entrypoint?: readonly string[];
   readonly port: number;
-  /** It must start as root, with which it then drops to a user. */
+  /** The container must start as root, and then drops to another user itself. */
   readonly needsRoot?: true;
   /** The registries of its base images. */
   readonly registries: readonly string[];

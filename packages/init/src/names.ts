@@ -6,7 +6,7 @@ export const idOf = (name: string): string =>
     .slice(0, 63)
     .replaceAll(/^-|-$/g, '');
 
-/** The service itself is the process `main`. */
+/** The id of a further process. `main` is reserved for the service itself. */
 export const processIdOf = (name: string): string => (idOf(name) === 'main' ? 'main-process' : idOf(name));
 
 /** An image's name without its registry, publisher, tag and digest. */

@@ -13,5 +13,5 @@ export const isWithin = (path: string, directory: string | undefined): boolean =
 export const BUILT =
   /^(?:dist|build|out|target|node_modules|packages|\.venv|\.tools|\.next|\.output|collected-static)(?:\/|$)/;
 
-/** A store at such a directory would hide the build's output. */
+/** Whether the directory is the top of a build's output, which a store mounted there would hide. */
 export const isBuilt = (directory: string): boolean => BUILT.exec(directory)?.[0] === directory;

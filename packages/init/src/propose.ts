@@ -118,7 +118,7 @@ export function propose(facts: Facts, wishes: Wishes): Answer<Proposal> {
   // A program that embeds the workload package gets its port and state from that package.
   const given = give(usesSdk ? others.filter(({ purpose }) => !PLACES.test(purpose)) : others, launch, state.stores);
   const all = [...launch.variables, ...carried, ...given.variables];
-  // A store that nothing leads the program to would stay empty.
+  // A guessed store is dropped if no mount, argument or variable points the program to it, as it would stay empty.
   const words = wordsGiven(launch, given.variables);
   const isUnused = ({ id, mount, path }: Store): boolean =>
     isGuessed &&

@@ -52,7 +52,7 @@ export async function readMachine(
   };
 }
 
-/** Where an installation states its version, from its program's directory. These programs are slow to start. */
+/** For programs that are slow to start: the file that states the version, relative to the program's directory. */
 const VERSION_FILES: Partial<Record<ToolName, string>> = {
   java: '../release',
   pnpm: '../package.json',
@@ -62,7 +62,7 @@ const HAS_PIP =
   'import sys; from importlib.util import find_spec as f; print(sys.version, f("pip") and f("ensurepip"))';
 
 async function inspectTool(name: ToolName, file: string): Promise<InstalledTool> {
-  // A repository names no version of these.
+  // A repository names no version of Maven or Gradle, so the installed version does not matter.
   if (name === 'maven' || name === 'gradle') return {};
   const real = await realpath(file);
   if (real.includes('/corepack/')) return { lacks: 'program' };
@@ -87,7 +87,9 @@ const OWN_FILE: Readonly<Record<string, readonly string[]>> = {
   python3: ['-c', 'import os, sys; print(os.path.realpath(sys.executable))'],
 };
 
-/** Only steps run these, and a step is given access to a closed directory. */
+/**
+ * These may lie in a directory that other users cannot enter: only build steps run them, and a step is given access.
+ */
 const COMPILERS = ['cargo', 'go', 'hugo'];
 
 /** Under root, services run as other users. So root takes the first program on the PATH that those users can reach. */
@@ -133,7 +135,10 @@ export function stateRootOf(fleet: string, target: string): string {
   return isOnlyRepository(usual) ? `${usual}-state` : usual;
 }
 
-/** People clone their app into /srv. A state root would give that work tree to the service, and be deleted with it. */
+/**
+ * Whether a directory is a Git clone without Idunn's state. People clone their app into /srv. As a state root, that
+ * clone would be handed to the service, and deleted with it.
+ */
 const isOnlyRepository = (directory: string): boolean =>
   existsSync(join(directory, '.git')) && globSync('.idunn-*', { cwd: directory }).length === 0;
 

@@ -67,7 +67,7 @@ export async function readSources(
   const names = new Set(named.map((path = '') => posix.basename(path)));
   const isTelling = (file: string): boolean =>
     !declares(file) && (CODE.test(file) || executables.has(file) || names.has(posix.basename(file)));
-  // A lockfile is often too large, and the manifest beside it says enough.
+  // An unread lockfile is not reported. It is often too large, and the manifest beside it says enough.
   const isMissed = (file: string): boolean => declares(file) && !file.endsWith('.lock') && !NOT_OURS.test(file);
   return {
     unread: tracked.filter((file) => isMissed(file) && !declarations.some(({ path }) => path === file)),
@@ -103,7 +103,7 @@ async function readTexts(
     const { fileBytes } = REQUIREMENTS.path.test(file) ? REQUIREMENTS : READ;
     const whole = await read(file, Math.min(fileBytes, READ.bytes - bytes));
     if (whole === null) continue;
-    // Only its first line matters, which names the format.
+    // Of pnpm's lockfile only the first line matters, which names the format.
     const source = file.endsWith('pnpm-lock.yaml') ? whole.subarray(0, 40) : whole;
     bytes += source.length;
     const decoded = decodeText(source);

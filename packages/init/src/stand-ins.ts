@@ -1,9 +1,13 @@
-// Values for the variables that only the operator can give. An app may check their form.
+// Placeholder values for variables that only the operator can supply, for trials and builds. They look realistic,
+// because an app may validate their format.
 import { BUILD_URL } from './postgres/logins.ts';
 
 const ANY_TEXT = 'only-for-the-trial-0123456789abcdef';
 
-/** A trial has a network of its own, and sees what is dialled there. A build must not reach this machine's servers. */
+/**
+ * A trial gets loopback addresses, because it has its own network and observes the connections there. A build gets
+ * `.invalid` hosts, so that it cannot reach this machine's servers.
+ */
 const STAND_INS: readonly (readonly [name: RegExp, inTrial: string, inBuild?: string])[] = [
   [/(?:REDIS|BROKER|CACHE|VALKEY).*UR[LI]$/, 'redis://127.0.0.1:6379/0', 'redis://only-for-the-build.invalid'],
   [/MONGO.*UR[LI]$/, 'mongodb://127.0.0.1:27017/trial', 'mongodb://only-for-the-build.invalid/none'],

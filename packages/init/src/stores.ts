@@ -46,8 +46,8 @@ export function storesOf(
 }
 
 /**
- * Adds the volumes of the app's deployment files, for a build without a container. One outside the app's directory
- * needs a declared variable that leads there, which then leads to the store.
+ * Turns the volumes of the deployment files into stores, for a build without a container. A volume outside the app's
+ * directory is added only if a declared variable points to it. That variable then points to the store.
  */
 export function withVolumes(facts: Facts, settings: MergedSettings): MergedSettings {
   const { start, volumes, variables: declared } = declaredOf(facts);
@@ -88,7 +88,8 @@ export function withVolumes(facts: Facts, settings: MergedSettings): MergedSetti
     if (!state.stores.includes(store)) state.stores.push(store);
     const file = start?.value.split(` ./${value}/`)[1]?.match(/^\S+\.(?:db|sqlite3?)(?!\S)/)?.[0];
     if (file) state.stores.push({ id: 'database', kind: 'sqlite', path: `${store.path}/${file}` });
-    // A driver may resolve a relative URL against another directory.
+    // A URL is rewritten even if the store is mounted, as a driver may resolve a relative URL against another
+    // directory.
     for (const { name, value: text, where: at } of leading.filter((one) => mount === null || one.value?.includes(':')))
       variables.push({
         name,
@@ -119,7 +120,7 @@ export function withWholeDirectories(facts: Facts, { stores, guesses }: GuessedS
     const store = { kind: 'files', path: posix.basename(mount), mount, ...(guess !== undefined && { guess }) } as const;
     withStore(state, store, `${source}, for the database ${mount}/${path}`);
   }
-  // A copy of a directory may catch a database in the middle of a write, unless that is a store of its own.
+  // Each database also stays a store of its own, because a plain copy of its directory could catch it mid-write.
   for (const { kind, mount = '' } of inner.filter((store) => store.kind === 'sqlite')) {
     const { path = '', mount: folder = '' } = state.stores.find((one) => isWithin(mount, one.mount)) ?? {};
     withStore(
@@ -133,7 +134,9 @@ export function withWholeDirectories(facts: Facts, { stores, guesses }: GuessedS
 
 const NO_PLACE = 'nothing tells the program where its data is';
 
-/** What may be data, and has no store. A declared volume gets one here, although nothing leads the program to it. */
+/**
+ * Warns of possible data that has no store. A declared volume gets a store, even if nothing points the program to it.
+ */
 export function unkept(
   facts: Facts,
   stores: readonly Store[],
@@ -149,7 +152,7 @@ export function unkept(
   const open = declaredOf(facts).volumes.filter(({ value }) => !isAdopted && !isKept(value));
   const state = { stores: [...stores], guesses: [] as Guess[] };
   const slots = open.map(({ value, where }) => {
-    // Outside its container, a program usually takes the directory of the same name in its own.
+    // Outside a container, a program usually uses a folder of the same name in its own directory.
     const [path, guess] = [posix.basename(value).replace(/^\.*/, '') || 'data', `${where} keeps ${value}`];
     const mount = inTree(value) ?? inTree(posix.basename(value)) ?? '.';
     const isFree = !holdsFiles(facts, mount) && !stores.some((one) => isWithin(one.mount ?? '', mount));

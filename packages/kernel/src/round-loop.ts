@@ -32,8 +32,8 @@ export class RoundLoop {
   }
 
   /**
-   * Begins a round now, and resolves when it has ended. A round under way may have missed the caller's news, so all
-   * calls during it share one more round after it.
+   * Begins a round now, and resolves when it has ended. If a round is already running, it may have missed the caller's
+   * change. All calls during that round therefore share one more round after it.
    */
   run(): Promise<void> {
     if (this.#current === null) return this.stopped.aborted ? Promise.resolve() : this.#begin();
@@ -49,7 +49,10 @@ export class RoundLoop {
     return this.#current ?? this.run();
   }
 
-  /** Replaces the timer. During a round, the delay counts from its end, and the round may return a shorter one. */
+  /**
+   * Schedules the next round, replacing any earlier timer. If a round is running, the delay counts from its end, and a
+   * shorter delay that the round returns wins.
+   */
   runIn(delayMs: Delay): void {
     this.#clearTimer();
     if (this.#current !== null) this.#requestedMs = shorter(this.#requestedMs, delayMs);

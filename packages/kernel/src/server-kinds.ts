@@ -6,9 +6,9 @@ interface DatabaseRow {
   readonly port: number;
   /** The scheme of the URL that the page shows, and that an app in a Compose project gets. */
   readonly scheme: string;
-  /** Matches each word for it in other people's URL schemes and variable names. */
+  /** Matches the names that other software uses for this database in URL schemes and variable names. */
   readonly aliases: RegExp;
-  /** Matches the last part of the name of each image that runs it, or a fork of it. */
+  /** Matches the last part of an image's name if the image runs this database or a fork of it. */
   readonly imageNames: RegExp;
   /** The variable in which its official image states its version. */
   readonly versionVariable: string;
@@ -16,7 +16,7 @@ interface DatabaseRow {
 
 /** A database server that Idunn can also run. */
 export interface ProductRow extends DatabaseRow {
-  /** The kind of store that an app has in it. The row of that name is a `StoreRow`. */
+  /** The kind of store that an app keeps in this server, or `null`. It is the name of a `StoreRow`. */
   readonly store: string | null;
   /** The variable in which an app gets the URL by default. */
   readonly urlVariable: string;
@@ -28,7 +28,9 @@ export interface ProductRow extends DatabaseRow {
   readonly dataPath: string;
   /** The version that a new binding gets. */
   readonly version: string | null;
-  /** What a binding without a version has always meant. Its files are of that version, so this never changes. */
+  /**
+   * The version of a binding that names none. It must never change, because such servers have files of that version.
+   */
   readonly unnamedVersion: string | null;
   /** The oldest major version that Idunn installs. */
   readonly oldestMajor: number | null;
@@ -96,7 +98,7 @@ const mysql = {
   dumpProgram: 'mysqldump',
   notUsedCode: 'mysql-not-used',
   canOverlap: false,
-  // The comparison misses some changes, such as that of ON DELETE.
+  // A rehearsal's comparison misses some changes, such as a changed ON DELETE rule.
   isComparedExactly: false,
 } as const satisfies StoreRow;
 

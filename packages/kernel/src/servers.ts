@@ -1,3 +1,5 @@
+// Names, versions and backup files of the database servers that Idunn runs beside an app.
+
 import { type Refusal, refusal } from './refusal.ts';
 import { SERVER_KINDS, SERVERS, type ServerProduct } from './server-kinds.ts';
 
@@ -7,7 +9,10 @@ export const SERVER_PASSWORD = 'password';
 /** The only file in the backup of a running Redis. A server that finds no files of its own starts from it. */
 export const SERVER_SNAPSHOT = 'snapshot.rdb';
 
-/** Where `backup --to` puts the backup of an app's server. A script's `*.tar.gz` still finds only the app's. */
+/**
+ * Where `backup --to` puts the backup of an app's server. The server's name comes last, so that `*.tar.gz` in a script
+ * matches only the app's backup.
+ */
 export const snapshotBeside = (backup: string, server: string): string => `${backup}.${server}`;
 
 export interface PartBackup {
@@ -20,7 +25,10 @@ interface AppBackups {
   readonly partsWithData?: readonly string[];
 }
 
-/** An app's parts with data of their own. The backup of each is in the listing, or lies beside the app's `file`. */
+/**
+ * Finds the backup of each part of an app that has data of its own. It looks in the listing, and then beside the app's
+ * backup `file`. A part without a backup gets `file: null`.
+ */
 export function partBackups(
   listed: AppBackups,
   file: string,

@@ -22,6 +22,6 @@ export function measured(before: ClockOffset | null, sentMs: number, agentMs: nu
   const known = offsetAt(before ?? fresh, nowMs);
   const leastMs = Math.max(known.leastMs, fresh.leastMs);
   const mostMs = Math.min(known.mostMs, fresh.mostMs);
-  // Bounds that exclude each other mean that one machine has slept.
+  // If the old and new bounds do not overlap, one machine has slept, and only the new bounds are valid.
   return leastMs <= mostMs ? { leastMs, mostMs, atMs: nowMs } : fresh;
 }

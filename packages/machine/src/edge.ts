@@ -1,3 +1,5 @@
+// The WebSocket transport between the hub and its agents: the hub's listener and the agent's dialler.
+
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import { createServer as createSecureServer } from 'node:https';
@@ -14,7 +16,7 @@ const FRAMES = { maxPayload: MAX_FRAME_BYTES, perMessageDeflate: false } as cons
 const TLS_FAULT = /CERT|SSL|TLS|UNABLE_TO_|EPROTO|INVALID_CA|INVALID_PURPOSE/;
 
 function wireOf(socket: WebSocket): MachineWire {
-  // `close` follows each error.
+  // The error needs no report here, because a `close` event follows it.
   socket.on('error', () => socket.terminate());
   socket.pause();
   return {
@@ -60,7 +62,7 @@ export async function listenForAgents(
       upgrades.handleUpgrade(request, socket, head, (upgraded) => accept(wireOf(upgraded)));
     });
     await once(server.listen(port, host), 'listening');
-    // A failed accept concerns one connection, and its agent dials again.
+    // Ignore a failed accept. It concerns only one connection, whose agent dials again.
     server.on('error', () => {});
     return ok({
       port: (server.address() as AddressInfo).port,
@@ -87,7 +89,10 @@ export function withPin(url: string, fingerprint: string): string {
   return pinned.href;
 }
 
-/** If `ca` is given, it is the PEM text of the only certificate authority trusted for a `wss` address without a pin. */
+/**
+ * Connects to the hub at `url`. If `ca` is given, it is the PEM text of the only certificate authority that is trusted
+ * for a `wss` address without a pin.
+ */
 export const dialHub =
   (url: string, ca?: string): DialHub =>
   async (signal) => {
@@ -113,7 +118,7 @@ export const dialHub =
       });
       socket.once('open', () => resolve(ok(wireOf(socket))));
       socket.on('error', ({ code = '', message }: NodeJS.ErrnoException) => {
-        // OpenSSL's own text differs at each attempt, and the agent logs a reason only when it changes.
+        // Use a fixed text for EPROTO. OpenSSL's differs at each attempt, and the agent logs every changed reason.
         const why = signal.aborted ? 'no answer in time' : (code === 'EPROTO' ? 'it speaks no TLS' : message) || code;
         const fault = TLS_FAULT.test(code) ? 'hub-not-trusted' : 'hub-unreachable';
         resolve(refused(refusal(fault, `The agent cannot connect to ${url}: ${why.trim()}.`)));

@@ -53,7 +53,7 @@ export function createHub(options: MachineHubOptions): MachineHub {
   const { fleet, machine, key, clock, timers, ids, book, log } = options;
   const publicKey = publicKeyOf(key.privateKey);
   const links = new Map<string, AgentLink>();
-  /** Connections that have no session, with the time since when. */
+  /** The connections that have no session, each with the time at which it began to wait. */
   const strangers = new Map<MachineWire, number>();
   const dropped = noDrops();
   const startedAtMs = clock.monotonicMs();

@@ -35,6 +35,6 @@ export function secretOf(typed: string): string | null {
   return letters === checked(letters.slice(0, RANDOM_LETTERS)) ? digestBytes(letters) : null;
 }
 
-/** After a reboot the age of an invitation is unknown, so it has expired. */
+/** Whether an invitation is unused and has not expired. After a reboot its age is unknown, so it counts as expired. */
 export const isOpenInvitation = ({ made, usedBy }: JoinInvitation, clock: Clock): boolean =>
   usedBy === null && (elapsedMs(clock, made) ?? JOIN_CODE_MS) < JOIN_CODE_MS;

@@ -43,7 +43,8 @@ export async function answerJoin(
   const { name, invitation } = entry;
   const { secret } = invitation;
   if (isOpenInvitation(invitation, clock)) {
-    // I1: another machine would report the programs of the removed one as gone.
+    // Only the removed machine itself may take its name again. Another machine would report the removed machine's
+    // programs as gone (I1).
     const isOther = entry.publicKey !== join.publicKey || isCopy(entry.greeting, join.greeting);
     if (entry.removed !== null && isOther) return { kind: 'refused', code: 'join-name-held' };
     await book.enrol(name, { secret, publicKey: join.publicKey, greeting: join.greeting });

@@ -90,7 +90,7 @@ export class AgentLink {
     if (code !== null) {
       if (code !== this.#refused) log(`An agent was refused as ${this.#machine}. ${catalogue[code].reason}`);
       this.#refused = code;
-      // After a reboot the old connection is dead, and a ping on it reveals that.
+      // The agent may have rebooted, which leaves its old connection dead. A ping on that connection reveals it.
       if (code === 'agent-twin') this.#ping();
       return agent.dismiss(code);
     }

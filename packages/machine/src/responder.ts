@@ -29,7 +29,7 @@ export interface ResponderOptions {
 }
 
 export interface Responder {
-  /** `agent-removed` or `agent-replaced`; `null` after `close`. */
+  /** Resolves with the hub's final dismissal, `agent-removed` or `agent-replaced`, or with `null` after `close`. */
   readonly ended: Promise<Refusal | null>;
   readonly dropped: Readonly<Record<DropReason, number>>;
   /** Calls in progress continue. */
@@ -107,7 +107,7 @@ export function createResponder(options: ResponderOptions): Responder {
       const tookMs = clock.monotonicMs() - beganAtMs;
       const mostMs = why.code === 'hub-unreachable' ? ABSENT_RETRY_MS : REFUSED_RETRY_MS;
       delayMs = wasAttached && tookMs > mostMs ? FIRST_RETRY_MS : Math.min(2 * delayMs || FIRST_RETRY_MS, mostMs);
-      // An attempt that timed out has waited already.
+      // The attempt's own duration counts towards the delay, because an attempt that timed out has already waited.
       await pause(timers, Math.max(FIRST_RETRY_MS, delayMs - tookMs), signal);
     }
     return null;

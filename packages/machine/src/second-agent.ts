@@ -1,3 +1,5 @@
+// Decides whether an arriving agent gets its machine's session, or is a copy or an outdated process.
+
 import type { Greeting, MachineEntry } from './connection.ts';
 import { MAX_KNOWN_CARDS } from './limits.ts';
 import type { AgentArrival, DismissalCode } from './messages.ts';
@@ -20,8 +22,8 @@ export function judgeArrival(
   if (isCopy(entry.greeting, arrival.greeting)) return 'agent-copied';
   if (first === null) return null;
   if (first.greeting.bootId !== arrival.greeting.bootId) return 'agent-twin';
-  // Times from the same boot are comparable. So neither a process being replaced nor a delayed greeting displaces its
-  // successor.
+  // Both agents are of one boot, so their times are comparable. The later process wins, and within one process the
+  // later greeting. So neither a process being replaced nor a delayed greeting displaces its successor.
   return (arrival.startedAtMs - first.startedAtMs || arrival.atMs - first.atMs) < 0 ? 'agent-replaced' : null;
 }
 

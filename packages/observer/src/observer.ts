@@ -135,7 +135,7 @@ export function createObserver(ports: ObserverPorts): Observer {
     byActivation.set(activation, heard);
   }
 
-  /** The anchor is keyed by target; Expected names which of its keys vouches for this incarnation. */
+  /** Finds the key that vouches for this incarnation. Expected names it among the keys of the target's anchor. */
   function signerOf({ expected }: IncarnationRecord) {
     return ledger.anchor(expected.target)?.keys.find(({ keyId }) => keyId === expected.signer);
   }
@@ -253,7 +253,7 @@ export function createObserver(ports: ObserverPorts): Observer {
     const activation = { activation: heard.activation, key: heard.activationKey };
     const want = { envelope, activation, signer: heard.signer, trail: heard.trail };
     const verified = verifyPresence({ ...want, audience: { ...audience, machine: heard.machine } });
-    // The Expected of a release from before this host was renamed has the old name.
+    // If the host was renamed, an older release's Expected has the old name. So try the current name too.
     const isForHere = !verified.ok && verified.refusal.code === 'envelope-wrong-audience';
     return isForHere ? verifyPresence({ ...want, audience }) : verified;
   }
@@ -340,7 +340,7 @@ export function createObserver(ports: ObserverPorts): Observer {
       const standings = [...ledger.incarnations()].map(([key]) => standingOf(key));
       const all = pages(standings);
       const last = all.pop() ?? [];
-      // The daemon that first got a receipt may have died before it stored it with the admission.
+      // Send the receipts again: the daemon that first got one may have died before storing it with the admission.
       const receipts = [...byKey.values()].flatMap(({ ready, receiptLine }) => (ready && receiptLine) ?? []);
       return [
         ...receipts.slice(-MAX_RESENT_RECEIPTS),

@@ -72,7 +72,7 @@ export async function serve(ports: ServePorts): Promise<{ close(): Promise<void>
   };
 }
 
-/** Only root's socket is open to other users. */
+/** The peer's uid if it is another user, or `null`. Other users can connect only if the observer runs as root. */
 function otherUser(socket: Socket): number | null {
   const uid = process.geteuid?.() === 0 ? (peerOf(socket)?.uid ?? 0) : 0;
   return uid === 0 ? null : uid;

@@ -117,7 +117,7 @@ export type { DraftFile as Draft } from './service/draft.ts';
 export { openMirrors } from './tools/mirrors.ts';
 export { toolsDirectory } from './tools/store.ts';
 
-// Released from here, before these names moved to `@idunn/config`.
+// These names moved to `@idunn/config`. They are still exported here, because earlier releases had them here.
 
 export {
   type AcmeAuthority,

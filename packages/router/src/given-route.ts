@@ -4,7 +4,10 @@ import { asks } from './control/protocol.ts';
 import { type RouteSettings, routeSettingsDirectory, routeSettingsFile } from './model/route-settings.ts';
 import type { Published, Router } from './router.ts';
 
-/** Nobody could read an access log in a pod. The service must get its ingress's headers unchanged. */
+/**
+ * The settings of a router in a pod. It keeps no access log, because nobody could read one there. It is transparent,
+ * because the service must get the headers of its ingress unchanged.
+ */
 const SETTINGS: RouteSettings = { schema: 'idunn.route-settings/v1', accessLog: false, transparent: true };
 
 /** Serves the route of `--route`, which is a `stage` request as JSON. A router in a pod must start without a daemon. */

@@ -10,13 +10,19 @@ export const LIMITS = {
   holdTermMs: 120_000,
   /** The longest wait in a long hold. */
   longHoldMs: 600_000,
-  /** A route stops quiescing after this long without a call. */
+  /** A route stops quiescing if `quiesce` is not called again within this time. */
   quiesceTermMs: 5_000,
-  /** While a route quiesces, all new requests wait for an open one until it has this age. */
+  /**
+   * A request that has been open this long counts as slow. A quiescing route holds all new requests unless it is
+   * waiting for a slow one.
+   */
   slowRequestMs: 1_000,
   /** How often a quiescing route looks whether its waiting requests may pass. */
   reconsiderMs: 250,
-  /** How many pages a quiescing route times, and how much of a request's target names its page. */
+  /**
+   * A quiescing route measures the response times of at most `timedPages` pages. It identifies a page by the first
+   * `timedTargetBytes` bytes of the request's target.
+   */
   timedPages: 4_096,
   timedTargetBytes: 256,
   /** How many held requests are released at once. The rest follow in batches, which keeps the router responsive. */
@@ -43,13 +49,16 @@ export const LIMITS = {
   keptBodyBytes: 262_144,
   /** The bytes that a held request may buffer, apart from its head, before reading pauses. */
   bufferedBodyBytes: 65_536,
-  /** How long a request that was rejected before effect waits for an unannounced switch. */
+  /** How long a request waits for an unannounced switch, after the service rejected it without acting on it. */
   rejectedWaitMs: 250,
 
   connectMs: 5_000,
   /** The timeout from the end of a request to the head of its response, unless the route sets another. */
   answerMs: 300_000,
-  /** Idle backend connections are dropped before a usual backend would drop them, which would race with a request. */
+  /**
+   * The router closes an idle backend connection within this time, before a typical backend would. A close by the
+   * backend could race with a new request.
+   */
   backendIdleMs: 1_000,
   backendIdleConnections: 256,
   /** The most connections that are opened to a staged member before its switch. */
@@ -57,17 +66,18 @@ export const LIMITS = {
   /** A former member's idle connections close this long after a switch, so that the held requests go out first. */
   leaveMs: 10,
   /**
-   * A new connection that is silent this long may be waiting for others to close: a backend may serve one at a time.
+   * If a new backend connection gets no reply for this long, the pool retires its other connections, because the
+   * backend may serve only one at a time.
    */
   backendMuteMs: 1_000,
   backendHeaderBytes: 65_536,
 
-  /** For each listener, across all its routes. */
+  /** The most client connections on one listener, across all its routes. */
   clientConnectionsPerListener: 16_384,
   clientIdleMs: 75_000,
   clientHeaderMs: 30_000,
   clientHeaderBytes: 16_384,
-  /** Between two pieces of a request's body, until the answer begins. */
+  /** The timeout between two pieces of a request's body. It applies until the response begins. */
   clientBodyMs: 300_000,
   /** How long a client may take to read the end of a response that the router has fully received. */
   clientFlushMs: 3_600_000,
@@ -87,7 +97,10 @@ export const LIMITS = {
   http2InterimAnswers: 16,
   /** How long a replaced router waits for a quiet moment to send GOAWAY. */
   http2GoawayMs: 2_000,
-  /** A service may close a connection on which many streams were reset, which would fail every client's call on it. */
+  /**
+   * A connection to a service is replaced after this many stream resets. The service may close a connection with many
+   * resets, which would fail every client's call on it.
+   */
   http2ResetsPerSession: 100,
   /** A connection to a service is replaced long before its stream numbers run out. */
   http2RequestsPerSession: 1_000_000,
@@ -115,7 +128,7 @@ export const LIMITS = {
   passes: 2,
   /** The limit for a client's head plus the headers that the first router added. */
   passedHeaderBytes: 65_536,
-  /** Between two attempts to serve a route of the region that cannot listen or lacks its certificate. */
+  /** The delay between attempts to serve a route of the region that cannot listen or lacks its certificate. */
   edgeRetryMs: { first: 1_000, longest: 15_000 },
 
   controlConnections: 16,
@@ -137,9 +150,11 @@ export const LIMITS = {
   repeatedFaults: 3,
   faultsOverMs: 600_000,
 
-  /** A shorter body fits into one packet anyway. */
+  /** A body shorter than this is not compressed, because it fits into one packet anyway. */
   compressFromBytes: 1_024,
-  /** Beyond this time, all routes send plain bytes for the rest of the second. */
+  /**
+   * Once compression has used this much of a second, all routes send uncompressed bytes for the rest of that second.
+   */
   compressMsPerSecond: 250,
   /** What a compressed answer keeps in memory between two pieces. */
   compressWindowBytes: 8_192,

@@ -115,7 +115,8 @@ async function run(log: Log): Promise<Outcome<'serving'>> {
   const stop = (): void => {
     if (state !== 'serving') return;
     state = 'stopping';
-    // Behind a Service others take the new connections, as a successor does. So each client first gets its answer.
+    // Behind a Kubernetes Service, other routers take the new connections. So stop as if for a successor: each client
+    // gets its response before its connection closes.
     end(given === null ? 'write' : 'leave');
   };
   const succeed = async ({ program, build }: Ask<'succeed'>): Promise<Outcome<'succeeded'>> => {

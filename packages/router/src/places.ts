@@ -24,7 +24,7 @@ export class Places {
   readonly listeners: Listeners;
   /** Served routes whose address another process has held since a restart. */
   readonly unbound = new Map<LiveRoute, Refusal>();
-  /** Contracts that a route is about to get: their certificates are in use already. */
+  /** The contracts that routes are about to get. Their certificates already count as in use, and so are kept. */
   readonly coming = new Set<RouteContract>();
   readonly #surroundings: PlaceSurroundings;
 

@@ -318,7 +318,7 @@ export class Router {
     await this.#flushAccessLog();
   }
 
-  /** A disk that hangs must not keep the router waiting. */
+  /** Waits at most a second for the access log, because a hung disk must not block the router. */
   async #flushAccessLog(): Promise<void> {
     await Promise.race([this.#accessLog.flush(), pause(this.#options.timers, 1_000)]);
   }

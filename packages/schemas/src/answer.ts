@@ -14,7 +14,7 @@ export const declined = (code: string, reason: string, remedy: string, detail?: 
   refusal: { code, reason, remedy, ...(detail !== undefined && { detail }) },
 });
 
-/** A document for code that only reads it. */
+/** Makes a document's type read-only at every depth. */
 export type DeepReadonly<T> = {
   readonly [K in keyof T]: JSONType extends T[K] ? Json | Extract<T[K], undefined> : DeepReadonly<T[K]>;
 };

@@ -9,10 +9,13 @@ const path = z.string().startsWith('/').max(4_096);
 /** `to` is a new file, or a directory for one. Without it the backup goes to the target's backup directory. */
 export const backupRequest = z.strictObject({ target: name, to: z.exactOptional(path), ...reasonShape });
 export const checkBackupRequest = z.strictObject({ target: name, file: backupFile });
-/** Without a file, the newest backup. */
+/** Names one backup of a target. If `file` is omitted, the newest backup is used. */
 export const chosenBackupRequest = checkBackupRequest.partial({ file: true });
 
-/** `loaded`: the data came back whole, but the program was not started. `not-tried` says nothing of the backup. */
+/**
+ * The outcome of a test restore. `loaded` means that the data was restored completely, but the program was not started.
+ * `not-tried` says nothing about whether the backup is good.
+ */
 const trialOutcome = z.enum(['verified', 'loaded', 'failed', 'not-tried']);
 
 /** One backup file and the contents of its manifest. */
@@ -27,11 +30,11 @@ export const backup = z.object({
   takenAt: instant,
   actor: z.string(),
   reason: z.string().nullable(),
-  /** The commit that the data belongs to. Without `migratedBy`, it is only known to have been the last to run. */
+  /** The commit that the data belongs to. If `migratedBy` is absent, Idunn knows only that this commit ran last. */
   revision: z.string(),
   /**
-   * The commits whose migrations the data has had, newest first. Absent if that is unknown. Empty if it is only known
-   * that `revision` was not deployed on this data.
+   * The commits whose migrations have run on the data, newest first. The field is absent if they are unknown. It is
+   * empty if Idunn knows only that `revision` was not deployed on this data.
    */
   migratedBy: z.exactOptional(z.array(z.string()).readonly()),
   /** The data is what a failed deployment of `revision` has left, and may be half migrated. */
@@ -54,23 +57,26 @@ export const backup = z.object({
   /** Only for a Compose project. */
   project: z.exactOptional(
     z.object({
-      /** The images that ran on the data, by service. `pulledAs` names one that a registry has. */
+      /** The images that ran on the data, by service. `pulledAs` is the image's name in a registry, if it has one. */
       images: z.record(z.string(), z.object({ id: z.string(), pulledAs: z.string().nullable() })),
-      /** The host paths and external volumes that it writes to. No backup holds them. */
+      /** The host paths and external volumes that the project writes to. They are not in any backup. */
       unprotected: z.array(z.string()),
-      /** How long its containers stood still; `null` if none was running. */
+      /** How long the project's containers were paused for the backup. `null` if none was running. */
       frozenMs: z.number().nullable(),
     }),
   ),
-  /** The app's parts that have data outside its stores, each with the backup that was taken with this one. */
+  /** The app's parts whose data is outside the app's stores. Each names its backup that was taken with this one. */
   parts: z.exactOptional(
     z.array(z.object({ target: z.string(), file: z.string().nullable(), bytes: z.exactOptional(z.int()) })),
   ),
-  /** `actor` has uploaded it. */
+  /** Set if `actor` uploaded this backup. */
   isUploaded: z.exactOptional(z.literal(true)),
-  /** In a listing: whether the bucket held it at the last upload. Absent without `[offsite]`, or while unknown. */
+  /**
+   * Set only in a listing: whether the off-site bucket had this backup at the last upload. It is absent without
+   * `[offsite]`, or while that is unknown.
+   */
   offsite: z.exactOptional(z.boolean()),
-  /** In a listing: its last trial, if the service's recent history has one. */
+  /** Set only in a listing: the backup's last test restore, if the service's recent history has one. */
   trial: z.exactOptional(z.object({ triedAt: instant, outcome: trialOutcome, reason: z.string().nullable() })),
 });
 
@@ -81,7 +87,7 @@ export const backups = z.object({
   schedule: z.object({ cron: z.string(), timeZone: z.string(), keep: z.int(), nextAt: instant.nullable() }).nullable(),
   /** The app's parts that have data outside its stores. */
   partsWithData: z.exactOptional(z.array(z.string())),
-  /** The server that has all of this app's data. Its backups stand for the app's. */
+  /** The database server that has all of this app's data. That server's backups serve as the app's backups. */
   dataIn: z.exactOptional(z.string()),
   /** Whether `[offsite]` covers the service. */
   hasOffsite: z.exactOptional(z.boolean()),
@@ -92,7 +98,7 @@ export const backups = z.object({
   unreadable: z.array(z.object({ file: z.string(), because: z.string() })),
 });
 
-/** What came of loading a backup into a throwaway store, and starting a release on it. */
+/** The result of a test restore, which loads a backup into a throwaway store and starts a release on it. */
 export const backupTrial = z.object({
   schema: z.literal('idunn.backup-trial/v1'),
   target: z.string(),
@@ -100,19 +106,19 @@ export const backupTrial = z.object({
   takenAt: instant.nullable(),
   triedAt: instant,
   outcome: trialOutcome,
-  /** Why it is not verified. */
+  /** Why the outcome is not `verified`. */
   reason: z.string().nullable(),
-  /** The commit of the release that it was tried with. */
+  /** The commit of the release that the test restore used. */
   commit: z.string(),
   counts: z.object({ tables: z.int(), rows: z.number(), files: z.int() }).nullable(),
   notes: z.array(z.string()),
-  /** The bucket's copy, decrypted and compared with a backup that has loaded. */
+  /** The result of decrypting the off-site copy and comparing it with the backup, once that backup has loaded. */
   offsite: z.exactOptional(
     z.object({ outcome: z.enum(['identical', 'failed', 'not-tried']), reason: z.string().nullable() }),
   ),
 });
 
-/** A throwaway copy of a backup, on the daemon's machine. `variables` lead a client to its database. */
+/** A throwaway copy of a backup, on the daemon's machine. A client connects to its database with `variables`. */
 export const openedBackup = backupTrial.pick({ target: true, file: true, notes: true }).extend({
   schema: z.literal('idunn.opened-backup/v1'),
   takenAt: instant,
@@ -131,7 +137,10 @@ export const backupDownload = z.object({
   name: z.string(),
 });
 
-/** The next piece begins at `receivedBytes`. `file` is `null` until the last one has come, and all is verified. */
+/**
+ * The state of an upload in pieces. The next piece must begin at `receivedBytes`. `file` is `null` until the last piece
+ * has arrived and the backup is verified.
+ */
 export const backupUpload = z.object({
   schema: z.literal('idunn.backup-upload/v1'),
   receivedBytes: z.int(),

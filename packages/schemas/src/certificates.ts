@@ -40,9 +40,9 @@ export const wildcardList = z.object({
   wildcards: z.array(
     z.object({
       certificate: certificateAnswer,
-      /** `null` if the secret that names it cannot be read. */
+      /** The DNS provider. `null` if the secret that names the provider cannot be read. */
       provider: z.string().nullable(),
-      /** The host names that use it. */
+      /** The host names that use this wildcard certificate. */
       covers: z.array(z.string()),
     }),
   ),
@@ -67,9 +67,9 @@ const credential = z
 export const setWildcardRequest = z.strictObject({
   /** The domain, with or without `*.` in front. */
   name: z.string().min(1).max(200),
-  /** lego's code for the DNS provider. */
+  /** The DNS provider's code in lego, the ACME client. */
   provider: z.string().regex(/^[a-z0-9][a-z0-9-]{0,63}$/, 'a provider’s code in lower case, such as cloudflare'),
-  /** lego's variables for that provider. No answer repeats them. */
+  /** The environment variables that lego needs for that provider. No response contains them. */
   credentials: z.record(z.string().regex(/^[A-Z][A-Z0-9_]{0,127}$/), credential),
   agreeToTerms: z.boolean().optional(),
 });

@@ -78,9 +78,9 @@ export const commandRequest = z.discriminatedUnion('kind', [
     file: backupFile,
     /** If the PostgreSQL server still has the state's database, it stays, and only the files are restored. */
     keepsDatabase: z.exactOptional(z.literal(true)),
-    /** The backup may be of this other service. */
+    /** Allows a backup that was taken of this other service. */
     fromService: z.exactOptional(name),
-    /** Then deploys the commit that the backup belongs to, unless that is live. */
+    /** After the restore, deploys the commit that the backup belongs to, unless that commit is already live. */
     withCode: z.exactOptional(z.literal(true)),
     /** Also restores each part of the app whose backup was taken with this one. */
     withParts: z.exactOptional(z.literal(true)),

@@ -50,9 +50,9 @@ export const logLine = z.object({
   /** The commit that wrote the line, if Idunn still knows it. */
   revision: z.exactOptional(z.string()),
   process: z.string(),
-  /** Where the target has several. */
+  /** The number of the replica that wrote the line. Set only if the target has several replicas. */
   replica: z.exactOptional(z.int()),
-  /** A `trace` continues an error. */
+  /** The kind of line. A `trace` line continues the error before it. */
   mark: z.exactOptional(z.enum(['error', 'trace', 'warning', 'health-check'])),
   /** The line was written between these two times. Nothing more exact is known. */
   writtenAfter: instant,

@@ -7,9 +7,9 @@ const database = z.object({
   name: z.string(),
   kind: z.enum(DATABASE_KINDS),
   version: z.string().nullable(),
-  /** What its files take on the disk. */
+  /** The size of the server's files on disk. */
   bytes: z.int().nullable(),
-  /** Its address on its machine, or for the other containers of its project. */
+  /** The server's address on its machine. In a Compose project, it is the address that the other containers use. */
   host: z.string(),
   port: z.int().nullable(),
   user: z.string().nullable(),

@@ -60,7 +60,7 @@ export const domainList = z.object({
   hasAuthority: z.boolean(),
   /** What a new name needs, such as "an A record that points to 192.0.2.1". */
   dnsRecord: z.string(),
-  /** An IPv4 address of the service's machine, a public one if it has any. Nobody has tried it from outside. */
+  /** An IPv4 address of the service's machine, a public one if possible. Idunn has not tested it from outside. */
   server: z.exactOptional(z.object({ address: z.string(), isPrivate: z.boolean() })),
   warnings: z.array(z.string()),
 });
@@ -73,7 +73,7 @@ export const routeChange = z.object({
   notes: z.array(z.string()),
   /** Those of `notes` that only name an added domain or the new address. */
   addressNotes: z.exactOptional(z.array(z.string())),
-  /** The records of each added name. */
+  /** The result of the DNS lookup for each added name. */
   dns: z.array(dns),
   /** The deployment of the live commit that applies the change. `null` if the change is only saved. */
   deployment: z.object({ transaction: z.string(), operationId: z.string(), ref: z.string() }).nullable(),

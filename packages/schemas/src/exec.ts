@@ -14,9 +14,9 @@ export const execRequest = z.strictObject({
   container: z.exactOptional(word.min(1).max(200)),
   /** Runs the machine's psql on the target's PostgreSQL store. `command` then has its arguments. */
   psql: z.exactOptional(z.literal(true)),
-  /** The same with the client of MySQL or MariaDB. */
+  /** Like `psql`, but runs the client of MySQL or MariaDB. */
   mysql: z.exactOptional(z.literal(true)),
-  /** With either, in a Compose project: runs the server's dump program in place of its client. */
+  /** With `psql` or `mysql` in a Compose project, runs the server's dump program instead of its client. */
   dump: z.exactOptional(z.literal(true)),
   withLease: z.boolean(),
   /** `type` is the value of `TERM`. */

@@ -1,16 +1,16 @@
-// The calls by which the page takes a service that it has added to its first live version.
+// The API calls with which the dashboard takes a newly added service to its first live version.
 import { z } from 'zod';
 import { reasonShape } from './command.ts';
 import { projectGrant } from './project-survey.ts';
 import { tryEvent } from './try.ts';
 import { literalVariable } from './variables.ts';
 
-/** An empty text leaves the choice to Idunn. */
+/** The settings that a correction can change. An empty string leaves the choice to Idunn. */
 const correctable = z.strictObject({
   health: z.exactOptional(z.string().regex(/^(?:\/[!-~]{0,1023})?$/, 'a path that begins with a slash')),
-  /** Of an image. */
+  /** The port in the container. Only for a service that runs an image. */
   containerPort: z.exactOptional(z.string().regex(/^(?:[1-9]\d{0,4})?$/, 'the number of a port')),
-  /** Of a Compose project. */
+  /** The container that serves the website. Only for a Compose project. */
   website: z.exactOptional(z.string().regex(/^[\w.-]{1,128}(?::\d{1,5})?$/, 'a container, such as web or web:3000')),
 });
 
@@ -20,19 +20,22 @@ export const firstDeployment = z.object({
   stage: z.enum(['waiting', 'deploying', 'failed', 'deployed']),
   /** The running deployment, or else the last. */
   transaction: z.string().nullable(),
-  /** While it is deployed: why its last health check failed. */
+  /** Why the service's last health check failed. Set only during a deployment. */
   notReady: z.exactOptional(z.string()),
-  /** `needed`: it has guesses that a trial must confirm. `useful`: a trial may find why its start failed. */
+  /**
+   * Whether to run a trial. `needed` means that the recipe has guesses that a trial must confirm. `useful` means that a
+   * trial may find out why the service failed to start.
+   */
   trial: z.enum(['needed', 'useful']).nullable(),
   /** The settings that a correction can change, with their present values. */
   settings: correctable,
-  /** The variables without a value that the app's error or its compose file names. */
+  /** The variables that have no value, and that the app's error message or its compose file mentions. */
   asked: z.array(z.string()),
   unusedVariables: z.array(z.string()),
   neededGrants: z.array(projectGrant),
   /** The grants that would publish the ports which `compose.other_ports` leaves closed. */
   closedPorts: z.exactOptional(z.array(projectGrant)),
-  /** Of a Compose project: the commit that needs these grants. */
+  /** For a Compose project, the commit that needs these grants. */
   commit: z.string().nullable(),
 });
 export type FirstDeploymentAnswer = z.infer<typeof firstDeployment>;
@@ -55,7 +58,7 @@ const firstTrial = z.object({
   /** The guesses are confirmed, and nothing needs a correction. */
   works: z.boolean(),
   corrections: z.array(z.object({ what: z.string(), change: z.string() })),
-  /** What no correction has mended. */
+  /** The problems that no correction has fixed. */
   findings: z.array(z.object({ what: z.string(), remedy: z.string(), output: z.string() })),
   asked: z.array(z.string()),
   /** The corrected recipe, if the repository has the recipe and so needs a commit. */

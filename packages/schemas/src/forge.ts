@@ -1,3 +1,5 @@
+// The API's shapes for working with a Git forge, such as GitHub or GitLab.
+
 import { z } from 'zod';
 
 /** What a deployment's migration does to the service. `null`: Idunn did not try or measure that. */

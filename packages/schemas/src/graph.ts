@@ -42,7 +42,7 @@ export const relations = z.object({
   /** The admitted commit. */
   commit: z.string().nullable(),
   isDown: z.boolean(),
-  /** The rest of a sentence about the service. `null` if it is Ready. */
+  /** Why the service is not Ready, worded to follow the service's name in a sentence. `null` if it is Ready. */
   whyNotReady: z.string().nullable(),
 });
 

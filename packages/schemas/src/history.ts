@@ -24,7 +24,7 @@ export const history = z.object({
   entries: z.array(historyEntry),
   /** With `brief`: the first line of each commit's message, where it is still known. */
   commitSubjects: z.exactOptional(z.record(z.string(), z.string())),
-  /** With `brief`: the `before` of the next page, or `null` at the history's beginning. */
+  /** Set only with `brief`. Pass it as `before` to get the next page. `null` if there are no older entries. */
   next: z.exactOptional(z.int().nullable()),
 });
 

@@ -5,11 +5,11 @@ const measured = z.number().nullable();
 
 /** What a whole machine used in a span of time. A figure is `null` if it was not measured. */
 const figures = z.object({
-  /** The mean. 100 is all cores. */
+  /** The mean CPU use. 100 means that all cores are busy. */
   cpuPercent: measured,
-  /** The highest reading, without the caches that the kernel can drop. */
+  /** The highest memory use, without the caches that the kernel can drop. */
   memoryBytes: measured,
-  /** The highest reading, of the disk that holds Idunn's state directory. */
+  /** The highest use of the disk that contains Idunn's state directory. */
   diskBytes: measured,
 });
 
@@ -29,10 +29,10 @@ const disk = z.object({
   contents: z.array(
     z.object({
       kind: z.enum(['data', 'backups', 'builds', 'logs', 'images', 'build-cache']),
-      /** `null` for what belongs to Idunn, to several services or to a removed one. */
+      /** The service that owns these files. `null` if they belong to Idunn, to several services or to a removed one. */
       target: z.string().nullable(),
       bytes: z.number(),
-      /** Some of it could not be measured, so it takes at least `bytes`. */
+      /** True if some files could not be measured. `bytes` is then a lower bound. */
       isPartial: z.boolean(),
     }),
   ),

@@ -16,7 +16,7 @@ export const targetMachine = z.object({
 
 /** A machine with an agent. The machines of a region are in `regionAnswer`. */
 export const machineAnswer = targetMachine.omit({ cluster: true }).extend({
-  /** The agent last reported this field and the next. Both are `null` until it first attaches. */
+  /** This field and the next are as the agent last reported them. Both are `null` until the agent first attaches. */
   system: z.string().nullable(),
   agentVersion: z.string().nullable(),
   /** `null` if this daemon has not heard from the agent. */
@@ -67,7 +67,7 @@ export const connectMachineRequest = z.strictObject({
   hostName: z.string().max(253),
   /** The key of the agent that is installed there. */
   publicKey: z.string().min(1).max(200),
-  /** By default, the name under which that agent has joined, or else the host name. */
+  /** The machine's name. It defaults to the name under which this agent has joined before, or else to the host name. */
   name: z.exactOptional(z.string().min(1).max(253)),
   /** Where the agent must dial. By default it tries `reachedAt`, and the daemon's own addresses. */
   address: z.exactOptional(z.strictObject({ host, port: z.exactOptional(z.int().min(1).max(65_535)) })),
@@ -79,7 +79,7 @@ export const connectMachineRequest = z.strictObject({
 export const machineConnection = z.object({
   schema: z.literal('idunn.machine-connection/v1'),
   name: z.string(),
-  /** The agent joins at the first that answers. */
+  /** The daemon's URLs. The agent joins at the first one that answers. */
   urls: z.array(z.string()),
   code: z.string(),
   /** This agent has joined this fleet before. */
@@ -88,9 +88,9 @@ export const machineConnection = z.object({
 
 export const prepareMachinesRequest = z.strictObject({
   services: z.array(z.string().regex(/^[a-z0-9][a-z0-9-]{0,62}$/)).max(1_000),
-  /** The machine is one end of a move, so it must be able to send and to receive their data. */
+  /** The machine is the source or destination of a move, so it must be able to send and receive the services' data. */
   forMove: z.exactOptional(z.literal(true)),
-  /** By default, the machines that their bindings name. */
+  /** The machine to prepare. By default, the machines that the services' bindings name are prepared. */
   machine: z.exactOptional(z.string().max(253)),
 });
 
@@ -106,7 +106,7 @@ export const missingGrants = z.object({
 
 export const unpreparedMachine = z.object({
   name: z.string(),
-  /** `null` if its agent was installed by hand. `command` runs the agent there. */
+  /** Where ssh reaches the machine, or `null` if its agent was installed by hand. `command` runs the agent there. */
   ssh: z.string().nullable(),
   command: z.string(),
   publicKey: z.string(),
@@ -115,7 +115,7 @@ export const unpreparedMachine = z.object({
 
 export const machinePreparation = z.object({
   schema: z.literal('idunn.machine-preparation/v1'),
-  /** Those whose owner must still grant something. */
+  /** The machines whose owner must still grant something. */
   machines: z.array(unpreparedMachine),
 });
 

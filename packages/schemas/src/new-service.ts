@@ -20,7 +20,10 @@ const inContainer = line.regex(
 );
 const wantedServer = z.strictObject({
   kind: z.enum(SERVER_KINDS),
-  /** The variables that lead to it, in place of the usual one. An ending such as _HOST says to what. */
+  /**
+   * The variables through which the app reaches the server, instead of the usual variable. A suffix such as `_HOST`
+   * says which value a variable gets.
+   */
   variables: z.array(literalVariable.shape.name).max(16),
 });
 
@@ -36,7 +39,7 @@ export const serviceWishes = z.strictObject({
   ),
   /** For an https repository or a registry. The token is stored as a secret, and is in no answer. */
   login: z.exactOptional(z.strictObject({ user: z.exactOptional(line), token: z.string().min(1).max(8_192) })),
-  /** The key of an ssh server, from the `detail` of the refusal that showed it beside the `deployKey`. */
+  /** The ssh server's host key. An earlier refusal showed it in its `detail`, next to the `deployKey`. */
   hostKey: z.exactOptional(line.regex(/^[\w-]+ [\w+/=]+$/, 'a public key such as ssh-ed25519 AAAA…')),
   /** Unlike `settings`, these are literal, and reach the program even if its recipe does not ask for them. */
   variables: z.exactOptional(z.array(literalVariable).max(256)),
@@ -90,7 +93,7 @@ export const serviceDraft = z.object({
   /** If `committed` is false, the binding contains the recipe as its fallback. */
   recipe: file.extend({ committed: z.boolean() }),
   binding: file,
-  /** Whether Idunn routes HTTP requests to it. */
+  /** Whether Idunn routes HTTP requests to the service. */
   isWebsite: z.exactOptional(z.boolean()),
   /** For an image that would need `--allow-root`: the fields of `POST /v1/projects` that run it with Compose. */
   asProject: z.exactOptional(z.object({ text: z.string(), website: z.string() })),
@@ -112,13 +115,19 @@ export type ServiceDraft = z.infer<typeof serviceDraft>;
 export const addServerRequest = wantedServer.extend({
   ...reasonShape,
   version: z.exactOptional(z.string().regex(/^\d{1,4}(?:\.\d{1,4}){0,2}$/, 'a version such as 17 or 8.4')),
-  /** For the operator, who creates the server's user and deploys it after `prepare`, then sends `link` or `undo`. */
+  /**
+   * Lets the operator add the server in steps. After `prepare`, the operator creates the server's user and deploys the
+   * server, and then sends `link` or `undo`.
+   */
   operator: z.exactOptional(
     z.strictObject({
       step: z.enum(['prepare', 'link', 'undo']),
       replace: z.boolean(),
       port: z.exactOptional(z.int().min(1).max(65_535)),
-      /** In place of the committed recipe. `found`: the variables that its code reads, for a link named as the kind. */
+      /**
+       * `recipe` is used instead of the committed recipe. `found` lists the variables that the app's code reads, for a
+       * link that is named after the server's kind.
+       */
       tree: z.strictObject({ recipe: z.string(), found: z.record(z.string(), z.string()) }).nullable(),
     }),
   ),
@@ -134,7 +143,7 @@ export const serverAdded = z.object({
   machine: z.exactOptional(z.string()),
   variables: z.array(z.string()),
   notes: z.array(z.string()),
-  /** What the repository must have before the app can be deployed again. */
+  /** The recipe that the repository must contain before the app can be deployed again. */
   recipe: file.nullable(),
   /** The services whose bindings change. */
   changed: z.array(z.string()),
@@ -142,9 +151,12 @@ export const serverAdded = z.object({
   isNew: z.boolean(),
   /** The app has served, and now gets an empty database. */
   startsEmpty: z.boolean(),
-  /** For another major version: the old files, and the services that had a database in them. */
+  /** Set if the major version changes: where the old files are, and which services had a database in them. */
   moved: z.object({ from: z.string(), owners: z.array(z.string()) }).nullable(),
-  /** In a Compose project, `server` is a container, and no step follows. A compose file needs these `lines`. */
+  /**
+   * Set for a Compose project. `server` is then a container, and no further step follows. `lines` must be added to the
+   * compose file.
+   */
   project: z.exactOptional(z.object({ lines: z.array(z.string()), passwordVariable: z.string().nullable() })),
 });
 export type ServerAdded = z.infer<typeof serverAdded>;
@@ -154,10 +166,13 @@ export const serverList = z.object({
   servers: z.array(
     z.object({
       target: z.string(),
-      /** `pending`: the app gets it with its next deployment. `empty`: that must be the one of `startEmpty`. */
+      /**
+       * `pending` means that the app gets the server with its next deployment. `empty` means that this deployment must
+       * be started by the call `startEmpty`.
+       */
       state: z.enum(['adding', 'unlinked', 'pending', 'empty', 'deployed']),
       variables: z.array(z.string()),
-      /** Why adding it failed, if this daemon tried. */
+      /** Why adding the server failed, if this daemon tried to add it. */
       refusal: z.exactOptional(refusal),
     }),
   ),

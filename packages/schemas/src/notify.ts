@@ -17,9 +17,9 @@ export const notifyChannels = z.object({
     z.object({
       name: z.string(),
       kind: z.enum([...channelKind.options, 'command']),
-      /** Only an edit of fleet.toml changes or removes it. */
+      /** The channel is defined in fleet.toml, so only an edit of that file changes or removes it. */
       isInFleetFile: z.exactOptional(z.literal(true)),
-      /** Without the secret parts. */
+      /** The channel's address, without its secret parts. */
       address: z.string(),
       deployments: z.boolean(),
       waiting: z.int(),

@@ -23,7 +23,10 @@ const storedBackup = z.object({
   /** The fleet's folder, and the folder of the machine that uploaded the backup. */
   source: z.string(),
   takenAt: instant,
-  /** By the object store's clock. Set only if it is before `takenAt`, because the machine's clock was ahead. */
+  /**
+   * The upload time by the object store's clock. Set only if it is before `takenAt`, which happens if the machine's
+   * clock was ahead.
+   */
   uploadedAt: z.exactOptional(instant),
   bytes: z.int(),
 });
@@ -68,9 +71,9 @@ export const offsiteRestore = z.object({
 /** What the loss of a service's machine would cost now. The entry of an app covers its parts. */
 export const possibleLoss = z.object({
   kind: z.enum(['since', 'everything', 'unknown']),
-  /** With `since`: the bucket holds every write from before this time. */
+  /** For the kind `since`: the bucket contains every write from before this time. */
   since: instant.nullable(),
-  /** With the other kinds: why. */
+  /** For the kinds `everything` and `unknown`: why all data would be lost, or why the loss is unknown. */
   reason: z.string().nullable(),
 });
 
@@ -133,13 +136,16 @@ export interface TargetRecovery {
   /** The remote machine that the target's binding names. */
   readonly machine: string | null;
   readonly isInRegion: boolean;
-  /** Its state has a PostgreSQL database, whose server may have outlived the machine. */
+  /** The target's state has a PostgreSQL database, whose server may have outlived the lost machine. */
   readonly hasDatabase?: true;
-  /** It is a server that Idunn runs. `store`: its data is in the backups of its apps, so it starts empty. */
+  /**
+   * Set if the target is a server that Idunn runs. A `store` server starts empty, because its data is in its apps'
+   * backups.
+   */
   readonly server?: 'store' | 'snapshot';
-  /** The server of Idunn's own that its database is in. */
+  /** The server that contains the target's database, if Idunn runs that server. */
   readonly databaseIn?: string;
-  /** The other services whose database it may write to. It starts only once their data is back. */
+  /** The other services whose database this target may write to. It starts only once their data is restored. */
   readonly needsDataOf?: readonly string[];
   /** `isClaimed`: the root holds a state that Idunn has owned. */
   readonly state: { readonly root: string; readonly isClaimed: boolean; readonly backup: StoredBackup | null } | null;

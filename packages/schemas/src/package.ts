@@ -24,11 +24,11 @@ export const packageAnswer = z.object({
   repository: z.string(),
   tag: z.string().nullable(),
   digest,
-  /** As the package itself claims. Only a deployment checks who signed the claim. */
+  /** The build that the package claims to contain. Only a deployment checks who signed that claim. */
   build: digest,
   commit: z.string(),
   tenant: z.string().nullable(),
-  /** The CPUs that it runs on. Empty if it names none, and missing before 0.2.0. */
+  /** The CPU architectures that the package runs on. Empty if it names none. Versions before 0.2.0 omit the field. */
   architectures: z.array(z.string()).optional(),
   referrers: z.int(),
   /** The size of the packed artifacts. */

@@ -8,7 +8,7 @@ const personName = z
   .normalize()
   .regex(/^[\p{L}\p{M}\p{N}._@+'’ -]{1,64}$/u, 'up to 64 letters, digits, spaces and ._@+-');
 const role = z.enum(['viewer', 'developer', 'admin']);
-/** `null`: all services, also later ones. */
+/** The services that a person's role covers. `null` means all services, including those that are added later. */
 const services = z.array(name).min(1, 'choose at least one').max(64).nullable();
 
 export const person = z.object({
@@ -42,7 +42,7 @@ export const personLink = z.object({
   expiresAt: instant,
 });
 
-/** With the secret of an invitation, the browser creates a passkey. Without, it uses one. */
+/** With an invitation's secret, the browser creates a new passkey. Without it, the browser uses an existing passkey. */
 export const challengeRequest = z.strictObject({ invitation: z.exactOptional(z.string().max(256)) });
 /** `options` and `credential` are the JSON forms that WebAuthn defines. */
 export const passkeyChallenge = z.object({ options: z.unknown(), person: person.nullable() });

@@ -57,17 +57,19 @@ export const plan = z.object({
   artifacts: z.array(artifact),
   launch,
   health,
-  /** `null`: a process that hangs is an incident and is left alone. */
+  /**
+   * The rules for automatic restarts. If `failedAfterMs` is `null`, a hung process opens an incident and keeps running.
+   */
   continuity: z.object({
     failedAfterMs: z.number().nullable(),
     immediateRestarts: z.exactOptional(z.int()),
     backoffMs: z.exactOptional(z.number()),
     maxBackoffMs: z.exactOptional(z.number()),
   }),
-  /** The steward whose separate freeze also holds this deployment. */
+  /** The steward, a second person whose own freeze also blocks this deployment. */
   steward: steward.nullable(),
   tenant: z.exactOptional(z.string()),
-  /** By kind, the service's folders in the roots that its binding names. */
+  /** The service's folder in each root that its binding names, keyed by the kind of root. */
   roots: z.exactOptional(z.record(z.string(), z.string())),
   state: state.nullable(),
   /**
@@ -92,7 +94,7 @@ export const plan = z.object({
       requiresUndo: z.exactOptional(z.literal(true)),
     }),
   ),
-  /** Set only for a gated start: the trial run on a copy of the state before the fence. */
+  /** Set only for a gated start: the rehearsal, which runs on a copy of the state before the fence. */
   rehearsal: rehearsal.nullable(),
   route: route.nullable(),
   capabilities: z.array(capability),
@@ -113,7 +115,10 @@ export const plan = z.object({
   stagingOf: z.exactOptional(z.string()),
   /** The transaction of the last `up --no-cache`. */
   cacheClearedBy: z.exactOptional(z.string()),
-  /** In a rollback under other domains: the earlier release, whose files are used without a build. */
+  /**
+   * Set for a rollback after the domains have changed. It names the earlier release, whose files are used without a
+   * build.
+   */
   filesFrom: z.exactOptional(digest),
   /** The build of a staging service, whose files are used without a build. */
   promoted: z.exactOptional(z.object({ from: z.string(), build: digest })),
@@ -150,11 +155,13 @@ export const plan = z.object({
   replicas: z.exactOptional(z.int()),
   /** The service takes part in a region. `filesEveryMs: null`: its files are copied continuously. */
   region: z.exactOptional(region),
-  /** How long a request may wait for this deployment, and its rehearsal may take. Only a preview has it. */
+  /**
+   * How long a request may wait for this deployment, and how long its rehearsal may take. Set only in a plan preview.
+   */
   waits: z.exactOptional(z.object({ holdMs: z.number().nullable(), rehearsalMs: z.number().nullable() })),
-  /** Input that may not mean what its author thinks. Set only in a preview, and only if there is any. */
+  /** Warnings about input that may not mean what its author thinks. Set only in a plan preview that has any. */
   warnings: z.exactOptional(z.array(z.string())),
-  /** The next run times of each job and of the backups. Set only in a preview, and only if there is a schedule. */
+  /** The next run times of each job and of the backups. Set only in a plan preview, and only if there is a schedule. */
   upcoming: z.exactOptional(
     z.array(
       z.object({
@@ -183,9 +190,9 @@ export const plan = z.object({
       refusal: refusal.nullable(),
     }),
   ),
-  /** The first line of the commit's message. Set only in a preview. */
+  /** The first line of the commit's message. Set only in a plan preview. */
   commitSubject: z.exactOptional(z.string()),
-  /** How the plan differs from the admitted release. Set only in a preview, and not part of the recorded plan. */
+  /** How the plan differs from the admitted release. Set only in a plan preview, and never in the recorded plan. */
   difference: z.exactOptional(
     z.object({
       release: digest,

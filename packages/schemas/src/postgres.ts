@@ -12,9 +12,9 @@ export const postgresCheck = z.object({
   database: z.string(),
   /** The name of the secret that holds Idunn's URL. */
   secret: z.string(),
-  /** `external`: the binding takes it from a file or a command. */
+  /** Where Idunn's URL comes from. `external` means that the binding takes it from a file or a command. */
   url: z.enum(['missing', 'stored', 'external']),
-  /** Set if the URL is one that `setup` stores: the port of that server on loopback. */
+  /** The server's port on loopback. Set only if the URL is one that `idunn setup` stores. */
   localPort: z.exactOptional(z.int()),
   checks: z.array(doctorCheck),
 });

@@ -26,17 +26,17 @@ export const preview = z.object({
   pull: z.number().nullable(),
   url: z.string(),
   state: z.enum(['deploying', 'live', 'asleep', 'unhealthy', 'down', 'failed', 'removing']),
-  /** The commit that it should serve, and the one that it does. */
+  /** `commit` is the commit that the preview should serve, and `liveCommit` the one that it serves now. */
   commit: z.string(),
   liveCommit: z.string().nullable(),
   expiresAt: z.string(),
   data: previewData.nullable(),
   migration: migration.nullable(),
-  /** What it lacks of the service's settings. */
+  /** Notes on the service's settings that the preview does not get. */
   notes: z.array(z.string()).readonly(),
-  /** What Idunn is doing for it now. */
+  /** What Idunn is doing for the preview now. */
   step: z.string().nullable(),
-  /** Its latest deployment, or that of one of its parts. */
+  /** The latest deployment of the preview or of one of its parts. */
   deployment: z.object({ target: z.string(), transaction: z.string() }).nullable(),
   failure: refusal.nullable(),
 });

@@ -28,7 +28,9 @@ export const incarnation = z.object({
     })
     .nullable(),
   ready: z.object({ receipt: z.string(), observedAt: instant }).nullable(),
-  /** Required providers that are not Ready. With any, the receipt in `ready` does not make this one Ready. */
+  /**
+   * The required providers that are not Ready. If there are any, this incarnation is not Ready, even with a receipt.
+   */
   blockedBy: z.exactOptional(z.array(z.string())),
   disagreements: z.array(z.object({ code: z.string(), detail: z.string() })),
 });

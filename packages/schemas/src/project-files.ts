@@ -11,7 +11,7 @@ const text = z.string().min(1).max(262_144);
 const storedFile = z.object({ path: z.string(), mode: z.enum(['100644', '100755', '120000']), id: z.string() });
 export type StoredFile = z.infer<typeof storedFile>;
 
-/** The newest version, which need not be the live one. */
+/** The newest stored version of the project's files, which need not be the live version. */
 export const storedProject = z.object({
   schema: z.literal('idunn.stored-project/v1'),
   target: z.string(),
@@ -20,9 +20,9 @@ export const storedProject = z.object({
   files: z.array(storedFile),
   /** The compose files, or else the Dockerfile. */
   texts: z.array(z.object({ path: z.string(), text: z.string() })),
-  /** The files that the binding names. Without any, Idunn takes those that Compose would take. */
+  /** The compose files that the binding names. If it names none, Idunn uses Compose's default files. */
   namedFiles: z.array(z.string()),
-  /** The grants that reach the machine. With any, the page cannot edit the files. */
+  /** The project's grants that give access to the machine. If there are any, the dashboard cannot edit the files. */
   machineGrants: z.array(z.string()),
 });
 export type StoredProject = z.infer<typeof storedProject>;
@@ -41,15 +41,17 @@ export const pasteProjectRequest = z
     target: z.string().max(128),
     /** The compose file. */
     text: text.optional(),
-    /** In place of `text`. Its `files` are one of the choices that a look at the repository gave. */
+    /**
+     * A repository to use instead of `text`. Its `files` must be one of the `choices` that `lookAtRepository` returned.
+     */
     repository: repositoryWishes.extend({ files: z.array(z.string().max(1_024)).max(16) }).optional(),
     variables: z.array(literalVariable).max(256).optional(),
     health: z.string().max(1_024).optional(),
     /** The text of a .env file. */
     envText: text.optional(),
-    /** `SERVICE:PORT`, or `none`. The default is the likeliest. */
+    /** The website, as `SERVICE:PORT` or `none`. By default, Idunn chooses the most likely one. */
     website: z.string().min(1).max(256).optional(),
-    /** Adds the service, with the grant `root` and no other. Without this, nothing is kept. */
+    /** If true, the service is added, with `root` as its only grant. Otherwise the project is only checked. */
     adds: z.boolean().optional(),
   })
   .refine((one) => (one.text === undefined) !== (one.repository === undefined), 'either text or repository');
@@ -59,7 +61,7 @@ export const pastedProject = z.object({
   schema: z.literal('idunn.pasted-project/v1'),
   target: z.string(),
   website: z.string().nullable(),
-  /** Its `neededGrants` are those beside `root`. */
+  /** The survey's `neededGrants` leave out `root`. */
   survey: projectSurvey,
 });
 export type PastedProject = z.infer<typeof pastedProject>;

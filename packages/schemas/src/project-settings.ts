@@ -6,7 +6,7 @@ import { untrackedFile } from './plan/project.ts';
 const word = z.string().min(1).max(1_024);
 const words = z.array(word).max(256);
 
-/** Which files of a commit make up the project. With neither, those that Compose would take. */
+/** Which files of a commit make up the project. If both fields are omitted, Compose's default files are used. */
 const files = { files: words.optional(), dockerfile: word.optional() };
 
 /** Only this commit and its descendants are ever deployed. */
@@ -21,7 +21,7 @@ export const draftProjectRequest = z.strictObject({
 });
 export type DraftProjectRequest = z.infer<typeof draftProjectRequest>;
 
-/** What is left out stays as it is. */
+/** Changes a project's binding. An omitted field keeps its value. */
 export const changeProjectRequest = z.strictObject({
   ...reasonShape,
   ...files,
@@ -30,13 +30,13 @@ export const changeProjectRequest = z.strictObject({
   /** `SERVICE:PORT`, or the service alone. */
   website: word.optional(),
   health: word.optional(),
-  /** A time of day, as in the binding. `null` ends the updates. */
+  /** The time of day at which image tags are checked for updates, as in the binding. `null` turns the updates off. */
   followTags: word.nullable().optional(),
-  /** The project of plain Compose to take over; `null` for none. */
+  /** An existing Compose project, run without Idunn, to take over. `null` means none. */
   takeOver: word.nullable().optional(),
-  /** Added to those of the binding. */
+  /** Grants to add to the binding. */
   grants: words.optional(),
-  /** Added to those of the binding, by their path in the repository. */
+  /** Untracked files to add to the binding, by their path in the repository. */
   untracked: z.record(word, untrackedFile).optional(),
   route: z
     .strictObject({
@@ -60,7 +60,7 @@ export const projectSettings = z.object({
   /** The binding's path on the daemon's machine. */
   file: z.string(),
   machine: z.exactOptional(z.string()),
-  /** The Git server that its commits come from. */
+  /** The Git server that the project's commits come from. */
   origin: z.exactOptional(z.string()),
   website: z.string().nullable(),
   listen: z.object({ host: z.string(), port: z.int() }).nullable(),

@@ -1,9 +1,9 @@
 import { z } from 'zod';
 import { projectService } from './plan/project.ts';
 
-/** Something that reaches the machine, and so needs a line in the binding (I11). */
+/** Access to the machine that a project asks for, and that the binding must therefore grant (I11). */
 export const projectGrant = z.object({
-  /** As in `compose.grants`, and after `idunn up --grant`. */
+  /** The grant, as it is written in `compose.grants` or passed to `idunn up --grant`. */
   grant: z.string(),
   /** A narrower grant that also lets the project run, such as the same port on loopback only. */
   narrower: z.exactOptional(z.string()),
@@ -13,7 +13,10 @@ export const projectGrant = z.object({
 
 export const surveyedService = z.object({
   ...projectService.shape,
-  /** Its published and exposed ports, in the order of the file. `published` is `null` if it is only exposed. */
+  /**
+   * The service's published and exposed ports, in the file's order. `published` is `null` for a port that is only
+   * exposed.
+   */
   ports: z.array(
     z.object({ port: z.int(), protocol: z.enum(['tcp', 'udp']), host: z.string(), published: z.int().nullable() }),
   ),
@@ -27,13 +30,13 @@ export const projectSurvey = z.object({
   /** The compose files that were read, or else the Dockerfile. */
   files: z.array(z.string()),
   /**
-   * The variables that the files use without a default, and that have no value. Without a `required` one, Compose
-   * reads nothing.
+   * The variables that the files use without a default, and that have no value. While a `required` variable is unset,
+   * Compose cannot read the project.
    */
   unsetVariables: z.array(z.object({ name: z.string(), required: z.boolean() })),
   /** The variables of the binding that certainly reach no container and no build. */
   unusedVariables: z.exactOptional(z.array(z.string())),
-  /** The containers' variables that the files fill from variables of other names, each with those names. */
+  /** Maps a container's variable to the differently named variables from which the compose files fill it. */
   renamedVariables: z.exactOptional(z.record(z.string(), z.array(z.string()))),
   /** The files that the project needs, that Git does not track, and that the binding does not provide. */
   missingFiles: z.array(z.object({ path: z.string(), use: z.enum(['env_file', 'secret', 'config']) })),
@@ -47,11 +50,17 @@ export const projectSurvey = z.object({
   neededGrants: z.array(projectGrant),
   /** The grants that would publish the ports which `compose.other_ports` leaves closed. */
   closedPorts: z.exactOptional(z.array(projectGrant)),
-  /** Only for a template of Coolify's: its websites, the likeliest first, and the secrets that Idunn will generate. */
+  /**
+   * Set only for a Coolify template. It lists the possible websites, the most likely first, and the secrets that Idunn
+   * will generate.
+   */
   template: z.exactOptional(z.object({ websites: z.array(z.string()), generated: z.array(z.string()) })),
-  /** Such as sources that are mounted, or a development server. */
+  /** Warnings about the project, for example that it mounts its source code or runs a development server. */
   warnings: z.array(z.string()),
-  /** The projects of plain Compose on the machine that have this one's name or services, the likeliest first. */
+  /**
+   * The Compose projects that run on the machine without Idunn and have this project's name or services. The most
+   * likely match comes first.
+   */
   plainProjects: z.exactOptional(
     z.array(
       z.object({

@@ -25,7 +25,7 @@ export const pushes = z.object({
   commits: z.array(commit),
   /** False if commits arrive only by a push. */
   hasOrigin: z.boolean().optional(),
-  /** Only for a Compose project. `draft`: `idunn up` has not finished asking about it. */
+  /** Set only for a Compose project. `draft` means that `idunn up` has not finished its questions about the project. */
   project: z.enum(['draft', 'complete']).optional(),
   /** The project's files come from a plain folder or from the page. */
   hasNoRepository: z.literal(true).optional(),

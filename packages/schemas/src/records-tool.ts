@@ -1,3 +1,5 @@
+// The requests and results of fleet maintenance: upgrades of Idunn, backups of the fleet, and recovery.
+
 import { z } from 'zod';
 import { reasonShape } from './command.ts';
 import { digest, instant, refusal } from './common.ts';
@@ -35,8 +37,9 @@ export const maintenanceRequest = z.discriminatedUnion('kind', [
 ]);
 
 /**
- * What the new version does differently for one service. `refused`: it would not deploy the live commit again.
- * `warning`: it accepts doubtful input. `unchecked`: it could not tell, with `service` `null` for the whole fleet.
+ * What a new version of Idunn does differently for one service. `refused` means that it would not deploy the live
+ * commit again, `warning` that it accepts doubtful input, and `unchecked` that it could not tell. `service` is `null`
+ * if the whole fleet is unchecked.
  */
 const serviceChange = z.object({
   service: z.string().nullable(),
@@ -128,7 +131,7 @@ export interface FleetCheck {
   readonly inRoots?: readonly string[];
   /** The targets whose live image is sealed by its layers. Absent if the version could not load it. */
   readonly inLayers?: readonly string[];
-  /** What the fleet uses that 0.2.0 would get wrong, each with its way out. Absent in that version and before. */
+  /** The features in use that Idunn 0.2.0 would mishandle, each with a remedy. Versions up to 0.2.0 omit this field. */
   readonly newerUses?: readonly { readonly what: string; readonly remedy: string }[];
 }
 

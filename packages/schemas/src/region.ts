@@ -83,7 +83,7 @@ export const regionAnswer = z.object({
   troubles: z.array(z.object({ subject: z.string(), code: z.string(), detail: z.string() })),
 });
 
-/** With the `address` `auto`, the daemon finds its own. */
+/** The fields with which a machine enters a region. If `address` is `auto`, the daemon finds its own address. */
 const entering = { address: name, machine: z.exactOptional(name), caFile: z.exactOptional(z.string().max(4_096)) };
 export const bucketCredentials = z.union([
   z.literal('instance-role'),
@@ -113,7 +113,9 @@ export const regionRequest = z.discriminatedUnion('action', [
   z.strictObject({ action: z.literal('end-facts'), machine: name }),
   z.strictObject({ action: z.literal('ended'), machine: name, runs: z.array(name), beat: name.nullable(), ...why }),
   z.strictObject({ action: z.literal('leave'), machine: name.nullable(), ...why }),
-  /** `service`: `null` for the fleet's freeze. `onlyHere`: this machine asks no other. */
+  /**
+   * `service` is `null` for a freeze of the whole fleet. With `onlyHere`, this machine does not ask the other members.
+   */
   z.strictObject({
     action: z.literal('confirm-freeze'),
     service: name.nullable(),
@@ -139,7 +141,7 @@ export const regionJoined = z.object({
   /** The fleet.toml that now contains `[region]`. */
   file: z.string(),
   tested: z.object({ writers: z.int(), rounds: z.int() }),
-  /** Only `init` returns it. */
+  /** The code with which other machines join. Only the action `init` returns it. */
   code: maybeText,
 });
 

@@ -1,3 +1,5 @@
+// The API's shapes for the lifecycle of a build: whether it is admitted, retired or revoked, and which targets use it.
+
 import { z } from 'zod';
 import { expectShape, reasonShape } from './command.ts';
 import { digest, instant, refusal } from './common.ts';

@@ -17,7 +17,10 @@ export const releases = z.object({
       incarnation: incarnationKey,
       /** Set only for a static release. */
       directory: z.exactOptional(z.string()),
-      /** A rollback that names no release goes to `previous`. `down` served until the target was taken down. */
+      /**
+       * A rollback that names no release goes to the `previous` release. The `down` release served until the target was
+       * taken down.
+       */
       role: z.enum(['admitted', 'down', 'previous', 'earlier']),
       /** Omitted while the build is admitted. */
       state: z.exactOptional(lifeState),

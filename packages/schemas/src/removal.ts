@@ -9,11 +9,11 @@ export const removal = z.object({
   deleteState: z.boolean(),
   /** The files and directories of the target's state, which `deleteState` deletes. */
   stores: z.array(z.string()),
-  /** The name of its database. `deleteState` drops it, and otherwise it stays. */
+  /** The name of the target's database, which is dropped only with `deleteState`. */
   database: z.exactOptional(z.string()),
   /** The kind of that database's server. */
   server: z.exactOptional(z.enum(SERVER_STORE_KINDS)),
-  /** The generated secrets that stay, because the data that stays needs them. */
+  /** The generated secrets that are kept, because the remaining data needs them. */
   keptSecrets: z.exactOptional(z.array(z.string())),
   leaves: z.array(
     z.object({

@@ -1,3 +1,5 @@
+// The API's shapes for a sealed release: its record, its running process, and the result of verifying both.
+
 import { z } from 'zod';
 import { digest, incarnationKey, instant } from './common.ts';
 import { plan } from './plan.ts';

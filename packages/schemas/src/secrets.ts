@@ -14,7 +14,7 @@ export const setSecretsRequest = z.strictObject({
     .array(z.strictObject({ name, value }))
     .min(1)
     .refine((all) => new Set(all.map((one) => one.name)).size === all.length, 'a name is given twice'),
-  /** Refuses a name that has no value yet. */
+  /** If true, only existing secrets may be set, and a name without a stored value is refused. */
   existing: z.boolean().optional(),
 });
 export type SetSecretsRequest = z.infer<typeof setSecretsRequest>;

@@ -8,7 +8,7 @@ export const serviceMoveRequest = z.strictObject({
   machine: name,
   /** If the old machine is lost: for each service with data, a backup on the daemon's machine. */
   backups: z.exactOptional(z.record(name, z.string().startsWith('/').max(4_096))),
-  /** Only answer what would move. */
+  /** Only reports what would move, and changes nothing. */
   dryRun: z.exactOptional(z.literal(true)),
 });
 export type ServiceMoveRequest = z.infer<typeof serviceMoveRequest>;
@@ -21,7 +21,10 @@ export const serviceMove = z.object({
   services: z.array(z.string()),
   from: z.string(),
   to: z.string(),
-  /** `returned`: the move failed, and the app runs where it did. `stuck`: it failed, and the app may be down. */
+  /**
+   * `returned` means that the move failed and the app runs on its old machine. `stuck` means that the move failed and
+   * the app may be down.
+   */
   state: z.enum(['planned', 'unchanged', 'moving', 'returning', 'moved', 'returned', 'stuck']),
   since: instant,
   /** The steps that have begun, in words. */

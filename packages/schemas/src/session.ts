@@ -47,7 +47,7 @@ export const dashboardDomain = z.object({
   /** What DNS says of the name, in sentences. */
   dns: z.string().nullable(),
   certificate: certificateAnswer.nullable(),
-  /** Why the router does not serve it. */
+  /** Why the router does not serve the dashboard's domain. */
   problem: refusal.nullable(),
 });
 

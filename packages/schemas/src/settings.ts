@@ -1,4 +1,4 @@
-// The calls of the tab "Settings", and those of `idunn edit`. Only the latter carry the text of a binding.
+// The API calls of the dashboard's Settings tab and of `idunn edit`. Only `idunn edit` transfers a binding's text.
 import { z } from 'zod';
 import { reasonShape } from './command.ts';
 import { refusal } from './common.ts';
@@ -19,7 +19,7 @@ const previews = z.strictObject({
   max: z.int(),
   data: z.enum(['empty', 'copy']),
   seed: words,
-  /** `false`: a copy needs no scrub. */
+  /** The command that scrubs copied data. `false` declares that the copy needs no scrubbing. */
   scrub: z.union([words, z.literal(false)]),
   neutralise: z.array(z.strictObject({ what: text, statement: text })).max(100),
   uploads: z.boolean(),
@@ -41,11 +41,11 @@ export type SettingsSection = z.infer<typeof section>;
 export const serviceSettings = z.object({
   schema: z.literal('idunn.settings/v1'),
   target: z.string(),
-  /** Identifies the binding's text. A change must name it. */
+  /** Identifies the binding's text. A request for a change must include this digest. */
   digest: z.string(),
   /** The sections that this kind of service has. */
   sections: z.array(section),
-  /** Why the page cannot change a section now, or `offsite`. */
+  /** Why the dashboard cannot change a setting now. The key is a section's name, or `offsite`. */
   locked: z.record(z.string(), z.string()),
   repository: z.object({ origin: z.string(), branch: z.string() }).nullable(),
   deployOnPush: z.boolean(),
@@ -62,7 +62,7 @@ export const serviceSettings = z.object({
   compress: z.boolean(),
   /** The agent of the service's machine has refused `compress`, or another newer setting of the router. */
   isAgentTooOld: z.boolean(),
-  /** `null` unless it is a Compose project. */
+  /** The project's grants. `null` unless the service is a Compose project. */
   grants: z.array(z.string()).nullable(),
 });
 export type ServiceSettings = z.infer<typeof serviceSettings>;
@@ -70,7 +70,7 @@ export type ServiceSettings = z.infer<typeof serviceSettings>;
 /** With `dryRun`, the daemon only answers what the change would do. */
 const edit = { ...reasonShape, digest: z.string().max(128), dryRun: z.boolean().optional() };
 
-/** What is left out stays as it is. */
+/** Changes a service's settings. An omitted field keeps its value. */
 export const changeSettingsRequest = z.strictObject({
   ...edit,
   repository: serviceWishes.pick({ origin: true, branch: true, login: true, hostKey: true }).optional(),

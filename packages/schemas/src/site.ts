@@ -1,7 +1,10 @@
 import { z } from 'zod';
 import { instant } from './common.ts';
 
-/** `previous`: the directory that the link named before. `carried`: the digest of the site file that was copied. */
+/**
+ * One switch of a static site's symlink. `previous` is the directory that the link named before. `carried` is the
+ * digest of the operator's file that was copied next to the site.
+ */
 export const flip = z.object({
   directory: z.string(),
   previous: z.string().nullable(),

@@ -6,9 +6,9 @@ import { state } from './plan/state.ts';
 export const stagingRequest = z.strictObject({
   ...reasonShape,
   action: z.enum(['add', 'promote', 'copy']),
-  /** The environment. Its service is SERVICE-NAME. */
+  /** The name of the environment. Its service is called SERVICE-NAME. */
   name: z.string().regex(/^[a-z0-9](?:[a-z0-9-]{0,47}[a-z0-9])?$/),
-  /** For `add`. It defaults to production's. */
+  /** For `add`: the machine that runs the staging service. It defaults to production's machine. */
   machine: z.string().min(1).max(255).optional(),
   /** For `promote`: the commit that the caller saw in staging. */
   commit: z.string().max(64).optional(),

@@ -57,14 +57,14 @@ export const targetStatus = z.object({
   health: targetHealth,
   /**
    * Set while most requests fail, the health check has failed for a minute, a worker keeps dying, or a Redis refuses
-   * writes. People are then shown this `health`.
+   * writes. Users then see the symptom's `health` instead of the target's.
    */
   symptom: z.exactOptional(z.object({ health: z.enum(['degraded', 'unhealthy']), detail: z.string() })),
-  /** Its health kind is `process`, so `healthy` means only that it runs. People are shown that word. */
+  /** The target's health kind is `process`, so `healthy` means only that it runs. Users are told only that. */
   hasNoCheck: z.exactOptional(z.literal(true)),
-  /** Only in the status of one target that is up. */
+  /** The usage in the last hour. Set only if the status was requested for this one target, and the target is up. */
   lastHour: z.exactOptional(usageFigures),
-  /** Only in the status of one target: what it writes outside its stores, or fails to. */
+  /** The target's writes outside its stores, including failed ones. Set only in the status of a single target. */
   writes: z.exactOptional(z.array(z.object({ detail: z.string(), remedy: z.string() }))),
   /**
    * The URL for clients. Omitted while nothing is routed. The host is `0.0.0.0` or `[::]` if the route listens on every
@@ -75,19 +75,22 @@ export const targetStatus = z.object({
   commitSubject: z.exactOptional(z.string()),
   /** The source is an image: a revision is its digest, and `commitSubject` its name and tag. */
   isImage: z.exactOptional(z.literal(true)),
-  /** The app that it is a server or sibling of. */
+  /** The app to which this target belongs, as a server or a sibling service. */
   partOf: z.exactOptional(z.string()),
-  /** Another app uses this part too, so a role for its own app does not cover it. */
+  /** Another app uses this part too, so a person's role for the part's own app does not cover the part. */
   isShared: z.exactOptional(z.literal(true)),
-  /** Only for a database server. `backedUpWith` is the service whose backups take its data along. */
+  /** Set only for a database server. `backedUpWith` is the service whose backups include the server's data. */
   server: z.exactOptional(z.object({ kind: z.string(), backedUpWith: z.string().nullable() })),
-  /** The service that it is a preview of, or a part of such a preview. */
+  /** The original service, if this target is a preview or a part of a preview. */
   previewOf: z.exactOptional(z.string()),
   stagingOf: z.exactOptional(z.string()),
   allowsPreviews: z.exactOptional(z.literal(true)),
   /** A Compose project whose files come from a plain folder or from the page. */
   hasNoRepository: z.exactOptional(z.literal(true)),
-  /** An app's parts. `server` is the kind of a server. `sharesSource`: it is built from the app's own branch. */
+  /**
+   * An app's parts. `server` is the part's kind if it is a server. `sharesSource` means that the part is built from the
+   * app's own branch.
+   */
   parts: z.exactOptional(
     z.array(
       z.object({
@@ -99,7 +102,7 @@ export const targetStatus = z.object({
   ),
   /** Omitted for a target on the daemon's own machine. */
   machine: z.exactOptional(targetMachine),
-  /** Set while its app moves between the daemon's machine and agents. */
+  /** Set while the target's app moves to another machine of the fleet. */
   move: z.exactOptional(serviceMove),
   /** Set while `idunn adopt` is neither finished nor undone. `next` is the command to run next. */
   adoption: z.exactOptional(z.object({ unit: z.string(), phase: z.string(), next: z.string() })),
@@ -133,9 +136,9 @@ export const targetStatus = z.object({
       advice: z.exactOptional(z.object({ reason: z.string(), remedy: z.string() })),
     }),
   ),
-  /** The last trial of the newest backup. */
+  /** The last test restore of the newest backup. */
   backupTrial: z.exactOptional(backupTrial),
-  /** Absent without data, for a preview, and in a region. */
+  /** What losing the machine would cost. Omitted for a service without data, for a preview, and in a region. */
   possibleLoss: z.exactOptional(possibleLoss),
   /** The watch of the latest deployment. Omitted for a static site. */
   watch: z.exactOptional(deploymentWatch),
@@ -179,11 +182,11 @@ export const targetStatus = z.object({
     .object({ epoch: z.int(), activation: z.string().nullable(), state: z.enum(['held', 'revoked', 'none']) })
     .nullable(),
   /**
-   * The target's PostgreSQL store. With `overlap`, two builds may write during a deployment. `hasFiles`: it has other
-   * stores too, which rules that out unless `files.sharedWriters` is set.
+   * The target's PostgreSQL store. With `overlap`, two builds may write during a deployment. `hasFiles` means that the
+   * target has other stores too, which rules out an overlap unless `files.sharedWriters` is set.
    */
   postgres: z.exactOptional(z.object({ database: z.string(), overlap: z.boolean(), hasFiles: z.boolean() })),
-  /** The same for a MySQL store, which never overlaps. */
+  /** Like `postgres`, for a MySQL store. Two builds never write to such a store at once. */
   mysql: z.exactOptional(z.object({ database: z.string(), overlap: z.boolean(), hasFiles: z.boolean() })),
   /**
    * The SQLite and file stores of an unmodified program. With `sharedWriters`, two builds may write to them during a
@@ -260,7 +263,7 @@ export const targetStatus = z.object({
       })
       .nullable(),
   ),
-  /** Set if that request ended in a failure. */
+  /** Set if the request in `asked` failed. */
   failed: z.exactOptional(z.object({ transaction: z.string(), at: instant, refusal })),
   transaction: transaction.nullable(),
   queued: z.array(z.object({ transaction: z.string(), actor: z.string(), since: instant })),

@@ -1,7 +1,7 @@
 import { z } from 'zod';
 import { instant } from './common.ts';
 
-/** One value for each step of the last hour, oldest first. `null` was not measured. */
+/** One value for each step of the last hour, oldest first. A value is `null` if it was not measured. */
 const series = z.array(z.number().nullable());
 
 /** A deployment or rollback, in the words of the timeline. */
@@ -29,7 +29,7 @@ const serviceSummary = z.object({
 export const summaries = z.object({
   schema: z.literal('idunn.summaries/v1'),
   stepMs: z.int(),
-  /** It leaves out a service that the caller cannot see, or whose home does not answer. */
+  /** A service is left out if the caller may not see it, or if its home does not answer. */
   services: z.array(serviceSummary),
 });
 

@@ -10,7 +10,7 @@ export const migrationAnswer = z.object({
   reversible: z.boolean(),
   /** Only the recipe's release command runs. */
   releaseCommand: z.exactOptional(z.literal(true)),
-  /** That command changed nothing on the copy, so it did not run on the live data. */
+  /** The release command changed nothing in the rehearsal, so it did not run on the live data. */
   commandSkipped: z.exactOptional(z.literal(true)),
   step: z.string(),
   expectedGapMs: z.number().nullable(),
@@ -37,18 +37,18 @@ export const migrationAnswer = z.object({
       /** Why two builds cannot share the files this time, although the binding allows it. */
       unshared: z.exactOptional(z.string()),
       untried: z.exactOptional(z.string()),
-      /** Only for a Compose project. `leftOut` then names containers, and `changes` what was written. */
+      /** Set only for a Compose project. `leftOut` then names containers, and `changes` lists what was written. */
       containers: z.exactOptional(
         z.object({
           /** The services whose containers the deployment replaces or adds. */
           replaced: z.array(z.string()),
-          /** The changed containers that the trial left out. */
+          /** The changed containers that the rehearsal left out. */
           missed: z.exactOptional(z.array(z.string())),
-          /** What the trial could not show. */
+          /** What the rehearsal could not show. */
           notes: z.array(z.string()),
-          /** The old version worked on the copy after the new one had. */
+          /** The old version still worked on the copy after the new version had run on it. */
           hasOldSurvived: z.boolean(),
-          /** The project of plain Compose that this deployment takes over. */
+          /** The existing Compose project, run without Idunn, that this deployment takes over. */
           movesFrom: z.exactOptional(z.string()),
           /** The PostgreSQL servers that the deployment dumps and loads, with their major versions. */
           upgrades: z.exactOptional(z.array(z.object({ service: z.string(), from: z.number(), to: z.number() }))),
@@ -62,7 +62,7 @@ export const migrationAnswer = z.object({
 
 /** The old version stops before the new one starts, and requests wait meanwhile. */
 export const expectedPause = z.object({
-  /** From the rehearsal; `null` if none ran. */
+  /** The expected length of the pause, from the rehearsal. `null` if no rehearsal ran. */
   expectedMs: z.number().nullable(),
   /** How long a request may wait. */
   holdMs: z.number(),

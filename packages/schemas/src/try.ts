@@ -13,21 +13,22 @@ export const tryRequest = z.strictObject({
   ...planRequest.pick({ target: true, ref: true }).shape,
   /** The text that stands in for the commit's recipe. */
   recipe: z.string().max(262_144),
-  /** They replace variables and secrets of the same name. A list is joined. */
+  /** These values replace the variables and secrets of the same name. The parts of a list are joined into one value. */
   variables: z
     .record(
       z.string().regex(/^[A-Za-z_]\w{0,127}$/),
       z.union([word, slot, z.array(z.union([word, slot])).max(16), z.strictObject({ random: z.literal(true) })]),
     )
     .optional(),
-  /** Further pages to ask. */
+  /** Further paths that the trial requests from the app. */
   paths: z
     .array(z.string().regex(/^\/[!-~]{0,1023}$/))
     .max(16)
     .optional(),
   /**
-   * Run last, with the app's variables and in its working directory. `file` is a file of the release, which the
-   * service's interpreter runs if it has one. Without `file`, `args` are the interpreter's, or a command of the image.
+   * Commands that run at the end of the trial, with the app's variables and in its working directory. `file` is a file
+   * of the release, and the service's interpreter runs it if there is one. Without `file`, `args` are the interpreter's
+   * arguments, or a command in the image.
    */
   commands: z
     .array(z.strictObject({ name: z.string().min(1).max(64), file: word.optional(), args: z.array(word).max(64) }))
@@ -38,19 +39,19 @@ export const tryRequest = z.strictObject({
 const run = z.object({
   kind: z.enum(['build', 'migration', 'service', 'process', 'command']),
   name: z.string(),
-  /** `running`: it still ran at the end. `not-started`: `output` says why. */
+  /** `running` means that the program still ran when the trial ended. For `not-started`, `output` says why. */
   end: z.enum(['exited', 'running', 'timed-out', 'not-started']),
   exitCode: z.int().nullable(),
   signal: z.string().nullable(),
-  /** The end of what it printed, without secrets. */
+  /** The end of the program's output, with secrets removed. */
   output: z.string(),
 });
 
 const written = z.object({
-  /** `state`: in the state's directory, but in no store. */
+  /** Where the app wrote. `state` means inside the state's directory, but outside every store. */
   place: z.enum(['release', 'store', 'state', 'home', 'elsewhere']),
   store: z.string().nullable(),
-  /** Relative to its place, and empty for a store that is one file. Absolute for `elsewhere`. */
+  /** The path relative to `place`, or absolute for `elsewhere`. It is empty for a store that is a single file. */
   path: z.string(),
   /** A directory is listed only if it is new and empty. */
   kind: z.enum(['file', 'sqlite', 'directory']),
@@ -60,7 +61,7 @@ const written = z.object({
 });
 
 const page = z.object({
-  /** `unknown` is a random path. `root` is `/` and where it redirects. */
+  /** Why the page was requested. `unknown` is a random path. `root` is `/`, or a page to which `/` redirects. */
   kind: z.enum(['health', 'asked', 'unknown', 'root', 'asset']),
   path: z.string(),
   /** `null` if no response came. */
@@ -76,18 +77,18 @@ export const trialObservation = z.object({
   schema: z.literal('idunn.observation/v1'),
   target: z.string(),
   commit: z.string(),
-  /** In the order in which they began. After a failed build there is no other. */
+  /** The runs, in the order in which they began. No run follows a failed build. */
   runs: z.array(run),
   /** After a failed build: the refusal with which its deployment would end. */
   buildFailure: z.exactOptional(refusal),
   /** Required variables and secrets that had no value. */
   placeholders: z.array(z.string()),
   givenPort: z.int().nullable(),
-  /** Where the pages were asked. */
+  /** The port on which the trial requested the pages. */
   askedPort: z.int().nullable(),
   listening: z.array(z.object({ address: z.string(), port: z.int() })),
   written: z.array(written),
-  /** `during` names the run that had begun last. */
+  /** The host names that the app looked up. `during` names the run that had started most recently at that time. */
   lookedUp: z.array(z.object({ name: z.string(), during: z.string() })),
   dialled: z.array(z.object({ port: z.int(), during: z.string() })),
   pages: z.array(page),

@@ -13,11 +13,11 @@ export const usageFigures = z.object({
   p50Ms: measured,
   p95Ms: measured,
   p99Ms: measured,
-  /** The mean of all its processes together. 100 is one core. */
+  /** The mean CPU use of all the service's processes together. 100 means one full core. */
   cpuPercent: measured,
-  /** The highest reading. */
+  /** The highest memory use that was measured. */
   memoryBytes: measured,
-  /** The highest reading, of its files and its database together. */
+  /** The largest measured size of the service's files and database together. */
   dataBytes: measured,
 });
 

@@ -23,7 +23,10 @@ export const changeVariablesRequest = z
       .refine((all) => new Set(all.map((one) => one.name)).size === all.length, 'a name is given twice'),
     /** The text of a .env file, in place of `variables`. The response's `notes` name what was left out. */
     envText: z.string().max(262_144).optional(),
-    /** In place of `variables`: sets these as a retained release had them, and removes those that it lacked. */
+    /**
+     * An alternative to `variables`. Each of `names` gets the value that it had in a retained release, or is removed if
+     * that release lacked it.
+     */
     from: z.strictObject({ release: z.string().min(4).max(256), names: z.array(name).min(1).max(256) }).optional(),
     /** Stores the values as secrets. A variable that is already a secret stays one even without this flag. */
     secret: z.boolean().optional(),
@@ -40,7 +43,10 @@ export const changeVariablesRequest = z
   );
 export type ChangeVariablesRequest = z.infer<typeof changeVariablesRequest>;
 
-/** `value` is the text, the text with its slots in braces, or the name of the secret. */
+/**
+ * A variable's setting. Depending on `kind`, `value` is plain text, text with placeholders in braces, or a secret's
+ * name.
+ */
 const setting = z.object({ kind: z.enum(['text', 'slots', 'secret']), value: z.string() });
 export type VariableSetting = z.infer<typeof setting>;
 
@@ -57,7 +63,7 @@ export const variableList = z.object({
        * `not-asked`: the recipe does not ask for it.
        */
       state: z.enum(['deployed', 'pending', 'not-asked']),
-      /** For a session of the page: why it may not change this. */
+      /** Why the caller may not change this variable. Set only for a dashboard session. */
       locked: z.string().optional(),
     }),
   ),

@@ -5,17 +5,23 @@ import { instant } from './common.ts';
 export const deploymentWatch = z.object({
   transaction: z.string(),
   revision: z.string(),
-  /** `errors`: a clear rise, without a rollback. `recovered`: that rise has ended. */
+  /** `errors` means that errors rose clearly, but there was no rollback. `recovered` means that the rise has ended. */
   state: z.enum(['watching', 'passed', 'not-judged', 'errors', 'recovered', 'rolling-back', 'rolled-back']),
   since: instant,
   until: instant,
   /** What was counted, or why nothing was. `null` while Idunn watches. */
   because: z.string().nullable(),
-  /** After a rise: the last version that was good. */
+  /** The last good version. Set only after a rise in errors. */
   lastGood: z.object({ release: z.string(), revision: z.string() }).exactOptional(),
-  /** In `errors`: the shell command that goes back to it. It may restore a backup; the incident's remedy says so. */
+  /**
+   * In the state `errors`, the shell command that returns to `lastGood`. If the command restores a backup, the
+   * incident's remedy says so.
+   */
   command: z.string().exactOptional(),
-  /** In `not-judged`: after a rollback the old version failed alike, so Idunn no longer blames the deployment. */
+  /**
+   * Set in the state `not-judged` if the old version failed in the same way after a rollback. Idunn then no longer
+   * blames the deployment.
+   */
   isWithdrawn: z.literal(true).exactOptional(),
 });
 

@@ -1,3 +1,4 @@
+// Scenarios that deploy revisions with different API contracts.
 import type { Digest } from '@idunn/kernel';
 import { contractChanges, pairOf } from '@idunn/release';
 import { CALM, type Scenario } from './scenario.ts';

@@ -42,7 +42,7 @@ export interface FakeStore {
   open(kinds?: readonly RecordKind[]): RecordStore;
   /** Kills the process that holds the current handle, like a power cut. */
   crash(): void;
-  /** How many batches are durable: the write numbers that a run can be cut at. */
+  /** The number of durable batches so far. A test can cut a run at each of these writes. */
   writes(): number;
   /** A copy of all that is durable now. */
   backup(): Backup;
@@ -60,7 +60,7 @@ export interface Backup {
 }
 
 interface Disk {
-  /** By kind, by id. */
+  /** The records of each space, keyed by kind and then by id. */
   records: Records;
   versions: Versions;
   drafts: HistoryDraft[];
@@ -130,7 +130,7 @@ export function fakeStore(
   };
 }
 
-/** The rows themselves are never changed. */
+/** Copies only the maps. The rows can be shared, because they are never changed. */
 function copied({ catalogue, journal }: Records): Records {
   const shelves = (of: Records[Space]): Records[Space] => new Map([...of].map(([kind, rows]) => [kind, new Map(rows)]));
   return { catalogue: shelves(catalogue), journal: shelves(journal) };

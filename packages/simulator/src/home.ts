@@ -10,7 +10,10 @@ import type { World } from './world/world.ts';
 /** What a region does with one target. The region's own decisions have a simulator of their own. */
 export interface HomeScenario {
   readonly target: string;
-  /** `leaves`: for another machine. `returns`: it leaves, cannot flush, and arrives under the same stamp. */
+  /**
+   * With `leaves`, the service moves to another machine. With `returns`, it leaves, cannot flush its data, and arrives
+   * here again under the same stamp.
+   */
   readonly moves: readonly {
     readonly atMs: number;
     readonly what: 'leaves' | 'returns' | 'arrives' | 'arrives-down';
@@ -52,7 +55,7 @@ export class StandInHome {
     this.#plan = planFor(scenario.target, ref, shape, 'events-v1');
     world.plans.set(this.#plan.source.commit, this.#plan);
     world.refs.set(this.#plan.source.commit, ref);
-    // It was rehearsed on the machine that deployed it.
+    // The arriving release was already rehearsed on the machine that deployed it.
     world.ledger.note({ kind: 'rehearsed', release: sealedFor(this.#plan).release, passed: true });
     world.ledger.note({ kind: 'announced', target: scenario.target, revision: this.#plan.source.commit });
     for (const { atMs, what } of scenario.moves) world.time.after(atMs, () => this.#wish(what));

@@ -1,6 +1,6 @@
 export type { Checked, Violation } from './checkers/judged.ts';
 export { type FakeStore, type FakeStoreHook, fakeStore, type WriteFate } from './fake-store.ts';
-// The names under which these were released.
+// These exports keep the names under which they were first released.
 export { MUTANTS as TEETH } from './mutants/all.ts';
 export type { Mutant as Tooth } from './mutants/mutant.ts';
 export { type Report, run } from './run.ts';

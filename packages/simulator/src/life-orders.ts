@@ -20,7 +20,7 @@ export interface LifeDeed {
   /** `admitting` is noted before the command, which may take effect without an answer. */
   readonly said: 'revoked' | 'retired' | 'admitting' | 'refused';
   readonly code: string | null;
-  /** The targets that the answer named as unseen. */
+  /** The targets that the revocation's answer could not vouch for. I13 excuses them. */
   readonly unseen: readonly string[];
 }
 

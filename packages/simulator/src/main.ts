@@ -165,7 +165,7 @@ async function runMutants(commit: string): Promise<void> {
   process.exitCode = survived > 0 ? 1 : 0;
 }
 
-/** The commit that a seed replays on, for people. */
+/** The current commit. It is printed with a failing seed, so that a person can replay the seed on the same code. */
 function commitHere(): string {
   const asked = spawnSync('git', ['rev-parse', '--short=12', 'HEAD'], { encoding: 'utf8' });
   return asked.status === 0 ? asked.stdout.trim() : 'unknown';

@@ -1,7 +1,7 @@
 import type { Misfortune } from './scenario.ts';
 import type { World } from './world/world.ts';
 
-/** How long a struck observer stays away: longer than a deployment may take. */
+/** How long the misfortune `observer` keeps the observer down. This is longer than a deployment may take. */
 const OBSERVER_AWAY_MS = 30_000;
 
 /** What the simulation can do to its engine and world. */

@@ -17,7 +17,7 @@ export const moving = (
   home: { target: 'app', moves, ...more },
 });
 
-/** The scenario of a seed, with `app` in a region that moves it. No records are put back, and no rival comes. */
+/** The seed's scenario, with `app` in a region that moves it. It has no restore of the records and no rival fleet. */
 export function movingSeed(seed: number): Scenario {
   const { restored: _restored, rival: _rival, ...scenario } = scenarioOf(seed);
   const roll = dice(seed ^ 0x4e61);

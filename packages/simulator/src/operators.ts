@@ -97,7 +97,7 @@ export class Operators {
       tenant: 'local',
     });
     if (taken?.ok === true) this.#receipts[index] = taken.value.transaction;
-    // The operators would go to the machine that the refusal names.
+    // This refusal ends the deployment here, because a real operator would go to the machine that it names.
     else if (taken?.refusal.code === 'service-elsewhere') this.results[index] ??= rejected(taken.refusal);
     await this.refresh();
   }

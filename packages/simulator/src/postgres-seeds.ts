@@ -14,7 +14,7 @@ const MIGRATIONS: readonly SimulatedMigration[] = [
   { fails: 'run', irreversible: true },
 ];
 
-/** Some scenarios keep the state of `app` in PostgreSQL, and begin with a build that serves. */
+/** With probability `chance`, moves the state of `app` into PostgreSQL and adds a good first deployment. */
 export function inPostgres(scenario: Scenario, chance = 0.12): Scenario {
   const roll = dice(scenario.seed ^ APART);
   const { app } = scenario.shapes;

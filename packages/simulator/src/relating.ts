@@ -1,3 +1,4 @@
+// Scenarios with targets that depend on each other or conflict.
 import type { PlannedDependency } from '@idunn/config';
 import { CALM, type Scenario } from './scenario.ts';
 import type { TargetShape } from './world/sources.ts';

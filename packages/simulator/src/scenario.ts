@@ -36,7 +36,7 @@ export interface Scenario {
   readonly seed: number;
   /** The target that every other one waits for. */
   readonly observerTarget?: string;
-  /** Commands that may wait behind one; the engine's own limit when it is left out. */
+  /** How many commands may wait in a target's queue. The default is the engine's own limit. */
   readonly queueDepth?: number;
   readonly shapes: Readonly<Record<string, TargetShape>>;
   readonly deploys: readonly {
@@ -46,7 +46,7 @@ export interface Scenario {
     readonly revision: number;
     /** A schema that earlier builds do not accept. */
     readonly newSchema?: boolean;
-    /** Built to know nothing of Idunn where its target does, or the other way round. */
+    /** Flips the target's kind for this build: a program that embeds Idunn becomes an attended one, or the reverse. */
     readonly otherKind?: boolean;
     /** Requested as a rollback to the release that an earlier deployment of the same ref sealed. */
     readonly rollback?: boolean;
@@ -65,7 +65,9 @@ export interface Scenario {
   /** Chance of an answer that comes late, and of an effect that is carried out twice. */
   readonly lateChance?: number;
   readonly doubledChance?: number;
-  /** Chance of a false answer, of one that others overtake, and of a full disk under the record store. */
+  /**
+   * The chances of a false answer, of an effect that later ones overtake, and of a full disk under the record store.
+   */
   readonly wrongChance?: number;
   readonly overtakenChance?: number;
   readonly fullChance?: number;
@@ -155,15 +157,15 @@ export const lastFaultMs = (scenario: Scenario): number =>
 
 const ONE: Readonly<Record<string, TargetShape>> = { app: { stores: 1, routed: true } };
 
-/** Its programs know nothing of Idunn and keep state: behind a gate. */
+/** A stateful target whose programs know nothing of Idunn, so they start behind a gate. */
 export const GATED: TargetShape = { stores: 1, routed: true, attended: true };
-/** Its state is in PostgreSQL, and one build writes at a time. */
+/** A target with its state in PostgreSQL, where one build writes at a time. */
 export const POSTGRES: TargetShape = { ...GATED, postgres: {} };
-/** Its state is in PostgreSQL, and two builds may write side by side. */
+/** A target with its state in PostgreSQL, where two builds may write side by side. */
 export const OVERLAPPING: TargetShape = { ...GATED, postgres: { overlap: true } };
-/** Its state is in SQLite, and two builds may write side by side. */
+/** A target with its state in SQLite, where two builds may write side by side. */
 export const SHARING: TargetShape = { ...GATED, shared: {} };
-/** Its incumbent and its candidate cannot run side by side. */
+/** A target whose incumbent and candidate cannot run side by side. */
 export const ALONE: TargetShape = { stores: 1, routed: true, alone: true };
 
 /** One target, two deployments: the second meets an incumbent. */
@@ -177,7 +179,7 @@ export const twoDeploys = (second: Behaviour, shape: TargetShape = { stores: 1, 
   ],
 });
 
-/** One deployment, and what it admitted is killed once. */
+/** A scenario with one deployment, whose admitted process is killed once. */
 export const diesOnce = (behaviour: Behaviour, shape: TargetShape): Scenario => ({
   ...CALM,
   seed: 1,

@@ -36,10 +36,10 @@ import { noteTold } from './world/told.ts';
 import { holderOf } from './world/who.ts';
 import { silent, World } from './world/world.ts';
 
-/** How long a dead engine stays away, and when the world gives up on a run. */
+/** How long a dead engine stays down, and the virtual time at which a run is abandoned. */
 const DOWN_MS = 25;
 const RUN_LIMIT_MS = 400_000;
-/** How much longer a target may take that waits for its next restart. */
+/** The extra time that a target gets to settle, because it may be waiting for its next restart. */
 const SETTLE_LIMIT_MS = 700_000;
 const SETTLE_STEP_MS = 5_000;
 /** One in this many durable writes is checked against its schema and stored as text. */
@@ -76,12 +76,12 @@ export interface Broken {
   readonly ports?: (ports: EnginePorts) => EnginePorts | FleetPorts;
   /** Takes the place of `ports`, for a host with effects of its own. */
   readonly hosts?: (ports: EnginePorts, world: World, life: Life) => EnginePorts | FleetPorts;
-  /** For a run with parts of the daemon: all kinds of records, and what starts each engine. */
+  /** For a run that includes parts of the daemon: the store's record kinds, and how to start each engine. */
   readonly kinds?: Parameters<typeof fakeStore>[0];
   readonly start?: (engine: EngineApi) => Promise<void>;
 }
 
-/** One world, and the lives of the engines that follow one another in it. */
+/** Runs a scenario in one simulated world, and starts a new engine whenever the last one dies. */
 export class Simulation implements Struck {
   readonly #scenario: Scenario;
   readonly #broken: Broken;
@@ -254,12 +254,12 @@ export class Simulation implements Struck {
       if ((isSettled && judged.results.every((result) => result !== null)) || waitedMs >= SETTLE_LIMIT_MS) break;
       await this.pass(SETTLE_STEP_MS);
     }
-    // A patient client retries only a while after the service is back.
+    // Clients now retry slowly, so give them time to reach a service that has just come back.
     const isAnswered = (): boolean => [...this.clients.values()].every(({ unanswered }) => unanswered.size === 0);
     let untilMs = this.time.nowMs + SETTLE_STEP_MS;
     while (!isAnswered() && this.time.nowMs < untilMs) {
       await this.time.run(isAnswered, untilMs);
-      // The same goes for a service that nobody waited for, and that was routed during this wait.
+      // If a service was routed during this wait, its clients need that time too.
       const backMs = world.ledger.of('routed').at(-1)?.atMs ?? 0;
       untilMs = Math.max(untilMs, backMs + SETTLE_STEP_MS);
     }

@@ -22,14 +22,17 @@ export const BRIEF: RolloutPolicy = {
 const VERBS: readonly RolloutVerb[] = ['pause', 'resume', 'resume', 'advance', 'advance-all', 'abort'];
 const ANSWERS: readonly Answering[] = [{ errorRate: 0.4 }, { errorRate: 0.03 }, { hangRate: 0.3 }, { takesMs: 60 }];
 
-/** A rollout may wait for an operator forever, so one acts for each deployment after everything else is over. */
+/** Orders that advance and then abort each rollout late in the run. Without them, a rollout could wait forever. */
 export const lateOperator = (target: string, deployments: number, fromMs = 30_000): Scenario['orders'] =>
   Array.from({ length: deployments }, (_, index) => fromMs + 20_000 * index).flatMap((atMs) => [
     { atMs, kind: 'advance-all', target },
     { atMs: atMs + 10_000, kind: 'abort', target },
   ]);
 
-/** Some scenarios give `app` stages, a further build for them, builds that answer badly, and operators who steer. */
+/**
+ * With probability `chance`, gives `app` rollout stages, further deployments, builds that answer badly, and operators
+ * who steer the rollout.
+ */
 export function withStages(scenario: Scenario, chance = 0.15): Scenario {
   const roll = dice(scenario.seed ^ APART);
   const { app } = scenario.shapes;
@@ -40,7 +43,7 @@ export function withStages(scenario: Scenario, chance = 0.15): Scenario {
     { target, atMs: 5, behaviour: 'good', revision: 4 },
     { target, atMs: roll.between(100, 6_000), behaviour: 'good', revision: 5 },
   ] as const;
-  // A build that knows nothing of Idunn cannot read before its grant.
+  // Clear `otherKind`, because a build that knows nothing of Idunn cannot serve reads before its grant.
   const deploys = [
     ...scenario.deploys.map((one) => (one.target === target ? { ...one, otherKind: false } : one)),
     ...further,

@@ -1,3 +1,4 @@
+// Policies and scenarios for rollouts in stages.
 import type { RolloutPolicy } from '@idunn/config';
 import { CALM, type Scenario } from './scenario.ts';
 import type { TargetShape } from './world/sources.ts';

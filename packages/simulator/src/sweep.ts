@@ -4,8 +4,8 @@ import type { Broken } from './simulation.ts';
 import type { FaultName } from './strikes.ts';
 
 /**
- * The points to try, including both ends. They are counted from the last, so that scenarios with the same beginning try
- * different ones.
+ * Picks every `stride`th crash point between `first` and `last`, inclusive. It counts back from `last`, so that
+ * scenarios with the same beginning try different points.
  */
 export function pointsTried(first: number, last: number, stride: number): readonly number[] {
   const count = Math.floor((last - first) / stride) + 1;

@@ -51,7 +51,7 @@ function struck(strike: Strike, seed = 1): Scenario {
   }
 }
 
-/** Runs one cell, even an impossible one, which no run may reach. */
+/** Runs one cell. An impossible cell is run too, to show that the run does not reach it. */
 export async function cellOf(strike: Strike): Promise<Cell> {
   const because = impossible(strike);
   const simulation = new Simulation(struck(strike));

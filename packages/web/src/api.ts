@@ -19,7 +19,10 @@ const unreachable = (reason: string): RefusalAnswer => ({
 
 let relayedHost: string | null = null;
 
-/** The ssh address by which the relay of `idunn open` reaches the server. The login's response brings it. */
+/**
+ * The ssh address by which the relay of `idunn open` reaches the server. It comes from a header of the login's
+ * response, and is `null` without a relay.
+ */
 export const hostOfRelay = (): string | null => relayedHost;
 
 /** Sends every request of the page. Returns the response on success, and a refusal otherwise. */

@@ -1,10 +1,11 @@
+// Hooks that decide when a view fetches its data again.
 import type { Answer, History, HistoryEntryAnswer } from '@idunn/client';
 import { useEffect, useState } from 'react';
 import { get } from './api.ts';
 import { after } from './clock.ts';
 
 const HEAD_EVERY_MS = 2_000;
-/** As often as the daemon takes its readings. */
+/** How often charts are fetched again. The daemon takes its readings at the same interval. */
 const READ_EVERY_MS = 10_000;
 
 interface Asking<T> {
@@ -32,8 +33,8 @@ export function useAsked<T>(path: string, atOnce: boolean): Asking<T> {
 }
 
 /**
- * Changes when the history grows, unless only by entries that do not matter. Many entries have no event, so a
- * visible tab polls for the newest.
+ * Returns a refresh key that changes when the history gains an entry that `matters` accepts. Many entries cause no live
+ * event, so the hook polls while the tab is visible.
  */
 export function useHistoryHead(matters: (entry: HistoryEntryAnswer) => boolean = () => true): string | undefined {
   const [head, setHead] = useState<string>();

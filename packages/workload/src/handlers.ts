@@ -2,7 +2,9 @@ import type { Machine } from './edge/machine.ts';
 
 export type Handler<A> = (argument: A) => void | Promise<void>;
 
-/** `done` when no handler was asynchronous: what follows may happen in the same tick. */
+/**
+ * The result of calling handlers. `done` means that none was asynchronous, so the caller can go on in the same tick.
+ */
 export type HandlerRun = { readonly kind: 'done' } | { readonly kind: 'running'; readonly promise: Promise<unknown> };
 
 /** Calls the handlers concurrently. A handler that throws counts as a rejection. */

@@ -42,7 +42,10 @@ const REAL: SystemPorts = { machine: realMachine, program: realProgram };
 
 /** How long asynchronous onRelinquish handlers may delay the reply. The authority continues without it anyway. */
 const RELINQUISH_LIMIT_MS = 1_000;
-/** Nobody waits for the presence that reports a lost lease. Verifying it at once would delay the successor's grant. */
+/**
+ * The delay before a presence reports a lost lease. Nothing waits for that presence, and verifying it at once would
+ * delay the successor's grant.
+ */
 const LOST_LEASE_SAID_MS = 50;
 
 /** A program's side of Idunn: its identity, its health, and whether it may write. Use one for each process. */
@@ -115,7 +118,7 @@ export class Idunn {
     const identity = { activation: launch.activation, stateId: launch.state?.stateId ?? null };
     this.#lease = new LeaseHolder(identity, this.#shelf.open, machine, {
       granted: (grant) => this.#granted(grant),
-      // After the answer that the change belongs to.
+      // Defer the presence, so that the reply to the message that changed the lease goes out first.
       changed: () => queueMicrotask(() => this.#say(this.#lease.epoch === null ? LOST_LEASE_SAID_MS : 0)),
       firstWrite: (epoch, atMs) => this.#firstWrite(epoch, atMs),
       log,
@@ -190,7 +193,7 @@ export class Idunn {
     else server.listen(endpoint.port, endpoint.host, resolve);
     await promise;
     server.off('error', reject);
-    // Only a program with state has a pause, and only an HTTP server has this setting.
+    // Warm up only an HTTP server (it has `requestTimeout`) of a program with state, whose handover holds requests.
     if (this.#launch.state !== null && 'requestTimeout' in server) warmHttp().catch(() => undefined);
     const address = server.address();
     const port = typeof address === 'object' && address !== null ? address.port : endpoint.port;

@@ -11,6 +11,6 @@ export interface Address {
 export const connectTo = ({ host, port, socket = null }: Address): Socket =>
   socket === null ? connect({ host, port }) : connectPinned(socket);
 
-/** Words a failed connection to a socket. Its path is Idunn's own, and would tell the user nothing. */
+/** Describes a failed connection to a Unix socket. The path is left out, because it means nothing to the user. */
 export const socketFailureOf = ({ syscall, code }: NodeJS.ErrnoException, { socket }: Address): string | null =>
   typeof socket === 'string' && syscall === 'connect' ? `the app accepts no connection (${code})` : null;

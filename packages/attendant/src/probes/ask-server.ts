@@ -21,7 +21,7 @@ export async function askProbeServer(path: string, timeoutMs: number, machine: M
   const cancel = machine.after(timeoutMs + LIMITS.commandEndMs, () => fail('did not reply in time'));
   const reply = json(socket).finally(cancel);
   socket.on('data', () => socket.bytesRead > LIMITS.reply.bytes && fail('sent too much'));
-  // A parser's message would quote a part of the reply, and a part of a secret cannot be redacted (F30).
+  // The parser's error is dropped: it could quote part of a secret, which redaction would not recognize (F30).
   const { data } = replySchema.safeParse(await reply.catch(() => null));
   if (data !== undefined) return data;
   const error = socket.errored ?? new Error('the probe server sent no result');

@@ -4,8 +4,9 @@ import { connectPinned } from '@idunn/kernel/ownership';
 import { bad, type ProbeResult } from '../model/reading.ts';
 
 /**
- * A helper that was killed leaves its socket behind, and the kernel refuses connections to it. The error's `code`
- * proves nothing, because `connectPinned` gives the same one to a socket that it cannot open.
+ * Returns a bad result if the error shows that the helper has ended, and otherwise `null`. A killed helper leaves its
+ * socket behind, and the kernel refuses connections to it. The check uses `errno`, because `connectPinned` also sets
+ * the same `code` for a socket that it cannot open.
  */
 export const endedHelper = (name: string, { errno }: NodeJS.ErrnoException): ProbeResult | null =>
   errno === -constants.errno.ECONNREFUSED ? bad(`the ${name} has ended`, { isHelperGone: true }) : null;

@@ -40,7 +40,8 @@ export function probeHttp(probe: HttpProbe, at: Address, timeoutMs: number, mach
       answer.on('error', () => undefined); // Its close follows.
       answer.on('close', () => finish(asked));
     };
-    // A starting program refuses many probes. Each costs half as much without a request.
+    // The request is created only after the connection succeeds. That halves the cost of each of the many probes that a
+    // starting program refuses.
     socket.on('error', failed).once('connect', () => {
       try {
         requestOn(socket, probe, at).on('error', failed).on('response', read).end();
@@ -67,7 +68,10 @@ const requestOn = (socket: Socket, { method, path, headers }: HttpProbe, { host,
     },
   });
 
-/** A startup page goes away by itself. A wrong path or an unknown host does not. */
+/**
+ * The advice for a redirect. A redirect to a startup page ends by itself, but one for a wrong path or an unknown host
+ * persists.
+ */
 const NAME_ANOTHER =
   'if this persists, name a path in [health] that answers by itself, or the host that it is asked under';
 

@@ -3,9 +3,9 @@ import { type IncomingMessage, request } from 'node:http';
 import type { Machine } from '@idunn/workload/attending';
 import { type Address, connectTo } from '../probes/address.ts';
 
-/** No more of a response is read, so that a download ends at once. */
+/** Only this much of a response is read, so that a large download does not delay the replay. */
 const BODY_BYTES = 1_048_576;
-/** A response that sent data this lately is a stream, and does not hang. */
+/** A response that sent data within this time before its timeout counts as a stream, not as a hang. */
 const FLOWING_MS = 2_000;
 const LOCATION_CHARACTERS = 200;
 
@@ -21,7 +21,7 @@ export interface PageResponse {
   /** `null` if the page works. */
   readonly fault: 'error' | 'hang' | 'drop' | null;
   readonly location: string | null;
-  /** Meanwhile the program tried in vain to open a connection. */
+  /** True if the program tried and failed to open a connection during the request. */
   readonly neededNetwork: boolean;
 }
 
@@ -61,7 +61,10 @@ export function askPage({ timeoutMs, ...page }: PageRequest, at: Address, machin
   });
 }
 
-/** The kernel's counts of packets without a route or a listener. A rehearsal has a network namespace of its own. */
+/**
+ * Sums the kernel's counts of packets without a route or a listener. A rehearsal has its own network namespace, so the
+ * counts include no other programs.
+ */
 function refusedConnections(): number {
   try {
     const words = readFileSync('/proc/net/snmp', 'utf8')

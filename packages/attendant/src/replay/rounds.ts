@@ -1,15 +1,15 @@
 import type { PageRequest, PageResponse } from './ask.ts';
 
 export const ROUND_LIMITS = {
-  /** No request begins after this time: the first for a page, and any. */
+  /** No page gets its first request after `firstRoundMs`, and no request at all begins after `allRoundsMs`. */
   firstRoundMs: 30_000,
   allRoundsMs: 60_000,
-  /** A page that fails half of the time on both versions is then blamed once in a million deployments. */
+  /** With ten tries, a page that fails half of the time on both versions is blamed once in a million deployments. */
   tries: 10,
-  /** For a page that hangs or drops the connection, which costs seconds each time. */
+  /** A page that hangs or drops the connection gets fewer tries, because each try costs seconds. */
   slowTries: 3,
   repeatedPages: 20,
-  /** The least length of a round, so that the tries do not all fall into one bad moment. */
+  /** The pause between rounds, so that the tries do not all fall into one bad moment. */
   roundMs: 200,
   /** Lets the program log an error before the next request. */
   afterFaultMs: 20,
@@ -29,8 +29,9 @@ export interface ReplayedProgram {
 }
 
 /**
- * Asks each page once, and then again for as long as it is `repeated`: the new version must fail a page every time, and
- * the old one never. The results are in the order of the requests, and end where the time did.
+ * Requests each page once, then repeats the pages that keep failing or keep working, as `repeated` says. A page is
+ * blamed only if the new version fails it every time and the old version never does. The results are in the order of
+ * the requests. Pages that were never reached have no result.
  */
 export async function askInRounds(
   requests: readonly PageRequest[],

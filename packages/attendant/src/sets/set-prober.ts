@@ -16,9 +16,9 @@ import type { ProberView } from '../prober.ts';
 
 /** One look at all the pods of an activation. */
 export interface SetFinding extends ProbeResult {
-  /** It is a verdict by itself, because the kubelet has counted the readings. */
+  /** This one finding decides the verdict, because the kubelet has already counted the readings. */
   readonly isVerdict?: true;
-  /** A set that has not passed yet never will. */
+  /** The failure is permanent: if the set has not passed its probe yet, it never will. */
   readonly isFinal?: true;
   /** When to look again if nothing changes. Absent: when the next presence is due. */
   readonly againMs?: number;
@@ -148,7 +148,7 @@ export class SetProber {
     if (this.#isStopped) return;
     const { launch, keys } = this.#activation;
     const { clock, instance, spoke } = this.#parts;
-    // Microseconds of the wall clock, because a set outlives this machine's boot.
+    // The sequence uses microseconds of the wall clock, because a set of pods outlives a reboot of this machine.
     this.#sequence = Math.max(this.#sequence + 1, Math.floor(clock.wallMs()) * 1_000);
     const word = {
       state,

@@ -134,8 +134,8 @@ export interface EngineApi {
   start(): Promise<void>;
   submit(command: Command | Withdrawal): Promise<Outcome<OperationReceipt>>;
   /**
-   * Deletes no release while `work` builds and uses one that no record names. Then deletes the unused ones. `machine`
-   * defaults to the one that builds the target.
+   * Blocks the deletion of releases while `work` builds and uses a release that no record names. Afterwards it deletes
+   * the unused releases. `machine` defaults to the machine that builds the target.
    */
   withUnrecordedBuild<T>(target: string, work: () => Promise<T>, machine?: string): Promise<T>;
   /** The machine on which the target may have processes, whatever its binding says now. */
@@ -149,14 +149,14 @@ export interface EngineApi {
   targets(): Promise<readonly TargetView[]>;
   /** The targets that are up, from memory. */
   serving(): readonly ServingTarget[];
-  /** Also takes the first eight or more digits of an id. */
+  /** Finds a transaction by its id, or by the first eight or more digits of the id. */
   transaction(id: string): Promise<TransactionView | null>;
   jobs(target: string): Promise<readonly JobView[]>;
   /** Records an unscheduled run of a job, and returns the run's id. */
   runJob(asked: Requester & { readonly target: string; readonly job: string }): Promise<Outcome<string>>;
   /**
    * Every open incident, oldest first. `told` is true once the notifiers have received it. `calmSince` is set while a
-   * flapping incident waits whether its cause returns.
+   * flapping incident stays open although its cause has ended.
    */
   incidents(): readonly (Incident & { readonly id: string; readonly told: boolean; readonly calmSince?: string })[];
   /** Every opening and closing that the notifiers have not received yet, in order for each incident. */

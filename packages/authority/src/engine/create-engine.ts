@@ -140,7 +140,7 @@ export function createEngine(
       moves.turned(actors.get(target));
       releases.turned(target);
       graph.turned(targetOf(target));
-      // The observer's verdict may have arrived before the records were read.
+      // Check for unhealthy replicas here too: the observer's verdict may have arrived before the records were read.
       ejection.look(targetOf(target));
     },
     jobsChanged: (target) => moves.changed(target),
@@ -199,7 +199,7 @@ export function createEngine(
   const ejection = new ReplicaEjection(core, (target) => replicas.actorsOf(target));
   const subscriptions = new Subscriptions(core, { actors, replicas, routes, ejection, verdicts });
 
-  /** The actor of a removed target stays idle, ready for the next deployment under its name. */
+  /** An actor alone does not show that its target exists: a removed target keeps an idle actor for its name. */
   const isRecorded = (target: string): boolean => (actors.get(target)?.record ?? null) !== null;
 
   const isInCluster = (target: string): boolean => isCluster(machineFor(ports, target));

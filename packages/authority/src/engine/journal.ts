@@ -32,13 +32,13 @@ export class Journal {
     return stored === null ? null : { value: stored.value as unknown as RecordOf<K>, generation: stored.generation };
   }
 
-  /** For views. Callers may share the value. */
+  /** A read for views. The value may come from a cache, and be shared with other callers. */
   readCached<K extends KindName>(kind: K, id: string): Promise<Versioned<RecordOf<K>> | null> {
     const stored = this.#store.getCached?.(keyOf(kind, id)) as Promise<Versioned<RecordOf<K>> | null> | undefined;
     return stored ?? this.read(kind, id);
   }
 
-  /** The one record whose id begins so; `null` if there are none or several. */
+  /** The only record whose id begins with `prefix`; `null` if there are none or several. */
   async readByPrefix<K extends KindName>(kind: K, prefix: string): Promise<Versioned<RecordOf<K>> | null> {
     const [only, other] = await this.#store.list(keyOf(kind, '').space, kind, { prefix, limit: 2 });
     return only === undefined || other !== undefined ? null : this.read(kind, only.key.id);

@@ -5,10 +5,10 @@ import type { Admission, TargetRecord } from '../records/target.ts';
 import type { TransactionRecord } from '../records/transaction.ts';
 import type { Journal } from './journal.ts';
 
-/** How many more plans, and incarnations, are cached than there are targets. Both are immutable under their digests. */
+/** Each cache holds this many entries, plus one for each target. Plans and incarnations never change. */
 const LIBRARY_LIMIT = 4_096;
 
-/** Content-addressed documents, read once. */
+/** Caches plans and incarnations. They are addressed by their content, so each has to be read only once. */
 export class Library {
   readonly #journal: Journal;
   readonly #adapt: (plan: Plan) => Plan;
@@ -20,7 +20,7 @@ export class Library {
   /** Keyed by the transaction state object. Records are immutable, so a changed record has a new key. */
   readonly #shelves = new WeakMap<object, Pick<TargetRecord, 'admitted' | 'stranded'> & { readonly shelf: Shelf }>();
 
-  /** `adapt` gives the plan of a service as this library's readers run it. */
+  /** `adapt` changes each service's plan as it is loaded, such as for the further replicas, which have no lease. */
   constructor(journal: Journal, adapt = (plan: Plan): Plan => plan, targets = (): number => 0) {
     this.#targets = targets;
     this.#adapt = adapt;
@@ -37,7 +37,7 @@ export class Library {
     return this.#plans.has(digest) && this.currentPlan(digest) === null;
   }
 
-  /** `null` also for the plan of a static release. */
+  /** A service's plan. `null` if the plan is not recorded, or belongs to a static release. */
   async plan(digest: Digest): Promise<Plan | null> {
     return this.currentPlan(digest) ?? ofService(await this.anyPlan(digest));
   }
@@ -77,7 +77,7 @@ export class Library {
   async shelf({ state, request }: TransactionRecord, target: TargetRecord): Promise<Shelf> {
     const { admitted, stranded, admissions, down } = target;
     const isChoosing = request.kind === 'rollback' && state.phase === 'planned';
-    // A stop asks the plan that served last whether it may have left containers running.
+    // A stop needs the plan that served last, to know whether containers may have been left running.
     const last = state.phase === 'stopping' && down?.last;
     const named = await this.#fill([state, admitted, stranded, last, isChoosing && admissions]);
     const repeated = repeatedPlans(admissions ?? []).map((plan) => ({ plan }));

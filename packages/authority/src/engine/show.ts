@@ -1,3 +1,5 @@
+// Converts times, waits and transactions into the forms that the API and its events show.
+
 import type { Moment } from '@idunn/kernel';
 import type { Entered, Wait } from '../decisions/steps/decision.ts';
 import type { BackPhase, Phase } from '../model/phase.ts';

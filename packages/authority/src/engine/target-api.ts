@@ -38,7 +38,7 @@ type AddedByDaemon =
 /** One target, as `idunn.status/v1` carries it. */
 export interface TargetView
   extends EngineView<Omit<TargetStatus, AddedByDaemon | 'asked' | 'transaction' | 'staged' | 'pods'>> {
-  // The schema lets an older daemon leave out `asked` and `actor`.
+  // `asked` and `actor` are required here. The schema makes them optional, because an older daemon leaves them out.
   readonly asked: EngineView<Required<TargetStatus>['asked']>;
   readonly transaction: (EngineView<NonNullable<TargetStatus['transaction']>> & { readonly actor: string }) | null;
   readonly staged?: RolloutView;
@@ -49,7 +49,7 @@ export interface TargetView
 export interface ServingReplica {
   readonly replica: number;
   readonly activation: string;
-  /** By its newest presence. `null` while it is being replaced, or cannot be heard (I10). */
+  /** Whether its newest presence is healthy. `null` while the replica is being replaced, or cannot be heard (I10). */
   readonly isWell: boolean | null;
   /** Set once its process was seen gone. `stalled`: no successor is expected soon. */
   readonly gone?: 'gone' | 'stalled';

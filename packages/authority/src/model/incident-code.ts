@@ -1,6 +1,9 @@
 import type { Code } from '@idunn/kernel';
 
-/** The codes of the record kind `incident`. `5ad3813b` refuses any other there, so this list is closed. */
+/**
+ * The codes of the record kind `incident`. The older Idunn of commit `5ad3813b` refuses such a record with any other
+ * code, so this list must not grow.
+ */
 export const FIRST_INCIDENT_CODES = [
   'admitted-process-lost',
   'admitted-unjudged',
@@ -70,7 +73,10 @@ export const FIRST_INCIDENT_CODES = [
   'verdict-missing',
 ] as const satisfies readonly Code[];
 
-/** The codes of the record kind `later-incident`, which `5ad3813b` ignores. `53424c07` refuses any other there. */
+/**
+ * The codes of the record kind `later-incident`, which the Idunn of commit `5ad3813b` ignores. The Idunn of commit
+ * `53424c07` refuses such a record with any other code, so this list must not grow either.
+ */
 export const LATER_INCIDENT_CODES = [
   'deployment-failed',
   'deployment-rolled-back',
@@ -116,14 +122,17 @@ const HIDES: { readonly [code in IncidentCode]?: readonly IncidentCode[] } = {
 export const hiddenBy = (causes: Iterable<IncidentCode>): ReadonlySet<IncidentCode> =>
   new Set([...causes].flatMap((code) => HIDES[code] ?? []));
 
-/** Continuity reports nothing while a restart runs, and that restart may fail. So these do not end meanwhile. */
+/** These incidents stay open during a restart, because continuity reports nothing then and the restart may fail. */
 export const HIDDEN_BY_RESTART: readonly IncidentCode[] = [
   'admitted-process-lost',
   'memory-low',
   'restarted-too-often',
 ];
 
-/** The causes that come and go by themselves. Each return of any other follows from what a person did, and is news. */
+/**
+ * The incidents whose causes come and go by themselves. Any other incident returns only because a person did something,
+ * so each return is worth reporting.
+ */
 const MAY_FLAP: ReadonlySet<IncidentCode> = new Set([
   'admitted-process-lost',
   'admitted-unjudged',
@@ -155,7 +164,8 @@ const MAY_FLAP: ReadonlySet<IncidentCode> = new Set([
 ]);
 
 /**
- * From which opening in a row an incident counts as flapping. Those about crashes have seen several returns already.
+ * How many times in a row an incident must open to count as flapping. Incidents about crashes need fewer openings,
+ * because the process has already crashed several times when they open.
  */
 export function openingsUntilFlapping(code: IncidentCode): number {
   if (code === 'restarted-too-often') return 1;
@@ -188,6 +198,9 @@ const EXPLAINED_BY: { readonly [code in IncidentCode]?: readonly IncidentCode[] 
   unhealthy: [...OUTAGES, 'replicas-missing'],
 };
 
-/** One cause gives one incident: while one of these is open, a symptom with this code opens none of its own. */
+/**
+ * The incidents of which `code` is only a symptom. While one of them is open, no incident with `code` opens, so that
+ * one cause gives one incident.
+ */
 export const explainedBy = (code: IncidentCode): readonly IncidentCode[] =>
   (EXPLAINED_BY[code] ?? []).filter((other) => other !== code);

@@ -19,7 +19,7 @@ export interface PastSilence {
 export interface MachineEvidence {
   readonly name: string;
   readonly isCluster?: true;
-  /** Why the link is down, if it can tell. */
+  /** Why the link to the machine is down, if the reason is known. */
   readonly because?: string | undefined;
   /** `late`: the agent counts as attached, but a call went unanswered. `invited`: no agent has joined. */
   readonly standing: 'attached' | 'late' | 'silent' | 'invited' | 'removed' | 'destroyed';

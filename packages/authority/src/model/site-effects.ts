@@ -1,3 +1,5 @@
+// The effects that a decision about a static site can request, and the evidence that such a decision reads.
+
 import type { StaticPlan } from '@idunn/config';
 import type { Digest, Evidence } from '@idunn/kernel';
 import type { SiteCheck, SiteLink } from '../ports/site-port.ts';

@@ -3,7 +3,7 @@ import { type FleetPorts, type MachinePorts, machineFor } from './engine-ports.t
 import { ROUTE_DEFAULTS, type RouteCapabilities } from './route-port.ts';
 import type { WorkloadCapabilities } from './workload-port.ts';
 
-/** Derived from the ports that a machine has. No driver declares these. */
+/** The capabilities that Idunn derives from the ports that a machine has. No driver declares them. */
 interface JoinCapabilities {
   readonly runsCompanions: boolean;
   readonly runsJobs: boolean;
@@ -46,7 +46,10 @@ export function capabilitiesFor(
   };
 }
 
-/** The columns of the table of combinations that hold for a machine. Only an agent on Windows cannot gate a start. */
+/**
+ * The columns of the table of combinations that apply to a machine. An agent that cannot gate a start counts as
+ * Windows, because every other agent can.
+ */
 export function placesOf({ link, workload }: MachinePorts): readonly TargetPlace[] {
   if (isCluster({ workload })) return ['cluster'];
   return link === undefined ? [] : placesOfAgent(workload.capabilities?.canGate === false ? 'windows' : 'linux');

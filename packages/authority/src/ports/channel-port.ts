@@ -7,8 +7,8 @@ export interface Grant {
   readonly stateId: string;
   readonly epoch: number;
   /**
-   * The last holder keeps its routed process until it is stopped, and may get such a grant back under a higher epoch.
-   * Only set with the trait `keepsUnchanged`.
+   * The previous lease holder keeps its routed process running until Idunn stops it. That holder may get such a grant
+   * back under a higher epoch. Only set with the trait `keepsUnchanged`.
    */
   readonly overlaps?: true;
 }

@@ -44,13 +44,13 @@ export interface MachinePorts {
   readonly site?: SitePort;
   /** If omitted, a deployment that needs a migration is refused. */
   readonly migration?: MigrationPort;
-  /** If omitted, no real requests are tried. */
+  /** If omitted, no logged requests are replayed against a new build. */
   readonly replay?: ReplayPort;
   /** If omitted, a replay always starts the program again. */
   readonly rehearseWithReplay?: RehearseWithReplay;
   /** If omitted, contract documents that differ cannot be compared. */
   readonly contracts?: ContractPort;
-  /** Left out where the lease driver keeps no file of a state open. */
+  /** Closes a state's open files. Omitted if the lease driver keeps none open. */
   readonly upkeep?: { closeState(target: string, state: StateContract): Promise<null> };
   /** Only a remote machine has a link. Every call to its ports may throw `MachineSilent`. */
   readonly link?: MachineLink;
@@ -90,7 +90,7 @@ export interface FleetPorts {
   readonly sleep?: SleepPort | undefined;
   /** If omitted, only the newest releases are retained. */
   readonly watch?: WatchPort | undefined;
-  /** A warning for the case that a plan goes live, or `null`. `retained` is the release of a rollback. */
+  /** Returns a warning that applies if the plan goes live, or `null`. `retained` is the release of a rollback. */
   readonly planWarning?: ((plan: Plan, retained?: string) => Promise<string | null>) | undefined;
   /** The region. If omitted, a plan that has `region` is refused. */
   readonly home?: HomePort | undefined;
@@ -111,7 +111,7 @@ export interface EnginePorts extends Omit<FleetPorts, 'on' | 'machineOf'>, Machi
 
 export function fleetPortsOf(ports: FleetPorts | EnginePorts, machine: string): FleetPorts {
   if ('on' in ports) return ports;
-  // Named one by one, because a spread would lose the methods and getters of a class.
+  // The ports are copied one by one, because a spread would lose the methods and getters of a class.
   const { clock, timers, ids, store, freeze, home, probe, policies, trust, revocations, links = {} } = ports;
   const observerFor = (target: string): ObserverPort => ports.observerFor(target);
   const machines = { on: () => ports, machineOf: () => machine };

@@ -2,7 +2,7 @@ import type { Digest, Outcome, Refusal } from '@idunn/kernel';
 import type { NeighbourRelease } from '../model/graph-evidence.ts';
 import type { JobProgress } from '../records/jobs.ts';
 
-/** The schema of a state, and those that migrations have left behind, oldest first. */
+/** A state's current schema. `left` lists the schemas that it was migrated away from, oldest first. */
 export interface StateSchemas {
   readonly current: string;
   readonly left: readonly string[];
@@ -29,8 +29,9 @@ export type HomeStanding =
   /** The claim names this boot, and the service is about to arrive or to leave. Only `arrive` may start it. */
   | { readonly kind: 'moving'; readonly stamp: number; readonly schemas?: StateSchemas }
   /**
-   * `machine: null`: no machine holds the claim. `restored`: the service is in no region, and an operator has restored
-   * it there from a backup. It can then only be stopped here, and this refusal answers everything else.
+   * The service does not belong on this machine. `machine` is `null` if no machine holds the claim. `restored` is set
+   * if the service is in no region, and an operator has restored it on the other machine from a backup. This machine
+   * may then only stop the service, and answers every other request with the refusal in `restored`.
    */
   | { readonly kind: 'elsewhere'; readonly machine: string | null; readonly restored?: Refusal }
   /** The target has a claim, or may have one, that this boot has not read (I10). */
@@ -40,15 +41,15 @@ export type HomeStanding =
 export interface ServiceRelations {
   readonly releases: readonly NeighbourRelease[];
   readonly commit: string | null;
-  /** An operator has taken it down. */
+  /** An operator has taken the service down. */
   readonly isDown: boolean;
-  /** The rest of a sentence about the service. `null` if it is Ready. */
+  /** Why the service is not Ready, worded to follow the service's name. `null` if it is Ready. */
   readonly whyNotReady: string | null;
 }
 
 /** The authority's view of the region. A service starts only in the run that its claim names. */
 export interface HomePort {
-  /** Served from a local copy. */
+  /** This read is synchronous, because it uses a local copy. */
   standing(target: string): HomeStanding;
   /**
    * Called before the handover of a deployment or rollback whose plan has `region`. Stores the package, creates the

@@ -56,14 +56,14 @@ export interface StateSight {
   readonly id: string | null;
   /** `fleet/target` of the owner claim; `null` if there is none. */
   readonly owner: string | null;
-  /** The highest epoch of that claim. Every start raises it. */
+  /** The highest epoch in the owner claim. Every start raises it. */
   readonly epoch: number | null;
   readonly hasStores: boolean;
   /** A description of each store that had content and is now missing. */
   readonly lacks: readonly string[];
-  /** One of them is in PostgreSQL. */
+  /** One of the missing stores is a PostgreSQL database. */
   readonly lacksDatabase?: true;
-  /** That database is there, but as it was at an earlier time, when `release` held its lease. */
+  /** The PostgreSQL database exists, but is an earlier copy, from when `release` held its lease. */
   readonly earlierCopy?: { readonly release: string | null };
   /**
    * The directory identity of the root and of each file store, by path. Comparable only during one run of a program.

@@ -8,13 +8,13 @@ import type { DatabaseFindings } from '../records/migration.ts';
 import type { ConfinedReplay, ReplayedPage, ReplayedStart, ReplayOrders } from './replay-port.ts';
 import type { BackupVersion } from './restore-port.ts';
 
-/** What the undo of a failed migration would meet. */
+/** What to expect if Idunn has to undo a failed migration. */
 export const undoOutlookSchema = z.object({
-  /** Why it would fail. */
+  /** Why the undo would fail. */
   obstacles: z.array(refusalSchema).readonly(),
-  /** What it would not bring back, such as `the replication slot debezium`. */
+  /** What the undo would not bring back, such as `the replication slot debezium`. */
   losses: z.array(z.string()).readonly(),
-  /** What it needs, and Idunn cannot check. */
+  /** A requirement of the undo that Idunn cannot check. */
   unchecked: z.string().exactOptional(),
 });
 export type UndoOutlook = z.infer<typeof undoOutlookSchema>;
@@ -34,15 +34,20 @@ export interface StateChange {
   readonly backupRoot?: string;
   /** The build that serves now, if every release is compared. A rehearsal checks whether it survives the change. */
   readonly incumbent?: { readonly plan: Plan; readonly release: Digest };
-  /** The engine leaves the change out if it does nothing to the copy. The rehearsal then need not try a backup. */
+  /** The engine skips this change if it leaves the copy unchanged. The rehearsal then need not try a backup. */
   readonly isSkippable?: true;
   /** The operator accepts that data is left behind. Only set with the trait `keepsUnchanged`. */
   readonly newState?: true;
-  /** A later commit has migrated the data, so the incumbent's migrations may refuse it. Set as `newState` is. */
+  /**
+   * A later commit has migrated the data, so the incumbent's migrations may refuse that data. Only set with the trait
+   * `keepsUnchanged`.
+   */
   readonly isIncumbentBehind?: true;
-  /** The operator lets a database's files be converted for a newer version. Set as `newState` is. */
+  /**
+   * The operator allows converting a database's files for a newer version. Only set with the trait `keepsUnchanged`.
+   */
   readonly upgradeDatabase?: true;
-  /** For the start on the migrated copy, unless every release is compared. */
+  /** The requests to replay when the build starts on the migrated copy. Not used if every release is compared. */
   readonly replay?: ConfinedReplay;
 }
 
@@ -64,13 +69,13 @@ export interface MigrationGrant extends StateChange, Omit<BackupVersion, 'revisi
   readonly overlap?: true;
   /** The rehearsal changed nothing, so the run needs no backup. */
   readonly withoutBackup?: true;
-  /** The containers whose data the run converts, as the rehearsal did. That needs the `incumbent`. */
+  /** The containers whose data the run converts, as the rehearsal did. The conversion needs `incumbent` to be set. */
   readonly upgrades?: readonly string[];
   /** The schema does not change, so retention may delete the backup later. */
   readonly keepsSchema: boolean;
   /** The commit that the data belongs to, for the backup's manifest. Without it, the plan's commit is recorded. */
   readonly revision?: string;
-  /** That commit's release, if it is a Compose project's. The manifest names its images. */
+  /** For a Compose project, the release of `revision`. The backup's manifest names the images of this release. */
   readonly servedRelease?: Digest;
 }
 
@@ -79,7 +84,7 @@ export interface MigrationBackup {
   readonly digest: string;
   /** The size of the file, if it can still be read. */
   readonly bytes?: number;
-  /** Set if a failure would be undone. An older agent does not say it. */
+  /** Set if Idunn would undo a failed migration. An older agent omits this field. */
   readonly undo?: UndoOutlook;
 }
 
@@ -90,7 +95,7 @@ export interface MigrationBackup {
 export interface MigrationEnd {
   readonly outcome: 'succeeded' | 'failed' | 'interrupted';
   readonly tookMs: number;
-  /** The part of `tookMs` in which the migration's programs ran. An older agent does not say it. */
+  /** The part of `tookMs` in which the migration's programs ran. An older agent omits this field. */
   readonly programMs?: number;
   /** How the migration ended, with the last lines of its output. */
   readonly detail: string;
@@ -100,21 +105,22 @@ export interface MigrationEnd {
 
 export interface MigrationRehearsal extends ReplayedStart {
   readonly expectedGapMs: number;
-  /** The time in which the migration's programs and the builds ran on the copy. An older agent does not say it. */
+  /** How long the migration's programs and the builds ran on the copy. An older agent omits this field. */
   readonly programMs?: number;
   /** Set if every release is compared. */
   readonly database?: DatabaseFindings;
-  /** Only for a skippable change, if there are no findings: its programs did nothing to a complete copy. */
+  /** The migration's programs left a complete copy unchanged. Only set for a skippable change without findings. */
   readonly changedNothing?: true;
   /** Warnings from the start on the migrated copy. */
   readonly warnings?: readonly string[];
-  /** An older agent does not say it. */
+  /** An older agent omits this field. */
   readonly undo?: UndoOutlook;
 }
 
 /**
- * `free-ports` stops what has the route's ports. `copy` stops the rest, and finishes the copy. `check` changes nothing.
- * `return` deletes the copy, and starts again what was stopped.
+ * The steps of taking over a project that runs outside Idunn. `free-ports` stops the containers that use the route's
+ * ports. `copy` stops the others, and finishes copying the data. `check` changes nothing. `return` deletes the copy,
+ * and restarts the stopped containers.
  */
 export type MoveInStep = 'free-ports' | 'copy' | 'check' | 'return';
 
@@ -136,8 +142,8 @@ export interface MigrationPort {
    */
   rehearse(change: StateChange, signal: AbortSignal, progress?: ReleaseProgress): Promise<Outcome<MigrationRehearsal>>;
   /**
-   * Migrates a new copy, and sends the requests to the build on it, where it can reach nothing real. The pages are in
-   * the order of the requests, and end where the time did. A refusal says why none was asked.
+   * Migrates a new copy, starts the build on it where it can reach nothing real, and sends it the requests. The result
+   * has the pages in request order, and is cut short if time runs out. A refusal says why no request was sent.
    */
   replay?(change: ReplayChange, signal: AbortSignal): Promise<Outcome<readonly ReplayedPage[]>>;
   /** Takes a backup and verifies it. A repeat returns the same backup, and never backs up a state that has changed. */

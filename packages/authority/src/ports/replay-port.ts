@@ -3,7 +3,7 @@ import type { Digest, Outcome } from '@idunn/kernel';
 import type { ReleaseProgress } from '@idunn/release';
 import { z } from 'zod';
 
-/** The most requests of one replay. */
+/** The maximum number of requests in one replay. */
 export const REPLAY_LIMIT = 200;
 /** How long the requests may take: the rehearser's limit, one last request, and the wait for the program's log. */
 export const REPLAY_MS = 90_000;
@@ -20,18 +20,21 @@ export const replayOrdersSchema = z.strictObject({
     )
     .max(REPLAY_LIMIT)
     .readonly(),
-  /** A page is asked again for as long as it is this. */
+  /** Says which pages are requested again: those that keep failing, or those that keep working. */
   repeated: z.enum(['failing', 'working']),
 });
 export type ReplayOrders = z.infer<typeof replayOrdersSchema>;
 
-/** The last response to a request. All responses before it had a fault too, or all had none. */
+/** The last response to a request. If it has a fault, so had all earlier tries. If it has none, neither had they. */
 export const replayedPageSchema = z.object({
   status: z.int().nullable(),
-  /** A status of 500 or more, no complete response in time, or a connection that ended before that. */
+  /**
+   * `error` is a status of 500 or more. `hang` means that no complete response came in time. `drop` means that the
+   * connection ended before the response was complete.
+   */
   fault: z.enum(['error', 'hang', 'drop']).nullable(),
   location: z.string().nullable(),
-  /** Meanwhile the program tried in vain to open a connection. */
+  /** During the request, the program tried and failed to open a connection. */
   neededNetwork: z.boolean(),
   tries: z.int(),
   /** What the program printed for a page with a fault, without secrets. */
@@ -44,7 +47,7 @@ export interface ReplayedBuild {
   readonly release: Digest;
   /** Indexes into the plan's migrations, which run on the copy first. */
   readonly migrations: readonly number[];
-  /** The schema that they find. */
+  /** The schema that the state has before those migrations. */
   readonly from?: string | undefined;
 }
 
@@ -56,7 +59,7 @@ export interface ReplaySummary {
   readonly tried?: number;
   /** Set if both builds failed a page. */
   readonly hasFailedAlike?: true;
-  /** The time on the copies. */
+  /** How long the work on the copies took. */
   readonly tookMs?: number;
 }
 
@@ -75,19 +78,25 @@ export type ReplayPort = (
 /** Requests for a program on a copy. Its sandbox hides `hidden`, beside the paths that the host hides. */
 export interface ConfinedReplay extends ReplayOrders {
   readonly hidden: readonly string[];
-  /** Set if the start is also the rehearsal. It then has this long, and all checks of a rehearsal come first. */
+  /**
+   * Set if this start also serves as the rehearsal. The value is the rehearsal's time limit, and all of the rehearsal's
+   * checks run before the requests.
+   */
   readonly rehearsalMs?: number;
 }
 
-/** What a passed start on a copy tells a replay. */
+/** The results of a successful start on a copy, as far as a replay needs them. */
 export interface ReplayedStart {
-  /** Without the requests. */
+  /** How long the program ran, excluding the time for the requests. */
   readonly programMs?: number;
   readonly pages?: readonly ReplayedPage[];
   readonly requestsMs?: number;
 }
 
-/** Runs `rehearse`, if possible with the requests. The replay of these builds then needs no start of its own. */
+/**
+ * Runs `rehearse`, and passes it the replay's requests if possible. The later replay of these builds then does not have
+ * to start the program again.
+ */
 export type RehearseWithReplay = <T extends ReplayedStart>(
   builds: ReplayedBuilds,
   rehearse: (replay?: ConfinedReplay) => Promise<Outcome<T>>,

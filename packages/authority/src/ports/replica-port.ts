@@ -29,7 +29,7 @@ export type ReplicaState = 'runs' | 'returns' | 'waits';
 
 /** Lets a target's command reach its further replicas. The engine implements this port, not a driver. */
 export interface ReplicaPort {
-  /** `pauses`: reads the orders that removed the replicas for a time. */
+  /** With `pauses`, this reads the orders that removed the replicas temporarily. */
   read(transaction: string, target: TargetRecord, pauses?: boolean): Promise<readonly FurtherReplica[]>;
   /** The best state among the further replicas; `waits` if there is none. */
   furtherState(target: string): ReplicaState;

@@ -13,11 +13,11 @@ export interface RestoreRequest {
   readonly restarts?: boolean;
   /** If the PostgreSQL server still has the state's database, it stays, and only the files are restored. */
   readonly keepsDatabase?: boolean;
-  /** The backup may be of this other service. */
+  /** The name of another service whose backup is also accepted. */
   readonly fromService?: string;
 }
 
-/** Which code the data in a backup belongs to. A database's dump says neither. */
+/** Which code the data in a backup belongs to. A plain database dump carries no such information. */
 export interface BackupVersion {
   /** The code version to deploy with the data. */
   readonly revision?: string;
@@ -55,11 +55,11 @@ export interface ReplaceRequest extends RestoreRequest {
   /** Who requested the restore and when. Recorded with the copy of the old state. */
   readonly actor: string;
   readonly askedAtMs: number;
-  /** The version of the old state. Without it, that copy names the plan's commit. */
+  /** The version of the old state. If omitted, the saved copy of the old state names the plan's commit. */
   readonly replaced?: BackupVersion;
-  /** The release that a project's old state belongs to. That copy names its images. */
+  /** The release that a project's old state belongs to. The saved copy of that state names this release's images. */
   readonly servedRelease?: Digest;
-  /** The directory for that copy. Without it, the machine uses its own directory for the target. */
+  /** Where to save the copy of the old state. If omitted, the machine uses its own directory for the target. */
   readonly backupRoot?: string;
 }
 

@@ -104,9 +104,9 @@ export interface SwitchCounts {
    * Failed requests that a member received and did not finish. Absent if there were none, or if the number is unknown.
    */
   readonly cut?: number;
-  /** Failed requests that found the hold full. Absent like `cut`. */
+  /** Requests that failed because too many were already held. Absent if the number is zero or unknown. */
   readonly full?: number;
-  /** Failed requests whose client left during the hold. Absent like `cut`. */
+  /** Failed requests whose client left during the hold. Absent if the number is zero or unknown. */
   readonly abandoned?: number;
 }
 

@@ -1,10 +1,13 @@
 import { targetOf } from '../model/replica-name.ts';
 import { onDuty, type TargetRecord } from '../records/target.ts';
 
-/** Both stop the activation. `asleep` keeps it stopped, and `waking` replaces it. */
+/** Both orders stop the activation. `asleep` keeps it stopped, and `waking` replaces it with a new one. */
 export type SleepOrder = 'asleep' | 'waking';
 
-/** The daemon decides who sleeps. An order is durable, and names activations, so any new activation ends it. */
+/**
+ * Tells the engine which targets the daemon has put to sleep. An order is durable. It applies only to the activations
+ * that it names, so any new activation ends it.
+ */
 export interface SleepPort {
   orderFor(target: string, activation: string): SleepOrder | undefined;
   subscribe(listener: (target: string) => void): void;

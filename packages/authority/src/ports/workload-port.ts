@@ -48,11 +48,11 @@ export interface LaunchRequest {
   readonly start: StartKind;
   /** How many pods the set starts with. Only a driver with `scale` gets it. */
   readonly replicas?: number;
-  /** How many of them must pass before the first presence. Defaults to all. */
+  /** How many pods must be ready before the first presence is reported. Defaults to all. */
   readonly leastReady?: number;
   /** A new build is deployed, so its one-off programs run too. Only set with the trait `keepsUnchanged`. */
   readonly runsOneOffs?: true;
-  /** A deployment skips those programs, because a later commit has migrated the data. */
+  /** The deployment skips the one-off programs, because a later commit has migrated the data. */
   readonly isBehindData?: true;
 }
 
@@ -70,7 +70,7 @@ export interface RehearsalRequest {
   readonly rehearsal: RehearsalContract;
   /** A directory whose stores are copied instead of the state's. */
   readonly copyOf?: string;
-  /** A migrated copy on the same machine, on which the program runs. The host then makes no other. */
+  /** A migrated copy on the same machine. The program runs on it, and the host makes no further copy. */
   readonly migrated?: {
     readonly path: string;
     readonly live: string;
@@ -80,7 +80,7 @@ export interface RehearsalRequest {
   readonly database?: DatabaseAccess;
   /** Asks for `programMs` in the result. An older driver or agent does not give it. */
   readonly timed?: true;
-  /** Sent once the program is healthy. */
+  /** The requests to send once the program is healthy. */
   readonly replay?: ConfinedReplay;
 }
 
@@ -141,7 +141,7 @@ export interface WorkloadPort<Handle extends DriverHandle = WorkloadHandle>
     request: Pick<LaunchRequest, 'target' | 'release' | 'launch'>,
     activation: string,
   ): Promise<readonly string[]>;
-  /** What fails in an activation of several programs, although its start went on. */
+  /** For an activation of several programs, describes the failures that did not stop its start. */
   startWarnings?(activation: string): Promise<readonly string[]>;
   /**
    * Whether the secrets at their sources differ from those that the activation was given. Absent if that is unknown.
@@ -169,8 +169,8 @@ export interface WorkloadPort<Handle extends DriverHandle = WorkloadHandle>
    */
   disagreement?(handle: Handle): Promise<Evidence<string>>;
   /**
-   * Asks the process tree to exit, waits `graceMs`, kills it, and returns what was then observed. With `next`, a
-   * process that it has unchanged keeps running, and belongs to no activation until the next one starts.
+   * Asks the process tree to exit, waits `graceMs`, kills it, and returns what was then observed. A process that is
+   * unchanged in `next` keeps running, and belongs to no activation until the next activation starts.
    */
   stop(handle: Handle, graceMs: number, next?: NextLaunch): Promise<StopAnswer>;
   /**

@@ -1,3 +1,5 @@
+// The records that are stored under a digest of their content: plans and incarnations.
+
 import type { Plan, SealedRelease, StaticPlan } from '@idunn/config';
 import { digestJson, isDigest } from '@idunn/kernel';
 import type { Expected } from '@idunn/readiness';

@@ -4,8 +4,8 @@ import { incarnationSchema, momentSchema, nameSchema, refusalSchema } from './fi
 /** How many counted restarts are remembered. This is enough to detect too many within an hour. */
 export const CHARGED_LIMIT = 6;
 /**
- * How many activations are remembered that restarts issued or replaced. If the observer still shows one as current,
- * Idunn demotes it by its id.
+ * How many of the activations that restarts issued or replaced are remembered. If the observer still shows one of them
+ * as current, Idunn demotes it by its id.
  */
 export const ISSUED_LIMIT = 16;
 
@@ -32,7 +32,7 @@ export const continuitySchema = z.strictObject({
   charged: z.array(momentSchema).max(CHARGED_LIMIT).readonly(),
   /** The admission that got an uncharged restart after a reboot, or the restore after which that happened. */
   broughtBack: nameSchema.nullable(),
-  /** Why the observer refused to demote its current activation. Nothing is launched until it does. */
+  /** Why the observer refused to demote its current activation. Nothing is launched until the demotion succeeds. */
   deferral: refusalSchema.nullable(),
   /** Activations that restarts of this target issued or replaced, newest last. */
   issued: z.array(nameSchema).max(ISSUED_LIMIT).readonly(),

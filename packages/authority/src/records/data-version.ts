@@ -1,7 +1,7 @@
 import { z } from 'zod';
 import { epochSchema, momentSchema, nameSchema } from './fields.ts';
 
-/** The most commits in each list of a data version. */
+/** The maximum number of commits in each list of a data version. */
 export const COMMITS_LIMIT = 32;
 
 /** For a Compose project, each commit in this record also has the mark of its images: see `codeVersionOf`. */
@@ -18,7 +18,7 @@ const dataVersionSchema = z.strictObject({
   ...versionShape,
   /** The commits whose migrations a restore has taken away, or may have, newest first. */
   lacks: commits,
-  /** The last commit that failed on a copy of this data, once a later one had migrated it. */
+  /** The last commit that failed on a copy of this data after a later commit had migrated the data. */
   breaks: nameSchema.exactOptional(),
   /** The last deployment that recorded a cut. While that cut is open, the data belongs to this commit. */
   migration: z.strictObject({ transaction: nameSchema, revision: nameSchema }).exactOptional(),
@@ -41,8 +41,8 @@ export const dataVersionRecordSchema = z.strictObject({
   schema: z.literal('idunn.data-version/v1'),
   target: nameSchema,
   /**
-   * What the target's record said then. An older Idunn and a region change the data without writing this record, so
-   * the version is unknown once these values differ.
+   * Values from the target's record at the time of this write. An older Idunn or a region can change the data without
+   * updating this record, so the version counts as unknown once the target's values differ.
    */
   asOf: z.strictObject({
     admission: nameSchema.nullable(),

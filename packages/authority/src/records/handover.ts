@@ -25,7 +25,7 @@ export const handoverSchema = z.strictObject({
   relaunches: z.int().nonnegative(),
   /** When the current launch became current during this handover. The wait for its first presence starts then. */
   launchedAt: momentSchema.exactOptional(),
-  /** The last ended launch that the row named. It holds the lease while the next one is launched. */
+  /** The last ended launch that the lease row named. It keeps the lease while the next launch starts. */
   held: replicaSchema.exactOptional(),
   /** The replicas that the handover displaces. The writer comes first. */
   predecessors: z.array(replicaSchema).max(8).readonly(),

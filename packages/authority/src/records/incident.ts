@@ -22,7 +22,7 @@ export const laterIncidentSchema = incidentSchema.extend({
   schema: z.literal('idunn.later-incident/v1'),
   code: z.enum(LATER_INCIDENT_CODES),
 });
-/** It takes any code, and a reader skips those that it does not know. So a new code needs no new kind. */
+/** This record kind accepts any code, and readers skip unknown codes. So a new code needs no new record kind. */
 export const furtherIncidentSchema = incidentSchema.extend({
   schema: z.literal('idunn.further-incident/v1'),
   code: nameSchema,
@@ -30,7 +30,8 @@ export const furtherIncidentSchema = incidentSchema.extend({
 export type IncidentRecord = Omit<z.infer<typeof incidentSchema>, 'schema' | 'code'> & { code: IncidentCode };
 
 /**
- * Marks an open incident whose cause keeps returning. It has the incident's key, and counts only for that `incident`.
+ * Marks an open incident whose cause keeps returning. This record is stored under the incident's key, and applies only
+ * to the incident that its field `incident` names.
  */
 export const flappingSchema = z.strictObject({
   schema: z.literal('idunn.flapping/v1'),

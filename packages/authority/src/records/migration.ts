@@ -3,7 +3,10 @@ import { digestSchema, epochSchema, nameSchema, refusalSchema } from './fields.t
 
 const pathSchema = z.string().min(1).max(4_096);
 
-/** A change of the state has begun, and no build has been admitted on it yet. Only compatible builds may start. */
+/**
+ * A cut records that a change of the state has begun, and that no build has been admitted on the result yet. Meanwhile
+ * only compatible builds may start.
+ */
 export const cutSchema = z.strictObject({
   transaction: nameSchema,
   from: nameSchema,
@@ -100,9 +103,9 @@ export const migrationSchema = z.strictObject({
   digest: nameSchema.exactOptional(),
   /** The rehearsal changed nothing, so Idunn takes no backup and restores none. */
   withoutBackup: z.literal(true).exactOptional(),
-  /** The processes that the new build has unchanged keep running and writing. So Idunn restores nothing (P6). */
+  /** Processes that are unchanged in the new build keep running and writing, so Idunn restores nothing (P6). */
   keepsUnchanged: z.literal(true).exactOptional(),
-  /** There is nothing to run either, so an ordinary handover follows the rehearsal. */
+  /** The migration needs no backup and has nothing to run, so an ordinary handover follows the rehearsal. */
   skipped: z.literal(true).exactOptional(),
   /** The target's previous cut. It applies again if this backup is restored. */
   earlier: cutSchema.exactOptional(),

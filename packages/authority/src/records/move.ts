@@ -9,7 +9,7 @@ const arrivalShape = {
   stamp: z.int().min(1),
   /** The data includes everything committed before this time, by the previous home's wall clock. */
   dataUntilMs: z.exactOptional(z.number()),
-  /** Only in a region of format 3. */
+  /** The progress of the service's jobs. Only a region of format 3 passes it on. */
   jobs: z.exactOptional(jobProgressSchema),
 };
 

@@ -1,3 +1,5 @@
+// Decides which command receipts a target keeps. A ring is a bounded list of operation ids that evicts its lowest id.
+
 import { isTimelyOperationId } from '@idunn/kernel';
 import { z } from 'zod';
 import { nameSchema } from './fields.ts';
@@ -5,7 +7,10 @@ import { nameSchema } from './fields.ts';
 /** Operation receipts that are kept in each ring of a target. */
 export const RECEIPT_LIMIT = 256;
 
-/** The receipts as `5ad3813b` reads them: one ring, which lists only ids above every evicted one. */
+/**
+ * The receipts in the format that the older Idunn of commit `5ad3813b` reads. It has a single ring, which lists only
+ * the ids that are greater than every evicted id.
+ */
 export const receiptsSchema = z.strictObject({
   schema: z.literal('idunn.receipts/v1'),
   target: nameSchema,
@@ -16,11 +21,11 @@ export const receiptsSchema = z.strictObject({
 });
 export type ReceiptsRecord = z.infer<typeof receiptsSchema>;
 
-/** Generated ids and those that callers choose are evicted apart, so that neither kind locks out the other. */
+/** Generated ids and ids that callers choose have separate rings, so that evicting one kind never blocks the other. */
 export const ringsSchema = z.strictObject({
   schema: z.literal('idunn.receipt-rings/v1'),
   target: nameSchema,
-  /** As stored, only the ids that the target's `receipts` record does not list. */
+  /** In the stored record, this has only the ids that the target's `receipts` record does not list. */
   kept: z
     .array(nameSchema)
     .max(2 * RECEIPT_LIMIT)
@@ -37,7 +42,7 @@ export const noRings = (target: string): Rings => ({
   evicted: { generated: '', chosen: '' },
 });
 
-/** A batch and a command of several steps add a suffix to a generated id. */
+/** Only this prefix of an id is tested, because batches and multi-step commands add a suffix to a generated id. */
 const GENERATED_LENGTH = 48;
 export const ringOf = (operation: string): keyof Rings['evicted'] =>
   isTimelyOperationId(operation.slice(0, GENERATED_LENGTH), Number.POSITIVE_INFINITY) ? 'generated' : 'chosen';
@@ -46,9 +51,9 @@ const greater = (one: string, other: string): string => (one > other ? one : oth
 const greatestEvicted = ({ evicted }: Rings): string => greater(evicted.generated, evicted.chosen);
 
 /**
- * An older daemon evicts without telling the rings apart, so its eviction counts for both. `generatedBelow` returns a
- * bound on the timely ids that it can have accepted. If it evicted a generated id last, that is the exact bound, even
- * from a clock that was far ahead.
+ * Merges in the `receipts` record, which an older daemon may have changed. That daemon knows only one ring, so its
+ * evictions count for both rings. `generatedBelow` returns an upper bound on the timely ids that it can have accepted.
+ * If the id that it evicted last is a generated one, that id is the exact bound, even if its clock was far ahead.
  */
 export async function withOlder(
   rings: Rings,
@@ -72,7 +77,7 @@ export function isPastKeeping({ kept, evicted }: Rings, operation: string): bool
   return operation <= evicted[ring] || operation < (kept.filter((id) => ringOf(id) === ring).at(-RECEIPT_LIMIT) ?? '');
 }
 
-/** Adds a receipt that is not past keeping. Returns both records, and the receipts that were evicted to make room. */
+/** Adds a receipt for which `isPastKeeping` is false. Returns both records, and the ids evicted to make room. */
 export function withReceipt(
   rings: Rings,
   operation: string,

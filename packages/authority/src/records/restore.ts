@@ -44,7 +44,7 @@ export const restoreGroupSchema = z.strictObject({
   target: nameSchema,
   transaction: nameSchema,
   role: z.enum(['app', 'part']),
-  /** For an app, the restores of its parts. For a part, that of its app. */
+  /** An app's record lists the restores of its parts. A part's record lists the restore of its app. */
   peers: z.array(z.strictObject({ target: nameSchema, transaction: nameSchema })).readonly(),
   /** A part is ready once its backup has passed every check, and an app once its data is replaced. */
   isReady: z.boolean(),

@@ -92,7 +92,7 @@ export const targetSchema = z.strictObject({
   /** The newest transaction that moves the service from or to this machine, while it is queued. */
   move: nameSchema.exactOptional(),
   arrival: arrivalSchema.exactOptional(),
-  /** When the last restore ended that had stopped every process. */
+  /** The end time of the last restore that stopped every process. */
   restoredAt: momentSchema.exactOptional(),
   /** Absent before the first admission with a state, and in older records. */
   state: knownStateSchema.exactOptional(),

@@ -120,9 +120,9 @@ export type DeployState = z.infer<typeof deployStateSchema>;
 export type StateOf<P extends DeployState['phase']> = Extract<DeployState, { phase: P }>;
 
 export const WARNING_LIMIT = 8;
-/** Begins a warning that the first deployment has given already, so that only a failure repeats it. */
+/** The prefix of a warning that the first deployment has already shown. Only a failure shows it again. */
 export const POSSIBLE_CAUSE = MARKS.possibleCause;
-/** Begins a warning that is untrue after a failure. The result of a success has it without these words. */
+/** The prefix of a warning that is true only if the deployment succeeds. The result of a success drops the prefix. */
 export const IF_LIVE = MARKS.ifLive;
 /** Warnings for the operator. None of them fails the transaction. */
 export const warningsSchema = z.array(z.string().max(16_384)).max(WARNING_LIMIT).readonly();

@@ -1,7 +1,7 @@
 import { z } from 'zod';
 import { digestSchema, nameSchema } from './fields.ts';
 
-/** The one pair of contract documents that may break, by its digest. */
+/** `allowBreaking` is the digest of the one pair of contract documents between which a breaking change is allowed. */
 const allowance = { allowBreaking: z.exactOptional(digestSchema) };
 
 export const upRequestSchema = z.strictObject({

@@ -61,7 +61,10 @@ export function createStops({ state, uid, uidOf }: StopPlaces): FreezePort {
     };
   }
 
-  /** A directory that cannot be listed or entered says nothing about its files, so each is read (I10). */
+  /**
+   * Lists the directory once, so that only existing files need a read. If the directory cannot be listed or entered, no
+   * file is known to be absent, so every file is read (I10).
+   */
   async function listed(kind: StopKind): Promise<OwnStops> {
     const [names, ofFleet] = await Promise.all([
       readdir(join(state, `${kind}s`)).catch(() => null),

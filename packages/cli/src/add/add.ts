@@ -26,7 +26,10 @@ export interface AddOptions extends UpOptions {
   readonly replace?: boolean;
 }
 
-/** `idunn add KIND`: the daemon writes the bindings. The command deploys the server between its steps, to show that. */
+/**
+ * `idunn add KIND`. The daemon writes the bindings in two steps. Between them, this command deploys the server, so that
+ * it can show the progress.
+ */
 export async function addServer(environment: Environment, app: string, server: NamedServer, options: AddOptions) {
   const context = await openContext(environment, options);
   const exit = !context.ok
@@ -38,7 +41,9 @@ export async function addServer(environment: Environment, app: string, server: N
   return exit.ok ? exit.value : refuse(environment, options.json ?? false, exit.refusal);
 }
 
-/** What the daemon needs of the app's work tree. With a database, the recipe gets the command that migrates it. */
+/**
+ * Collects what the daemon needs from the app's work tree. For a database, it adds a migration command to the recipe.
+ */
 async function treeFor(environment: Environment, here: WorkTree, { kind }: NamedServer, options: AddOptions) {
   const programs = await readPrograms((name) => environment.variable(name));
   const facts = { ...here.facts, ...programs, ...(await groupsOfDaemon(await setUpFleet(environment, options))) };
@@ -77,7 +82,7 @@ async function add(context: Context, app: string, named: NamedServer, options: A
   if (!granted.ok) return take('undo').then(() => granted);
   // With --json, the output is one document, and the progress goes to standard error.
   const shown = json ? { ...environment, out: environment.err } : environment;
-  // To `up`, a port is that of a Compose project.
+  // The server's port must not reach `up`, which would take it for the port of a Compose project.
   const { port: _, ...forUp } = options;
   let exit = moved ? await takeDown(shown, target, options) : EXIT.done;
   if (exit === EXIT.done) exit = await up(shown, target, { ...forUp, ...(moved && { newState: true }) });

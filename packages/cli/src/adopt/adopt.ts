@@ -89,7 +89,7 @@ const targetOf = ({ name }: UnitName): string =>
     .slice(0, 63)
     .replaceAll(/^-|-$/g, '') || 'app';
 
-/** A binding's file may have any name. In that case only the daemon knows the target. */
+/** A binding's file need not be named after its target. So if no such file exists, this asks the daemon. */
 async function isBound({ located, client }: Context, target: string): Promise<boolean> {
   if (await exists(join(located.directory, 'bindings', `${target}.toml`))) return true;
   const fleet = await client.fleet();
@@ -100,7 +100,7 @@ const notOpen = async ({ name }: UnitName): Ended => decline('adopt-not-open', `
 
 async function locked(context: Context, records: Adoptions, work: () => Ended): Ended {
   const first = await records.lock();
-  // The daemon takes the lock briefly to check whether a command is running.
+  // The daemon takes the lock briefly to check whether a command is running, so a busy lock gets a second try.
   const lock = first.kind === 'elsewhere' ? await pause(context).then(() => records.lock()) : first;
   if (lock.kind === 'held') return work().finally(() => lock.release());
   if (lock.kind === 'failed') throw new Error(lock.because);
@@ -133,7 +133,7 @@ async function begin(context: Context, records: Adoptions, seen: Look, target: s
   return (await confirm(context, adoption, preview, notes, options)) ?? carryOut(context, records, adoption, notes);
 }
 
-/** A killed command was already confirmed, so only a change of direction asks again. */
+/** Continues an open adoption. The operator has already confirmed it, so only a change of direction asks again. */
 async function goOn(context: Context, records: Adoptions, open: Adoption, options: AdoptOptions): Ended {
   const { unit, databases, stamp } = open;
   const phase = takeUp(open.phase, options.back === true ? 'back' : options.finish === true ? 'finish' : 'on');
@@ -158,8 +158,8 @@ async function goOn(context: Context, records: Adoptions, open: Adoption, option
 }
 
 /**
- * Finds anything that would fail a revert while the target still serves. An adoption can be finished only while the
- * target serves.
+ * Checks that `--back` or `--finish` can succeed. Obstacles to going back are found now, while the target still serves.
+ * Finishing needs a target that is healthy or was taken down. Returns `null` if there is nothing to check.
  */
 async function checkTurn(context: Context, open: Adoption, phase: AdoptionPhase): Promise<Answer<unknown> | null> {
   const { id, target, state, stores } = open;

@@ -1,3 +1,5 @@
+// Inspects a running systemd unit for `idunn adopt`, and finds its repository and its data.
+
 import { existsSync, realpathSync } from 'node:fs';
 import { stat } from 'node:fs/promises';
 import { dirname, resolve } from 'node:path';

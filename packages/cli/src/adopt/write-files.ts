@@ -51,7 +51,7 @@ export async function writeFiles(
   if (environment.root && text === null && statSync(join(fleet, 'fleet.toml')).uid !== 0) {
     return decline('adopt-not-permitted', `The fleet in ${fleet} is not root’s.`);
   }
-  // `/srv/TARGET` is often where the unit's own files are.
+  // The unit's own files are often in `/srv/TARGET`, so use another root if that directory exists.
   const stateRoot = existsSync(usual) ? `${usual}-state` : usual;
   const { host } = listen.value;
   const place = { ...placed.value, stateRoot, host, trustsLoopback: true, ...users };
@@ -70,7 +70,7 @@ export async function writeFiles(
   // Git refuses to run as root in another user's repository.
   const asOwner = (words: string): string =>
     isForeign && words.startsWith('git ') ? `sudo -u '#${owner.uid}' ${words}` : words;
-  // `try`, `plan` and `up` are for a service that does not run yet.
+  // Drop the last three suggestions, `try`, `plan` and `up`: they are for a service that does not run yet.
   const next = [...report.value.next.slice(0, -3).map(asOwner), againWords(commandOf(unit), place.flag, options)];
   return { ok: true, value: { ...report.value, next } };
 }

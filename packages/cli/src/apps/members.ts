@@ -1,10 +1,10 @@
-// Which services a command on an app means.
+// Finds the parts that a command on an app also affects, and summarizes what happened to them.
 import type { BatchTarget, TargetStatus } from '@idunn/client';
 import type { Context } from '../context.ts';
 
 export type AppPart = NonNullable<TargetStatus['parts']>[number] & {
   readonly isRunning: boolean;
-  /** It runs, or was taken down. */
+  /** The part runs now, or ran until it was taken down. */
   readonly hasServed: boolean;
 };
 
@@ -38,7 +38,7 @@ export async function readParts(
 /** An app's deployment starts its servers, and never restarts one. */
 export const staysAsItIs = ({ server, isRunning }: AppPart): boolean => server !== undefined && isRunning;
 
-/** What became of each member of an app, since they do not move as one. */
+/** Lists which members of an app were deployed. They are deployed separately, so their outcomes can differ. */
 export function movedLine(
   ended: readonly Pick<BatchTarget, 'target' | 'outcome'>[],
   staying: readonly string[],

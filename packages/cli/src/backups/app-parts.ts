@@ -1,4 +1,5 @@
-// An app's Redis has backups of its own, each taken with one of the app. The commands treat the two as one.
+// An app's Redis has its own backups, each taken together with a backup of the app. These functions let the backup and
+// restore commands treat such a pair as one backup.
 import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { type Answer, answered, type OutcomeEvent } from '@idunn/client';
@@ -10,7 +11,7 @@ import type { DaemonFile } from '../remote/files.ts';
 import { agrees } from '../render/confirm.ts';
 import { printable, printLines } from '../render/print.ts';
 
-/** The service itself, or the server that has all its data. */
+/** Returns whose backups to use: the service's own, or those of the server that stores all its data. */
 export async function holderOfData({ client, environment, json }: Context, target: string): Promise<string> {
   const listed = await client.backups(target);
   if (!listed.ok || listed.value.dataIn === undefined || listed.value.backups.length > 0) return target;

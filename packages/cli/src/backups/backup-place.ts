@@ -2,13 +2,13 @@ import { access, constants, realpath, stat } from 'node:fs/promises';
 import { dirname, join, resolve } from 'node:path';
 import type { Removal } from '@idunn/client';
 
-/** A path on another machine is shown as MACHINE:PATH. */
+/** Whether the service is on another machine. Its paths then have the form MACHINE:PATH, without a leading slash. */
 export const isOnAgent = ({ stores, leaves }: Removal): boolean =>
   [...stores, ...leaves.map(({ path }) => path)].some((path) => !path.startsWith('/'));
 
 /** Why a backup cannot be written to this file or directory. `null` if no obstacle is found. */
 export async function whyNoPlace(directory: string, to: string, removal: Removal): Promise<string | null> {
-  // `to` is then a path on that machine, which only its agent can check.
+  // For a service on another machine, `to` is a path there, which only that machine's agent can check.
   if (isOnAgent(removal)) return null;
   const path = resolve(directory, to);
   const found = await stat(path).catch(() => null);

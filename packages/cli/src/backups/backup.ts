@@ -86,7 +86,7 @@ async function downloadBackup(
     const parts: NonNullable<BackupAnswer['parts']> = [];
     for (const part of taken.value.parts ?? []) {
       const beside = snapshotBeside(file, part.target);
-      // An older daemon gives no size, and keeps the file to itself.
+      // An older daemon reports no size for a part's file and does not offer it, so the download is skipped.
       const fetched = part.file && part.bytes ? await download(server, part.file, part.bytes, beside) : null;
       if (fetched?.ok === false) return fetched;
       parts.push(fetched === null ? part : { ...part, file: beside });

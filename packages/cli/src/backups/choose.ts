@@ -22,13 +22,16 @@ const KINDS: Readonly<Record<BackupAnswer['kind'], string>> = {
   deployment: 'before a deployment',
 };
 
-/** `--latest`. A restore's own backup does not count, or repeating the command would undo it. */
+/**
+ * Finds the backup for `--latest`. Backups that a restore made are skipped, because repeating the command would
+ * otherwise undo the restore.
+ */
 export async function latestBackup(context: Context, service: string): Promise<Answer<ChosenBackup>> {
   const { client, environment, json } = context;
   const [listed, daemon] = [await listBackups(context, service), await client.version()];
   if (!listed.ok) return listed;
   if (!daemon.ok) return daemon;
-  // Fleets may share a backup directory, as staging and production might.
+  // Only this fleet's backups count, because fleets such as staging and production may share a backup directory.
   const newest = listed.value.backups.find(
     ({ kind, fleet, isUploaded }) => !isUploaded && kind !== 'replaced' && fleet === daemon.value.fleet,
   );
@@ -65,7 +68,10 @@ export async function chooseBackup(context: Context, service: string, target: st
   return declined('words-invalid', 'no backup was chosen, so nothing changed', remedy);
 }
 
-/** A restart runs no migration. So the live release must first start on a copy of another commit's data. */
+/**
+ * If the backup is of another commit, checks by a test restore that the live release runs on it. The check is needed
+ * because the restart after a restore runs no migration.
+ */
 export async function checkLiveFits(
   context: Context,
   target: string,
@@ -97,7 +103,10 @@ export async function checkLiveFits(
   );
 }
 
-/** Scripts rely on `--from` to restore whatever it names, so only a person at a terminal is asked. */
+/**
+ * Asks before restoring a file on which the live release does not start. Returns `null` to go on. Only a person at a
+ * terminal is asked, because scripts rely on `--from` to restore whatever it names.
+ */
 export async function whyNotFromFile(context: Context, target: string, path: string): Promise<Answer<never> | null> {
   const { client, environment, json } = context;
   const listed = json || environment.isUnattended?.() !== false ? null : await client.backups(target);
@@ -110,7 +119,7 @@ export async function whyNotFromFile(context: Context, target: string, path: str
   return /^y(?:es)?$/i.test(typed?.trim() ?? '') ? null : fits;
 }
 
-/** Refuses an empty list, and reports the files that it lacks, since one of them may be the newest. */
+/** Lists the backups, and refuses if there are none. It reports unreadable files, since one may be the newest. */
 async function listBackups({ client, environment }: Context, service: string): Promise<Answer<Backups>> {
   const listed = await client.backups(service);
   if (!listed.ok) return listed;

@@ -62,7 +62,7 @@ export async function restore(environment: Environment, target: string, options:
   } as const;
   const outcomes: OutcomeEvent[] = [];
   const replaced = await run(context, request, { ...options, onOutcome: (outcome) => void outcomes.push(outcome) });
-  // A restore that goes on may not have read the file yet.
+  // Keep the file while the restore is still running, because the daemon may not have read it yet.
   if (replaced !== EXIT.going && options.detach !== true) await file.value.discard?.();
   const [restored] = outcomes;
   if (replaced !== EXIT.done || restored === undefined) return replaced;
@@ -135,6 +135,8 @@ async function awaitReturn(
   return notYet(`Idunn keeps restarting it, and idunn logs ${target} may show why. ${older}`);
 }
 
-/** The stopped process stays admitted until a restart has taken the lease and the route. */
+/**
+ * An admission alone proves nothing: the stopped process stays admitted until a restart has the lease and the route.
+ */
 const serves = ({ transaction, admitted }: TargetStatus): boolean =>
   transaction === null && admitted !== null && (admitted.processes.length > 0 || admitted.instance !== undefined);

@@ -115,7 +115,7 @@ export function batchReporter(kind: ReportKind, environment: Environment, first:
       }
       if (kind === 'json' || batch.state !== 'ended') return;
       const failedRequests = [...reporters.values()].reduce((sum, { progress }) => sum + failedIn(progress), 0);
-      // The transaction itself records only that it was cancelled.
+      // Print the reason for a missed schedule here, because the transaction records only that it was cancelled.
       const late = batch.targets.find((one) => one.transaction !== null && one.refusal?.code === 'schedule-missed');
       printLines(out, [
         ...why(late?.refusal ?? null, style),

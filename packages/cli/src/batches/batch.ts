@@ -41,7 +41,7 @@ export interface BatchOptions extends CommonOptions, FollowOptions {
   readonly timeZone?: string;
   /** The parts of the apps that are deployed. */
   readonly parts?: readonly AppPart[];
-  /** Hears how the batch has ended, unless a trial came before it. */
+  /** Called when the batch has ended, but only if no trial ran before it. */
   readonly onUntriedEnd?: ((batch: BatchAnswer) => void) | undefined;
 }
 
@@ -79,7 +79,10 @@ export async function batchCommand(
   return worstExit([...unpushed, await runByHome(context, { kind, title, targets }, { ...options, parts })]);
 }
 
-/** A batch runs on one machine, so this command keeps the order between the machines of a region. */
+/**
+ * Splits the request into batches by the services' home machines, and runs them in dependency order. A batch runs on
+ * one machine only, so this command has to keep the order between the machines of a region.
+ */
 async function runByHome(
   context: Context,
   request: Pick<BatchRequest, 'kind' | 'title' | 'targets'>,
@@ -103,7 +106,7 @@ async function runByHome(
     const names = batch.map(({ target }) => target);
     const first = names.flatMap((target) => waits.get(target) ?? []).find((one) => failed.has(one));
     const home = homeOf(names[0] ?? '');
-    // The region strips this suffix, to know the command when it is repeated after a move (I12).
+    // The region strips this suffix, so it still recognizes a command that is repeated after a move (I12).
     const suffix = [home ?? [], ranOn.has(home) ? `idunn-${index}` : []].flat();
     const id = options.operationId !== undefined && { operationId: [options.operationId, ...suffix].join(':') };
     ranOn.add(home);
@@ -276,7 +279,7 @@ export async function aboutBatch(
 
 type Asked = { readonly target: string; readonly ref: Answer<string | null> }[];
 
-/** The named services and their parts, each with its ref. `profile:APP` means what `APP` does. */
+/** The named services and their parts, each with its ref. `profile:APP` gives the same result as `APP`. */
 async function toDeploy(
   context: Context,
   subjects: readonly string[],

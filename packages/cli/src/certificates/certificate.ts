@@ -89,7 +89,8 @@ export async function awaitCertificates(context: Context, target: string, untilM
 }
 
 /**
- * What is wrong with a name's certificate. One from a former authority may be a test certificate that no client trusts.
+ * What is wrong with a name's certificate, or `null`. A certificate from a former authority counts as wrong while its
+ * replacement is pending or has failed, because it may be a test certificate that no client trusts.
  */
 function lackOf({ valid, issued, ordering, failure }: CertificateAnswer, directory: string | null): string | null {
   if (!valid) return 'has no valid certificate';

@@ -7,7 +7,10 @@ import { printable, printJson } from '../render/print.ts';
 import { watchText } from '../status/target-notes.ts';
 
 const ASK_MS = 1_000;
-/** The daemon records a watch just after the outcome. A static site and an unchanged service get no new one. */
+/**
+ * How long to wait for the watch, which the daemon records just after the outcome. The wait needs a limit, because a
+ * static site or an unchanged service gets no new watch.
+ */
 const APPEARS_WITHIN_MS = 3_000;
 const SILENT_LIMIT_MS = 60_000;
 const OF_ERRORS: ReadonlySet<string> = new Set(['errors-after-deployment', 'many-errors', 'deployment-rolled-back']);
@@ -46,7 +49,7 @@ export async function awaitWatch(
       const why = said === '' ? 'no new program was started' : 'another command has replaced this deployment';
       return end(null, `not judged: ${why}`, EXIT.done);
     }
-    // The deployment is no longer live, even if its rollback was a mistake.
+    // A withdrawn deployment exits as rolled back even if the rollback was a mistake, because it is no longer live.
     const exit = EXITS[watch.isWithdrawn ? 'rolled-back' : watch.state] ?? (nowMs >= untilMs ? EXIT.going : null);
     const advice = status?.incidents.find(({ code }) => OF_ERRORS.has(code))?.remedy;
     const next = advice !== undefined && exit !== EXIT.done ? `\n${printable(remedyFor(target, advice))}` : '';

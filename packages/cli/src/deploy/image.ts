@@ -15,7 +15,7 @@ export interface UpImageOptions extends ImageOptions {
   readonly secret?: readonly string[];
 }
 
-/** The options of `up` that go into the binding, as `init` has them too. */
+/** The options of `up` that are passed on to `init`, which writes the binding. */
 const FOR_INIT = [
   'image',
   'domain',
@@ -30,7 +30,7 @@ const FOR_INIT = [
   'json',
 ] as const;
 
-/** Runs `init --image` where the fleet is. Answers its exit code. */
+/** Runs `init --image` on the fleet's machine, and returns its exit code. */
 export async function writeBinding(environment: Environment, target: string, options: UpImageOptions): Promise<number> {
   const server = serverOf(environment);
   if (server === undefined && !isTenant(environment))

@@ -19,7 +19,10 @@ export async function leftOut(context: Context, targets: readonly string[]): Pro
     : `Not committed, so no part of this build: ${printable(someFiles([...new Set(files)]))}.\n`;
 }
 
-/** As root, never run Git in a directory that only a binding names. */
+/**
+ * The sources that the targets' bindings name. Root gets none: it must not run Git in a directory only because a
+ * binding names it.
+ */
 async function origins({ located, environment, server, isTenant }: Context, targets: readonly string[]) {
   if (environment.root || server !== undefined || isTenant) return [];
   const sources = await Promise.all(targets.map((target) => boundSource(located.directory, target)));

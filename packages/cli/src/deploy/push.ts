@@ -10,9 +10,11 @@ export interface PushOptions {
   readonly ref?: string;
   /** Set for a plan, so that a later plain `up` does not deploy the pushed commit. */
   readonly preview?: boolean;
-  /** The live commit. A clone that is behind it is refused, since it would take a colleague's work back. */
+  /**
+   * The live commit. A clone that is behind it is refused, because deploying that clone would undo a colleague's work.
+   */
   readonly notBehind?: string;
-  /** The caller says itself that uncommitted changes are left out. */
+  /** Allows uncommitted changes. The caller then tells the user that they are left out. */
   readonly mayHaveChanges?: boolean;
 }
 
@@ -48,7 +50,7 @@ export async function push(
   if (untracked.length > 0 && !mayHaveChanges)
     say(`Not tracked, so no part of this build: ${printable(someFiles(untracked))}.`);
   say(`Pushing ${short(commit)} to ${target}${known.value.commits.length === 0 ? ', with its whole history' : ''}.`);
-  // Only the build of a Compose project sees a history.
+  // Only a Compose project needs the tags, because no other build sees the Git history.
   const tags = known.value.project === undefined ? [] : await clone.value.tags();
   const pushed = await client.push(
     target,

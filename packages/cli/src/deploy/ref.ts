@@ -19,7 +19,7 @@ export async function refToDeploy(
     const { sendFolder } = await import('../project/folder/send.ts');
     return sendFolder(context, target, meant.clone, { ...options, dialogue: dialogueOf(context.environment, options) });
   }
-  // The clone of a Compose project pushes its HEAD, as `docker compose up` runs what lies there.
+  // A Compose project's own clone pushes its HEAD by default, just as `docker compose up` runs the local files.
   const isOwn = options.from === undefined && meant.kind === 'own';
   const named = isOwn ? '.' : options.from;
   const from = named === undefined ? await impliedClone(context, target, options.ref) : answered(named);
@@ -31,7 +31,8 @@ export async function refToDeploy(
   const live = isImplied ? await liveCommit(context, target) : null;
   const request = { ...options, from: from.value, ...(live !== null && { notBehind: live }) };
   const pushed = await push(context, target, request);
-  // People amend the commit whose first deployment failed. Nothing has been live that the minimum could protect.
+  // People often amend a commit whose first deployment failed, and the binding's minimum revision then refuses the
+  // push. If nothing was ever live, that minimum protects nothing, so move it to the new commit and push again.
   const isAmended = !pushed.ok && pushed.refusal.code === 'minimum-revision-unproven' && isOwn && isImplied;
   if (!isAmended || options.preview === true) return pushed;
   const status = await context.client.status(target);
@@ -48,8 +49,9 @@ export async function liveCommit({ client }: Context, target: string): Promise<s
 }
 
 /**
- * A repository that remembers a server pushes its own services, unless their bindings have an origin. Any other clone
- * deploys the commit that was pushed last, as earlier releases did, and is told so.
+ * Returns `.` if this clone should be pushed without `--from`, else `null`. A repository that remembers a server pushes
+ * its own services, unless their bindings have an origin. From any other clone, the last pushed commit is deployed, as
+ * in earlier releases of Idunn, and the user gets a warning.
  */
 async function impliedClone(context: Context, target: string, ref: string | undefined): Promise<Answer<'.' | null>> {
   const { environment, server, client } = context;
@@ -70,10 +72,11 @@ async function impliedClone(context: Context, target: string, ref: string | unde
   return answered(null);
 }
 
-/** A staging has the recipe of its production. */
+/** Whether `target` is a staging of one of `services`. No recipe names a staging, because it uses its production's. */
 async function isStagingOf({ client }: Context, target: string, services: readonly string[]): Promise<boolean> {
   if (!services.some((service) => target.startsWith(`${service}-`))) return false;
   const status = await client.status(target);
-  // A deploy-only key cannot read the status. Without a push, it would silently deploy the commit before.
+  // A deploy-only key cannot read the status, so assume a staging then. Otherwise nothing would be pushed, and the
+  // previous commit would be deployed silently.
   return !status.ok || services.includes(status.value.targets[0]?.stagingOf ?? '');
 }

@@ -157,7 +157,7 @@ export function prebuiltRows(
   shown: (digest: string) => string,
 ): [string, string][] {
   return artifacts.flatMap(({ id, from, path }): [string, string][] => {
-    // A prebuilt image's archive comes with its layers.
+    // The layers get no row of their own, because they come with a prebuilt image's archive.
     if (prebuilt === undefined || from !== undefined || path === IMAGE_LAYERS_PATH) return [];
     const one = prebuilt.artifacts.find((brought) => brought.id === id);
     const build = source.authorization?.build ?? null;
@@ -194,7 +194,7 @@ export function startOf({ health, state }: PlanAnswer): string {
     : 'one at a time: it starts after the old process has exited';
 }
 
-/** A project accepts whole hundreds of statuses. */
+/** A Compose project accepts hundreds of statuses, so a long range from 200 is shown as `below N`. */
 const statusesOf = (statuses: readonly number[]): string =>
   statuses.length >= 100 && statuses.every((status, index) => status === 200 + index)
     ? `below ${200 + statuses.length}`

@@ -3,7 +3,7 @@ import type { ProjectContract } from '@idunn/schemas/plan-types';
 
 type Row = [string, string];
 
-/** What a Compose project is made of, what it may reach, and how Idunn runs it otherwise than it is written. */
+/** The plan's rows for a Compose project: its parts, what it may reach, and where Idunn departs from its files. */
 export function projectRows(project: ProjectContract, state: PlanAnswer['state']): Row[] {
   const { files, dockerfile, profiles, untracked, services, website, ports, grants, changes } = project;
   const { volumes = [], unprotected = [] } = state?.project ?? {};

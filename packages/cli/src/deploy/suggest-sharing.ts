@@ -4,7 +4,7 @@ import type { Context } from '../context.ts';
 /** A shorter wait is not worth the risk of two writers. */
 const LONG_WAIT_MS = 2_000;
 
-/** After a deployment that made visitors wait long, names the setting that would have spared them. */
+/** If a deployment made visitors wait long, suggests `shared_writers`, which would have avoided the wait. */
 export async function suggestSharing({ client, json, environment }: Context, event: OutcomeEvent): Promise<void> {
   const { target, outcome, requests } = event;
   if (json || outcome !== 'admitted' || requests.longestHoldMs <= LONG_WAIT_MS) return;

@@ -56,7 +56,7 @@ async function openFleet(environment: Environment, options: UpOptions): Promise<
   return made.value ? openContext(environment, options) : opened;
 }
 
-/** `idunn up TARGET`. With `--from` it names the pushed commit, so that a concurrent push changes nothing. */
+/** `idunn up TARGET`. With `--from`, the request names the pushed commit, so a concurrent push cannot replace it. */
 export async function up(environment: Environment, target: string, options: UpOptions): Promise<number> {
   const image = hasImage(options) ? { options, ...(await import('./image.ts')) } : null;
   const bound = (await image?.writeBinding(environment, target, image.options)) ?? EXIT.done;
@@ -95,14 +95,14 @@ export async function up(environment: Environment, target: string, options: UpOp
     if (!context.json && !allowed.value.isProject)
       environment.err.write(`The root of ${target}’s image may now be the machine’s root. ${undo}\n`);
   }
-  // This plan moves the pins. The deployment then finds them, as every later one does.
+  // `updateTools` makes a plan that pins the newer tools. This deployment and all later ones then use those pins.
   if (options.updateTools) {
     if (options.json !== true) environment.err.write('Looking for newer tools…\n');
     const planned = await context.client.updateTools(target, ref.value);
     if (!planned.ok) return reject(context, target, planned.refusal);
   }
   const { exit, failure = '' } = await deploy(context, asked, meaning, options);
-  // An older script that reads --json expects neither a trial nor a second transaction.
+  // With --json, a trial needs --yes, because an older script expects neither a trial nor a second transaction.
   const mayTry = OF_THE_PROGRAM.test(failure) && brought === null && (!context.json || options.yes);
   if (!mayTry || !(await wasNeverLive(context, target))) return exit;
   const corrected = await (await import('../try/first-up.ts')).correctFailure(context, asked, options);
@@ -111,7 +111,10 @@ export async function up(environment: Environment, target: string, options: UpOp
   return (await deploy(context, { ...asked, ...corrected.value }, meaning, options)).exit;
 }
 
-/** Deploys the service with the parts that it needs. `failure` is its refusal's code, unless a trial came first. */
+/**
+ * Deploys the service with the parts that it needs. `failure` is the code of the deployment's refusal. It is not set if
+ * a trial ran before the deployment.
+ */
 export async function deploy(
   context: Context,
   asked: BatchRequest['targets'][number],
@@ -162,7 +165,7 @@ export async function deploy(
     ...options,
     onOutcome: (event) => void ended.push(event),
   };
-  /** Asks for what a project's commit lacks, and tries once more. `null`: no answer would help. */
+  /** Asks for what a project's commit lacks, and deploys once more. Returns `null` if no answer would help. */
   const withAnswers = async (): Promise<number | null> => {
     const more = await (await import('../project/later.ts')).askForMore(context, asked, meaning, options);
     if (!more.ok) return reject(context, target, more.refusal);
@@ -177,7 +180,7 @@ export async function deploy(
     },
   });
   const last = ended.at(-1);
-  // The caller of --json or --operation-id expects one transaction.
+  // Do not retry with --json or --operation-id, because such a caller expects exactly one transaction.
   const mayRepeat = !context.json && options.operationId === undefined;
   if (mayRepeat && LACKS_ANSWERS.has(last?.refusal?.code)) return { exit: (await withAnswers()) ?? exit };
   if (mayRepeat && last?.refusal?.code === 'compose-database-older') {

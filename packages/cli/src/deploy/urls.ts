@@ -14,7 +14,7 @@ export const reachable = (url: string, { server }: Pick<Context, 'server'>): str
 
 interface UrlOptions {
   readonly isNamed?: boolean;
-  /** The outcome's warnings have named what this deployment left behind outside the volumes. */
+  /** The outcome has already warned about files outside the volumes, so that warning is not printed again. */
   readonly hasWarned?: boolean;
 }
 

@@ -64,7 +64,7 @@ export const separation = (): DoctorCheck =>
     'only the daemon can report the users; services that share a user are not protected from each other',
   );
 
-/** Corrects a fact for `init`: under systemd the daemon has control groups, though this shell may have none. */
+/** Tells `init` whether the daemon has control groups. Under systemd it can have them although this shell has none. */
 export async function groupsOfDaemon(
   site: { readonly unit: Unit } | null,
 ): Promise<{ readonly controlGroups?: boolean }> {

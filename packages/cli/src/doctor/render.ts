@@ -6,7 +6,7 @@ import { table } from '../render/table.ts';
 export function renderDoctor({ checks }: Doctor, style: Style): string[] {
   if (!style.isBrief) return checkLines(checks, style);
   const shown = plainChecks(checks);
-  // What needs attention comes last, where the reader is. The last check sums up the others.
+  // Problems go to the bottom, where the reader looks first. The summary check stays last.
   const sorted = shown.slice(0, -1).toSorted((a, b) => VERDICTS.indexOf(a.verdict) - VERDICTS.indexOf(b.verdict));
   const more = `${plural(checks.length - shown.length, 'internal check')} passed; --verbose shows all`;
   return [style.dim(more), ...checkLines([...sorted, ...shown.slice(-1)], style)];

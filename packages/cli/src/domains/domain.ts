@@ -13,7 +13,7 @@ import { renderDomains, renderRouteChange } from './render.ts';
 
 interface ChangeOptions extends CommonOptions, FollowOptions, Pick<ChangeDomainsRequest, 'redirect' | 'agreeToTerms'> {
   readonly restart: boolean;
-  /** Only `password set` has it. */
+  /** The visitors' user name. Only `password set` has this option, so without it the password is removed. */
   readonly user?: string;
 }
 
@@ -37,7 +37,7 @@ export const changeDomains = (
     follow(context, await saveDomains(context, target, names, options), options),
   );
 
-/** Asks for consent to the certificate authority's terms, if the fleet has none yet. */
+/** Saves the change. If the fleet has not agreed to a certificate authority's terms yet, it asks the user first. */
 export async function saveDomains(
   context: Context,
   target: string,

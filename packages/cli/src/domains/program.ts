@@ -33,7 +33,7 @@ export function domainCommands(idunn: Command, environment: Environment, finish:
     .option('--agree-to-terms', 'use Let’s Encrypt, and agree to its terms, if the fleet has no authority');
   const remove = changing(domain, 'remove', 'remove domains; without one, only the server itself reaches the service');
   for (const command of [add, remove]) {
-    // A domain has a dot, and the name of a service has none.
+    // This parser tells a service from a domain: a domain has a dot, and a service's name has none.
     command.registeredArguments[0]?.argParser(targetName);
     command.argument('[names...]', 'domains, or their URLs').action(async (target: string, words: string[]) => {
       const names = words.flatMap((word) => (word.includes('/') ? word : word.split(',').filter(Boolean)));

@@ -18,7 +18,7 @@ export async function changeAuthorizedKeys(
   const after = change(before);
   if (!after.ok || after.value === before) return after;
   await mkdir(dirname(file), { recursive: true, mode: 0o700 });
-  // The new file would be private to this user, but sshd reads it as the file's owner.
+  // Refuse another user's file. Its replacement would be private to us, so sshd could not read it as that user.
   if ((await stat((await exists(file)) ? file : dirname(file))).uid !== uid) {
     const remedy = 'Run the command as that user, or add --print and edit the file yourself.';
     return refused(refusal('files-unusable', `${file} belongs to another user.`, { remedy }));

@@ -18,9 +18,12 @@ export interface Clone {
    */
   readonly changed: readonly string[];
   readonly untracked: readonly string[];
-  /** Whether this commit misses the other one, which is unknown here, descends from it, or waits in the upstream. */
+  /**
+   * Whether this clone is behind `other`. That is so if `other` is unknown here, descends from this commit, or is in
+   * the upstream branch but not in this commit's history.
+   */
   isBehind(other: string): Promise<boolean>;
-  /** The newest tags in the commit's history, as a push names them. */
+  /** The newest tags in the commit's history, in the format of a push request. */
   tags(): Promise<readonly string[]>;
   /** A pack with the commit and its history, excluding what the `known` commits contain. Throws if Git fails. */
   pack(known: readonly string[]): AsyncIterable<Buffer>;
@@ -102,7 +105,7 @@ export async function openClone(directory: string, ref: string): Promise<Answer<
       '--stdout',
     ]);
     const ended = Promise.all([once(child, 'close'), text(child.stderr)]);
-    // A consumer that stops reading early never awaits this promise.
+    // Avoid an unhandled rejection: a consumer that stops reading early never awaits this promise.
     ended.catch(() => undefined);
     child.stdin.on('error', () => undefined).end([commit, ...shared.map((id) => `^${id}`), ''].join('\n'));
     try {

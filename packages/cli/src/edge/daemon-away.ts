@@ -32,7 +32,7 @@ export async function whyNotStarted(context: Context): Promise<string | null> {
   return `systemd runs this daemon. ${log} shows why it ended. Run ${start}, ${THEN}`;
 }
 
-/** Asks the kernel, because trying the lock could make its real owner fail to take it at that moment. */
+/** Reads `/proc/locks`. Trying the lock instead could make its real owner fail to take it at that moment. */
 async function isLocked(file: string): Promise<boolean> {
   const found = await stat(file, { bigint: true }).catch(() => null);
   // On Btrfs and overlays, /proc/locks names a different device than stat does, so compare only the inode.

@@ -17,14 +17,14 @@ export interface TextOutput {
 
 /** The laptop that started a command on this server through `--host`. */
 export interface RemoteCaller {
-  /** Has the laptop ask its user, and grant by its own ssh. */
+  /** Makes the laptop ask its user, and then grant the machine's missing powers over the laptop's own ssh. */
   readonly grant?: (machine: UnpreparedMachine) => Promise<Answer<null>>;
-  /** How a command line begins there that reaches this fleet. */
+  /** The start of a command line that reaches this fleet from the laptop. */
   readonly idunn: string;
-  /** The fleet's directory here. `null` if there is no fleet yet, and none is named. */
+  /** The fleet's directory on this server. `null` if there is no fleet yet, and none is named. */
   readonly fleet: string | null;
   readonly workTree?: WorkTree;
-  /** What the laptop has read for the command, and no command line may show. */
+  /** Secret input that the laptop has read for the command. It must never appear on a command line. */
   readonly secrets?: string | undefined;
 }
 
@@ -32,12 +32,15 @@ export interface RemoteCaller {
 export interface Environment extends InstallEnvironment {
   /** The arguments after the program's name. */
   readonly argv: readonly string[];
-  /** Once the line is parsed: the service that it names, and what to type if that word was meant as a verb. */
+  /**
+   * Set once the command line is parsed. `service` is the service that it names. `meant` says what to type instead if
+   * that word was meant as a verb.
+   */
   readonly named?: { readonly service: string | undefined; readonly meant: string | undefined };
   /** Fleets run only on Linux. Anywhere else the command reaches a server by `--host`. */
   readonly isLinux: boolean;
   readonly caller?: RemoteCaller;
-  /** Runs another command line in this process, as the bridge does for a laptop. Answers the exit code. */
+  /** Runs another command line in this process, as the bridge does for a laptop. Returns the exit code. */
   readonly runCommand?: (environment: Environment) => Promise<number>;
   readonly out: TextOutput;
   readonly err: TextOutput;
@@ -72,7 +75,7 @@ export const sinkOf = (
   },
 });
 
-/** Without its directory, a command could take another fleet or service than the one that was meant. */
+/** Exits if the working directory is gone, because the command could then pick the wrong fleet or service. */
 function workingDirectory(): string {
   try {
     return process.cwd();

@@ -26,7 +26,8 @@ const settingOf = (directory: string): string => (directory === '.' ? 'idunn.ser
 export function projectClone(top: string, directory: string): ProjectClone {
   const prefix = relative(top, directory).replaceAll('\\', '/');
   async function git(words: readonly string[], input = ''): Promise<string> {
-    // Root must neither run a program that another user's settings name, nor become the owner of that user's files.
+    // Root runs Git as the owner of `.git`. Otherwise root could run a program that this user's settings name, or
+    // become the owner of the user's files.
     const { uid, gid } = await stat(join(top, '.git'));
     const as =
       process.geteuid?.() === 0 && uid !== 0 ? { uid, gid, env: { PATH: '/usr/local/bin:/usr/bin:/bin' } } : {};
@@ -55,7 +56,8 @@ export function projectClone(top: string, directory: string): ProjectClone {
     hasAnyOf: async (commits) =>
       (await git(['rev-list', '--no-walk', '--ignore-missing', '--stdin'], `${commits.join('\n')}\n`)) !== '',
     async service() {
-      // In a linked work tree, `.git` is a file.
+      // Skip Git if the configuration has no `idunn` section. In a linked work tree, `.git` is a file and this read
+      // fails, so Git is asked anyway.
       if (!/\[idunn\b/i.test(await readFile(join(top, '.git/config'), 'utf8').catch(() => '[idunn]'))) return null;
       for (let one = prefix || '.'; ; one = posix.dirname(one)) {
         const name = (await git(['config', '--local', '--get', settingOf(one)])).trim();

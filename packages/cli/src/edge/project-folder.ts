@@ -7,7 +7,7 @@ import type { ProjectClone } from './project-clone.ts';
 /** Names the services that were deployed from a folder, one a line. */
 export const SERVICES_FILE = '.idunn-service';
 
-/** Root must not write through another user's link. */
+/** `O_NOFOLLOW` keeps root from writing through another user's symbolic link. */
 const APPEND = constants.O_WRONLY | constants.O_CREAT | constants.O_APPEND | constants.O_NOFOLLOW;
 
 export const isEnvFile = (path: string): boolean =>
@@ -16,7 +16,10 @@ export const isEnvFile = (path: string): boolean =>
 export const servicesOfFolder = async (top: string): Promise<readonly string[]> =>
   (await readFile(join(top, SERVICES_FILE), 'utf8').catch(() => '')).match(/\S+/g) ?? [];
 
-/** `named` are the files of `--compose`. Their folder may be any, such as Downloads, so it remembers no service. */
+/**
+ * `named` lists the files of `--compose`. With that option no service is remembered, because the folder may be an
+ * unrelated one, such as Downloads.
+ */
 export function projectFolder(top: string, named: readonly string[] = []): ProjectClone {
   return {
     top,

@@ -12,12 +12,12 @@ const OWN_IDENTITY = ['-c', 'user.name=Idunn', '-c', 'user.email=idunn@localhost
 /** The Git operations on a recipe's repository. Paths are relative to the recipe's directory. */
 export interface RecipeGit {
   head(): Promise<string>;
-  /** The full name of the branch, or nothing. */
+  /** The full name of the branch, or an empty string if HEAD is detached. */
   branch(): Promise<string>;
   has(commit: string): Promise<boolean>;
   /** How many commits the branch's upstream lacks. 0 without an upstream. */
   unpushed(): Promise<number>;
-  /** Whether the work tree has the file as that commit has it, by default `HEAD`. */
+  /** Whether the file is the same in the work tree as in `commit`, which defaults to `HEAD`. */
   isCommitted(path: string, commit?: string): Promise<boolean>;
   /** Commits only these files, even ignored ones, and returns the commit. Whatever else is staged stays staged. */
   commit(paths: readonly string[], message: string): Promise<Answer<string>>;
@@ -40,7 +40,7 @@ export async function recipeGit(environment: Environment, directory: string): Pr
     async isCommitted(path, commit = 'HEAD') {
       const [committed, present] = [await git('rev-parse', `${commit}:./${path}`), await git('hash-object', path)];
       if (committed.failure !== null) return false;
-      // A file that was committed with CRLF has another hash under `core.autocrlf`.
+      // Also try the hash without filters, because `core.autocrlf` changes the hash of a file committed with CRLF.
       return committed.out === present.out || committed.out === (await git('hash-object', '--no-filters', path)).out;
     },
     async commit(paths, message) {

@@ -5,9 +5,9 @@ import { exists } from '@idunn/install/system';
 import { isTargetName } from '../program/arguments.ts';
 
 const RECIPES = 'deployment/idunn';
-/** `init` gives this name to the recipe of an app's part, which a command on the app includes. */
+/** Matches the recipes that `init` writes for an app's parts. A command on the app already includes those parts. */
 const OF_PART = /\/part-[^/]+$/;
-/** As deep as `services/shop/apps/web`. */
+/** The search for recipes goes deep enough for a path such as `services/shop/apps/web`. */
 const DEPTH_LIMIT = 4;
 const DIRECTORIES_LIMIT = 5_000;
 const NOT_SEARCHED = /^(?:\..*|node_modules|vendor|venv|deployment)$/;

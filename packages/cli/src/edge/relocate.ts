@@ -37,9 +37,9 @@ export async function relocateFleet(from: string, to: string): Promise<Answer<Fl
     if (!moved.ok) return moved;
   }
   if (!(await exists(join(to, FLEET_FILE)))) return noFleetIn(from);
-  // The operator has moved the fleet to another file system.
+  // The old path is gone if the operator has moved the fleet to another file system. It still needs the link.
   if (isThere === null) {
-    // Otherwise another user's link could control where root creates the new link.
+    // The parent must be a real path. Otherwise another user's link could control where root creates the new link.
     if ((await readlink(above.path)) !== dirname(from)) return noFleetIn(from);
     await symlink(to, old);
   }
@@ -68,7 +68,8 @@ async function move(old: string, from: string, to: string): Promise<Answer<'move
   if (status.uid !== process.geteuid?.()) {
     return decline('fleet-untrusted', `${from} belongs to another user.`, { remedy: 'Run Idunn as that user.' });
   }
-  // Otherwise another user's link could lead this command to a different fleet of root's.
+  // Refuse a real path that is already trusted. Otherwise another user's link could make this command move a different
+  // fleet of root's.
   if ((await new PathTrust().check(await realpath(old))) === null) {
     return stays('no other user controls its real path', 'Name that path with --fleet; the fleet needs no move.');
   }
@@ -100,7 +101,7 @@ async function rewritePaths(from: string, to: string): Promise<Answer<readonly s
   const bindings = (await readdir(join(to, 'bindings')).catch(() => [])).filter((name) => name.endsWith('.toml'));
   const [changed, left]: [string[], string[]] = [[], []];
   for (const file of [join(to, FLEET_FILE), ...bindings.map((name) => join(to, 'bindings', name))]) {
-    // A rewritten copy would look trusted, although another user may have written the original.
+    // Skip an untrusted file. Its rewritten copy would look trusted, although another user may have written it.
     if ((await new PathTrust().check(file)) !== null) {
       left.push(file);
       continue;

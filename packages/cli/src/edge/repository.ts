@@ -29,7 +29,7 @@ export async function readRepository(
   owner?: { readonly uid: number; readonly gid: number },
   compose?: ComposeRequest,
 ): Promise<Answer<RepositoryFacts>> {
-  // An fsmonitor in the repository's settings would run another user's program.
+  // Turn off fsmonitor, because the repository's settings could use it to run another user's program.
   const own = ['-c', 'core.fsmonitor=', '-C', directory];
   const as = owner === undefined ? {} : { ...owner, cwd: '/', env: { PATH: variable('PATH') } };
   const git = (...words: string[]): Promise<string> =>
@@ -38,7 +38,7 @@ export async function readRepository(
     (await git(...words).catch(() => '')).trim() || null;
   const repository = await line('rev-parse', '--show-toplevel');
   const commit = await line('rev-parse', '--verify', 'HEAD');
-  // Ready images need no branch, and the proposal refuses all else without one.
+  // Ready-made images need no branch, so allow a detached HEAD here. The proposal refuses it for anything else.
   const ref = (await line('symbolic-ref', '--quiet', 'HEAD')) ?? (compose ? '' : null);
   if (repository === null || commit === null || ref === null) {
     const folder = repository === null || commit === null ? compose && (await readFolder(directory, compose)) : null;
@@ -62,7 +62,7 @@ export async function readRepository(
   const remote = await line('remote', 'get-url', 'origin');
   const prefix = ((await line('rev-parse', '--show-prefix')) ?? '').replace(/\/$/, '');
   const everything = () => listed('--full-name', '--', ':/');
-  // With --verbose, Git also reports a rule that takes the file back in.
+  // Ask without --verbose first, because with it Git also reports a rule that un-ignores the file.
   const rule = (await line('check-ignore', RECIPE)) && (await line('check-ignore', '--verbose', RECIPE));
   return answered({
     ...(rule && { recipeIgnoredBy: rule.slice(0, rule.lastIndexOf('\t')) }),
@@ -78,7 +78,7 @@ export async function readRepository(
   });
 }
 
-/** A folder without a commit will do if it has a compose file, since ready images need no source. */
+/** Reads a folder without a commit. Only one with a compose file is usable, since ready-made images need no source. */
 async function readFolder(directory: string, request: ComposeRequest): Promise<RepositoryFacts | null> {
   const none = { prefix: '', tracked: [], untracked: [], commit: '', ref: '', remote: null };
   const tree = { ...none, executable: [], everything: async () => [], read: readerIn(directory), compose: request };
@@ -86,7 +86,10 @@ async function readFolder(directory: string, request: ComposeRequest): Promise<R
   return sources.compose === undefined ? null : { ...none, ...sources, repository: directory };
 }
 
-/** A path or a link in a repository must not lead to the operator's other files, nor to Git's own (I11). */
+/**
+ * Returns a reader for the files below `top`. It gives `null` for a path or link that leads outside or into `.git`, so
+ * that a repository cannot reach the operator's other files (I11).
+ */
 export const readerIn =
   (top: string) =>
   async (file: string, limitBytes: number): Promise<Buffer | null> => {

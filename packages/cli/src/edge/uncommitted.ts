@@ -29,7 +29,7 @@ export async function uncommitted({ origin, ref, owner }: LocalOrigin): Promise<
     if (ref !== null && (await git('symbolic-ref', '--quiet', 'HEAD'))[0]?.trim() !== ref) return [];
     const settings = await git('config', '--list', '--name-only', '-z');
     const filters = [...new Set(settings.filter((name) => name.startsWith('filter.')))];
-    // Git would parse such a name as a shorter name with a value.
+    // A filter whose name contains `=` cannot be turned off: Git would parse it as a shorter name with a value.
     if (filters.some((name) => name.includes('='))) return [];
     emptied.push(...filters);
     const changes = await git('status', '--porcelain', '-z', '-uno', '--no-renames', '--ignore-submodules=dirty');

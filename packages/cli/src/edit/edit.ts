@@ -17,7 +17,7 @@ interface EditOptions extends CommonOptions, FollowOptions {
   readonly restart: boolean;
 }
 
-/** How one round ends. `exit` is the code if the user stops there. */
+/** The result of one round of editing. `exit` is the exit code if the user does not edit again. */
 type Round = { readonly saved: SettingsChange } | { readonly exit: number; readonly refusal?: RefusalAnswer };
 
 /** `idunn edit SERVICE`. The editor runs on this computer, also with `--host`. */
@@ -89,7 +89,7 @@ async function reviewAndSave(
   const { difference, obstacle } = review.value;
   printLines(json ? environment.err : environment.out, renderReview(review.value, context));
   if (obstacle && yes && restart) return failed(obstacle);
-  // The text may be meant for the next commit, so the user may save it although the live one cannot run with it.
+  // The text may be meant for the next commit, so the user may save it even if the live commit cannot run with it.
   if (obstacle) printLines(environment.err, ['', 'It cannot be deployed now.', ...renderRefusal(obstacle, style)]);
   const deploys = restart && difference !== undefined;
   const question = deploys ? `Save this, and deploy ${target} with it?` : 'Save this, without a restart?';

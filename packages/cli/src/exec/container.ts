@@ -14,8 +14,8 @@ export const isProject = async (context: Pick<Context, 'client'>, target: string
   (await projectOf(context, target)) !== undefined;
 
 /**
- * As with `docker compose exec`, the word after the service may name a container. After `--`, it never does.
- * `words` are all those after the service, with any `--` taken out.
+ * Splits a container's name off the command. As with `docker compose exec`, the word after the service may name a
+ * container, unless it follows `--`. `words` has every word after the service, without `--`.
  */
 export async function withContainer(
   { client, environment: { argv } }: Pick<Context, 'client' | 'environment'>,

@@ -10,11 +10,11 @@ import { isProject, withContainer } from './container.ts';
 export interface ExecOptions extends CommonOptions {
   readonly withLease?: boolean;
   readonly container?: string;
-  /** The command is this client of the database, and `command` has its arguments. */
+  /** The database client to run. The command's words are then this client's arguments. */
   readonly shell?: (typeof SERVERS)[ServerKind]['client'];
   readonly dump?: true;
   readonly reason?: string;
-  /** Called if `target` is no service. If it returns one, `target` is the command's first word. */
+  /** Called if `target` names no service. If this returns a service, `target` becomes the command's first word. */
   readonly inferService?: () => Promise<string | null>;
 }
 
@@ -36,7 +36,7 @@ export async function execute(
   const { client, json } = opened.value;
   const typed = { container: options.container, command: words };
   const { container, command } = shell ? typed : await withContainer(opened.value, target, typed);
-  // A terminal would change a dump's line ends, and mix errors into it.
+  // A dump gets no terminal, which would change its line ends and mix errors into it.
   const size = json || options.dump ? null : windowSize();
   const terminal = size === null ? null : { ...size, type: environment.variable('TERM') ?? 'dumb' };
   const events = await client.exec({

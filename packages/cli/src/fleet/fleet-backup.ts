@@ -13,7 +13,7 @@ import { renderFleetBackup, renderFleetRestore } from './render-backup.ts';
 export async function backUpFleet(environment: Environment, options: BackupOptions): Promise<number> {
   const opened = await openContext(environment, options);
   const { to, verify, reason, json = false } = options;
-  // The machine that keeps the file need not have a fleet.
+  // Verifying works without a fleet, because the backup may be kept on a machine that has none.
   if (verify !== undefined && !opened.ok && opened.refusal.code === 'fleet-not-found') {
     return verifyFile(environment, environment.home, verify, json);
   }
@@ -82,7 +82,7 @@ export async function fleetDirectory(environment: Environment, option: string | 
   const place = resolve(directory, option ?? (variable('IDUNN_FLEET') || usual));
   const trusted = await checkFleetTrusted(place);
   if (!trusted.ok) return trusted;
-  // Services with their own users pass through it, if their data lies in it.
+  // The mode lets services with their own users traverse the directory, which may contain their data.
   await makeOwnDirectory(place, 0o711);
   return answered(place);
 }

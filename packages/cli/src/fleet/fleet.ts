@@ -15,7 +15,7 @@ export interface EndFleetOptions extends CommonOptions, Pick<FollowOptions, 'pla
   readonly confirm?: string;
 }
 
-/** The router lets open requests finish before it exits. */
+/** The limit is long because the router lets open requests finish before it exits. */
 const EXIT_LIMIT_MS = 60_000;
 const LOOK_MS = 25;
 
@@ -117,7 +117,8 @@ async function fleetRemove(context: Context, status: Status, options: EndFleetOp
   if (previews !== EXIT.done) return previews;
   await cancelDeployments(context, status, 'remove');
   const others = targets.filter((one) => !servers.includes(one));
-  // Optional dependencies give no order, and may form a cycle. Their credentials are in use until the users are down.
+  // Optional dependencies give no removal order, and may form a cycle. Their credentials stay in use while the
+  // dependents run, so take the services down before removing any.
   const isTangled = others.some(({ dependencies = [] }) => dependencies.some(({ kind }) => kind === 'optional'));
   const running = others.filter(({ admitted }) => isTangled && admitted);
   let code = await endTargets(context, 'down', running, options);
@@ -128,7 +129,7 @@ async function fleetRemove(context: Context, status: Status, options: EndFleetOp
   if (code !== EXIT.done) return code;
   const ended = await stopPrograms(context, true, options);
   if (typeof ended === 'number') return ended;
-  // The unit starts a copy of Idunn that is deleted next.
+  // Remove the systemd unit, because it starts a copy of Idunn that is deleted next.
   const unit = await installedUnit(environment, located.directory);
   if (unit !== null) {
     const changes = removeUnit({ unit, written: '', state: await unitState(unit) });
@@ -144,7 +145,7 @@ async function fleetRemove(context: Context, status: Status, options: EndFleetOp
   return EXIT.done;
 }
 
-/** These batches would start targets again, now or under the next daemon. */
+/** Cancels the batches that deploy. They would start targets again, now or under the next daemon. */
 async function cancelDeployments(context: Context, { batches = [] }: Status, kind: 'down' | 'remove'): Promise<void> {
   for (const { id, title } of batches.filter(({ targets }) => targets.some((one) => one.kind === 'up'))) {
     const cancelled = await context.client.cancelBatch(id, `fleet ${kind}`);

@@ -16,7 +16,7 @@ export async function offerDaemon(context: Context, { plain }: { plain?: boolean
   if (running.ok) return null;
   const { refusal } = running;
   if (subcodeOf(refusal) !== 'daemon-missing') return refusal;
-  // Another user's daemon has its socket elsewhere, and may be running.
+  // Offer nothing for another user's fleet. That user's daemon has its socket elsewhere, and may be running.
   if ((await stat(join(located.directory, FLEET_FILE))).uid !== environment.user.uid) return refusal;
   const { whyNotStarted } = await import('../edge/daemon-away.ts');
   const before = await whyNotStarted(context);

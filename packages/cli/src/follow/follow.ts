@@ -21,7 +21,9 @@ export interface FollowOptions extends PreconditionOptions {
   readonly plain?: boolean;
   /** On a terminal, every phase instead of the stages. */
   readonly verbose?: boolean;
-  /** The transaction is one step of a longer command, which says by itself how to look again. */
+  /**
+   * Prints no hint on how to resume following. The transaction is a step of a longer command, which has its own hint.
+   */
   readonly isQuiet?: true;
   readonly onOutcome?: (outcome: OutcomeEvent) => void;
 }

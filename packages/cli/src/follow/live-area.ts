@@ -13,9 +13,10 @@ export function liveArea(out: TextOutput): LiveArea {
   return {
     draw(lines, above = []) {
       if (above.length === 0 && lines.join() === drawn.join()) return;
-      // The terminal has wrapped long lines, and wraps more if its window was narrowed.
+      // Count screen rows at the current width, because long lines wrap, and wrap further if the window was narrowed.
       const height = drawn.reduce((sum, line) => sum + Math.max(1, Math.ceil(widthOf(line) / out.columns)), 0);
-      // Ctrl-C has moved the cursor to the right. Erasing from the first column of the top row would scroll in tmux.
+      // Start with `\r`, because an echoed Ctrl-C moves the cursor to the right. Write a space before erasing, because
+      // tmux scrolls if erasing begins in the first column of the top row.
       if (height > 0) out.write(`\r\u001b[${height}A \u001b[J\r`);
       printLines(out, [...above, ...lines]);
       drawn = lines;

@@ -16,7 +16,7 @@ function projectText({ database, expectedGapMs, backup, step, overlap }: Migrati
   return [database?.untried === undefined ? tried : 'not rehearsed', ...snapshot].join(', ');
 }
 
-/** What stands before `migrationText`. A Compose project has no migration that Idunn knows of. */
+/** The label before `migrationText`. A Compose project gets `data`, because Idunn knows of no migration in it. */
 export const migrationLabel = ({ database }: Migration, otherwise: string = 'migration'): string =>
   database?.containers === undefined ? otherwise : 'data';
 
@@ -38,14 +38,14 @@ export function migrationText(migration: Migration): string {
 /** What happened to the data. `hasRun`: the new build may have run outside a rehearsal. */
 export function migrationOutcome(event: OutcomeEvent, hasRun: boolean = false): string[] {
   const { migration, outcome } = event;
-  // The refusal describes the state then.
+  // With this outcome, the refusal already describes the state.
   if (outcome === 'operator-required') return [];
   if (migration?.database !== undefined) return [...databaseLines(migration), ...movedLines(event)].map(printable);
   const isUndone = /^(?:aborted|cancelled|expired|rolled-back)$/.test(outcome);
   return [...(migration ? stateLines(migration, event) : []), ...(hasRun && isUndone ? [UNMANAGED_DATA] : [])];
 }
 
-/** After a failure, the refusal says whether the backup was restored. */
+/** These lines do not say whether the backup was restored, because the refusal says that after a failure. */
 function databaseLines(migration: Migration): string[] {
   const { backup, database } = migration;
   const label = database?.containers === undefined ? 'backup' : 'snapshot';

@@ -47,7 +47,9 @@ function endHeadline(
   return outcome === 'unchanged' ? `${start} was down already; ${back}` : null;
 }
 
-/** The commit that the daemon deploys after a finished restore. Its result then names a commit, but no build. */
+/**
+ * The commit that the daemon deploys after a restore, or `null`. Such a restore's result has a commit, but no build.
+ */
 export const commitAfterRestore = ({ incarnation, revision }: OutcomeEvent): string | null =>
   incarnation === null ? revision : null;
 
@@ -112,7 +114,7 @@ function measures(event: OutcomeEvent): string {
   return [`${duration(event.ownMs)} of it Idunn's own`, ...gapOf(event), ...requestsOf(event)].join(', ');
 }
 
-/** A gap longer than the deployment began before it. The service was idle, so no write was delayed. */
+/** A write gap that is longer than the deployment is not shown. It only means that the service was idle beforehand. */
 function gapOf({ writeGapMs, durationMs }: OutcomeEvent): string[] {
   if (writeGapMs === null) return [];
   return [writeGapMs <= durationMs ? `write gap ${duration(writeGapMs)}` : 'no write gap seen'];

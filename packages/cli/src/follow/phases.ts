@@ -52,7 +52,7 @@ function currentText(line: PhaseLine, nowMs: number, style: Style): string {
 export function waitText(wait: WaitNoteAnswer): string {
   const { what, since, until, remedy } = wait;
   const { code, endsAlone } = waitFacts(wait);
-  // A rehearsal's wait carries the build's deadline, and names its own, much shorter one.
+  // Omit `until` for a rehearsal. It is the build's deadline, and the wait's text names the much shorter real limit.
   const isOwn = code === 'rehearsal';
   const limit = until === null ? ', without a limit' : isOwn ? '' : `, until ${timeOf(until)} at most`;
   const ending = endsAlone ? remedy : `what to do: ${remedy}`;

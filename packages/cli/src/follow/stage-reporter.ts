@@ -86,7 +86,7 @@ function currentLines(progress: TransactionProgress, nowMs: number, frame: numbe
   const head = `  ${style.bold(`${spinner[frame % spinner.length]} ${pad(name, STAGE_WIDTH)}`)}  ${time}`.trimEnd();
   const step = isClearing || rollout !== undefined ? undefined : stage?.step;
   const stepLines = step === undefined ? [] : [`    ${style.dim(stepText(step))}`];
-  // A project's trial says itself what it does, and it need not migrate anything.
+  // Omit the wait during a project's rehearsal, which reports its own steps and may not migrate anything.
   const isTold = stageHistory.trial !== undefined && stage?.name === 'rehearsal';
   const below = [
     ...(rollout === undefined ? [] : [stageText(rollout), ...stageLines(rollout, style)]),
@@ -98,7 +98,7 @@ function currentLines(progress: TransactionProgress, nowMs: number, frame: numbe
 
 /** Reduces a step's output to one line: for a progress bar its last state, without colours. */
 export function stepText({ step, text }: { readonly step: string; readonly text: string }): string {
-  // Idunn's own last step has a name that looks like a recipe step.
+  // Idunn's own last step, `install`, could be mistaken for a step of the recipe, so it gets another text.
   if (step === 'install' && /^sha256:\w+$/.test(text)) return 'storing the release';
   const last =
     stripVTControlCharacters(text)

@@ -73,7 +73,7 @@ export function reject({ environment, json }: Context, target: string | null, wh
   return exitOfRefusal(refusal);
 }
 
-/** Ends an `up` that its trial has stopped. For scripts, a failed build ends as it does in a deployment. */
+/** Ends an `up` that its trial has stopped. A failed build gives `aborted`, so scripts see what a deployment gives. */
 export function rejectTried(context: Context, target: string, refusal: RefusalAnswer): number {
   if (refusal.code !== 'step-failed') return reject(context, target, refusal);
   const { environment, json } = context;

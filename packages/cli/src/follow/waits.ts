@@ -24,7 +24,7 @@ export function waitLines(wait: WaitNoteAnswer | null, nowMs: number, style: Sty
   if (ordinary !== null) {
     const { code } = waitFacts(wait);
     const isWorthIt = ordinary !== '' && lastedMs >= NOTICED_AFTER_MS / 2;
-    // A rehearsal's wait carries the build's deadline, and its own timeout ends it much sooner.
+    // Show no limit for a rehearsal. Its wait carries the build's deadline, but its own timeout ends it much sooner.
     const showsLimit = lastedMs >= LONG_MS && code !== 'rehearsal' && code !== 'migration-rehearsal';
     return isWorthIt ? [style.dim(ordinary + (showsLimit ? limit : ''))] : [];
   }

@@ -44,7 +44,7 @@ export async function history(
   if (answer.ok && !isKnown && subject !== undefined && subject !== WHOLE_FLEET) {
     const known = await client.inspect(subject);
     if (!known.ok) return refuse(environment, json, known.refusal);
-    // Such as a commit or a release, which stands for its deployment.
+    // The subject may be something like a commit or a release. Show the history of its deployment then.
     const { kind, id, dossier } = known.value;
     const meant = kind === 'transaction' || kind === 'target' ? id : dossier?.transaction;
     const again = { ...options, full, ...(limit !== undefined && { limit }) };

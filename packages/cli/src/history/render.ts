@@ -28,7 +28,7 @@ export function renderHappenings(happenings: readonly Happening[], style: Style)
   return table([head, ...rows]).map((line) => line.trimEnd());
 }
 
-/** The page's timeline, oldest first. */
+/** Renders the same timeline as the dashboard, oldest first. */
 export function renderTimeline(entries: readonly TimelineEntry[], style: Style): string[] {
   if (entries.length === 0) return ['Nothing has happened yet.'];
   const { yes, no, wait } = signsOf(style);

@@ -1,3 +1,6 @@
+// Supports a repeated `idunn init`: reads the decisions in existing files, and shows how those files differ from the
+// new proposal.
+
 import { readFile } from 'node:fs/promises';
 import { diff } from 'node:util';
 import { type BindingResources, quoted } from '@idunn/init';
@@ -21,7 +24,7 @@ export const textAt = (path: string): Promise<string | null> =>
     ({ code }: NodeJS.ErrnoException) => (code === 'ENOENT' || code === 'ENOTDIR' ? null : ''),
   );
 
-/** A binding may hold a password as plain text: in a URL, as a parameter, or as a variable's whole value. */
+/** Masks passwords. A binding may have one in plain text: in a URL, as a parameter, or as a variable's whole value. */
 const withoutPasswords = (line: string): string =>
   line
     .replace(/(:\/\/[^\s:/]*:)\S+@/g, '$1***@')
@@ -85,7 +88,7 @@ export function decidedIn(
   const prefix = textsOf(route, 'prefixes');
   return {
     ...(push && { push }),
-    // A service must not get another, empty database unasked.
+    // Keep this choice even if it is `false`, so that a service does not get a new, empty database unasked.
     postgres: /^(?:postgres\s*[=.]|\[state\.postgres\])/m.test(binding ?? ''),
     ...(commit !== undefined && { commit }),
     ...(stateRoot !== undefined && { stateRoot }),
@@ -105,7 +108,7 @@ export const clusterChoicesIn = (
   names: textsOf(tableOf(binding, 'route'), 'names'),
 });
 
-/** The host names that a binding takes whole, and not only under a prefix. */
+/** The host names that a binding serves entirely. Empty if it serves only some path prefixes. */
 export function wholeNamesIn(binding: string): readonly string[] {
   const route = tableOf(binding, 'route');
   return textsOf(route, 'prefixes').length > 0 ? [] : textsOf(route, 'names');

@@ -1,11 +1,11 @@
 import { tomlOrEmpty, valueAt } from '@idunn/init';
 import { withDefaults } from '@idunn/kernel/defaults';
 
-/** The backups that the bindings among these files schedule. A person may have changed them. */
+/** Describes the backup schedules. It reads them from the bindings' texts, because a person may have edited them. */
 export function backupLines(texts: readonly string[]): string[] {
   const services = texts
     .map((text) => withDefaults(tomlOrEmpty(text)).value)
-    // A server's data is in the backups of its app.
+    // Skip the servers, because their data is in the backups of their app.
     .filter((file) => valueAt(file, ['state', 'root']) && !valueAt(file, ['source', 'server']));
   const groups = Map.groupBy(services, ({ state }) => scheduleOf(Object(state)));
   return [...groups].flatMap(([schedule, same]) =>

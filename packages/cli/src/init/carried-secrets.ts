@@ -1,10 +1,13 @@
-// The values of a compose file that are passwords, or come from a file that Git does not track.
+// Handles the private values of a compose file: passwords, and values from a file that Git does not track.
 import type { Doubt } from '@idunn/init';
 import { openContext } from '../context.ts';
 import type { Environment } from '../edge/environment.ts';
 import type { PartDraft } from './drafts.ts';
 
-/** Stores those that have no value yet, so a second run keeps one that was changed since. Names the others. */
+/**
+ * Stores the secrets that have no value yet, so a second run keeps a secret that was changed since. Returns doubts that
+ * name the secrets that were kept or could not be stored.
+ */
 export async function storeSecrets(
   environment: Environment,
   drafts: readonly PartDraft[],
@@ -35,7 +38,10 @@ export async function storeSecrets(
   return doubts;
 }
 
-/** An image's name may hold a private variable, and must be in the binding. The output shows the variable. */
+/**
+ * Hides private values in the report. An image's name may contain a private variable. The binding needs its value, but
+ * the output shows only the variable.
+ */
 export function withoutPrivate<T>(report: T, drafts: readonly PartDraft[]): T {
   const images = drafts.flatMap(({ wiring }) => wiring?.ready ?? []);
   const hidden = (text: string): string =>

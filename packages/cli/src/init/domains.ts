@@ -21,8 +21,8 @@ const TABLE = [
 export const namesAuthority = (fleet: string): boolean => /^\s*(?:\[\s*)?acme\s*[\].=]/m.test(fleet);
 
 /**
- * Adds Let's Encrypt to a fleet that has no authority, if the user agrees to its terms. Answers the text of fleet.toml
- * for a fleet that is yet to be written.
+ * Adds Let's Encrypt to a fleet that has no authority, if the user agrees to its terms. For a fleet that is not written
+ * yet, returns the text of fleet.toml. For an existing fleet, edits the file and returns `null`.
  */
 export async function withAuthority(
   environment: Environment,
@@ -41,7 +41,7 @@ export async function withAuthority(
   return null;
 }
 
-/** Two bindings with one name are both refused, so a mistake here would block the service that is live. */
+/** Refuses a host name that another service has. Both bindings would be refused, which would block the live service. */
 export async function checkNamesFree(fleet: string, target: string, names: readonly string[]): Promise<Answer<null>> {
   for (const other of ((await boundTargets(fleet)) ?? []).filter((one) => one !== target)) {
     const file = join(fleet, 'bindings', `${other}.toml`);

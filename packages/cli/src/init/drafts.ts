@@ -1,4 +1,4 @@
-// The files of an app and of its parts, merged with those that exist and compared with them, before any is written.
+// Drafts the files of an app and of its parts. Each is merged with the existing file before anything is written.
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { type Answer, answered, declined } from '@idunn/client';
@@ -83,9 +83,9 @@ export async function draftsOf(
 async function draftOf(proposal: AnyProposal | ProposedServer, place: ProposalPlace, print: boolean) {
   const { directory, facts, fleet, createsUsers } = place;
   const { wiring, health, image, stores = [] } = 'stores' in proposal ? proposal : {};
-  // A server keeps files, and a ready image may.
+  // A server always keeps files, and a ready-made image may keep some.
   const hasFiles = stores.length > 0 || proposal.kind === 'server' || wiring?.ready !== undefined;
-  // An image with its own users has one range of ids.
+  // An image with its own users has only one range of ids, so it cannot alternate between two users.
   const takesTurns = image?.needsRoot !== true && (health?.kind === 'idunn' || !hasFiles);
   const users =
     proposal.kind === 'static' || !createsUsers

@@ -23,13 +23,15 @@ export function imageOptions(command: Command, conflicts: string[], more: readon
   command.hook('preAction', () => {
     const idle = options.find((one) => one.attributeName() in command.opts());
     if (idle !== undefined && !('image' in command.opts())) command.error(`error: ${idle.long} needs --image`);
-    // The word is not shown, because it may be a password (F30).
+    // The error does not quote the argument, because it may be a password (F30).
     const { env = [] } = command.opts<{ env?: readonly string[] }>();
     if (!env.every((word) => /^[A-Za-z_]\w*=/.test(word))) command.error('error: --env takes NAME=VALUE');
   });
 }
 
-/** What `up` has of `init` and of `env set`, for a service that needs neither. */
+/**
+ * The options that `up` borrows from `init` and `env set`, so that a service can be deployed without those commands.
+ */
 export const firstUpOptions = (): readonly Option[] =>
   [
     containerPort(),

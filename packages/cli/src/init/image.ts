@@ -31,7 +31,7 @@ export interface ImageOptions extends InitOptions {
   readonly registryUser?: string;
   /** The machine of a new service. */
   readonly machine?: string;
-  /** `up` goes on, and its standard output is for the deployment. */
+  /** `up` is the caller. The report then goes to standard error, because standard output is for the deployment. */
   readonly forUp?: true;
 }
 
@@ -89,7 +89,7 @@ async function bindImage(
   }
   const free = await checkNamesFree(fleet.directory, target, (options.prefix ?? options.port) ? [] : domain);
   if (!free.ok) return free;
-  // Only the daemon can read a stored token.
+  // Skip the lookup if the registry needs a login, because only the daemon can read a stored token.
   const hasLogin = options.registryUser !== undefined || /^\[registry\]/m.test(before ?? '');
   const facts = hasLogin ? answered(null) : await lookUpImage({ fleet, image });
   if (!facts.ok) return facts;

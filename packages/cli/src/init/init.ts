@@ -68,7 +68,7 @@ export async function init(environment: Environment, words: readonly string[], o
     sent === undefined
       ? await openWorkTree(environment, options.repository, options.compose ?? [])
       : ofThisVersion(sent);
-  // `host` is `--host` among the options, and the route's address in a binding.
+  // Drop `--host`, which names the server. Later code would take `host` for the route's address in the binding.
   const { host: _server, ...given } = options as InitOptions & { readonly host?: unknown };
   const answer = tree.ok
     ? await initialise({ ...environment, directory: tree.value.typedIn }, tree.value, words, given)
@@ -81,7 +81,7 @@ export async function init(environment: Environment, words: readonly string[], o
   return EXIT.done;
 }
 
-/** `init` runs none of the repository's code, so a trial needs the user's word. */
+/** Offers a trial. It asks first, because a trial runs the repository's code and `init` itself never does. */
 async function offerTrial(environment: Environment, report: InitReport, options: InitOptions): Promise<void> {
   const hasRecipe = report.files.some(({ path }) => path.endsWith(RECIPE));
   if (!report.written || !hasRecipe || report.kind === 'static' || !environment.out.terminal) return;
@@ -89,7 +89,7 @@ async function offerTrial(environment: Environment, report: InitReport, options:
   if (/^y(?:es)?$/i.test(answer?.trim() ?? '')) await (await import('../try/try.ts')).tryApp(environment, options);
 }
 
-/** Two versions may read different things of a repository. */
+/** Refuses a work tree that another version of Idunn has read, because versions may collect different facts. */
 function ofThisVersion(tree: WorkTree): Answer<WorkTree> {
   const { version } = ownInstallation();
   if (tree.version === version) return answered(tree);
@@ -106,7 +106,7 @@ async function initialise(
   const variable = (name: string): string | undefined => environment.variable(name);
   const facts = { ...tree.facts, ...(await readPrograms(variable, words[0])) };
   const { commit = facts.commit, stateRoot, isElsewhere, ...earlier } = await decidedBefore(environment, given, tree);
-  // A server cannot read the laptop's repository.
+  // A service that is set up from a laptop must be pushed, because the server cannot read the laptop's repository.
   const options = { ...earlier, ...given, ...(environment.caller && { push: true }) };
   const site = await setUpFleet(environment, options);
   const groups = await groupsOfDaemon(site);
@@ -117,12 +117,12 @@ async function initialise(
   const whole = await proposeOrAsk(environment, all, wishes);
   if (!whole.ok) return whole;
   const { target, wiring, parts = [] } = { wiring: undefined, parts: undefined, ...whole.value };
-  // An app that has been built from this repository must not turn into its file's ready image unasked.
+  // If the app already has a recipe, keep building it. It must not switch to its compose file's image unasked.
   if (wiring?.ready && tree.recipe !== null && given.builder === undefined && given.compose === undefined) {
     const builder = tree.recipe.includes('[[artifact]]') ? 'stack' : 'dockerfile';
     return initialise(environment, tree, words, { ...given, builder });
   }
-  // No recipe tells a second run the name of a ready image's binding.
+  // A ready-made image has no recipe that names its target. Start again with the name, to find an earlier binding.
   if (wiring?.ready && options.target === undefined) return initialise(environment, tree, words, { ...given, target });
   const isBound = async (name: string) => known.ok && (await exists(bindingFileOf(known.value.directory, name)));
   const [hasApp, ...hasParts] = await Promise.all([target, ...parts.map((one) => one.target)].map(isBound));
@@ -176,7 +176,8 @@ async function decidedBefore(
   const keepsPort = port !== undefined && (options.domain === undefined || decided.domain !== undefined);
   const node = fleet.ok ? await boundCluster(fleet.value.directory, target) : undefined;
   const cluster = node && binding && { node, ...clusterChoicesIn(binding) };
-  // A service elsewhere gets installed languages only if it has them already, because its agent may be too old.
+  // A service on another machine or in a region gets Idunn's installed languages only if its binding already uses them,
+  // because its agent may be too old.
   const isElsewhere = /^(?:node *= *"(?!local")|\[region\])/m.test(binding ?? '') && !/^tools *=/m.test(binding ?? '');
   return { target, isElsewhere, ...decided, ...(keepsPort && { port }), ...(cluster && { cluster }) };
 }

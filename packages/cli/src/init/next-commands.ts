@@ -35,7 +35,7 @@ export async function nextCommands(
   const adds = servers.kinds.map((kind) => `${idunn} add ${kind}${isHere ? '' : ` --to ${target}`}`);
   const isOpen = ({ name }: { readonly name: string }): boolean => !servers.variables.includes(name);
   const next = [
-    // `add` may change the recipe.
+    // `add` comes before the commit, because it may change the recipe.
     ...(adds.length === 0 ? [] : [...daemon, ...adds]),
     ...(named === '' ? [] : [`git${at} add ${force}${named}`, `git${at} commit -m "Say how ${target} is deployed"`]),
     ...(adds.length === 0 ? daemon : []),
@@ -48,7 +48,7 @@ export async function nextCommands(
     `${idunn} up ${target}${from}`,
   ];
   const files = wiring?.partlyTranslated?.flatMap((file) => ['--compose', file]);
-  // Whoever runs init again has chosen the translation.
+  // Only a first run suggests running the compose files as written. A second run has chosen the translation.
   const other = files && binding.before === null && { asWritten: `${idunn} up ${target} ${shellLine(files)}` };
   if (!needsServer) return { next, ...other };
   const postgres = {

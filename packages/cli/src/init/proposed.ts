@@ -1,4 +1,5 @@
-// The last proposal is kept beside the binding. It tells the lines that `init` wrote from those that a person added.
+// Keeps the last proposal of `init` beside the binding. The next run uses it to distinguish the lines that `init` wrote
+// from those that a person added.
 import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type Answer, answered, declined } from '@idunn/client';
@@ -11,7 +12,7 @@ export interface ProposedTexts {
   readonly binding: string;
 }
 
-/** The values that an option sets. It replaces a person's edit of them. */
+/** The settings that each option controls. If the option is given, it overrides a person's edits of those settings. */
 const SET_BY: Readonly<Record<string, RegExp>> = {
   start: /^service\.(?:path|interpreter|interpreter_args|module|args|becomes\..*)$/,
   health: /^health\.(?:kind|path|status|argv)$/,
@@ -23,10 +24,10 @@ const SET_BY: Readonly<Record<string, RegExp>> = {
 };
 
 const fileOf = (bindingFile: string): string => `${bindingFile}.proposed`;
-/** Neither file can hold this character. */
+/** Separates the stored recipe from the stored binding. Neither file can contain a form feed. */
 const SEPARATOR = '\f\n';
 
-/** The files that exist, with what has changed since the last proposal. */
+/** Merges what has changed since the last proposal into the existing files, and keeps a person's own lines. */
 export async function withOwnLines(
   proposed: ProposedTexts,
   recipe: string | null,
@@ -34,7 +35,7 @@ export async function withOwnLines(
   flags: readonly string[] = [],
 ): Promise<Answer<ProposedTexts & { readonly doubts: readonly Doubt[] }>> {
   const binding = await textAt(bindingFile);
-  // Without its binding, the last proposal is that of a service which was removed.
+  // Ignore the last proposal if its binding is gone, because it then belongs to a removed service.
   const last = binding === null ? [] : ((await textAt(fileOf(bindingFile)))?.split(SEPARATOR) ?? []);
   const [lastRecipe = null, lastBinding = null] = last.length === 2 ? last : [];
   const kept: string[] = [];

@@ -30,12 +30,12 @@ export interface InitReport {
   readonly parts?: readonly string[];
   /** The directory of the state; `null` without state. */
   readonly state: string | null;
-  /** The path of each store in it. */
+  /** The path of each store in the state's directory. */
   readonly stores?: readonly string[];
   /** With `--host`: all paths but the recipe's are the server's. */
   readonly onServer?: true;
   readonly next: readonly string[];
-  /** For a compose file that does not translate whole: the command that runs it as it is written. */
+  /** Set if a compose file cannot be translated completely. This command runs the file as it is written. */
   readonly asWritten?: string;
   /** With a PostgreSQL store: the commands for the cases that `next` does not cover. */
   readonly postgres?: { readonly hosted: string; readonly existingData: string; readonly unmanaged: string };
@@ -109,7 +109,7 @@ function renderAsWritten({ asWritten, written }: InitReport, style: Style): stri
   ];
 }
 
-/** More questions than these are not read. The files mark every guess. */
+/** People do not read more questions than this. The written files still mark every guess. */
 const SHOWN_SUSPICIONS = 4;
 
 const renderSuspicions = (suspected: readonly Guess[], style: Style): string[] => [
@@ -143,7 +143,7 @@ export const renderDifferences = (differences: readonly Difference[], style: Sty
     ...lines.map((line) => (line.startsWith('+') ? style.good : line.startsWith('-') ? style.bad : style.dim)(line)),
   ]);
 
-/** What Idunn will do. No tick, since nothing has shown yet that the app bears it. */
+/** Describes how Idunn will deploy the app. The line has no tick, because nothing has shown yet that this works. */
 function startText({ start, postgres }: InitReport): string[] {
   switch (start) {
     case 'embedded':

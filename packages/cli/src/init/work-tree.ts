@@ -18,7 +18,7 @@ export interface WorkTreeContent {
   readonly recipe: string | null;
   /** The recipes of the app's further builds, which lie beside its own, by name. */
   readonly recipes?: Readonly<Record<string, string | null>>;
-  /** What a laptop's `up` has found, for the server to patch the binding. */
+  /** The result of the trial that a laptop's `up` ran. The server uses it to patch the binding. */
   readonly trial?: TrialResult;
 }
 
@@ -27,10 +27,10 @@ export interface WorkTree extends WorkTreeContent {
   writeRecipe(text: string, name?: string): Promise<void>;
 }
 
-/** The names of further recipes. A server asks for them, and must not reach another file. */
+/** The valid names of further recipes. A server supplies these names, and must not reach any other file with them. */
 const PART = /^part-[a-z0-9-]+$/;
 
-/** Only with `compose`, the values of `--compose`, are files read that Git does not track. */
+/** Reads a repository. Untracked files are read only if `compose`, the values of `--compose`, is given. */
 export async function openWorkTree(
   environment: InstallEnvironment,
   repository = '.',
@@ -54,7 +54,7 @@ export async function openWorkTree(
   });
 }
 
-/** `owner` gets the file, if that is not the user who writes it. */
+/** Reads a directory's recipes, and returns a writer for them. If `owner` is given, new files belong to that user. */
 export async function recipeIn(
   directory: string,
   owner?: { readonly uid: number; readonly gid: number },

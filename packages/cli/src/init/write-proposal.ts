@@ -65,7 +65,7 @@ export async function writeProposal(
   const written = print ? answered(false) : await write(changed, drafts, place);
   if (!written.ok) return written;
   for (const draft of written.value ? drafts : []) {
-    // Without that file the next run only keeps more than it must.
+    // Ignore a failure. Without the stored proposal, the next run merely keeps more of the old lines than necessary.
     await keepProposal(draft.proposed, draft.binding.path).catch(() => undefined);
     const created = createsUsers ? await createUsers(environment, fleet.directory, draft.proposal.target) : written;
     if (!created.ok) return created;
@@ -121,13 +121,15 @@ const ignoredDoubt = (rule: string): Doubt => ({
   isBlocking: true,
 });
 
-/** `null` if it has no recipe of its own, or links to a binding that is not written. */
+/**
+ * Checks a draft's files. Returns `null` if the draft has no recipe, or refers to a binding that is not written yet.
+ */
 async function checkDraft(draft: PartDraft, { facts, fleet }: ProposalPlace, isWritten: boolean) {
   const { proposal, recipe, binding, users, wiring: { links = {}, servers = [] } = {} } = draft;
   if (recipe === null || (!isWritten && (Object.keys(links)[0] ?? servers[0] ?? draft.wiring?.partOf))) return null;
   // Users that are only proposed do not exist yet, so they cannot be looked up.
   const checked = isWritten ? binding.text : filesOf(proposal, facts, draft.fleet).binding;
-  // Without those users, a migration would be refused because it would run as root.
+  // Without those users, check the recipe without its migrations, which would be refused for running as root.
   const hasUsers = isWritten || users.length === 0;
   const complete = withoutAsked(recipe.text, checked);
   const answer = await checkFiles({
@@ -169,7 +171,8 @@ async function write(
     }
     for (const { stores, fleet: own } of drafts.filter(({ hasState }) => hasState)) {
       await makeOwnDirectory(own.stateRoot);
-      // A program expects its data directory to exist. The deployment makes a mounted one, with its files.
+      // A program expects its data directory to exist. Skip mounted stores: the deployment creates those with their
+      // files.
       const directories = isAdopted === true ? [] : stores.filter(({ kind, mount }) => kind === 'files' && !mount);
       for (const { path } of directories) await makeOwnDirectory(join(own.stateRoot, path));
     }

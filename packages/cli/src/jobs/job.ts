@@ -26,7 +26,7 @@ export async function jobList(environment: Environment, target: string, options:
   );
 }
 
-/** A Compose project has no recipe that could declare a job. Returns `null` for any other service. */
+/** Advice for a Compose project, which has no recipe that could declare a job. `null` for any other service. */
 async function adviceForProject({ client }: Context, target: string): Promise<string | null> {
   const status = await client.status(target);
   if (!status.ok || status.value.targets[0]?.project === undefined) return null;

@@ -22,7 +22,7 @@ export async function operateFleet(
   const { fleetOperations } = await import('@idunn/drivers/ladder-idunn');
   return ok(
     fleetOperations({
-      // The ladder copies this machine's files, so it must not stop a service that runs on another.
+      // Use only this member: the ladder copies local files, so it must not stop a service on another machine.
       client: createClient(operatorSocket(directories.value), { member: THIS_MEMBER }),
       authorizer: key.value?.signingKey ?? null,
       clock: systemClock(),

@@ -134,7 +134,7 @@ function ownClusterOf(environment: Environment): { readonly ownCluster?: string 
   return host === undefined ? {} : { ownCluster: `https://${host.includes(':') ? `[${host}]` : host}:${port}` };
 }
 
-/** The floors of this user, and those of the machine, which only root changes. */
+/** The directories of the guard's baselines (floors): this user's, and the machine's, which only root changes. */
 function floorsOf(environment: Environment): readonly [string, string] {
   const configuration = environment.variable('XDG_CONFIG_HOME') ?? join(environment.home, '.config');
   return [join(configuration, 'idunn', 'floors'), '/etc/idunn/floors'];

@@ -15,7 +15,7 @@ export function discardSentence(discard: Discard, to: string): string {
   }
 }
 
-/** Unless nothing is provably lost, the user must type the slot's name or pass it with `--confirm`. */
+/** The user must type the slot's name or pass it with `--confirm`, unless it is proven that nothing would be lost. */
 export async function confirmDiscard(
   { environment, say }: LadderContext,
   to: Slot,

@@ -4,7 +4,7 @@ import type { Environment } from '../edge/environment.ts';
 
 const OF_FILES: ReadonlySet<string> = new Set(['ladder', 'places', 'workload', 'release', 'scratch']);
 
-/** Whether a command of the ladder works by a ladder file. Otherwise it means a staging of `ladder add`. */
+/** Whether a ladder command uses a ladder file. If not, it works on a staging that `ladder add` created. */
 export const usesLadderFile = (environment: Environment, options: readonly string[]): boolean =>
   options.some((option) => OF_FILES.has(option)) ||
   (!options.includes('service') &&

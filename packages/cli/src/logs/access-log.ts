@@ -9,7 +9,7 @@ import { brokenOffInRegion, type LogsOptions, logQuery, stoppedNote } from './lo
 
 type Entry = Exclude<AccessLine, { schema: 'idunn.access-end/v1' }>;
 
-/** `idunn logs TARGET --access`. The pattern is matched here, where it cannot stall the daemon. */
+/** `idunn logs TARGET --access`. The client matches `--grep`, so that a slow pattern cannot stall the daemon. */
 export async function accessLog(environment: Environment, target: string, options: LogsOptions): Promise<number> {
   const opened = await openContext(environment, options);
   if (!opened.ok) return refuse(environment, options.json ?? false, opened.refusal);

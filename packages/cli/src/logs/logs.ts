@@ -26,7 +26,7 @@ export interface LogsOptions extends CommonOptions {
 const LINES_DEFAULT = 100;
 /** The cause of a failure is often at the top, so these logs are shown in full. */
 const SHOWN_WHOLE: ReadonlySet<string | undefined> = new Set(['build', 'rehearsal']);
-/** A line that may be older than `--since` by less than this is not worth a note. */
+/** A line gets a note only if it may be older than `--since` by more than this. */
 const PRECISION_MS = 1_000;
 
 export const brokenOffInRegion = (target: string): RefusalAnswer => ({
@@ -35,7 +35,7 @@ export const brokenOffInRegion = (target: string): RefusalAnswer => ({
   remedy: 'Run the command again.',
 });
 
-/** The call's query, and how many lines to show. A search is the dashboard's call, and covers every kept start. */
+/** The log query, and how many lines to show. A search uses the dashboard's call, and covers every kept start. */
 export function logQuery(options: LogsOptions, nowMs: number): { query: LogQuery; lines: number | null } {
   const { follow, grep, process, previous, replica, search: text, status } = options;
   const timeOf = (when?: string) => when && new Date(Math.max(0, pastInstantMs(when, nowMs))).toISOString();
@@ -48,7 +48,10 @@ export function logQuery(options: LogsOptions, nowMs: number): { query: LogQuery
 
 export const stoppedNote = (at: string): string => `The log is long, so the search stopped. Go on with --since ${at}`;
 
-/** `idunn logs TARGET`. The pattern is matched here: after redaction (F30), and where it cannot stall the daemon. */
+/**
+ * `idunn logs TARGET`. The client matches `--grep`, so the pattern sees only redacted lines (F30) and cannot stall the
+ * daemon.
+ */
 export async function logs(environment: Environment, target: string, options: LogsOptions): Promise<number> {
   const opened = await openContext(environment, options);
   if (!opened.ok) return refuse(environment, options.json ?? false, opened.refusal);

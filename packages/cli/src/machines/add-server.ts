@@ -33,7 +33,7 @@ async function realHostOf({ host, configuration }: SshDestination): Promise<stri
   return /^hostname ([\w.:-]+)$/m.exec(shown)?.[1] ?? host.name;
 }
 
-/** Makes a server a machine of the fleet. For a member, it restarts the agent, and services run on. */
+/** Adds a server to the fleet. If it has joined already, this restarts its agent, and its services keep running. */
 export async function addMachineBySsh(
   { environment, client, server, json }: Context,
   host: SshHost,

@@ -1,5 +1,5 @@
-// Asks a machine's owner, once, for the missing grants. The grant goes by this user's ssh, so no daemon can give it to
-// itself.
+// Asks a machine's owner once for the missing grants. They are applied over this user's own ssh, so that no daemon can
+// grant anything to itself.
 import { type Answer, answered, declined, type MissingGrants, type UnpreparedMachine } from '@idunn/client';
 import { useradd } from '@idunn/init';
 import { packagesFor } from '@idunn/install/agent';

@@ -1,4 +1,4 @@
-// Gets services all that they need on a machine with an agent. The daemon only says what is missing.
+// Obtains the grants that services need on a machine with an agent. The daemon only reports which are missing.
 import { type Answer, answered, declined, type MachinePreparation, type PrepareMachinesRequest } from '@idunn/client';
 import type { Context } from '../context.ts';
 
@@ -28,7 +28,10 @@ async function grantMissing(
   return declined('agent-not-granted', reason, 'In the binding, name only paths outside the agent’s own directories.');
 }
 
-/** Asks once, and grants by ssh. The bindings may still name another machine. The daemon's own needs nothing. */
+/**
+ * Asks once, and grants over ssh what the services need on `machine`, even if their bindings still name another
+ * machine. The daemon's own machine needs no grants.
+ */
 export async function grantOnMachine(
   context: Context,
   machine: string,
@@ -53,7 +56,7 @@ export async function grantForDeployment(
 ): Promise<Answer<null>> {
   const request = { services: [...services], ...(machine !== undefined && { machine }) };
   const found = await context.client.prepareMachines(request);
-  // An older daemon, a tenant or a restricted key cannot ask. Planning then refuses what is not granted.
+  // This call fails for an older daemon, a tenant or a restricted key. Go on: planning refuses what is not granted.
   if (!found.ok) return answered(null);
   const machines = found.value.machines.filter(({ ssh }) => ssh !== null);
   return grantMissing(context, request, { ...found.value, machines }, options);

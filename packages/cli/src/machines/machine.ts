@@ -49,7 +49,7 @@ export async function machineRemove(environment: Environment, name: string, opti
   return show(opened.value, client.removeMachine(name, { destroyed, ...reasonIn(options) }), renderMachineRemoval);
 }
 
-/** A cluster that has left fleet.toml shows only through its targets. */
+/** Finds a cluster that was removed from fleet.toml. Only the status of its targets still mentions it. */
 async function removedCluster({ client }: Context, name: string): Promise<LostMachine | undefined> {
   const status = await client.status();
   const there = status.ok ? status.value.targets.filter(({ machine }) => machine?.name === name) : [];

@@ -22,7 +22,10 @@ async function install(environment: Environment, connection: string | undefined)
   return created.ok ? agentKey() : created;
 }
 
-/** `idunn machine install` writes the agent, and prints its key. With the daemon's answer to that key, it joins. */
+/**
+ * `idunn machine install` runs twice. Without `connection`, it writes the agent and prints the agent's key. With
+ * `connection`, which is the daemon's answer to that key, it joins the fleet.
+ */
 export async function machineInstall(environment: Environment, connection: string | undefined): Promise<number> {
   const done = environment.root ? await install(environment, connection) : needsRoot();
   if (!done.ok) return refuse(environment, true, done.refusal);
@@ -33,7 +36,7 @@ export async function machineInstall(environment: Environment, connection: strin
 async function allow(environment: Environment, words: readonly string[], key?: string): Promise<Answer<unknown>> {
   const own = (await exists(AGENT_FOLDER)) ? await agentKey() : null;
   if (own?.ok === false) return own;
-  // An address may have passed to another server since the machine was added.
+  // Compare the agent's key, because the address may have passed to another server since the machine was added.
   if (own === null || (key !== undefined && key !== own.value.publicKey)) {
     const remedy = 'Run idunn machine add USER@SERVER with the machine’s present address.';
     return decline('agent-not-joined', `This server does not have the machine’s agent in ${AGENT_FOLDER}.`, { remedy });

@@ -42,7 +42,7 @@ export async function moveInFleet(context: Context, request: Request, options: F
   const followed = begun.ok && options.detach !== true ? await follow(context, begun.value, options) : begun;
   if (!followed.ok) return refuse(environment, json, followed.refusal);
   const move = followed.value;
-  // The caller of a recovery prints its own document.
+  // A request with `backups` is part of a recovery, whose caller prints its own JSON document.
   if (json && request.backups !== undefined && move.state === 'moved') return EXIT.done;
   if (json) printJson(environment, move);
   else if (move.refusal !== null) refuse(environment, false, move.refusal);
@@ -65,7 +65,7 @@ async function begin(
   if (planned.ok && planned.value.state === 'unchanged') return client.moveService(service, request);
   if (!planned.ok || planned.value.state !== 'planned') return planned;
   const { from, to, services } = planned.value;
-  // The caller of a recovery has asked its own question.
+  // A recovery needs no confirmation here, because its caller has already asked.
   const isRecovery = request.backups !== undefined;
   if (!isRecovery) {
     say(context, planLines(planned.value));

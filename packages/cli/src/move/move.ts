@@ -21,7 +21,7 @@ export async function move(
   const isOnAgent = (own?.machine ?? own?.move) !== undefined;
   const isOtherMember = machine !== region?.machine && region?.machines.some(({ name }) => name === machine) === true;
   const isAgent = machines.some(({ name, state }) => name === machine && state !== 'removed');
-  // The member that runs the service would answer, and it does not know this daemon's agents.
+  // Refuse here. The request would go to the member that runs the service, which does not know this daemon's agents.
   if (isAgent && !isOnAgent && region?.services.some((one) => one.service === service)) {
     return refuse(environment, opened.value.json, {
       code: 'service-not-movable',
@@ -36,7 +36,7 @@ export async function move(
   return code === EXIT.done ? moveInRegion(environment, service, machine, options) : code;
 }
 
-/** Only a service on the daemon's own machine can enter its region. */
+/** Moves a service from an agent to the daemon's machine, because only from there can it enter the region. */
 async function bringToDaemon(
   context: Context,
   service: string,
@@ -44,7 +44,7 @@ async function bringToDaemon(
   options: FleetMoveOptions,
 ): Promise<number> {
   const { environment, client, json } = context;
-  // The daemon changes nothing for a service on an agent, but says if no region could take its data.
+  // This call changes nothing for a service on an agent. It shows before the move whether a region can take the data.
   const asked = isMoving ? null : await client.askRegion({ action: 'add-service', service });
   if (asked?.ok === false && asked.refusal.code !== 'service-elsewhere')
     return refuse(environment, json, asked.refusal);

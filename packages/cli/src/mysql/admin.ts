@@ -30,7 +30,7 @@ export async function createMysqlAdmin(
   const place = socket && resolve(environment.directory, socket);
   const { code, out, said } = await runAsMysqlRoot(environment, place, `${script}SELECT @@port;\n`);
   if (code === 0) return answered({ role, script, url: urlAt(Number(out)) });
-  // MariaDB's client repeats the statement that has failed.
+  // Hide the password, because MariaDB's client repeats the statement that has failed.
   const because = (said.split('\n').at(-1) ?? '').replaceAll(password, '…');
   const remedy =
     'Install and start the server, as with sudo apt install mariadb-server. ' +

@@ -43,7 +43,7 @@ export const addChannel = (
   options: CommonOptions & Omit<AddChannelRequest, 'url'>,
 ): Promise<number> =>
   inFleet(environment, options, async (context) => {
-    // Ask first, so that the user types no secret for a daemon that is down or too old.
+    // Contact the daemon first, so that the user types no secret for a daemon that is down or too old.
     const reached = await context.client.channels();
     if (!reached.ok) return refuse(environment, context.json, reached.refusal);
     const prompt = { text: 'URL (hidden): ', endsWith: 'line' } as const;

@@ -15,13 +15,13 @@ interface RecoverySteps {
   prepareServer(target: string): Promise<Answer<unknown>>;
 }
 
-/** A target that fails blocks only those that need it, or its data. */
+/** Restores and deploys the targets. A target that fails blocks only the targets that need it or its data. */
 export async function bringBack(
   context: Context,
   targets: readonly TargetRecovery[],
   steps: RecoverySteps,
 ): Promise<Result[]> {
-  // An app's database can be loaded only into a server that runs.
+  // Servers come first, because an app's database can be loaded only into a running server.
   const [servers, others] = [targets.filter(({ server }) => server), targets.filter(({ server }) => !server)];
   return [...(await bringBackTogether(context, servers, steps)), ...(await bringBackTogether(context, others, steps))];
 }
@@ -42,14 +42,14 @@ async function bringBackTogether(
     if (isReady) waiting.push(one);
     if (lacksBackup || result.outcome === 'failed') unrestored.add(one.target);
   }
-  // What a sibling wrote to the empty server would be lost in the later restore.
+  // Do not start a target that needs unrestored data. A later restore would erase what it wrote to the empty server.
   waiting = waiting.filter(({ target, needsDataOf }) => {
     const lacking = needsDataOf?.find((other) => unrestored.has(other));
     if (lacking) fail(target, `It waits for the data of ${lacking}. Restore that, then run this command again.`);
     return lacking === undefined;
   });
-  // An ordinary `up` would also start a provider, even one whose data is not restored yet. So each target waits for its
-  // turn.
+  // An ordinary `up` would also start a provider, even one whose data is not restored yet. So a target that lacks a
+  // provider is postponed to the next round, until a round makes no progress.
   for (let before = Number.POSITIVE_INFINITY; waiting.length < before; ) {
     before = waiting.length;
     const later: TargetRecovery[] = [];
@@ -116,13 +116,14 @@ async function prepare(
   if (startsEmpty(recovery)) {
     const made = await makeStateRoot(state.root);
     const why = recovery.server === 'store' ? 'its databases come from the backups of its apps' : 'it has no backup';
-    // The backup of an app that was down is loaded too.
+    // A database server starts even if it was down, because the backups of stopped apps are loaded into it too.
     const isReady = wasUp || recovery.server === 'store';
     return made.ok ? { ...left('not-started', `It is made anew: ${why}.`), isReady } : failed(made);
   }
   const server = recovery.hasDatabase && !databaseIn ? await steps.prepareServer(target) : null;
   if (server?.ok === false) return failed(server);
-  // A disk that survived the machine is newer than any backup. An old snapshot of it looks the same.
+  // Keep data that is already there, because a disk that survived the machine is newer than any backup. An old snapshot
+  // of that disk looks the same, so the note names the skipped backup.
   if (state.isClaimed) {
     const skipped = state.backup === null ? [] : skippedNote(state.backup, environment.nowMs());
     const notes = [`It keeps the data that was in ${state.root}.`, skipped, ready.note ?? []];
@@ -133,7 +134,7 @@ async function prepare(
   const made = await makeStateRoot(state.root);
   const file = made.ok ? await steps.fetch(state.backup) : made;
   if (!file.ok) return failed(file);
-  // A database that survived the machine has writes that the backup lacks (P6).
+  // Keep a database that survived the machine, because it has writes that the backup lacks (P6).
   const keeping = recovery.hasDatabase && ({ keepsDatabase: true } as const);
   const note = keeping && !databaseIn ? `${KEPT_DATABASE} ${ready.note ?? ''}`.trim() : ready.note;
   const code = await run(

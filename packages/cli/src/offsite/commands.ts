@@ -47,7 +47,8 @@ export async function offsiteInit(
     const backedUp = context.server === undefined ? [context.located.directory, context.directories.state] : [];
     const placed = await checkKeyPlace(keyFile, backedUp);
     if (!placed.ok) return placed;
-    // Create no key for a bucket that does not work, and encrypt nothing to a key that is not on disk.
+    // Test the bucket first, so that no key is created for a broken one. Then write the key file before the key is
+    // used, so that nothing is encrypted to a key that is not on disk.
     const tested = await client.initOffsite(request);
     if (!tested.ok && tested.refusal.code !== 'offsite-key-needed') return tested;
     const made = await makeKeyFile(keyFile, bucket.trim());

@@ -101,7 +101,10 @@ export function renderRecovered({ restored, source }: FleetRecovery, style: Styl
   ];
 }
 
-/** `backups` are newest first. The names of an app's parts begin with its own, and the oldest of their data counts. */
+/**
+ * Warns of what a restore loses. It takes the newest backup of the app and of each part, and names the oldest of those.
+ * A part's name begins with the app's name. `backups` is ordered newest first.
+ */
 export function lossWarning(service: string, backups: readonly StoredBackup[], nowMs: number): string {
   const own = backups.filter(({ subject }) => `${subject}-`.startsWith(`${service}-`));
   const newest = [...Map.groupBy(own, ({ subject }) => subject).values()].flatMap((all) => all.slice(0, 1));

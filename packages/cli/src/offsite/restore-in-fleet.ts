@@ -47,7 +47,7 @@ export async function restoreInFleet(
   const unconfirmed = await confirmOff(environment, options, question);
   if (unconfirmed !== null) return answered(unconfirmed);
 
-  // A wrong key or a missing power must show before the machine is given up.
+  // Grant and fetch first, so that a wrong key or a missing power is found before the machine is given up.
   const targets = [...(app.parts ?? []).map(({ target }) => target), service];
   const granted = await grantOnMachine(context, to, targets, options);
   if (!granted.ok) return granted;
@@ -74,10 +74,10 @@ export async function restoreInFleet(
   return answered(printRestore(context, source, results));
 }
 
-/** A service forgets its last release when its record moves to another machine. */
+/** Whether the service has served on its present machine. Its record forgets the last release when it moves. */
 const hasServed = ({ admitted, down }: TargetStatus): boolean => Boolean(admitted ?? down?.revision);
 
-/** `from` is the lost machine. It is `null` if an earlier run has taken the service from there. */
+/** The two ends of the move. `from` is the lost machine, or `null` if an earlier run took the service from there. */
 function endsOf(
   { targets, machines = [], machine: own }: Status,
   { service, machine }: Options,

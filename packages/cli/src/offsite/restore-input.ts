@@ -30,7 +30,10 @@ export interface RestoreAccess extends AgeKeys {
   readonly bucket: NamedBucket;
 }
 
-/** A laptop reads both keys, and sends them over ssh with the command. The server never stores the secret key. */
+/**
+ * Reads the secret age key and the bucket's key. A laptop reads both, and sends them over ssh with the command. The
+ * server never stores the age key.
+ */
 export async function readAccess(
   environment: Environment,
   url: string,

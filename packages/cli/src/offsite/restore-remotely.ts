@@ -24,7 +24,7 @@ export async function restoreOnServer(
 ): Promise<Answer<number>> {
   const lives = service === undefined ? null : await whyOwnDaemonLives(environment, host, service);
   if (lives !== null) return lives;
-  // A server with a named fleet has Idunn, and that fleet may need no root.
+  // Skip the installation if a fleet is named: that server has Idunn already, and the fleet may need no root.
   const installed =
     fleet === undefined
       ? await installOnServer(environment, host, { daemon: false, yes, json })
@@ -49,7 +49,7 @@ export async function restoreOnServer(
   return code;
 }
 
-/** Refuses if the repository's server answers and has the service. A second fleet would then split the first. */
+/** Refuses if the repository's server answers and has the service, because the service would then be in two fleets. */
 async function whyOwnDaemonLives(
   environment: Environment,
   to: SshHost,

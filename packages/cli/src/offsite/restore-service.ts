@@ -41,7 +41,7 @@ export async function restoreService(
     found.value.kind === 'own'
       ? await restoreInFleet(opened.value, found.value, access, { ...options, machine })
       : await fromOtherFleet(opened.value, found.value, access, { ...options, machine });
-  // The daemon goes on with a move after this command has ended, and needs the fetched files for it.
+  // Keep the fetched files during a move, because the daemon still needs them after this command has ended.
   const status = await opened.value.client.status();
   const mayBeMoving = !status.ok || status.value.targets.some(({ target, move }) => target === service && move);
   if (!mayBeMoving) await maintain(fleet, 'endService', { service, isDone: code.ok && code.value === EXIT.done });

@@ -92,7 +92,7 @@ async function restoreWholeFleet(
     const code = await setup(environment, { fleet: directory, json, yes: true });
     if (code !== EXIT.done) return code;
   } else if (environment.root) {
-    // Without `setup`, it was `init` that created the services' users.
+    // Create the services' users here, as `init` did on a machine without `setup`.
     for (const { target } of targets) {
       const created = await createUsers(environment, directory, target);
       if (!created.ok) return refuse(environment, json, created.refusal);
@@ -114,7 +114,10 @@ async function restoreWholeFleet(
   return code;
 }
 
-/** A key that may only read the bucket still restores a fleet, as for a drill. */
+/**
+ * Writes the marker that tells the old machine of this restore. A failure is only a warning, so that a read-only bucket
+ * key can still restore a fleet, for example in a drill.
+ */
 async function tellOldMachine(
   environment: Environment,
   directory: string,

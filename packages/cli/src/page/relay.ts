@@ -17,8 +17,8 @@ const PASSED = /^(?:host|origin|cookie|accept-encoding|content-type|last-event-i
 export interface Relay {
   readonly port: number;
   /**
-   * The id of the relay's link. No other session is accepted, because a previous holder of the port may have received
-   * an earlier one.
+   * The id of the relay's link. No other session is accepted, because a program that had this port before may have
+   * captured an earlier session.
    */
   session: string;
   /** The server's address for `--host`. The page puts it into the commands that it shows. */
@@ -67,7 +67,7 @@ async function carry(client: Pick<Client, 'relayPage'>, relay: Relay, asked: Inc
   const opened = await client.relayPage({ port, session, method, url, headers, body, signal: gone.signal });
   if (!opened.ok) return unreachable(answer, opened.refusal);
   const { connection: _, 'keep-alive': __, ...others } = opened.value.headers;
-  // The daemon has refused a foreign `Host` by now, so no other site learns the address.
+  // With these statuses the daemon has accepted the `Host` header, so no other site learns the ssh address.
   if (relay.sshHost !== undefined && [200, 401].includes(opened.value.statusCode ?? 0))
     others['idunn-ssh-host'] = relay.sshHost;
   answer.writeHead(opened.value.statusCode ?? 500, others).flushHeaders();

@@ -41,7 +41,7 @@ export async function setUpServer(
   options: PostgresSetupOptions,
 ): Promise<number> {
   const [opened, caller] = [await openContext(environment, options), sudoCaller(environment)];
-  // Root neither finds nor trusts the fleet of the user who typed sudo.
+  // Under sudo, repeat the command as the original user, because root neither finds nor trusts that user's fleet.
   if (!opened.ok) return caller ? repeatAs(caller) : refuse(environment, options.json ?? false, opened.refusal);
   const { json, style } = opened.value;
   const report = await setUp(kind, opened.value, target, options);
@@ -77,7 +77,7 @@ async function setUp(
       `${target} has another kind of server.`,
       `Run idunn ${bound} setup ${target}.`,
     );
-  // The URL may name another server, which has the service's data.
+  // Never replace an existing URL unasked, because it may name another server that has the service's data.
   if (url === 'external' || (url === 'stored' && options.replace !== true)) {
     if (options.sql !== true && options.replace !== true) return answered({ target, secret, role: null, checks });
     const remedy = url === 'stored' ? 'Add --replace to replace it.' : `Remove [secret.${secret}] from its binding.`;
@@ -105,7 +105,7 @@ export async function setUpAgain(
     `or give its URL to idunn secret set ${target} ${secret}.`;
   if (isLoginBad && port !== undefined) {
     const made = await storeNewAdmin(context, before.value, { ...options, port });
-    // The remedy may name an option of `postgres setup`.
+    // Replace a remedy that names an option of `postgres setup`, because the user has run another command.
     const isForSetup = !made.ok && subcodeOf(made.refusal) === 'needs-setup-option';
     if (!made.ok) return isForSetup ? declined(made.refusal.code, made.refusal.reason, otherServer) : made;
     if (!context.json)

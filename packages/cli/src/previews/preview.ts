@@ -57,7 +57,7 @@ export async function removePreviews(context: Context, { targets }: Status): Pro
     const asked = await context.client.changePreview(service, { action: 'down', branch: target });
     const listed = asked.ok ? await follow({ ...context, json: true }, service, target, {}) : asked;
     const why = listed.ok ? listed.value.previews.find((one) => one.target === target)?.failure : listed.refusal;
-    // An earlier removal may have ended since the status was read.
+    // An unknown preview is no error, because an earlier removal may have ended since the status was read.
     if (why && why.code !== 'preview-unknown') return refuse(context.environment, context.json, why);
   }
   return EXIT.done;
@@ -71,7 +71,7 @@ async function follow(context: Context, service: string, name: string, options: 
   for (;;) {
     const listed: Answer<PreviewList> = await client.previews(service, after, signal);
     if (signal?.aborted) return listed;
-    // The daemon may be restarting, and the next one goes on.
+    // Retry, because the daemon may be restarting, and the next daemon continues the work.
     if (!listed.ok && listed.refusal.code.startsWith('daemon-') && environment.nowMs() - heardMs < GIVE_UP_MS) {
       await new Promise<void>((resolve) => environment.after(RETRY_MS, resolve));
       continue;
@@ -80,7 +80,7 @@ async function follow(context: Context, service: string, name: string, options: 
     if (!listed.ok || preview === undefined) return listed;
     const { step, deployment, state } = preview;
     const isBusy = state === 'deploying' || state === 'removing';
-    // The first answer may still name the deployment of an earlier push.
+    // Do not follow the deployment in the first answer, because it may belong to an earlier push.
     if (after === undefined && deployment !== null) shown.add(deployment.transaction);
     [after, heardMs] = [listed.value.version, environment.nowMs()];
     if (step !== null && !json && !shown.has(step)) printLines(environment.out, [style.bold(printable(step))]);

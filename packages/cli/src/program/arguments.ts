@@ -43,7 +43,7 @@ export const reasonText = (text: string): string => {
   if (line === '' || line.length > 500) throw new InvalidArgumentError('Give a reason of 1 to 500 characters.');
   return line;
 };
-/** The daemon opens this path. An empty argument is usually an unset shell variable. */
+/** Refuses `-`, because the daemon opens the path itself, and an empty argument, which is usually an unset variable. */
 export const backupPath = matching(/^(?!-?$)/, 'Give a path: a backup does not pass through standard input or output.');
 export const urlPath = matching(/^\/[\u0021-\u007e]*$/, 'Give a path that begins with a slash.');
 const pathPrefix = matching(
@@ -113,7 +113,7 @@ export const hostNames = (text: string, before: readonly string[] = []): readonl
   ...new Set([...before, hostName(text)]),
 ];
 
-/** A service of a compose file. The name of every process and job is one too. */
+/** Parses the name of a service in a compose file. Every valid name of a process or job also matches. */
 export const containerName = matching(
   /^\w[\w.-]{0,127}$/,
   'The name of a container, process or job has letters, digits and the signs _ . -',

@@ -1,3 +1,5 @@
+// Finds the service that the working directory belongs to, for commands that name none.
+
 import { resolve } from 'node:path';
 import { Argument, type Command } from 'commander';
 import type { Environment } from '../edge/environment.ts';
@@ -22,7 +24,10 @@ export const fullName = (command: Command): string =>
 export const targetHere = async (environment: Environment, command: Command, from = '.', flag = ''): Promise<string> =>
   (await serviceHere(environment, command, from, flag)).name;
 
-/** The same. For `up`, a compose file or a Dockerfile that no service runs yet gives the folder's name. */
+/**
+ * Like `targetHere`. For `up`, a compose file or Dockerfile that no service runs yet gives the folder's name, with
+ * `isFolders` set.
+ */
 export async function serviceHere(
   environment: Environment,
   command: Command,
@@ -31,7 +36,7 @@ export async function serviceHere(
 ): Promise<{ readonly name: string; readonly isFolders?: true }> {
   const directory = resolve(environment.directory, from);
   const { recipesHere } = await import('../edge/recipes.ts');
-  // The directory on a server says nothing about what a laptop's command means.
+  // For a laptop's command, ignore the working directory, because it is a directory on the server.
   const found = environment.caller ? null : await recipesHere(directory);
   const { targets = [], unreadable = [] } = found ?? {};
   const [only, ...others] = targets;

@@ -4,7 +4,7 @@ import { NAMED_AFTER_FOLDER } from '../project/options.ts';
 import { isTargetName } from './arguments.ts';
 import { fullName, INFERRED, inferred, serviceHere, targetHere } from './here.ts';
 
-/** These stop a service, or replace or delete something of it. So they say which service they took. */
+/** These commands stop a service, or replace or delete something of it, so they print which service they inferred. */
 const DESTRUCTIVE = / (?:down|remove|restore|takeover|rotate|dismiss|cancel|expire|abort|move|engage|import)$/;
 /** With one of these options, a command concerns no service. */
 const WITHOUT_SERVICE = /^idunn (?:.* --wholeFleet|(?:freeze|hold) .* --store|secret rotate --key)$/;
@@ -14,7 +14,9 @@ const GLOBAL_WITH_VALUE: ReadonlySet<string | undefined> = new Set(['--fleet', '
 export const commandAt = (argv: readonly string[], from = 0): number =>
   argv.findIndex((word, at) => at >= from && !word.startsWith('-') && !GLOBAL_WITH_VALUE.has(argv[at - 1]));
 
-/** Lets every command that requires a service first take it from the directory. Other commands opt in by `orHere`. */
+/**
+ * Makes a required first `<service>` argument default to the directory's service. Other arguments opt in by `orHere`.
+ */
 export function allowInference(command: Command): Command {
   const [first] = command.registeredArguments;
   if (first?.required && /^service(?:-or-profile)?$/.test(first.name())) inferred(first);
@@ -52,7 +54,8 @@ export async function withService(
   const isComplete = word !== undefined && fits([first, ...rest], operands);
   if (/^(?:command|arguments)$/.test(rest[0]?.name() ?? '') && word !== undefined) {
     if (!tail.includes('--') || operands.length >= tail.length - tail.indexOf('--')) return argv;
-    // `exec -- SERVICE COMMAND` is a released form, and only the daemon knows the services. See `serviceForExec`.
+    // Released versions accept `exec -- SERVICE COMMAND`, and only the daemon knows whether the word is a service. So
+    // leave the line as it is, and let `serviceForExec` infer the service later.
     if (isComplete) return argv;
   } else {
     // `secret set NAME VALUE` must reach its command, which says how to give a value.
@@ -65,7 +68,7 @@ export async function withService(
     command,
     /^idunn (?:up|plan)$/.test(name) ? options['from'] : undefined,
   );
-  // `job run shop` lacks its job, and not its service.
+  // The user has typed the service already. `job run shop` lacks the job, so do not insert `shop` again.
   if (word === service) return argv;
   if (DESTRUCTIVE.test(name) || (isTargetName(word ?? '') && !tail.includes('--'))) {
     environment.err.write(`Service: ${service} (from this directory)\n`);

@@ -40,7 +40,7 @@ export function withOwnCommand(error: string, command?: Command): string {
 
 const OPTION_FOR: Readonly<Record<string, string>> = { ls: 'list', tail: 'follow', test: 'try' };
 
-/** What to type for `idunn backup list`, where a verb stands in place of the service. */
+/** Suggests the right command if the user typed a verb in place of the service, as in `idunn backup list`. */
 export function meantByVerb(command: Command): string | undefined {
   const [word = '', ...rest] = command.args;
   const flag = `--${OPTION_FOR[word] ?? word}`;
@@ -49,7 +49,7 @@ export function meantByVerb(command: Command): string | undefined {
   if (option?.required) return ask(name, flag, rest[0] ?? option.flags.replace(/.* /, ''));
   if (option || word === 'help') return ask(name, ...rest, flag);
   if (flag === '--list' && name === 'idunn restore') return ask('idunn backup', ...rest, flag);
-  // A person who wants to look must not be sent to a command that changes something.
+  // A verb such as `list` must never lead to the suggestion of a command that changes something.
   const verbs = / (?:status|logs|history|incidents)$/.test(name)
     ? /^(?:list|ls|show|all)$/
     : /^(?:create|new|now|run)$/;

@@ -20,7 +20,8 @@ export function socketOption(idunn: Command, environment: Environment, finish: F
     if (options.fleet !== undefined) idunn.error(`error: ${by} cannot be used with --fleet`);
     const isRemote = command !== 'bridge' && Boolean(options.host ?? environment.variable('IDUNN_HOST'));
     const given = givenOptions(action);
-    // Only the bridge carries a backup's file. Otherwise, what works through --host needs none of the daemon's files.
+    // A command that works through --host needs none of the daemon's files, so it works over a socket too. The
+    // exception is a backup's file, which only the bridge can carry.
     const namesFile = command === 'backup' && given.some((option) => ['to', 'verify', 'try'].includes(option));
     if (command === 'bridge' || (TENANT_COMMANDS.has(command) && worksRemotely(command, given) && !namesFile)) {
       return useSocket(environment, { directory: isRemote ? path : resolve(environment.directory, path), by });

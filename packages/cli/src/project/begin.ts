@@ -1,4 +1,4 @@
-// Whether an unknown name begins a project, and what to say if it does not.
+// Decides whether `idunn up` with an unknown name starts a new Compose project, and explains the refusal if not.
 import { join } from 'node:path';
 import { type Answer, answered, declined, FLEET_FILE } from '@idunn/client';
 import { placeInFleet } from '@idunn/install/setup';

@@ -1,4 +1,4 @@
-// Which files of the clone `idunn up` runs.
+// Chooses the compose files or the Dockerfile that `idunn up` runs.
 import { relative, resolve } from 'node:path';
 import { type Answer, answered, declined } from '@idunn/client';
 import { type FoundProjectFiles, isDockerfile, pathsOf, projectChoices } from '@idunn/init';
@@ -46,7 +46,7 @@ export const hasProjectFiles = async (clone: ProjectClone): Promise<boolean> =>
 export async function chooseFiles(clone: ProjectClone, dialogue: Dialogue): Promise<Answer<FoundProjectFiles>> {
   const [committed, uncommitted] = [await clone.committed(), await clone.uncommitted()];
   const { choices, hasDefault } = projectChoices(committed, clone.prefix);
-  // What Compose would take here counts even if it is not committed: running other files instead would surprise.
+  // Refuse if the file that Compose would choose is not committed. Running other files instead would be a surprise.
   const [onDisk] = projectChoices([...committed, ...uncommitted], clone.prefix).choices;
   const [first, second] = choices;
   const [main = ''] = onDisk === undefined ? [] : pathsOf(onDisk);

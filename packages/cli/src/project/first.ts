@@ -77,7 +77,7 @@ export async function firstUp(interview: FirstInterview, options: ProjectOptions
   if (!completed.ok) return completed;
   if (earlier === null || clone.isFolder) {
     const directory = besideProject(project.value, '.');
-    // A file in `deploy/` describes the directory from which it was chosen.
+    // If the project's file is in a subfolder such as `deploy/`, remember the service for the user's directory.
     await clone.rememberService(
       `${clone.prefix}/`.startsWith(`${directory}/`) ? directory : clone.prefix || '.',
       target,
@@ -147,7 +147,7 @@ async function complete(interview: FirstInterview, draft: Draft, options: Projec
   if (!website.ok) return website;
   const avoid = [
     ...portsOf(survey.value.services).flatMap(({ published }) => published?.port ?? []),
-    // A website in the machine's network takes its own port there.
+    // A website that uses the machine's network occupies its own port there, so the route must avoid that port.
     ...(website.value?.name.split(':').slice(1).map(Number) ?? []),
   ];
   const kept = website.value && oldAddress(survey.value.oldProject, website.value, options);
@@ -160,7 +160,7 @@ async function complete(interview: FirstInterview, draft: Draft, options: Projec
   });
   if (!settings.ok) return settings;
   dialogue.say(...renderWebsite(settings.value, domain, route?.port));
-  // The route replaces the website's own port, which then needs no grant.
+  // Survey again, because the route replaces the website's own port, which then needs no grant.
   const needs = await client.surveyProject(target, { ref: commit });
   if (!needs.ok) return needs;
   const neededGrants = needs.value.neededGrants.filter((one) => domain.length === 0 || !isRoutersPort(one));
@@ -174,7 +174,10 @@ async function complete(interview: FirstInterview, draft: Draft, options: Projec
   return named.ok ? client.changeProject(target, { grants: [...grants.value], completes: true }) : named;
 }
 
-/** Stores `.env`, then `--env` and `--secret`, which win as a shell's variables would, and then the rest. */
+/**
+ * Stores the variables of `.env`, `--env` and `--secret`, and then asks for the missing values. The options override
+ * `.env`, as a shell's variables would.
+ */
 async function surveyOf(interview: FirstInterview, { project, commit, dotEnv }: Draft, options: ProjectOptions) {
   const { context, target, clone } = interview;
   const path = besideProject(project, '.env');
@@ -190,7 +193,7 @@ async function surveyOf(interview: FirstInterview, { project, commit, dotEnv }: 
   const stored = await storeVariables(interview, new Map([...known].filter(([name]) => !isGiven(name))));
   const given = stored.ok ? await giveValues(context, target, options) : stored;
   if (!given.ok) return given;
-  // Only their names matter from here on: an env file with one of them must not replace its value.
+  // Record the names from --env and --secret, so that no env file replaces their values. `\0` is only a placeholder.
   for (const name of [...typed.keys(), ...(options.secret ?? [])])
     if (!known.has(name)) known.set(name, typed.get(name) ?? '\0');
   return surveyWithValues(interview, commit, known, settled);

@@ -18,7 +18,7 @@ export async function askForMore(
   options: ProjectOptions,
 ): Promise<Answer<boolean>> {
   const dialogue = dialogueOf(context.environment, options);
-  // A tenant or a restricted key is refused here, and keeps the first refusal.
+  // This call fails for a tenant or a restricted key. The deployment's own refusal then stands.
   const first = dialogue && (await context.client.surveyProject(target, { ref }));
   if (dialogue === null || first?.ok !== true) return answered(false);
   const { neededGrants, missingFiles, unsetVariables } = first.value;

@@ -36,7 +36,10 @@ export async function filesHere(
   return mayHave ? { clone, targets: [], hasRecipe: false } : null;
 }
 
-/** A repository with a recipe has a project only if `--compose` names one, or has done so before. */
+/**
+ * Finds what `target` means in this directory. A repository with a recipe counts as a Compose project only if
+ * `--compose` is given now, or was given for this service before.
+ */
 export async function meaningOfName(
   { environment, client, json }: Context,
   target: string,

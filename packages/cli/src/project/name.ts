@@ -1,4 +1,4 @@
-// The service that a directory without a recipe means.
+// Derives a service's name from a directory that has no recipe.
 import { basename, join } from 'node:path';
 import { besideProject, nameOfFolder, projectChoices } from '@idunn/init';
 import type { ProjectClone } from '../edge/project-clone.ts';

@@ -8,9 +8,9 @@ export interface OldFiles {
 }
 
 /**
- * Finds the compose files that a server runs in the repository. The server may have a whole checkout, or a copy of one
- * directory, so only the files' places relative to each other are certain. `usual` is the directory of the compose
- * file that Idunn would take by itself.
+ * Maps the compose files that a server runs to their paths in the repository. The server may have a whole checkout or a
+ * copy of one directory, so this tries several base directories and keeps the best match. `usual` is the directory of
+ * the compose file that Idunn would choose by itself.
  */
 export function findOldFiles(onServer: readonly string[], committed: readonly string[], usual: string): OldFiles {
   const serverDirectory = posix.dirname(onServer[0] ?? '/');

@@ -1,4 +1,4 @@
-// The options of `up` that change the binding of a project which exists. A repeated command changes nothing.
+// Applies the options of `up` to the binding of an existing project. Repeating the command changes nothing.
 import { type Answer, answered, declined } from '@idunn/client';
 import { settingOfFiles } from '@idunn/init';
 import { subcodeOf } from '@idunn/kernel/messages';
@@ -60,7 +60,7 @@ export async function applySettings(
   if (!context.json && grant.length > 0 && origin !== undefined)
     printLines(environment.err, [`Whoever can push to ${origin} can now use ${grant.join(', ')}.`]);
   if (!context.json) printLines(environment.err, renderFollowedTags(target, options));
-  // Other files may have another website, and the binding keeps the earlier choice.
+  // Show the website again: the binding keeps the earlier choice, although the new files may have another website.
   if (!context.json && files && typed === undefined)
     printLines(environment.err, renderWebsite(changed.value, changed.value.domains, undefined));
   const named = await addDomains(context, target, options, changed.value.domains);
@@ -83,7 +83,8 @@ export async function addDomains(
     if (agreed?.ok === true && agreed.value) saved = await send(true);
   }
   if (!saved.ok) return saved;
-  // The old address may be only a draft's. The other notes name the variables that follow the domain.
+  // Omit the notes about the old address, which may only have been a draft's. The remaining notes name the variables
+  // that follow the domain.
   const { addressNotes = [] } = saved.value;
   const notes = saved.value.notes.filter((note) => !addressNotes.includes(note));
   if (!json) printLines(environment.err, [...notes, ...renderDns(saved.value, style)]);

@@ -54,7 +54,7 @@ export async function surveyWithTakeOver(
 ): Promise<Answer<SurveyAnswer>> {
   if (options.takeOver === 'none') return withValues(null);
   const early = await interview.context.client.surveyProject(interview.target, { ref: commit });
-  // Compose cannot read some files without their variables.
+  // Compose cannot read some files without their variables, so after a failed survey ask for the values first.
   const survey = early.ok ? early : await withValues(null);
   if (!survey.ok) return survey;
   const old = await offerTakeOver(interview, survey.value, options);
@@ -105,7 +105,7 @@ async function takeOldFiles(
   const isFirstMissing = missing[0] === old.composeFiles[0];
   if (isFirstMissing || files.join() === project.files.join()) return answered(null);
   const reason = `The old project runs ${files.join(' and ')}`;
-  // The files that were sent, and the `.env` that was read, are those of the first choice.
+  // Refuse if switching is too late: the sent files and the `.env` that was read belong to the first choice.
   const isBeside = besideProject({ ...project, files }, '.') === besideProject(project, '.');
   if (clone.isFolder || project.dockerfile !== undefined || !isBeside) {
     const flags = files.flatMap((file) => ['--compose', relative(environment.directory, join(clone.top, file))]);
@@ -115,7 +115,10 @@ async function takeOldFiles(
   return client.changeProject(target, { files: [...files] });
 }
 
-/** The old `.env` fits the data, so it takes the place of the clone's. Of a committed one, only its changes count. */
+/**
+ * Reads the old project's `.env`. It replaces the clone's, because its values fit the data. If the clone's `.env` is
+ * committed, only the variables that differ from it are returned.
+ */
 async function oldDotEnv(
   { clone, dialogue }: Interview,
   old: OldProject,
@@ -145,7 +148,7 @@ export function oldAddress(
   return { host: found.host, port: found.published, mayMove: false };
 }
 
-/** The grants for ports that are open already. A script that narrowed them would cut their clients off. */
+/** The needed grants for ports that the old project has open. Narrowing those to loopback would cut clients off. */
 export function oldPortGrants(old: OldProject, needed: SurveyAnswer['neededGrants']): readonly string[] {
   const isOpen = (grant: string): boolean => {
     const [, host, first, last = first, protocol = 'tcp'] =

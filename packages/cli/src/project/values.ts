@@ -23,8 +23,7 @@ export interface Interview {
 }
 
 /**
- * The most rounds of questions. Each answer can bring new needs to light, because Compose stops at the first required
- * variable.
+ * Limits the rounds of questions. Several may be needed, because Compose stops at the first missing required variable.
  */
 const ROUNDS_LIMIT = 64;
 const VARIABLES_AT_ONCE = 256;
@@ -87,8 +86,8 @@ export async function tellExample({ dialogue, clone, target }: Omit<Interview, '
 }
 
 /**
- * Lets Compose read the commit until nothing more can be given. `known` are the variables that were just stored, and
- * `settled` the files that were offered already, with the user's answer.
+ * Surveys the commit and supplies what is missing, until nothing more can be supplied. `known` has the variables that
+ * were just stored. `settled` has the files that were already offered, with the user's answer.
  */
 export async function surveyWithValues(
   interview: Interview,
@@ -102,7 +101,7 @@ export async function surveyWithValues(
     const survey = await context.client.surveyProject(target, { ref });
     if (!survey.ok || round === ROUNDS_LIMIT) return survey;
     const files = survey.value.missingFiles.filter(({ path }) => !askedFiles.has(path));
-    // A template has dozens of optional variables, which Coolify leaves empty.
+    // For a template, ask only for required variables. It has dozens of optional ones, which Coolify leaves empty.
     const wanted = survey.value.unsetVariables.filter(({ required }) => required || !survey.value.template);
     const unset = wanted.filter(({ name }) => !askedVariables.has(name));
     const given =
@@ -245,7 +244,7 @@ async function storeFiles(
       dialogue.say(`${path} is stored whole. To change it: idunn secret set ${target} ${name} < ${path}`);
   }
   for (const [name, value] of variables) known.set(name, value);
-  // The binding names the secrets first, so that a discarded draft takes them along.
+  // Name the secrets in the binding before storing them, so that discarding the draft also deletes them.
   const named = await context.client.changeProject(target, { untracked: Object.fromEntries(untracked) });
   const stored = named.ok && secrets.length > 0 ? await context.client.setSecrets(target, { secrets }) : named;
   const saved = stored.ok ? await storeVariables(interview, variables) : stored;

@@ -20,8 +20,8 @@ const isWanted = ({ domain, port, containerPort, health, tcp }: ProjectOptions):
 const ofChoice = (choice: WebsiteChoice): Website => ({ name: `${choice.service}:${choice.port}`, choice });
 
 /**
- * Decides whether a lone Dockerfile is a website. The image, or the running container, tells the port. Without `EXPOSE`
- * it may be a worker, which has none.
+ * Decides whether a lone Dockerfile is a website. By default the port comes from the image or the running container.
+ * Without `EXPOSE` the user is asked, because the program may be a worker that has no port.
  */
 export async function websiteOfDockerfile(
   dialogue: Dialogue,
@@ -51,7 +51,7 @@ export async function chooseWebsite(
     if (!chosen.ok) return chosen;
     const name = declared[chosen.value];
     if (name !== undefined) return answered({ name, choice: undefined });
-    // The ports of a template that asks for no domain are those of a game, a tunnel or a database.
+    // A template that asks for no domain gets no website: its ports are those of a game, a tunnel or a database.
     if (website === undefined && !isWanted(options)) return answered(null);
   }
   const all = portsOf(services);

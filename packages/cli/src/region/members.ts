@@ -95,7 +95,8 @@ export async function regionDismiss(
   if (!view.ok) return refuse(environment, json, view.refusal);
   const here = view.value.machines.find(({ name }) => name === view.value.machine);
   const kept = here?.kept.filter((one) => one.service === service) ?? [];
-  // The machine's entry comes from its beat, and it sends none while it is displaced or the bucket is unreachable.
+  // Also look in the troubles. `kept` comes from the machine's heartbeat, and the machine sends none while it is
+  // displaced or the bucket is unreachable.
   const onDisk = view.value.troubles.filter(({ subject, code }) => subject === service && code === 'data-kept');
   const found = kept.length > 0 ? kept.map(keptText) : onDisk.map(({ detail }) => detail);
   const warning = ['This deletes data with writes that no copy has:', ...found.map((one) => `  ${one}`)];

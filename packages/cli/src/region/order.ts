@@ -4,7 +4,10 @@ type Target = BatchRequest['targets'][number];
 /** By target: the targets of the same command that must succeed first. */
 export type Waits = ReadonlyMap<string, readonly string[]>;
 
-/** What each target waits for: by the coming commit for `up`, and else by what runs. Each home answers for its own. */
+/**
+ * Finds what each target waits for. For `up`, the relations come from the commit to deploy, and otherwise from the
+ * running release. Each target's home machine answers for it.
+ */
 export async function waitsOf(client: Client, kind: BatchRequest['kind'], targets: readonly Target[]): Promise<Waits> {
   const pairs: (readonly [first: string, then: string])[] = [];
   for (const { target, ref } of targets) {

@@ -42,6 +42,6 @@ function afterTake({ state, firstCopy, copyProblem, routersBehind }: RegionServi
   return routersBehind?.length ? `serves; waits for the router of ${routersBehind.join(', ')}` : 'serves';
 }
 
-/** In steps of ten, so that a log of the progress stays short. */
+/** The percentage is rounded down to tens, so that a log of the progress stays short. */
 const firstCopyText = ({ percent }: { readonly percent: number | null }): string =>
   `first copy${percent === null ? '' : ` (${Math.floor(percent / 10) * 10} %)`}`;

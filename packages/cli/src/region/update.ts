@@ -4,7 +4,10 @@ import type { Environment } from '../edge/environment.ts';
 
 const NOTHING_TO_DO: RegionDone = { schema: 'idunn.region-done/v1', action: 'begin-update', subject: null };
 
-/** Without a region or a daemon, no move can begin. A daemon that predates regions is in no region. */
+/**
+ * Keeps this machine out of moves. A missing daemon, or one too old for regions, counts as success, because no move can
+ * begin then.
+ */
 export async function beginUpdate({ client }: Context): Promise<Answer<RegionDone>> {
   const begun = await client.askRegion({ action: 'begin-update' });
   const isIdle = !begun.ok && ['daemon-unreachable', 'request-invalid'].includes(begun.refusal.code);

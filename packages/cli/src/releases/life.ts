@@ -70,7 +70,7 @@ export const revoke = (environment: Environment, build: string, options: LifeOpt
 
 const words = ({ code, reason }: { readonly code: string; readonly reason: string }): string => `${code} ${reason}`;
 const isGoing = ({ replacing, unseen }: LifeAnswer): boolean => replacing || unseen.length > 0;
-/** A silent machine may stay silent for days. */
+/** Following ends when only silent machines are left, because they may stay silent for days. */
 const isOnlySilence = ({ unseen }: LifeAnswer): boolean => unseen.length > 0 && unseen.every(({ silent }) => silent);
 
 /** Retries until a daemon answers, at most until `untilMs`. */

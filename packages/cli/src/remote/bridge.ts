@@ -44,7 +44,7 @@ export async function bridge(environment: Environment, { fleet, key, target }: B
     );
   }
   const restriction = key === undefined || target === undefined ? null : { name: key, target };
-  // The key's forced command replaces either of these, so sudo never starts.
+  // Accepting the sudo form is safe: the key's forced command replaces either form, so sudo never starts.
   const asked = environment.variable('SSH_ORIGINAL_COMMAND');
   if (restriction !== null && asked !== BRIDGE_COMMAND && asked !== SUDO_BRIDGE_COMMAND) {
     const reason = `the key ${key} may only run idunn up ${target}, with --host`;
@@ -59,7 +59,7 @@ export async function bridge(environment: Environment, { fleet, key, target }: B
   const opened = await (socket === null
     ? openFleet(environment, fleet, named)
     : openSocket(environment, fleet, socket));
-  // Such a command could leave the fleet or the socket that a line of `authorized_keys` has fixed.
+  // A restricted connection runs no commands, which could escape the fleet or socket that `authorized_keys` fixes.
   const runsCommands = restriction === null && fleet === undefined && !asTenant;
   const isBare = !opened.ok && runsCommands && wish?.mayLackFleet === true;
   const greeting = opened.ok ? answered(opened.value.located) : isBare ? answered({ directory: '', by: '' }) : opened;

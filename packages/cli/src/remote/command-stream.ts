@@ -11,12 +11,12 @@ export const DISPLAY_VARIABLES = ['LC_ALL', 'LC_CTYPE', 'LANG', 'NO_COLOR', 'TER
 
 export interface CommandStart {
   readonly argv: readonly string[];
-  /** How a command line on the laptop begins that reaches this fleet. */
+  /** The start of a command line that reaches this fleet from the laptop. */
   readonly idunn: string;
   readonly out: Omit<TextOutput, 'write'>;
   readonly err: Omit<TextOutput, 'write'>;
   readonly variables: Readonly<Record<string, string | undefined>>;
-  /** The laptop answers `grant`. */
+  /** Set if the laptop can handle a `grant` message. */
   readonly grants?: true;
   /** Only for `init`. */
   readonly workTree?: WorkTreeContent;
@@ -48,6 +48,6 @@ export async function* messagesOf(stream: Duplex): AsyncGenerator {
       }
     }
   } catch {
-    // The reader sees that the last message is missing.
+    // Ignore the error, because the reader notices that the last message is missing.
   }
 }

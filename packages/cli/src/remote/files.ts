@@ -23,7 +23,7 @@ const lost = ({ name }: SshTunnel): Answer<never> => ({
 async function request(server: SshTunnel, method: string, path: string, body?: Readable): Promise<Answer<string>> {
   const opened = await server.open(method, path);
   if (!opened.ok) return opened;
-  // A file that cannot be read must not arrive as a shorter one.
+  // Destroy the stream on a read error, so that the file does not arrive truncated.
   if (body === undefined) opened.value.end();
   else body.on('error', (error) => opened.value.destroy(error)).pipe(opened.value);
   const answer = jsonOf(await text(opened.value).catch(() => '')) as Answer<string> | undefined;
@@ -38,7 +38,7 @@ export const temporaryDirectory = (server: SshTunnel, sizeBytes = 0): Promise<An
 export const discard = (server: SshTunnel, directory: string): Promise<unknown> =>
   request(server, 'DELETE', filesAt({ path: directory }));
 
-/** A file that the daemon can read. A temporary copy has the two methods. */
+/** A file that the daemon can read. Only a temporary copy on the server has `upload` and `discard`. */
 export interface DaemonFile {
   readonly path: string;
   /** Uploads another file to a path in the copy's directory. */
@@ -58,7 +58,7 @@ export async function forTransfer(
   return reachHome(context, target);
 }
 
-/** An upload ends on the daemon's machine, where an agent cannot read it. */
+/** Refuses an upload for a service on an agent, which could not read a file on the daemon's machine. */
 async function whyNoUpload({ client }: Context, target: string, file: string): Promise<Answer<never> | null> {
   const status = await client.status(target);
   const machine = status.ok ? status.value.targets.find((one) => one.target === target)?.machine : undefined;

@@ -11,8 +11,8 @@ export const CONNECT_SECONDS = 5;
 const OF_REGION = /^(?:status|incidents|open|drain|rebalance|region (?:ended|code|policy))$/;
 
 /**
- * The services that the region must have for a command to mean the same on every member. `null` if the command concerns
- * the machine that gets it.
+ * The services that the region must have before another member may take this command. `null` if no other member may
+ * take it, because the command is about the machine that receives it.
  */
 export function servicesNeeded(
   command: string,

@@ -36,7 +36,7 @@ export function hostOption(idunn: Command, environment: Environment, finish: Fin
   };
   idunn.hook('preAction', async (_idunn, action) => {
     const [command, given] = [wordsOf(action).join(' '), givenOptions(action)];
-    // A ladder file that is only implied is a file of this machine too.
+    // Treat an implied ladder file like `--ladder`, because it is a local file too.
     if (/^ladder (?:promote|copy|show|graph|check)$/.test(command) && usesLadderFile(environment, given))
       given.push('ladder');
     const options = idunn.opts<{ host?: SshHost; fleet?: string; json?: boolean }>();
@@ -47,10 +47,10 @@ export function hostOption(idunn: Command, environment: Environment, finish: Fin
       return void idunn.setOptionValue('fleet', environment.caller.fleet ?? undefined);
     }
     if (command === 'bridge') return;
-    // The server that the repository remembers is the lost one.
+    // With `--on USER@SERVER`, do not contact the server that the repository remembers, because that is the lost one.
     if (restoresRemotely(command, given) && hostOf(action.opts<{ on?: string }>().on ?? '') !== null) return;
     const [named, fleet] = [variable('IDUNN_HOST'), options.fleet ?? variable('IDUNN_FLEET')];
-    // A fleet that is named without a server is one of this machine.
+    // A fleet that is named without a server is local, so the remembered server does not apply.
     const isDecided = (options.host ?? named ?? fleet) !== null || isTenant(environment) || isFleetless(command, given);
     const { repository = '.', from = '.' } = command === 'restore' ? {} : action.opts<Record<string, string>>();
     const clone = resolve(environment.directory, repository, from);
@@ -73,7 +73,7 @@ export function hostOption(idunn: Command, environment: Environment, finish: Fin
       host,
       configuration: variable('IDUNN_SSH_CONFIG'),
       fleet: fleet ?? remembered?.fleet ?? null,
-      // A tenant's rights come from its own groups.
+      // Drop sudo for a tenant, because its rights come from its own groups.
       ...(socket !== undefined && { host: withoutSudo(host), fleet: null, socket }),
     };
     if (runsOnServer(command, given)) {

@@ -1,3 +1,5 @@
+// Says how each command reaches a server: it calls the API from here, runs on the server, or is refused.
+
 import type { RefusalAnswer } from '@idunn/client';
 import { shellLine } from '@idunn/install/shell';
 import { catalogue } from '@idunn/kernel';

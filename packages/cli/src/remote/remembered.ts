@@ -42,14 +42,14 @@ export async function rememberedServer(directory: string): Promise<RememberedSer
 export const isRemembered = (remembered: RememberedServer | null, { host, fleet }: SshDestination): boolean =>
   remembered !== null && hostOf(remembered.host)?.url === host.url && remembered.fleet === fleet;
 
-/** False where no server can be remembered. */
+/** Stores the server in the repository's Git configuration. Returns false if that is not possible here. */
 export async function rememberServer(directory: string, { host, fleet }: RememberedServer): Promise<boolean> {
   if ((await gitOf(directory)) === null) return false;
   await gitConfig(directory, ...(fleet === null ? ['--unset', FLEET_SETTING] : [FLEET_SETTING, fleet]));
   return (await gitConfig(directory, HOST_SETTING, host)) !== null;
 }
 
-/** The setting names the server, so that it means nothing once the repository uses another. */
+/** The key contains the server's URL, so the members no longer apply once the repository uses another server. */
 const memberSetting = ({ host }: SshDestination): string => `idunn.${host.url}.member`;
 
 /** The ssh addresses of the other machines in a server's region. */

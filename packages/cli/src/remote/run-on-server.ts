@@ -15,7 +15,7 @@ interface ServerCommand extends Pick<RemoteCaller, 'grant'> {
   readonly onceReached?: () => Promise<void>;
 }
 
-/** Runs `environment.argv` on the server, with this terminal's output and questions. Answers the exit code. */
+/** Runs `environment.argv` on the server, with its output and questions on this terminal. Returns the exit code. */
 export function runOnServer(
   environment: Environment,
   destination: SshDestination,

@@ -43,7 +43,7 @@ export async function remove(environment: Environment, target: string, options: 
   return exit;
 }
 
-/** A removed part keeps its binding, and has nothing more to remove. */
+/** Skips parts that were already removed. They are still listed, because a removal keeps the binding. */
 const removableParts = async (context: Context, app: string): Promise<AppPart[]> =>
   (await readParts(context, [app])).filter(({ hasServed }) => hasServed);
 
@@ -57,7 +57,7 @@ async function removeWithParts(
   const { backupTo, ifState: _, operationId = context.environment.freshId('op'), ...common } = options;
   const siblings = parts.filter(({ server }) => server === undefined);
   const next = (target: string) => ({ ...common, operationId: `${operationId}:${target}`, detach: false });
-  // A sibling may need the app, or another sibling, and nothing that is needed can be removed.
+  // Stop the siblings first. They may need the app or each other, and a service that is needed cannot be removed.
   const stopSiblings = async (): Promise<number> => {
     if (siblings.length === 0) return EXIT.done;
     const targets = siblings.map(({ target }) => ({ target, ref: null }));
@@ -67,7 +67,8 @@ async function removeWithParts(
   const before = await context.client.removal(app, { deleteState: false });
   const backups = new Map<string, boolean>();
   for (const { target, server } of parts) {
-    // The app's database is offered a backup. A queue is not, nor the database of an app removed earlier.
+    // The server of the app's database needs no backup of its own, because the app's backup covers it. That is not true
+    // of a queue, or of the database of an app that was removed earlier.
     const named = parseServer(server);
     const isSettled = named !== null && before.ok && SERVERS[named.kind].store === before.value.server;
     if (isSettled || backupTo !== undefined) backups.set(target, !isSettled);
@@ -94,7 +95,9 @@ async function removeWithParts(
   return exit;
 }
 
-/** A server has no preview while it holds a service's database, so a part without one counts as having data. */
+/**
+ * A server's removal cannot be previewed while it holds a database. So if the preview fails, assume that it has data.
+ */
 async function wantsBackupOfPart(context: Context, target: string): Promise<boolean | null> {
   const removal = await context.client.removal(target, { deleteState: true });
   return removal.ok ? wantsBackup(context, removal.value, {}) : askForBackup(context.environment, target, true);
@@ -182,7 +185,7 @@ function undecided({ environment, json }: Context, target: string): number {
   return EXIT.usage;
 }
 
-/** The `down` before the backup would itself invalidate the removal's preconditions. */
+/** Refuses a backup together with preconditions, because the `down` before the backup would invalidate them. */
 function inTwoSteps({ environment, json }: Context, target: string): number {
   refuse(environment, json, {
     code: 'words-invalid',

@@ -1,6 +1,6 @@
 import measure from 'fast-string-truncated-width';
 
-/** Characters of one column each: ASCII and Idunn's own signs. A status of a large fleet has little else. */
+/** Matches text whose characters are all one column wide. This fast path covers most of a large fleet's status. */
 const NARROW = /^[ -~✔✖○◔→…]*$/;
 
 /** The columns that a text takes in a terminal: none for a colour or an accent, two for an ideograph or an emoji. */

@@ -81,7 +81,7 @@ function cutAtHash(bytes: Uint8Array, entries: readonly EnvEntry[]): readonly En
 /** Notes on the lines that another tool would read differently, for each tool that can parse the whole file. */
 function disagreements(bytes: Uint8Array, entries: readonly EnvEntry[]): string[] {
   const formatsByLines = new Map<string, EnvFormat[]>();
-  // Vercel's files identify themselves.
+  // Skip Vercel's format, because its files identify themselves.
   for (const format of ENV_FORMATS.filter((one) => one !== 'vercel')) {
     const other = parseEnvFile(bytes, format);
     const theirs = new Map(other.entries.map(({ line, value }) => [line, value]));

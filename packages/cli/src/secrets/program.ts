@@ -84,7 +84,7 @@ export function secretCommands(idunn: Command, environment: Environment, finish:
       .addArgument(orHere('[service]', 'a service').argParser(targetName))
       .argument('[name]', 'the name of the secret')
       .allowExcessArguments()
-      // A repeat with the same operation id would store another value without restarting again.
+      // --generate excludes --operation-id: a repeat would store another value without restarting again.
       .addOption(new Option(generate.flags, generate.description).conflicts(['raw', 'operationId']))
       .addOption(raw)
       .addOption(new Option('--key', 'encrypt all stored secrets under a new key').conflicts(['generate', 'raw'])),

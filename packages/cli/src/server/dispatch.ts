@@ -19,7 +19,7 @@ export async function onServer(
     case 'try':
       return (await import('./try.ts')).tryOnServer(environment, destination, command.optsWithGlobals());
     case 'add': {
-      // With --to, it needs no repository.
+      // A missing repository is no error here, because `add --to` needs none.
       const tree = await (await import('../init/work-tree.ts')).openWorkTree(environment);
       // A Compose project has no recipe from which the server could read its name.
       const isNamed = 'to' in command.opts() || (tree.ok && tree.value.recipe !== null);

@@ -17,7 +17,7 @@ export async function initOnServer(
   if (!tree.ok) return tree;
   return runOnServer(environment, destination, {
     workTree: tree.value,
-    // Only a server that answers is remembered, and the report's next commands depend on it.
+    // Remember the server only once it answers, but before the report, whose suggested commands depend on that.
     async onceReached() {
       if (print === true) return;
       const { lines } = await remember(tree.value.directory, destination);

@@ -14,13 +14,15 @@ import type { SshDestination } from '../remote/ssh.ts';
 import type { InstallPlan } from './plan.ts';
 import { runOverSsh } from './shell.ts';
 
-/** The directory of this command's package. On macOS it counts as a bundle, which is its `dist`. */
+/**
+ * The directory of this command's package. On macOS the installation is a bundle, whose root is the package's `dist`.
+ */
 export function ownPackage(): string {
   const { kind, root } = ownInstallation();
   return kind === 'bundle' ? dirname(root) : root;
 }
 
-/** `/tmp` may be held in memory, of which a small server has little. */
+/** Receives an upload into `/var/tmp`, because `/tmp` may be in memory, and a small server has little of that. */
 const RECEIVE =
   'set -e; d=$(mktemp -d /var/tmp/idunn-upload.XXXXXX); tar -xf - -C "$d" || { rm -rf "$d"; exit 1; }; echo; echo "$d"';
 
@@ -34,14 +36,14 @@ const INSTALL = [
   `if [ -n "$packages" ]; then ${APT_INSTALL}; fi`,
   '[ -z "$upload" ] || sh "$upload/install.sh" --prefix "$prefix" "$upload/idunn.tar.gz" > /dev/null',
   '[ -n "$rule" ] || exit 0',
-  // sudo ignores a file whose name has a dot.
+  // Replace special characters in the file's name, because sudo ignores a file whose name has a dot.
   'file=/etc/sudoers.d/idunn-$(printf %s "${rule%% *}" | tr -c "[:alnum:]" _)',
   '(umask 337; printf "%s\\n" "$rule" > "$file.new")',
   'visudo -cqf "$file.new"',
   'mv "$file.new" "$file"',
 ].join('; ');
 
-/** Arguments: the uploaded directory, and those with which its command runs. The server's own command stays. */
+/** Runs the uploaded Idunn without replacing the installed one. Arguments: the uploaded directory, then Idunn's own. */
 const TRIAL = [
   'set -eu',
   'upload=$1 prefix=$1/trial',
@@ -60,7 +62,7 @@ export interface ServerInstall {
 }
 
 export interface Uploaded {
-  /** Runs the uploaded command as the bridge would run, whatever its exit code. */
+  /** Runs the uploaded Idunn with the bridge's privileges. A failing exit code is returned as a result. */
   tryCommand(words: readonly string[]): Promise<Answer<SshEnd>>;
   /** Carries out the plan. It can be repeated. */
   install(): Promise<Answer<null>>;
@@ -109,7 +111,7 @@ function failed({ host }: SshDestination, step: string, end: SshEnd): Answer<nev
   return decline('server-install-failed', `the ${step} on ${host.url} failed`, detail === undefined ? {} : { detail });
 }
 
-/** Answers the directory on the server that holds the archive, its checksum and the installer. */
+/** Uploads the archive, its checksum and the installer. Returns their directory on the server. */
 async function upload(
   environment: Environment,
   { destination, archive, say }: ServerInstall,
@@ -136,7 +138,7 @@ async function upload(
     await copyFile(`${file}.sha256`, join(work, 'idunn.tar.gz.sha256'));
     say('Uploading it…');
     const tar = spawn('tar', ['-chf', '-', '-C', work, 'install.sh', 'idunn.tar.gz', 'idunn.tar.gz.sha256']);
-    // The server's tar fails on an empty input.
+    // A failure of the local tar needs no handler, because the server's tar then fails on its empty input.
     const ran = await runOverSsh(destination, ['sh', '-c', RECEIVE], tar.on('error', () => undefined).stdout);
     if (!ran.ok) return ran;
     const directory = /^\/var\/tmp\/idunn-upload\.\w+$/m.exec(ran.value.out)?.[0];

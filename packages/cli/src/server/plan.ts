@@ -48,7 +48,7 @@ export function planServerSetup(
   return how.ok ? answered({ ...needs, host, privilege: how.value }) : how;
 }
 
-/** Plans `upgrade --host`. `build` is unknown for an archive, which is then always installed. */
+/** Plans `upgrade --host`. `to` is `null` for an archive, whose build is unknown, so it is always installed. */
 export function planServerUpgrade(
   host: SshHost,
   survey: SurveyedServer,

@@ -3,7 +3,7 @@ import { HOST_SETTING, isRemembered, rememberedServer, rememberServer } from '..
 import type { SshDestination } from '../remote/ssh.ts';
 import { commandFor } from '../remote/tunnel.ts';
 
-/** Has the repository remember the server. Answers what to tell the user, and how commands there now begin. */
+/** Makes the repository remember the server. Returns lines for the user, and the command prefix for that server. */
 export async function remember(
   directory: string,
   destination: SshDestination,

@@ -41,7 +41,7 @@ export async function setUpServer(
     const installed = await withUpload(environment, { destination, plan, archive, say }, (files) => files.install());
     if (!installed.ok) return installed;
   }
-  // Only a command of this version knows that option.
+  // Pass `--asks-about-docker` only if this version was just installed, because others may not know the option.
   const asks = options.yes !== true && plan.command !== null && archive === undefined ? ['--asks-about-docker'] : [];
   const argv = isEmpty(plan) ? environment.argv : [...environment.argv, '--yes', ...asks];
   const code = await runOnServer({ ...environment, argv }, { ...destination, mayLackFleet: true });

@@ -8,8 +8,8 @@ import { remoteRefusal, type SshEnd } from '../remote/no-greeting.ts';
 import { type SshDestination, sshWords } from '../remote/ssh.ts';
 
 /**
- * Runs a program on a server that may have no Idunn yet. Its input is a stream, or this terminal, on which sudo can
- * ask for a password. On a terminal the output is shown instead of answered.
+ * Runs a program on a server that may have no Idunn yet. Its input is a stream, or this terminal, on which sudo can ask
+ * for a password. With the terminal, the output is shown instead of returned.
  */
 export async function runOverSsh(
   destination: SshDestination,
@@ -32,12 +32,12 @@ export async function endOfShell(
   input: Readable | readonly string[],
 ): Promise<{ readonly exitCode: number | null | Error; readonly out: string; readonly err: string }> {
   const exited = new Promise<number | null | Error>((resolve) => child.on('exit', resolve).on('error', resolve));
-  // The output shows why a program accepted no input.
+  // Ignore write errors, because the program's output shows why it accepted no input.
   if (child.stdin !== null) pipeline(input, child.stdin, () => undefined);
   let err = '';
   child.stderr?.setEncoding('utf8').on('data', (more: string) => (err = (err + more).slice(-CHATTER_LIMIT_BYTES)));
   const [out, exitCode] = await Promise.all([child.stdout === null ? '' : text(child.stdout), exited]);
-  // A master connection that ssh left running may keep its standard error open.
+  // Do not wait for standard error to close, because a master connection that ssh left running may keep it open.
   await new Promise(setImmediate);
   child.stderr?.destroy();
   return { exitCode, out, err };

@@ -33,7 +33,7 @@ export interface InstalledIdunn {
   readonly isWritable: boolean;
 }
 
-/** It changes nothing. A login script may print too, so each fact has a mark. */
+/** A read-only script that prints facts about a server. Each has a prefix, because a login script may print too. */
 const SURVEY = `
 PATH="$PATH:/usr/local/bin:/usr/sbin:/sbin:$HOME/.local/bin"
 fact() { printf '\\nidunn-survey %s=%s\\n' "$1" "$2"; }

@@ -43,7 +43,7 @@ export async function upgradeServer(
   return runOnServer({ ...environment, argv: environment.argv.filter((word) => word !== archive) }, destination);
 }
 
-/** `null` in a clone that was never packed. */
+/** This command's version and build. `null` in a clone that was never packed. */
 export const ownBuild = (): Promise<{ version: string; build: string } | null> =>
   readFile(join(ownPackage(), 'dist/version.json'), 'utf8').then(
     (text) => JSON.parse(text) as { version: string; build: string },

@@ -44,7 +44,7 @@ export async function setup(environment: Environment, options: SetupOptions): Pr
   const { fleet, directories, facts, plan } = prepared.value;
   const { unit } = facts;
   const shown = withoutPasswords(plan);
-  // A first setup from a laptop has enough to read.
+  // A setup from a laptop already prints a lot, so it leaves out the offers of drivers.
   const offers = remove || environment.caller ? [] : await driverOffers(environment.root);
   const style = styleOf(environment, environment.out);
   const say = (...lines: string[]): void => (json ? undefined : printLines(environment.out, lines));
@@ -62,7 +62,7 @@ export async function setup(environment: Environment, options: SetupOptions): Pr
     return offered?.ok === false ? refuse(environment, json, offered.refusal) : finish(false);
   }
   const head = remove ? `To undo the setup of ${subject}:` : `To set up ${subject}, run by ${facts.user.name}:`;
-  // With --yes, the laptop has shown its own plan.
+  // With --yes, the laptop has already shown its own plan, so the server prints none.
   if (!(environment.caller && options.yes))
     say(style.bold(head), ...renderChanges(shown, unit, print, style), ...renderKept(plan), '');
   if (offers.length > 0) say(...renderOffers(offers), '');

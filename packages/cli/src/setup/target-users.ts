@@ -52,7 +52,7 @@ export async function createUsers(
   const id = (await fleetIdIn(directory)) ?? '';
   const context = { ...opened.value, unit: unitOf(environment, id) };
   const file = recordFileOf(environment, id);
-  // Two runs of `init` at once would each write the record without the other's users.
+  // Without the lock, two concurrent runs of `init` would each write the record without the other's users.
   const lock = await lockUsers(environment);
   try {
     const record = await readRecord(file);

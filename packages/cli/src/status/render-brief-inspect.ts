@@ -13,7 +13,7 @@ import type { Style } from '../render/style.ts';
 import { renderRollout } from '../rollouts/render.ts';
 import { type BriefOptions, operationName, renderBriefTarget } from './render-brief.ts';
 
-/** `idunn inspect` at a terminal: how it is or how it ended, what was built, and how that starts. */
+/** The brief output of `idunn inspect`: the subject's state or outcome, its build, and how the build starts. */
 export function renderBriefInspect(answer: Inspect, options: BriefOptions): string[] {
   const { kind, value, dossier, staged } = answer as Inspect & Inspected;
   const { style } = options;
@@ -43,7 +43,8 @@ function operationLines(transaction: TransactionAnswer, isBuilt: boolean, { nowM
   const start = { ...noProgress(target, id), stageHistory: { stages: [], migrates: migration !== undefined } };
   const { stageHistory, outcome } = fold(start, { kind: 'snapshot', transaction });
   const step = outcome === null ? stageHistory.stages.at(-1)?.name : stageHistory.failed?.stage;
-  // The record does not tell the build from the steps that follow it, nor a migration from the start.
+  // Name the step only if it is certain. The record does not distinguish the build from the steps that follow it, or a
+  // migration from the start.
   const isSure = kind === 'deploy' && step !== undefined && step !== 'migrate' && !(step === 'build' && isBuilt);
   const when = ago(phases[0]?.at ?? since, nowMs);
   const ended = outcome && `${ENDED[outcome.outcome] ?? outcome.outcome} after ${seconds(outcome.durationMs)}`;

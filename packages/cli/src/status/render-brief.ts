@@ -62,7 +62,7 @@ export const renderBriefTarget = (target: TargetStatus, options: BriefOptions): 
 export const operationName = (kind: string): string =>
   kind === 'continuity' ? 'automatic restart' : kind === 'deploy' ? 'deployment' : kind;
 
-/** Missing pods are among the troubles instead. */
+/** Extra lines for a target that was asked for by name. If pods are missing, `troubleLines` shows them instead. */
 function factLines(target: TargetStatus): string[] {
   const { pods } = target;
   return [
@@ -72,7 +72,7 @@ function factLines(target: TargetStatus): string[] {
   ];
 }
 
-/** The daemon deploys its observer at every start. */
+/** The daemon deploys its observer at every start, so the observer gets this long to become healthy. */
 const OBSERVER_START_MS = 30_000;
 
 function isObserverInTrouble({ health, incidents, continuity }: TargetStatus, { daemon }: Status, nowMs: number) {
@@ -115,7 +115,7 @@ function serviceLines(
   ]);
 }
 
-/** A part hangs below its app. */
+/** The name of the target at index `at`. A part of an app is drawn as a branch below that app. */
 function nameAt(targets: readonly TargetStatus[], at: number, style: Style): string {
   const { target = '', partOf } = targets[at] ?? {};
   if (partOf === undefined || !targets.some((one) => one.target === partOf)) return style.bold(target);

@@ -22,7 +22,7 @@ export function containerLines({ project }: TargetStatus, nowMs: number, style: 
 export const unprotectedLines = ({ project }: TargetStatus, style: Style): string[] =>
   project?.unprotected.length ? [style.note(printable(unprotectedText(project.unprotected)))] : [];
 
-/** The symptom says which containers are in trouble. These lines say why, or where to look. */
+/** Says why containers are in trouble, or where to look. The target's symptom already names those containers. */
 export function containerTroubleLines({ target, project }: TargetStatus): string[] {
   if (project?.unknownBecause !== undefined) return [printable(project.unknownBecause)];
   return (project?.containers ?? []).flatMap(({ name, service, trouble, healthOutput }) => [

@@ -5,7 +5,7 @@ import { type Style, signsOf } from '../render/style.ts';
 
 type Site = NonNullable<TargetStatus['static']>;
 
-/** The outcome of a transaction of a static release; `null` if the usual sentence fits. */
+/** The headline for the outcome of a static site's transaction. Returns `null` if the usual headline fits. */
 export function siteHeadline(event: OutcomeEvent, style: Style, request?: string): string | null {
   const { outcome, target: name, static: flip } = event;
   if (flip === undefined) return null;
@@ -35,7 +35,7 @@ export function siteHeadline(event: OutcomeEvent, style: Style, request?: string
 export const siteHead = (site: Site | null, nowMs: number): string[] =>
   site === null ? [] : [`revision ${short(site.revision)}`, `flipped ${ago(site.flippedAt, nowMs)}`];
 
-/** The flip's directory, then the directories that the link and the route were seen to use (I4). */
+/** Shows which directory should be served, and which directories the symlink and the route were seen to use (I4). */
 export function siteLines(site: Site | null, style: Style): string[] {
   if (site === null) return [];
   const { directory, carried, link, linked, endpoint, served } = site;

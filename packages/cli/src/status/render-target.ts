@@ -77,7 +77,7 @@ export function renderTarget(target: TargetStatus, nowMs: number, style: Style):
 /** The detail lines of a target. With `trouble`, only the lines that show a problem. */
 export function branchLines(target: TargetStatus, nowMs: number, style: Style, shown: 'all' | 'trouble'): string[] {
   const { admitted, adoption, attended, away, down } = target;
-  // This machine cannot start such a service, so advice on its dependencies, jobs or backups would mislead.
+  // The service's home is another machine, so advice on its dependencies, jobs or backups here would mislead.
   if (away?.code === 'service-elsewhere' && target.health === 'down' && down && !down.left && !target.move) {
     return [...downLines(target, nowMs), ...target.incidents.map((one) => incidentText(one, nowMs, style))];
   }
@@ -139,7 +139,7 @@ export function branchLines(target: TargetStatus, nowMs: number, style: Style, s
 const stopText = ({ by, reason, since, clearedBy }: TargetStatus['freezes'][number], nowMs: number): string =>
   printable(`by ${by}, ${ago(since, nowMs)}: ${reason}; to clear it: ${clearedBy}`);
 
-/** The API's published `health` value reports every transaction as `deploying`. */
+/** The API's `health` is `deploying` even during a stop, so only the transaction's kind reveals the stop. */
 export const isStopping = ({ health, transaction }: TargetStatus): boolean =>
   health === 'deploying' && ['down', 'remove', 'leave'].includes(transaction?.kind ?? '');
 
@@ -214,7 +214,7 @@ function certificateLine({
   names,
   expiresAt,
 }: NonNullable<TargetStatus['route']>['certificates'][number]): string {
-  // Only an ACME name is known before its certificate exists.
+  // A name without an expiry date is an ACME name: no other name is known before its certificate exists.
   const lacking = names.length === 0 ? 'cannot be read' : 'has no certificate yet';
   const until = expiresAt === null ? lacking : `until ${expiresAt.slice(0, 10)}`;
   return `tls     ${names.length === 0 ? file : names.join(', ')} ${until}`;

@@ -31,7 +31,7 @@ const isAway = ({ target, admitted, transaction }: TargetStatus, { region }: Sta
   (admitted ?? transaction) === null &&
   region?.services.some(({ service, home }) => service === target && home !== region.machine) === true;
 
-/** An app's parts follow it. */
+/** The targets on this machine, ordered so that each app is followed by its parts. */
 export function targetsHere(status: Status): TargetStatus[] {
   const here = status.targets.filter((one) => !isAway(one, status));
   const apps = Map.groupBy(here, ({ target, partOf }) => partOf ?? target);
@@ -53,7 +53,7 @@ export function fleetLines(status: Status, nowMs: number, style: Style): string[
   ];
 }
 
-/** Running services continue with their existing plans. Only the next command needs the files. */
+/** Lists the faults in the fleet's files. They affect only the next command: running services keep their plans. */
 function faultLines({ faults }: Status, style: Style): string[] {
   if (faults.length === 0) return [];
   const sign = style.bad(signsOf(style).no);

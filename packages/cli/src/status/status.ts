@@ -38,7 +38,7 @@ async function narrowed(
   const found = { ...rest, ...(batches.length > 0 && { batches }), foundBy: located.by };
   if (target === undefined) return { ok: true, value: found };
   const targets = found.targets.filter((one) => one.target === target);
-  // Scripts read `targets` of one service as that service alone.
+  // Add an app's parts only for people. With --json, scripts expect `targets` to contain the named service alone.
   const fleet = json || targets[0]?.parts === undefined ? null : await client.status();
   if (fleet?.ok) targets.push(...fleet.value.targets.filter(({ partOf }) => partOf === target));
   const { region, machines: all = [], ...own } = found;

@@ -79,7 +79,7 @@ export function dataLines({ data }: TargetStatus, style: Style): string[] {
   return [`${style.note('data:')} ${printable(data.advice.reason)}`, `  ${printable(data.advice.remedy)}`];
 }
 
-/** The line of an app covers its parts. */
+/** Says which data could be lost. A part gets no line, because the line of its app covers it. */
 export function lossLines({ possibleLoss: loss, partOf }: TargetStatus, nowMs: number, style: Style): string[] {
   if (loss === undefined || partOf !== undefined) return [];
   const what =
@@ -109,7 +109,7 @@ export function watchText({ state, until, because, isWithdrawn }: DeploymentWatc
   return `${verdict}: ${printable(because ?? '')}`;
 }
 
-/** The incident says the rest. */
+/** The state of the watch after a deployment. Errors and rollbacks get no line, because an incident reports them. */
 export const watchLines = ({ watch }: TargetStatus, nowMs: number): string[] =>
   watch === undefined || watch.state === 'errors' || watch.state === 'rolled-back'
     ? []

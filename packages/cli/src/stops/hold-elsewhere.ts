@@ -6,7 +6,10 @@ import type { Environment } from '../edge/environment.ts';
 import { regionHomes } from '../region/homes.ts';
 import { renderStop, type StopDocument } from './render.ts';
 
-/** A hold counts only on the machine that runs the service. Returns `null` unless that is another one of the region. */
+/**
+ * Sends a `hold` command to the region's machine that runs the service, because a hold has an effect only there.
+ * Returns the exit code, or `null` if the caller must handle the command locally.
+ */
 export async function holdElsewhere(
   environment: Environment,
   verb: 'engage' | 'clear' | 'status',
@@ -16,13 +19,13 @@ export async function holdElsewhere(
   const opened = await openContext(environment, options);
   if (!opened.ok) return null;
   const { client, located, style } = opened.value;
-  // Outside a region, a hold never waits for the daemon.
+  // Read the fleet's file first, so that a hold outside a region never waits for the daemon.
   const fleet = await readFile(join(located.directory, FLEET_FILE), 'utf8').catch(() => '');
   const home = /^\s*\[region]/m.test(fleet) ? (await regionHomes(client)).get(target) : null;
   if (!home) return null;
   const state = verb === 'engage' ? 'engaged' : 'clear';
   const request = { kind: 'hold', target, state, ...(reason !== undefined && { reason }) } as const;
-  // An old hold on this machine would take effect when the service arrives.
+  // Clear this machine's hold too. It would otherwise take effect when the service moves here.
   if (verb === 'clear') await client.on(THIS_MEMBER).setStop(request);
   const asked: Promise<Answer<HoldState>> =
     verb === 'status' ? readHold(client.on(home), target) : client.setStop(request);

@@ -17,8 +17,8 @@ import { plural, short } from '../render/format.ts';
 import { giveValues } from './values.ts';
 
 /**
- * How the daemon gets a clone's commits: `up` pushes them, it reads this very clone, or it reads another origin.
- * `none`: the clone is on another branch than the binding's.
+ * How a clone's commits reach the daemon. `pushed`: `up` pushes them. `read`: the daemon reads this clone. `origin`:
+ * the daemon reads another repository. `none`: they do not, because the clone is not on the binding's branch.
  */
 export type CommitRoute = 'pushed' | 'read' | 'origin' | 'none';
 

@@ -1,4 +1,4 @@
-// Takes a first `up` from a trial's corrections to a commit that it can deploy.
+// During a first `up`, applies a trial's corrections and commits them, so that they can be deployed.
 import { type Answer, answered, declined } from '@idunn/client';
 import { RECIPE, type TrialResult } from '@idunn/init';
 import type { Context } from '../context.ts';
@@ -43,7 +43,7 @@ export async function offerPatch(
   // A mere improvement must not make the deployment wait for a push.
   if (route === 'origin' && !isNeeded) return byHand('it would need a push');
   if (options.ref !== undefined) return byHand('--ref names the commit to deploy');
-  // A commit on top of any other would deploy code that the user has not asked for.
+  // The patch must go on top of the tried commit. Otherwise it would deploy code that the user has not asked for.
   if (route === 'none' || tree.facts.commit !== result.commit) return byHand('another branch or commit is checked out');
   if (dialogue === null)
     return answered({ remedy: `Add --yes to idunn up ${target}, to apply the patch and commit it.` });

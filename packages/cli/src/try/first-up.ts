@@ -19,7 +19,7 @@ import { renderTrial } from './render.ts';
 
 type FirstDeployment = Pick<TrialSubject, 'target' | 'ref'>;
 
-/** Answers the daemon's refusal of untried guesses with a trial. Returns what may now be deployed. */
+/** Runs a trial after the daemon has refused a recipe with untried guesses. Returns the ref to deploy next. */
 export async function confirmGuesses(
   context: Context,
   asked: FirstDeployment,
@@ -40,9 +40,9 @@ export async function confirmGuesses(
   }
   if (!json && subject.recipe.includes('[tools]'))
     environment.err.write('Installing the language, unless this machine has it…\n');
-  // A plan names every missing value at once, and needs no build.
+  // Plan before the trial, because a plan names every missing value at once and needs no build.
   const planned = await client.anyPlan(asked.target, asked.ref);
-  // A restricted key may deploy, but neither plan nor try.
+  // A restricted key may deploy, but may not plan or run a trial. Its user gets the original refusal.
   if (!planned.ok) return planned.refusal.code === 'access-denied' ? { ok: false, refusal: why } : planned;
   const tried = await observe(context, subject, { isBrief: true });
   const asItIs = answered({ ref: asked.ref, triedCommit: commit });
@@ -52,7 +52,8 @@ export async function confirmGuesses(
     return asItIs;
   }
   const { corrections, findings, buildFailure } = tried.value;
-  // The deployment would run the same build, except that `--no-cache` leaves out the caches that the trial has used.
+  // The deployment would repeat the failed build, so refuse. With `--no-cache` it may still succeed, because it leaves
+  // out the caches that the trial used.
   if (buildFailure !== undefined) return options.cache === false ? asItIs : { ok: false, refusal: buildFailure };
   if (corrections.length > 0 || findings.some(({ kind }) => kind === 'fault' || kind === 'question'))
     tell(context, tried.value);
@@ -91,7 +92,7 @@ export async function correctFailure(
   if (!tried.ok) return answered(null);
   tell(context, tried.value);
   if (tried.value.corrections.length === 0) return answered(null);
-  // The caller of --operation-id expects one transaction.
+  // A caller that passes --operation-id expects one transaction, so do not offer to patch and deploy again.
   const offered =
     options.operationId === undefined && unsafeIn(tried.value).length === 0
       ? await offerPatch(context, subject, tried.value, options)
@@ -107,8 +108,9 @@ function tell({ environment, json }: Context, result: TrialResult): void {
 }
 
 /**
- * `null` unless the directory has the service's recipe as it is committed.
- * With `path`, the recipe's path from the repository's top, any directory of that repository will do.
+ * Collects what a trial needs. Returns `null` unless the directory has the service's recipe, without uncommitted
+ * changes. `path` is the recipe's path from the repository's root. If it is given, `directory` may be anywhere in that
+ * repository.
  */
 async function subjectOf({ environment }: Context, { target, ref }: FirstDeployment, directory?: string, path = '') {
   const here = await openWorkTree(environment, directory);

@@ -11,7 +11,7 @@ import { isByInit } from './commit.ts';
 
 const LINE_CHARACTERS = 120;
 
-/** A line that wraps could not be cleared. */
+/** The maximum length of a temporary progress line. It is short, because a line that wraps cannot be erased. */
 const PASSING_CHARACTERS = 60;
 
 export interface TrialSubject {
@@ -22,8 +22,8 @@ export interface TrialSubject {
 }
 
 /**
- * Has the daemon start the app as often as the trial needs, and shows the progress.
- * On a terminal, `isBrief` shows the steps only in passing.
+ * Has the daemon start the app as often as the trial needs, and shows the progress. With `isBrief` on a terminal, each
+ * progress line overwrites the previous one.
  */
 export async function observe(
   context: Context,
@@ -67,7 +67,7 @@ export async function observe(
   }
 }
 
-/** Gives the one finding of a failed build the error's line, and the remedy that a deployment would name. */
+/** A failed build has one finding. Adds the error line to it, and the remedy that a deployment would show. */
 function withBuildExplained(result: TrialResult, recipe: string): TrialResult {
   if (result.buildFailure === undefined) return result;
   const author =

@@ -58,7 +58,7 @@ export async function patchFiles(
   if (!apply) return checked;
   if (faults[0] !== undefined) return declined('init-not-written', faults[0].message, 'Run idunn try again.');
   try {
-    // The binding comes first: a grant that nothing asks for does no harm.
+    // Write the binding first. If writing the recipe then fails, the binding's unused grants do no harm.
     if (binding.text.includes(stateRoot) && !binding.before.includes(stateRoot)) await makeOwnDirectory(stateRoot);
     if (binding.text !== binding.before) await replaceFile(binding.path, binding.text, true);
     if (recipe.text !== recipe.before) await tree.writeRecipe(recipe.text);

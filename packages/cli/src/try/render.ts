@@ -5,7 +5,7 @@ import { type Style, signsOf } from '../render/style.ts';
 export const faultsOf = ({ findings }: TrialResult): readonly TrialFinding[] =>
   findings.filter(({ kind }) => kind === 'fault');
 
-/** The last word on a trial without a fault. */
+/** The closing line of a trial that found no fault. */
 export function verdictOf(target: string, { untried, findings }: TrialResult, style: Style): string {
   const starts = `${style.note(signsOf(style).doubt)} ${target} starts`;
   if (findings.some(({ id, kind }) => kind === 'question' && id.startsWith('writes ')))

@@ -49,7 +49,7 @@ export async function refToTry(context: Context, tree: WorkTree): Promise<Answer
     return declined('recipe-missing', `${join(tree.directory, RECIPE)} names no service`, 'Run idunn init first.');
   }
   if (!(await hasNoOrigin(context.client, target))) return answered(null);
-  // The laptop has pushed it.
+  // The command came from a laptop, which has already pushed the commit.
   if (context.environment.caller !== undefined) return answered(tree.facts.commit);
   return push(context, target, { from: tree.directory, preview: true, mayHaveChanges: true });
 }
@@ -76,7 +76,7 @@ async function tryTree(context: Context, tree: WorkTree, options: TryOptions): P
   if (!written.ok) return written;
   const isPatched = applied || !result.corrections.some(({ isNeeded }) => isNeeded);
   const works = isPatched && faults.length + faultsOf(result).length === 0;
-  // Each mistake in the files has its own remedy.
+  // Suggest no commands if the files have faults, because each fault is shown with its own remedy.
   const next = faults.length > 0 ? [] : await nextCommands(context, tree, result, applied);
   if (json)
     printJson(environment, { schema: 'idunn.try/v1', target, works, applied, patch, faults, next, ...shownOf(result) });

@@ -17,7 +17,7 @@ export async function giveValues(
 ): Promise<Answer<unknown>> {
   const required: unknown = Object((await readToml(join(directory, RECIPE))).value['service']).required_environment;
   const bound = await client.variables(target);
-  // Planning reports whatever is wrong with either file.
+  // Ignore a faulty recipe or binding here, because planning reports it.
   if (!bound.ok || !Array.isArray(required)) return answered(null);
   const lacking = required
     .map((name) => ({ name: String(name), isSecret: holdsSecret(String(name)) }))

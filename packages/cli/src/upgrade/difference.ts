@@ -21,7 +21,7 @@ export function differenceNote(daemon: DaemonBuild, { style }: Context): readonl
   return difference === null ? [] : [`${style.note('note')} ${difference}`, `  ${ALIGN}`];
 }
 
-/** For `idunn doctor`. */
+/** Checks for `idunn doctor` that no upgrade is unfinished, and that command and daemon are the same build. */
 export async function versionChecks(context: Context): Promise<readonly DoctorCheck[]> {
   const pending = await pendingIn(await versionsOf(context)).catch(() => null);
   if (pending !== null) {

@@ -50,7 +50,7 @@ export const renderChanges = (changes: readonly ServiceChange[]): string[] =>
     return lines.length === 0 ? [] : [`  ${heading}`, ...lines];
   });
 
-/** `lost` holds the subjects and kinds of history entries. */
+/** Lists what going back would forget. Each item of `lost` is the subject and kind of a history entry. */
 function renderLoss(lost: readonly string[]): string[] {
   const head = '  it cannot read what the newer version has recorded, so the records from before the upgrade come back';
   if (lost.length === 0) return [head, '  nothing but the upgrade has been recorded since'];

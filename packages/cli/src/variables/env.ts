@@ -18,7 +18,7 @@ import { inFleet, valueOf } from '../secrets/secret.ts';
 import { offerToKeepBack } from './keep-back.ts';
 import { renderNotDeployed, renderVariableChanges, renderVariables } from './render.ts';
 
-/** A concurrent command for any target of the fleet invalidates the preconditions of an attempt. */
+/** A deployment may need several attempts, because any concurrent command in the fleet breaks its preconditions. */
 const DEPLOY_ATTEMPTS = 8;
 
 interface ChangeOptions extends CommonOptions, FollowOptions {

@@ -2,8 +2,9 @@ import type { RefusalAnswer } from '@idunn/client';
 import type { Context } from '../context.ts';
 
 /**
- * On a terminal, offers to keep back the variables that a rollback has undone, before a deployment brings them back.
- * `changed` names those that the command sets itself. Returns why the command must stop, or `null`.
+ * A deployment would bring back the changes of variables that a rollback has undone. On a terminal, this offers to keep
+ * the rolled-back values. `changed` names the variables that the command sets itself. Returns a refusal if the command
+ * must stop, or `null` to go on.
  */
 export async function offerToKeepBack(
   { environment, client, json, isTenant }: Context,

@@ -64,7 +64,7 @@ export function envCommands(idunn: Command, environment: Environment, finish: Fi
         return at === -1 ? { name: word } : { name: word.slice(0, at), value: word.slice(at + 1) };
       });
       const bare = variables.findIndex(({ value }) => value === undefined);
-      // Beside a name, any other word may be a value that lacks its "=".
+      // `NAME value` may be a typo for `NAME=value`. So several words count as names only if all are in upper case.
       const areNames = words.length === 1 || words.every((word) => /^[A-Z][A-Z0-9_]*$/.test(word));
       if (from !== undefined && variables.some(({ value }) => value !== undefined)) {
         command.error('error: with --from, give only the names of the variables');

@@ -4,7 +4,7 @@ import { abridged, plural, short } from '../render/format.ts';
 import { type Style, signsOf } from '../render/style.ts';
 import { table } from '../render/table.ts';
 
-/** What the checks are about. Any other check, such as that of a prebuilt artifact, keeps a line of its own. */
+/** Groups the checks for the brief output. An unlisted check, such as a prebuilt artifact's, keeps its own line. */
 const TOPICS: readonly { name: string; checks: readonly string[]; passed: string }[] = [
   {
     name: 'release',
@@ -32,9 +32,9 @@ const TOPICS: readonly { name: string; checks: readonly string[]; passed: string
   { name: 'lease', checks: [CHECKS.writeLease], passed: 'the live version has it' },
   { name: 'health', checks: [CHECKS.threeTruths, CHECKS.readyReceipt], passed: 'it has passed its health check' },
 ];
-/** A name may follow these codes. */
+/** These check codes may be followed by a name, so they are matched as prefixes. */
 const PREFIXES: readonly string[] = [CHECKS.artifact, CHECKS.process, CHECKS.provenance];
-/** The details of these checks do not say which part of the topic they are about. */
+/** When one of these checks fails, its name is shown too, because its detail does not say what was checked. */
 const PARTS: ReadonlySet<string> = new Set([
   CHECKS.artifact,
   CHECKS.executable,

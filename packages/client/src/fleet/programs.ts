@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { isOtherNode, readToml } from './toml.ts';
 
-/** The files that a binding names for one interpreter: the one for the program, and those that its steps find. */
+/** Where a binding locates one interpreter: `path` for the service's program, and `steps` for the build steps. */
 export interface BoundInterpreter {
   readonly name: string;
   readonly path: string;

@@ -11,7 +11,8 @@ const byVersion = (one: string, other: string): number => one.localeCompare(othe
 
 /** Says how to get the version of a language that a build's output asks for. */
 export function versionRemedy(output: string): string | undefined {
-  // pip also lists the releases that it passed over when it fails for another reason.
+  // pip lists the releases that it skipped even when it fails for another reason. So if it names a pinned release, only
+  // that release's requirement counts.
   const pinned = /No matching distribution found for \S+?==(\S+)/.exec(output)?.[1];
   const own = output.split(/[;:] /).find((part) => part.startsWith(`${pinned} Requires-Python`));
   for (const [tool, pattern] of Object.entries(NEEDS_VERSION)) {

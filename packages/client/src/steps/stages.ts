@@ -33,7 +33,7 @@ export interface EnteredStage {
 export interface StageHistory {
   readonly stages: readonly EnteredStage[];
   readonly migrates: boolean;
-  /** Only known of a Compose project, which takes a snapshot where another service migrates. */
+  /** Whether a Compose project was rehearsed. Set only for a project, which has `snapshot` in place of `migrate`. */
   readonly trial?: 'tried' | 'not tried';
   /** When the transaction gave up, and in which stage. */
   readonly failed?: { readonly stage: StageName; readonly atMs: number };
@@ -86,7 +86,7 @@ export function stageAt(
   return isProject ? 'snapshot' : migrates ? 'migrate' : 'start';
 }
 
-/** What the findings of a rehearsal say about the trial of a Compose project. */
+/** Reads from the findings whether a Compose project was rehearsed. Returns `undefined` for any other service. */
 export function trialIn(
   migration: Pick<NonNullable<OutcomeEvent['migration']>, 'database'> | undefined,
 ): StageHistory['trial'] {
@@ -94,7 +94,7 @@ export function trialIn(
   return migration.database.untried === undefined ? 'tried' : 'not tried';
 }
 
-/** What the progress of a project's rehearsal says, before its findings are known. */
+/** Like `trialIn`, but reads a progress event, which arrives before the findings. */
 export function trialOfEvent(event: EventAnswer | null): StageHistory['trial'] {
   if (event?.event !== 'progress' || event.step !== 'trial') return undefined;
   return event.text === MARKS.notTried ? 'not tried' : 'tried';
@@ -115,7 +115,7 @@ export function advance(
   const awaited = waitFacts(wait).code;
   const skipsCommand = phases.some(({ note }) => hasMark(note, 'commandSkipped'));
   const migrates = !skipsCommand && (before.migrates || awaited === 'migration-rehearsal');
-  // The findings come only with the outcome. Until then, the trial's own progress tells.
+  // The findings come only with the outcome. Until then, progress events show whether a project is rehearsed.
   const reported = trialOfEvent(event);
   const trial = reported ?? before.trial;
   const isProject = trial !== undefined;
@@ -127,13 +127,13 @@ export function advance(
     if (last === undefined || STAGES.indexOf(name) > STAGES.indexOf(last.name)) stages.push({ name, atMs });
   };
   const fail = (atMs: number, code: string | null): void => {
-    // A follower that attaches late has missed the wait.
+    // A follower that attached late has missed the rehearsal's wait, so infer that stage from the failure's code.
     if (code?.includes('rehearsal') === true) enter('rehearsal', atMs);
     failed ??= { stage: stages.at(-1)?.name ?? 'plan', atMs };
   };
   for (const { phase, atMs, note } of phases) {
     if (phase === 'aborting' || phase === 'returning') fail(atMs, note);
-    // Requests that were sent in the rehearsal may cause no wait of their own.
+    // Requests that were replayed during the rehearsal may cause no wait, so infer their stage from the note.
     if (replayIn([note]) !== null) enter('real requests', atMs);
     const isSkipped = OF_PHASE[phase] === 'build' && SKIPPED.some((mark) => startsWithMark(note, mark));
     if (!isSkipped) enter(stageAt(phase, null, migrates, isProject), atMs);
@@ -146,7 +146,7 @@ export function advance(
   if (event !== null && reported !== undefined) enter('rehearsal', Date.parse(event.at));
   if (outcome?.refusal) fail(Date.parse(outcome.at), outcome.refusal.code);
   const last = stages.at(-1);
-  // During a site's switch, progress events only name its directories.
+  // Ignore progress events during the switch, where they only name a static site's directories.
   if (event?.event === 'progress' && last !== undefined && last.name !== 'switch') {
     stages[stages.length - 1] = { ...last, step: { step: event.step, text: event.text } };
   }
@@ -175,7 +175,7 @@ export function passedStages({ stages, trial, failed }: StageHistory, outcome: O
 const ROUTINE: ReadonlySet<StageName> = new Set(['plan', 'slow requests']);
 const NOTABLE_MS = 3_000;
 
-/** Whether a finished stage keeps a line. Only what was tried gets a tick. */
+/** Whether a finished stage keeps its line. A stage that was not tried has none, so that it gets no tick. */
 export function isNotable({ name, hasFailed, tookMs, isUntried }: PassedStage, phases: Known['phases']): boolean {
   if (isUntried) return false;
   if (name === 'real requests') return !phases.some(({ note }) => startsWithMark(note, 'notReplayed'));

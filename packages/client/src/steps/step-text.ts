@@ -6,7 +6,7 @@ import { abridged, duration, plural, withoutLaunchIds } from '../format.ts';
 export const seconds = (ms: number): string =>
   ms < 59_950 ? `${(Math.max(ms, 100) / 1_000).toFixed(1)} s` : duration(Math.max(ms, 60_000));
 
-/** Notes that only explain a phase. Every other note is for the user. */
+/** Marks of the notes that only explain a phase. These notes are not shown to the user. */
 const OF_A_PHASE: readonly MarkName[] = ['notApplicable', 'nothingLeaves', 'retained', 'stamp'];
 const WITHOUT_NOTES = /^(?:aborting|returning)$/;
 

@@ -50,7 +50,8 @@ export function stepsOf(tx: TransactionAnswer, log: readonly EventAnswer[], isOf
     if (end.hasFailed) return [{ ...step, state: 'failed', facts: failedPages(tx) }];
     if (name === 'build' && builtNothing(step.output, isOfSettings))
       return [{ ...step, state: 'not run', facts: ['nothing had to be built'] }];
-    // Only the answers from before the app was up are logged, and they would read as a failure.
+    // Hide the health check's lines. Only the answers from before the app was up are logged, so they look like
+    // failures.
     step.output = step.output.filter((line) => line.step !== 'health check');
     if (end.isUntried)
       return [{ ...step, state: 'not run', ...((result?.migration ?? tx.migration) && findingsOf(name, tx)) }];
@@ -61,7 +62,10 @@ export function stepsOf(tx: TransactionAnswer, log: readonly EventAnswer[], isOf
   });
 }
 
-/** An app without build steps gets no note of reuse. Its log names only the source and the installed release. */
+/**
+ * Whether the build stage had nothing to build. An app without build steps logs no note of reuse, so it is recognized
+ * by a log that names only the source and the installed release.
+ */
 const builtNothing = (output: DeploymentStep['output'], isOfSettings: boolean): boolean =>
   output.some(({ step, text }) => step === 'cache' && startsWithMark(text, 'reusedBuild')) ||
   (isOfSettings && output.every(({ step, text }) => /^(?:source|image)$/.test(step) || text.startsWith('sha256:')));
@@ -85,7 +89,7 @@ function findingsOf(name: StageName, tx: TransactionAnswer): Partial<DeploymentS
   if (name === 'migrate' && migration?.backup) return { facts: ['backed up the data first'] };
   if (name === 'snapshot' && migration?.backup) return { facts: ['took a snapshot of all volumes first'] };
   if (name !== 'switch' || result === null || result.requests.measured === false) return {};
-  // The counts begin with the switch, so they lack what failed before an automatic restart.
+  // Do not claim that no request failed in an automatic restart: counting begins only at the switch.
   if (tx.kind === 'continuity' && result.requests.failed === 0) return {};
   return { facts: requestFacts(target, result), ...(result.requests.failed > 0 && { state: 'warned' }) };
 }
@@ -95,7 +99,7 @@ function requestFacts(target: string, result: NonNullable<TransactionAnswer['res
   return [result.requests.held > 0 ? waitedText(result.requests) : 'No request waited or failed.'];
 }
 
-/** After a failure: what it meant for visitors. `isSpared` only if the records show that. */
+/** Says how a failure affected visitors. `isSpared` is true only if the records show that they were not affected. */
 export function visitorsOf(
   { target, result }: TransactionAnswer,
   steps: readonly DeploymentStep[],

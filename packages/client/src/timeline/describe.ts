@@ -14,7 +14,7 @@ export interface Description {
   readonly commit?: string | undefined;
   /** When a deployment or rollback went live. */
   readonly liveAtMs?: number;
-  /** It deploys the commit that was live already, so only settings change. */
+  /** True if the operation deploys the commit that was already live, so that only settings change. */
   readonly isOfSettings?: boolean;
   /** The file of a backup. */
   readonly backup?: string;
@@ -116,20 +116,20 @@ export function operationTitle(kind: string, result: TransactionResultAnswer | n
 
 const BAD_ENDINGS: ReadonlySet<string> = new Set(['failed', 'timed-out', 'broken', 'loss']);
 
-/** How a thing stands after its newest entry: the entry's outcome or verdict, or else the last word of its kind. */
+/** The result that a history entry reports: its outcome, its verdict, or else the last word of its kind. */
 function endingOf(entry: HistoryEntryAnswer): string {
   const { outcome, decision } = bodyOf(entry);
   return text(outcome) || text(objectIn(decision)['verdict']) || entry.kind.replace(/.*[.-]/, '');
 }
 
-/** `group` has all entries about one thing, newest first. */
+/** Describes one happening for the timeline. `group` has all its history entries, newest first. */
 export function describe(
   first: HistoryEntryAnswer,
   group: readonly HistoryEntryAnswer[],
   happening: Happening,
 ): Description {
   const { what, transaction } = happening;
-  // An outcome may end with a refusal's code.
+  // An outcome may end with a refusal's code. Drop that code if it contains an internal term.
   const outcome = happening.outcome.replace(/: [a-z-]+$/, (code) => (hasInternalTerm(code) ? '' : code));
   const body = bodyOf(first);
   if (isWithdrawal(body['request']))
@@ -173,7 +173,7 @@ export function describe(
       };
     case 'incident.opened': {
       const title = `Incident: ${incidentTitle(text(body['code']))}`;
-      // An incident that proved wrong closes with another detail.
+      // Prefer the newest entry's detail, because an incident that proved wrong closes with a different one.
       const detail = abridged(withoutIds(text(bodyOf(group[0] ?? first)['detail'] ?? body['detail'])));
       if (ending === 'opened') return { title, tone: 'bad', detail };
       return { title, tone: 'warn', detail: `over after ${span((group[0] ?? first).atMs - first.atMs)}: ${detail}` };
@@ -190,7 +190,7 @@ function describeOperation(first: HistoryEntryAnswer, group: readonly HistoryEnt
   const end = group.find((entry) => entry.kind === 'transaction.outcome');
   const result = (end?.body ?? null) as TransactionResultAnswer | null;
   const isWell = result !== null && wentWell(result.outcome);
-  // A failure's outcome names the commit that goes on serving.
+  // After a failure, read only the phases. The outcome names the commit that still serves, not the failed one.
   const bodies = group.filter((entry) => isWell || entry.kind === 'transaction.phase').map(bodyOf);
   const isOfCode = kind === 'up' || kind === 'rollback' || kind === 'takeover';
   const commit = isOfCode
@@ -208,7 +208,8 @@ function describeOperation(first: HistoryEntryAnswer, group: readonly HistoryEnt
   const { refusal, requests, outcome } = result;
   if (refusal) return { ...heading, detail: errorLineOf(refusal) ?? abridged(withoutIds(refusal.reason)) };
   const replay = replayIn(bodies.map((body) => text(body['note'])));
-  // The counts begin with the switch, so they lack what failed before an automatic restart.
+  // Counting begins at the switch, and misses earlier failures. So an automatic restart shows its counts only if they
+  // include a failure.
   const isCounted = requests.measured !== false && (first.kind === 'command.accepted' || requests.failed > 0);
   const { held, failed } = isCounted ? requests : { held: 0, failed: 0 };
   const broken = replay?.failed ? `, of which ${replay.failed} failed` : '';

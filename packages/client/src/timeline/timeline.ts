@@ -11,7 +11,7 @@ export { operationTitle } from './describe.ts';
 /** One thing that happened, in the words of the page and the terminal. */
 export interface TimelineEntry extends Description {
   readonly sequence: number;
-  /** For an operation that has ended, this is its end. */
+  /** When it happened. For a finished operation, this is the time at which it ended. */
   readonly at: string;
   /** `null` if it concerns all services. */
   readonly service: string | null;
@@ -25,7 +25,7 @@ export interface TimelineEntry extends Description {
 const HOUSEKEEPING =
   /^(?:transaction|link|session)\.(?!outcome|opened)|^target\.admitted|^backup\.deleted|\.(?:waiting|collected)$/;
 const OF_EVERY_SERVICE = /^(?:freeze|hold|upgrade|fleet)\./;
-/** These phases name the commit, or say what was tried. */
+/** The timeline needs the entries of these phases, because they name the commit or say what was tried. */
 const TELLING_PHASES = /^(?:planned|sealed|expected-published|flipping)$/;
 const ONE_REQUEST_MS = 5_000;
 const LIMITS = { entries: 1_000, pages: 20 } as const;
@@ -38,7 +38,7 @@ export function isOnTimeline(
   const { phase, commit, outcome, replica, code } = objectIn(body);
   if (subject !== of && (subject === OBSERVER || (of !== undefined && !OF_EVERY_SERVICE.test(kind)))) return false;
   if (kind === 'transaction.phase') return commit !== undefined || TELLING_PHASES.test(text(phase));
-  // The deployment has its own entry.
+  // Skip this incident, because the failed deployment has its own entry.
   if (code === 'deployment-failed') return false;
   if (kind === 'batch.accepted') return subject === of;
   // The first replica's entry stands for the others.
@@ -46,10 +46,10 @@ export function isOnTimeline(
   return !HOUSEKEEPING.test(kind) && !(kind === 'job.ended' && actor === 'schedule' && outcome === 'succeeded');
 }
 
-/** Newest first. Omits anything that began before the entries. */
+/** Builds the timeline, newest first. Omits any happening that began before the oldest of the given entries. */
 export function timelineOf(history: Pick<History, 'entries' | 'commitSubjects'>, of?: string): TimelineEntry[] {
   const entries = history.entries.filter((entry) => isOnTimeline(entry, of)).filter(isOwnAct);
-  // A deployment's backup is one of its steps.
+  // A backup that a deployment took gets no entry, because it is one of that deployment's steps.
   const ofDeployments = new Set(entries.flatMap((entry) => objectIn(bodyOf(entry)['migration'])['backup'] ?? []));
   const all = [...Map.groupBy(entries, keyOf).values()].flatMap((group): TimelineEntry[] => {
     const [happening] = happeningsOf(group);
@@ -79,20 +79,26 @@ function withEnds(newestFirst: readonly TimelineEntry[]): TimelineEntry[] {
 export const wasLiveAt = ({ liveAtMs = Infinity, replacedAtMs = Infinity }: TimelineEntry, at: string): boolean =>
   liveAtMs <= Date.parse(at) && Date.parse(at) <= replacedAtMs;
 
-/** False for a secret that only holds the value of a variable, whose entry follows. `all` is newest first. */
+/**
+ * Returns false for a `secret.set` entry that only stored a variable's value, because the variable has its own entry
+ * just after it. `all` is newest first.
+ */
 function isOwnAct(entry: HistoryEntryAnswer, index: number, all: readonly HistoryEntryAnswer[]): boolean {
   if (entry.kind !== 'secret.set') return true;
   const soonAfter = all.slice(0, index).filter(({ atMs }) => atMs - entry.atMs < ONE_REQUEST_MS);
   return !soonAfter.some((one) => one.subject === entry.subject && bodyOf(one)['secret'] === bodyOf(entry)['name']);
 }
 
-/** The newest deployment or rollback of other code, if it failed. A restart or a change of settings mends nothing. */
+/**
+ * Returns the newest deployment or rollback that changes the code, if it failed. A later restart or change of settings
+ * does not clear that failure.
+ */
 export function openFailureIn(entries: readonly TimelineEntry[]): TimelineEntry | undefined {
   const last = entries.find(({ commit, isOfSettings, tone }) => commit && !isOfSettings && tone !== 'plain');
   return last?.tone === 'bad' ? last : undefined;
 }
 
-/** What Idunn repeats by itself, such as an hourly backup or the restarts of a crash loop, is one entry. */
+/** Merges events that Idunn repeats by itself, such as hourly backups or a crash loop's restarts, into one entry. */
 function folded(all: readonly TimelineEntry[]): TimelineEntry[] {
   let stretch = 0;
   const runs = Map.groupBy(all, ({ who, service, title, tone, commit, reason, liveAtMs }) => {
@@ -107,7 +113,10 @@ function folded(all: readonly TimelineEntry[]): TimelineEntry[] {
 export const commitText = ({ commit = '', commitSubject = '' }: Partial<TimelineEntry>): string =>
   `${commit.replace('sha256:', '').slice(0, 7)} ${commitSubject}`.trim();
 
-/** Reads ever older pages of the history until it has enough, or the history ends. Then `next` is `null`. */
+/**
+ * Reads older and older pages of the history until `isEnough` is true, the page limit is reached or the history ends.
+ * The result's `next` is `null` if the history has ended.
+ */
 export async function readUntil(
   read: (page: { limit: number; before?: number }) => Promise<Answer<History>>,
   isEnough: (history: History) => boolean,

@@ -13,13 +13,13 @@ interface Given<Body> {
   readonly signal?: AbortSignal | undefined;
 }
 
-/** JSON leaves out a field that is `undefined`. */
+/** A request body whose optional fields may be `undefined`. That is safe, because JSON leaves such fields out. */
 type Sent<Body> = { [Field in keyof Body]: Body[Field] | (object extends Pick<Body, Field> ? undefined : never) };
 
 export type Answered<Name extends CallName> = Promise<Answer<CallAnswer<Name>>>;
 export type Streamed<Name extends CallName> = Promise<Answer<AsyncIterable<CallAnswer<Name>>>>;
 
-/** A call as a function of its path's parameter and of its body, where it has them. */
+/** The client method for a call. It takes the path's parameter and then the body, each only if the call has one. */
 export type Method<Name extends CallName> = [ParameterOf<Name>] extends [never]
   ? [CallRequest<Name>] extends [undefined]
     ? () => Answered<Name>
@@ -70,7 +70,8 @@ export async function streamLines(ask: ApiRequest): Promise<Answer<AsyncIterable
   const opened = await open(ask);
   if (!opened.ok) return opened;
   if (opened.value.statusCode !== 200) return readAnswer<never>(ask, opened.value);
-  // A stream without a signal has a last event. Its reader notices a broken connection by the lack of that event.
+  // An aborted signal makes `linesOf` ignore connection errors. That suits a stream without a signal: it ends with a
+  // final event, and its reader detects a broken connection by the lack of that event.
   return answered(linesOf(opened.value, ask.signal ?? AbortSignal.abort()));
 }
 

@@ -6,7 +6,7 @@ import type { Compose } from './program.ts';
 
 /** What every part of the Compose driver needs of its machine. */
 export interface ComposeContext {
-  /** Names containers, networks, volumes and images. No other daemon on this engine has the same name. */
+  /** The fleet's part of the names of containers, networks, volumes and images. It is unique on this Docker Engine. */
   readonly fleet: string;
   readonly directories: Directories;
   readonly engine: ContainerEngine;

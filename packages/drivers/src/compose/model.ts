@@ -14,7 +14,7 @@ const mount = z.looseObject({
 
 const port = z.looseObject({
   target: z.int(),
-  /** A port or a range. Without it, the engine chooses one. */
+  /** A port or a range. Without it, Docker chooses one. */
   published: z.string().optional(),
   host_ip: z.string().optional(),
   protocol: z.string().optional(),
@@ -64,7 +64,7 @@ export type ModelFile = z.infer<typeof file>;
 export const fileVariablesOf = ({ secrets = {}, configs = {} }: ComposeModel): readonly string[] =>
   [...Object.values(secrets), ...Object.values(configs)].flatMap(({ environment }) => environment ?? []);
 
-/** The text that a field of the model stands for. */
+/** Turns a text of the model into its real value, by undoing the doubling of `$`. */
 export const unescaped = (text: string): string => text.replaceAll('$$', () => '$');
-/** A text as it must stand in a model. */
+/** Doubles each `$`, so that Compose reads the text literally. */
 export const escaped = (text: string): string => text.replaceAll('$', () => '$$');

@@ -1,9 +1,9 @@
-// Where a project lies on the disk, and what it is called in the engine.
+// Where a project lies on the disk, and what it is called in Docker.
 import { join, relative } from 'node:path';
 import { PROJECT_STORE, type StateContract } from '@idunn/config';
 import type { ComposeContext } from './context.ts';
 
-/** The labels of everything that Idunn makes in the engine for a project. */
+/** The labels of everything that Idunn makes in Docker for a project. */
 export const LABEL = {
   fleet: 'idunn.compose.fleet',
   target: 'idunn.compose.target',
@@ -14,10 +14,10 @@ export const LABEL = {
   service: 'com.docker.compose.service',
 } as const;
 
-/** One instance of a project: the live one, or a copy for a trial. */
+/** One instance of a project: the live one, or a copy, as for a rehearsal. */
 export interface ProjectPlacement {
   readonly target: string;
-  /** Compose's project name. It begins every name in the engine. */
+  /** Compose's project name. It begins every name in Docker. */
   readonly name: string;
   /** Holds every volume and every mounted file. For the live project, it is the state's store. */
   readonly data: string;
@@ -32,8 +32,8 @@ type Machine = Pick<ComposeContext, 'fleet' | 'directories'>;
 export const projectName = ({ fleet }: Pick<Machine, 'fleet'>, target: string): string => `idunn_${fleet}_${target}`;
 
 /**
- * Whether a container belongs to a build. A build's containers get their labels from a Dockerfile, so a preview could
- * make one pass for production's (I11). The engine names those at random, as in `/eager_turing`.
+ * Recognizes a build's container by the random name that Docker gives it, such as `/eager_turing`. Its labels cannot be
+ * trusted: they come from a Dockerfile, so a preview could imitate production's (I11).
  */
 export const isOfBuild = (containerName: string): boolean => /^\/[a-z]+_[a-z]+\d?$/.test(containerName);
 
@@ -85,7 +85,7 @@ export function placeOfPath(path: string): PathPlace {
   return isInside(beside) ? { kind: 'beside', inData: join('beside', beside) } : { kind: 'host' };
 }
 
-/** A path beside the repository as a compose file in the repository's root writes it. */
+/** Converts a data path under `beside` back to the path that a compose file in the repository's root would write. */
 export function writtenPathOf(inData: string): string {
   const path = join(BESIDE_PATH, '..', inData);
   const inHome = relative(HOME_PATH, path);

@@ -36,7 +36,7 @@ export interface ProjectImage {
   readonly ports: readonly number[];
 }
 
-/** `images/sealed.ts`: a release's images by service. Any that the engine has lost is brought back first. */
+/** `images/sealed.ts`: a release's images by service. Any that Docker has lost is brought back first. */
 export type EnsureImages = (
   context: ComposeContext,
   release: ProjectRelease,
@@ -66,8 +66,8 @@ export interface StartOrders {
   /** A deployment must not break a container that worked. A restart or a rollback serves whatever it can. */
   readonly isDeployment?: boolean;
   /**
-   * Asked once the website listens, until it answers `true`. A text says what is wrong. Until then, crashes are
-   * handled.
+   * Called repeatedly once the website listens, until it returns `true`. A string says what is wrong. The start keeps
+   * handling crashes meanwhile.
    */
   readonly isServing?: (address: {
     readonly host: string;
@@ -76,13 +76,13 @@ export interface StartOrders {
   }) => Promise<boolean | string>;
   /** The services whose failure does not fail the start. */
   readonly tolerated?: readonly string[];
-  /** The services that were `steady` in this release's trial. If one keeps crashing, the start fails sooner. */
+  /** The services that were `steady` in this release's rehearsal. If one keeps crashing, the start fails sooner. */
   readonly steadyOnCopy?: readonly string[];
   readonly progress?: ReleaseProgress | undefined;
 }
 
 export interface StartReport {
-  /** The services that did not crash once all that they may need was up. */
+  /** The services that did not crash after all their possible dependencies were up. */
   readonly steady: readonly string[];
 }
 
@@ -98,10 +98,7 @@ export type StartProject = (
   signal: AbortSignal,
 ) => Promise<Outcome<StartReport>>;
 
-/**
- * `run/stop.ts`: removes a placement's containers, dependants first. Without `keptFor`, also its volumes in the
- * engine.
- */
+/** `run/stop.ts`: removes a placement's containers, dependants first. Without `keptFor`, also its volumes in Docker. */
 export type StopProject = (
   context: ComposeContext,
   placement: Pick<ProjectPlacement, 'target' | 'name' | 'isCopy'>,
@@ -135,7 +132,7 @@ export type CopyProjectData = (
 
 /**
  * `trial/start-on-copy.ts`: starts a release on a data directory that it may change, where it reaches nothing (C2). It
- * passes once the health checks and the website do. Nothing of it is left in the engine afterwards.
+ * passes once the health checks and the website do. Nothing of it is left in Docker afterwards.
  */
 export type StartProjectOnCopy = (
   context: ComposeContext,

@@ -10,7 +10,7 @@ const LEAST_VERSION = [2, 20] as const;
 const PLUGIN_DIRECTORIES = ['/usr/local/lib', '/usr/local/libexec', '/usr/lib', '/usr/libexec'].map(
   (base) => `${base}/docker/cli-plugins`,
 );
-/** The most output of each stream that is kept, in characters. Of a longer one, the end is kept. */
+/** How many characters are kept from the end of each output stream. */
 const OUTPUT_LIMIT = 16 * 1_024 ** 2;
 
 export interface ComposeSettings {
@@ -23,7 +23,7 @@ export interface ComposeSettings {
 
 export interface ComposeCall {
   readonly args: readonly string[];
-  /** The project's own variables. Compose gets no other, except those that lead it to the engine. */
+  /** The project's variables. Besides these, Compose gets only `PATH`, `DOCKER_HOST` and `DOCKER_CONFIG`. */
   readonly variables?: Readonly<Record<string, string>>;
   readonly signal: AbortSignal;
   /** Gets the output of both streams as it comes. It may hold secrets. */
@@ -55,7 +55,7 @@ export class Compose {
       const ended = await runInGroup([program, 'version', '--short'], {}, { signal: AbortSignal.timeout(60_000) });
       const version = ended.stdout.trim().replace(/^v/, '');
       const [major = 0, minor = 0] = version.split('.').map(Number);
-      // A build from source, such as conda-forge's, does not know its version.
+      // Accept `dev`, because a build from source, such as conda-forge's, does not know its version.
       if (version === 'dev' || major > LEAST_VERSION[0] || (major === LEAST_VERSION[0] && minor >= LEAST_VERSION[1])) {
         this.#found = program;
         return ok(program);
@@ -74,7 +74,7 @@ export class Compose {
     return found.includes(true) && (await this.find()).ok;
   }
 
-  /** Runs Compose against the engine. A refusal means that it did not start; the caller judges the exit code. */
+  /** Runs Compose against Docker. A refusal means that Compose did not start; the caller judges the exit code. */
   async run({ args, variables, ...rest }: ComposeCall): Promise<Outcome<ProgramEnd>> {
     const program = await this.find();
     if (!program.ok) return program;

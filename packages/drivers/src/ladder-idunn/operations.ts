@@ -22,7 +22,7 @@ import {
 import type { DataReplacement, ReleaseOperations, RolloutEnd, RolloutProgress, Workload } from '@idunn/ladder';
 import { followRollout } from './rollout.ts';
 
-/** How long an authorization that a promotion signs may be planned by. */
+/** How long the authorization that a promotion signs stays valid for planning. */
 const AUTHORIZED_MS = 60 * 60_000;
 
 /** How long each command of a copy is followed. The daemon finishes it in any case. */
@@ -38,14 +38,13 @@ export interface FleetOptions {
 }
 
 /**
- * Release operations over one fleet: a namespace is the fleet's id, a workload a target, a release a build by its
- * digest. A build is carried in as a signed export, admitted by a signed release authorization, and sealed without
- * building.
- * A whole fleet is not put to sleep and hosts are not switched here; both are refused by name.
+ * Implements the ladder's release operations for one fleet. The ladder's namespace is the fleet's id, its workload is a
+ * target, and its release is the digest of a build. A build arrives as a signed export, is admitted by a signed release
+ * authorization, and is sealed without building. Putting a fleet to sleep and switching hosts are refused.
  */
 export function fleetOperations(options: FleetOptions): ReleaseOperations {
   const { client } = options;
-  /** The deployments that were begun here, by target. */
+  /** Maps each target to the transaction of the deployment that `setRelease` began. */
   const begun = new Map<string, string>();
 
   const status = async (namespace: string) => {
@@ -54,7 +53,7 @@ export function fleetOperations(options: FleetOptions): ReleaseOperations {
     return refused(refusal('fleet-refused', `The daemon is of the fleet ${answer.value.fleet}, not ${namespace}.`));
   };
 
-  /** A static site's build cannot be exported. */
+  /** Reads the fleet's status, and refuses a static site, because its build cannot be exported. */
   const withProcess = async (namespace: string, workload: string) => {
     const read = await status(namespace);
     const site = read.ok ? read.value.targets.find(({ target }) => target === workload)?.static : null;
@@ -186,7 +185,7 @@ export function fleetOperations(options: FleetOptions): ReleaseOperations {
         const down = await carryOut(options, { kind: 'down', target }, deadlineMs);
         return down.ok ? ok(admitted?.revision ?? null) : down;
       },
-      // A deployment, so that the build's release command brings the copy up to its schema.
+      // The service starts by a deployment, so that its release command migrates the copied data.
       start: async (_clearance, _slot, ref) =>
         typeof ref === 'string' ? carryOut(options, { kind: 'up', target, ref }, deadlineMs) : ok(undefined),
     }),
@@ -240,7 +239,7 @@ async function restoreCopy(
     const taken = outcomeOf(await options.client.takeCopy(workload, copy.value));
     if (!taken.ok) return taken;
     const failures: string[] = [];
-    // The daemon starts the service again after a failed restore too.
+    // Follow every command, because the daemon starts the service again even after a failed restore.
     for (const { kind, transaction } of taken.value.commands) {
       const end = await followRollout(options, { workload, transaction, deadlineMs: COPY_STEP_MS }, () => {});
       if (end.kind === 'deadline') return failed(`idunn ${kind} ${workload} has not ended in time.`);
@@ -283,7 +282,10 @@ async function carryOut(
 const REPEATS = 20;
 const REPEAT_MS = 500;
 
-/** A command whose answer was lost is asked again under its own id: the first receipt is the answer (F8, I12). */
+/**
+ * Sends a command, and repeats it with the same id if the answer is lost. The daemon answers a repeat with the first
+ * receipt (F8, I12).
+ */
 async function commanded({ client, timers }: FleetOptions, request: Parameters<Client['command']>[0]) {
   for (let repeat = 0; ; repeat += 1) {
     const answer = await client.command(request);
@@ -292,7 +294,7 @@ async function commanded({ client, timers }: FleetOptions, request: Parameters<C
   }
 }
 
-/** The authorization of the running build may have run out. */
+/** Authorizes a build again if the target has authorizers, because its earlier authorization may have expired. */
 async function authorizeAgain(
   options: FleetOptions,
   fleet: string,
@@ -303,7 +305,7 @@ async function authorizeAgain(
   return known.ok && known.value.authorizers.length > 0 ? authorize(options, fleet, target, build) : ok(undefined);
 }
 
-/** Says that this build may be deployed as this target of this fleet, by the authorizer's key. */
+/** Signs and submits an authorization to deploy this build as this target of this fleet. */
 async function authorize(
   { client, authorizer, clock, ids }: FleetOptions,
   fleet: string,
@@ -347,7 +349,7 @@ const NO_SWITCH = unsupported(
   'Run idunn ladder promote: a fleet switches its own traffic to the new version.',
 );
 
-/** An answer of the daemon: its refusal keeps its own words, under a code that this side knows. */
+/** Converts the daemon's answer to an outcome. A refusal keeps its text, and gets the code `fleet-refused`. */
 export function outcomeOf<T>(answer: Answer<T>): Outcome<T> {
   return answer.ok ? ok(answer.value) : refused(toRefusal(answer.refusal));
 }

@@ -40,7 +40,7 @@ export const createAdoption = (
 ) => ({
   whyNoWayBack,
 
-  /** Does each step of the move on a copy of the live stores, and times it. `helperMs`: the start of one helper. */
+  /** Does each step of the move on a copy of the live stores, and times it. `helperMs` is one helper's start time. */
   rehearse({ id, stores, facts, state, start }: MoveRehearsal, signal: AbortSignal) {
     const context = () => backup.scratch.contextOf(id, signal);
     const begunMs = clock.monotonicMs();

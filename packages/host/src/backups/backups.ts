@@ -48,7 +48,7 @@ export function openBackups(
   importOf?: SnapshotImport,
 ): OpenedBackups {
   const driver = createBackupDriver({
-    // Under root, a workload's user makes the copy, and it cannot enter the state directory.
+    // Under root, a workload's user makes the copy. That user cannot enter the state directory.
     scratch: uid === 0 ? join(directories.releases, '.copies') : join(directories.state, 'copies'),
     lease,
     servers,
@@ -128,7 +128,7 @@ export async function prepareBackupDirectory(directories: Directories, location:
   return directory;
 }
 
-/** The same, in the form that the drivers take. */
+/** `prepareBackupDirectory`, in the form that the drivers take. */
 export const directoryFinder = (directories: Directories) => (target: string, backupRoot?: string) =>
   prepareBackupDirectory(directories, { target, ...(backupRoot !== undefined && { backupRoot }) });
 

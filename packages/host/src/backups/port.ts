@@ -25,7 +25,10 @@ export interface HostBackupRequest
   readonly snapshotFrom?: { readonly host: string; readonly port: number };
   /** For each Redis that is part of the app, a note that says where its snapshot is. */
   readonly snapshots?: readonly string[];
-  /** The release that a Compose project's data belongs to. The manifest names its images, and `launch` is its own. */
+  /**
+   * The release that a Compose project's data belongs to. The manifest names that release's images, and `launch`
+   * belongs to the same release.
+   */
   readonly release?: Digest;
 }
 

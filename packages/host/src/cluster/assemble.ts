@@ -25,7 +25,10 @@ import type { ClusterHost, ClusterHostOptions } from './port.ts';
 import { withDatabases } from './postgres.ts';
 import { requireSameNamespace } from './same-namespace.ts';
 
-/** Programs, routes and logs are the cluster's. Builds, keys, leases, backups and rehearsals stay with `local`. */
+/**
+ * Builds the host of a cluster. The cluster provides programs, routes and logs. The local host provides builds, keys,
+ * leases, backups and rehearsals.
+ */
 export function assembleClusterHost(given: ClusterHostOptions, local: LocalHost): ClusterHost {
   const { host, name, settings } = given;
   const { fleet, directories, clock, timers, ids } = host;
@@ -73,7 +76,7 @@ export function assembleClusterHost(given: ClusterHostOptions, local: LocalHost)
       ...local.upkeep,
       redact: (_target, activation, text) => redact(activation, text),
       attended: async (target) => channel.attended(target),
-      // No process of the activation runs on this machine.
+      // No process of the activation runs on this machine, so the audit checks only the release's files.
       audit: (target, { activation: _activation, ...files }, signal) => local.upkeep.audit(target, files, signal),
       async removeFiles(target, files) {
         const deleted = await deleteAll(cluster, { [LABEL.target]: target });

@@ -3,13 +3,16 @@ import { ApiTransport, clusterRole, messageIn, ROLE_RULES, readKubeconfig } from
 import { messageOf, sideBySide, type Timers } from '@idunn/kernel';
 import type { HostCheck } from '../doctor/checks.ts';
 
-/** From Kubernetes 1.30 on, a pod can sleep before it stops without a program for that in its image. */
+/** Kubernetes 1.30 can delay a pod's stop by itself, so the image needs no `sleep` program. */
 const LEAST_MINOR = 30;
 const ANSWER_MS = 5_000;
 const REVIEWS = '/apis/authorization.k8s.io/v1/selfsubjectaccessreviews';
 const REVIEWS_AT_ONCE = 8;
 
-/** Tries the kubeconfig, the API server and each right. It connects anew, because a missing right silences the link. */
+/**
+ * Checks the kubeconfig, the API server and each permission. The check opens its own connection, because the daemon's
+ * usual link counts as silent while a permission is missing.
+ */
 export async function checkCluster(name: string, settings: ClusterSettings, timers: Timers): Promise<HostCheck> {
   const check = `cluster ${name}`;
   const bad = (detail: string, remedy: string): HostCheck => ({ check, verdict: 'bad', detail, remedy });

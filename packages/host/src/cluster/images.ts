@@ -92,7 +92,10 @@ export class ClusterImages {
     });
   }
 
-  /** What `ensure` last answered. It asks no registry. A record that cannot be read is made again by `ensure`. */
+  /**
+   * Reads the image that `ensure` last recorded, without asking the registry. Returns `null` if the record is missing
+   * or unreadable, and `ensure` then makes it again.
+   */
   async recorded(release: Digest): Promise<ClusterImage | null> {
     const text = await readFile(releaseDirectory(this.#records, release), 'utf8').catch(() => '');
     const image = jsonOf(text) as ClusterImage | null;
@@ -134,7 +137,10 @@ export class ClusterImages {
     return packages.open(...asked);
   };
 
-  /** A silent registry stops no restart or rollback, because the nodes may have the image (I9, I10). */
+  /**
+   * Whether the image must be pushed again. It does not count as lost if the registry gives no answer: the nodes may
+   * still have it, so a restart or rollback must go on (I9, I10).
+   */
   async #isLost({ reference, layers }: PushedImage): Promise<boolean> {
     if (Object.keys(layers).length === 0) return false;
     const [repository, digest = ''] = reference.split('@');
@@ -143,7 +149,10 @@ export class ClusterImages {
     return !found.ok && found.refusal.code === 'package-unknown';
   }
 
-  /** Only the target's own, because an archive may claim any diff id (I11). */
+  /**
+   * The layers that were already pushed for this target. Those of other targets are not reused, because an archive may
+   * claim any diff id (I11).
+   */
   async #layersOf(target: string): Promise<PushedImage['layers']> {
     const layers = {};
     for (const release of await this.#releases()) {
@@ -182,7 +191,8 @@ export const withClusterImages = <Port extends ReleasePort>(
     await images.collect();
     const needed = await neededArchitectures(releases, port, plan, sealed.value);
     if (!needed.ok) return needed;
-    // The pods run only on nodes of the image's architecture. An image for several has no files of the build.
+    // The pods run only on nodes of the image's architecture, so the build must match it. A multi-architecture image
+    // contains no files of the build.
     const nodes = { place: 'its image', architecture: fromImageName(image.value.architecture ?? '') };
     const otherwise = 'pin service.image to the digest of an image for its architecture';
     const foreign = wrongArchitecture(plan.target, needed.value, nodes, otherwise);

@@ -11,7 +11,7 @@ export interface ClusterHostOptions {
   readonly name: string;
   /** Called at each use. Another kubeconfig, context or namespace needs a new host. */
   readonly settings: () => ClusterSettings;
-  /** Whether the records have a service that may run there. */
+  /** Whether the daemon's records have a service that may be running in this cluster. */
   readonly isInUse?: () => Promise<boolean>;
 }
 

@@ -3,7 +3,10 @@ import { type ClusterContext, checkAddresses } from '@idunn/drivers/kubernetes';
 import { type Refusal, refused } from '@idunn/kernel';
 import type { Host, LocalHost } from '../host.ts';
 
-/** Keeps rehearsals and psql on the daemon's machine, and refuses early a server that pods cannot reach. */
+/**
+ * Adapts a cluster's host to services with a database. Rehearsals and psql run on the daemon's machine. A database
+ * server that pods cannot reach is refused before the release is sealed.
+ */
 export function withDatabases<Whole extends Host>({ options }: ClusterContext, local: LocalHost, host: Whole): Whole {
   const { release, workload, upkeep, exec } = host;
   async function whyUnreachable(state: StateContract | null): Promise<Refusal | null> {

@@ -4,8 +4,9 @@ import { isErrno } from '@idunn/kernel';
 import { writeDurably } from '@idunn/release';
 
 /**
- * Keeps the namespace's uid in `file`, and rejects another while services may run. In another cluster their sets would
- * count as gone, and Idunn would start each a second time (K4). An address or a certificate may change harmlessly.
+ * Records the namespace's uid in `file`, and throws if the uid changes while services may be running. In another
+ * cluster their sets would count as gone, and Idunn would start each a second time (K4). Only the uid is compared,
+ * because an address or a certificate may change harmlessly.
  */
 export async function requireSameNamespace(file: string, uid: string, isInUse?: () => Promise<boolean>): Promise<void> {
   const known = await readFile(file, 'utf8').catch((fault: unknown) => {

@@ -61,7 +61,10 @@ export class SetHealth {
     return cluster.isAttached ? finding : null;
   }
 
-  /** One good pod is enough. Idunn probes only what the kubelet cannot, and then one pod at a time. */
+  /**
+   * A serving set is healthy if one pod is. Idunn runs the probe itself only if the kubelet cannot, and then asks one
+   * pod at a time.
+   */
   async #serving(pods: readonly KubePod[]): Promise<SetFinding> {
     const ready = pods.filter(isReady);
     if (ready.length === 0) return { ...this.#notReady(pods[0]), isVerdict: true };
@@ -75,12 +78,12 @@ export class SetHealth {
     return { ...found, againMs: this.#health.intervalMs };
   }
 
-  /** `least` pods must be ready to their kubelets, and pass Idunn's own probe. */
+  /** A starting set is healthy once `least` pods are ready according to their kubelets, and pass Idunn's own probe. */
   async #starting(pods: readonly KubePod[], least: number): Promise<SetFinding> {
     const keyOf = (pod: KubePod): string => `${pod.metadata.uid}/${containerOf(pod)?.restartCount}`;
     const resultOf = (pod: KubePod): ProbeResult | undefined => this.#probed.get(keyOf(pod));
     const unproven = pods.filter((pod) => containerOf(pod)?.state?.running && resultOf(pod)?.good !== true);
-    // One pod that is not ready is asked too, because the kubelet does not say what its probe saw.
+    // While no pod is ready, one is probed anyway to learn why. The kubelet does not say what its probe saw.
     const asked = [...unproven.filter(isReady), ...(pods.some(isReady) ? [] : unproven.slice(0, 1))];
     await Promise.all(asked.map(async (pod) => this.#probed.set(keyOf(pod), await this.#probe(pod))));
     const waiting = pods.filter((pod) => !isReady(pod) || resultOf(pod)?.good !== true);

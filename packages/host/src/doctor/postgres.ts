@@ -6,7 +6,7 @@ import type { HostCheck } from './checks.ts';
 /** From this version on, CREATEROLE controls only the roles that it has created. */
 const CONFINED_VERSION = 16;
 const ANSWER_LIMIT_MS = 10_000;
-/** The server has no password rule for the login. Fedora and RHEL ship it so. */
+/** Matches the errors of a server that allows no login by password, which is the default on Fedora and RHEL. */
 const NO_RULE = /pg_hba\.conf|\b(?:Ident|Peer) authentication failed/;
 const ADD_RULE =
   'Let every role log in with a password from this machine. For a local server, put the line ' +

@@ -14,7 +14,8 @@ export async function probeWebsite(health: HealthContract, website: NotedAddress
   const { probe, timeoutMs } = health;
   if (probe.kind === 'tcp') return probeAddress(probe, website, timeoutMs);
   if (probe.kind !== 'http') return good('its container runs');
-  // Many programs answer only under the names that they know, and the container's address is none of them.
+  // Many programs answer only to host names that they know, so the probe sends `localhost` instead of the container's
+  // address.
   return probeAddress({ ...probe, headers: { host: 'localhost', ...probe.headers } }, website, timeoutMs);
 }
 
@@ -29,7 +30,8 @@ export function openProjectChannel(driver: ProjectDriver, host: HostOptions): Si
       case 'gated':
         return bad('it waits for its grant');
       case 'starting':
-        // It has its lease back. Its website is well, but it is not active before its other containers are.
+        // This activation ran before, and has got its lease back. Its website is healthy, but it is not active until
+        // its other containers are up, so there is nothing to report yet.
         if (note.running !== undefined) return null;
         return { ...bad(driver.awaited(activation) ?? 'it starts'), againMs: STARTING_MS };
       case 'failed':
@@ -41,7 +43,7 @@ export function openProjectChannel(driver: ProjectDriver, host: HostOptions): Si
       case 'running': {
         const { health, running } = note;
         const againMs = health.kind === 'attended' ? health.intervalMs : STARTING_MS;
-        // The start has only just seen the probe pass.
+        // The probe has just passed at the end of the start, so the first report does not repeat it.
         if (!hasPassed) return { ...good('its containers are up'), isVerdict: true, againMs };
         if (!running?.website) return good('its containers run');
         const found = await probeWebsite(health, running.website);
@@ -60,7 +62,7 @@ export function openProjectChannel(driver: ProjectDriver, host: HostOptions): Si
       hasPassed: note.running !== undefined,
       epoch: note.epoch ?? null,
       look: (hasPassed) => look(handle, hasPassed),
-      // The note has said so since the start ended.
+      // There is nothing to record: the note has had `running` since the start ended.
       passed: async () => {},
     });
   }

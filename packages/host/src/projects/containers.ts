@@ -68,7 +68,7 @@ export function watchProjects(projects: Projects, { directories }: Pick<HostOpti
         const own = await port.logTail(target, activation, lines, process);
         if (process !== undefined || !projects.has(target)) return own;
         const tail = await using((driver, context) => driver.containersTail(context, target, lines));
-        // A refused start has quoted the container already.
+        // A failed start has already quoted the container in the activation's log, so those lines are not added again.
         const news = tail.filter((line) => !own.some((told) => told.endsWith(line.replace(/^\S+ \| /, ''))));
         return [...news, ...own.filter((line) => line !== '')].slice(-lines);
       },

@@ -11,7 +11,10 @@ import type { HostOptions } from '../options.ts';
 import type { HostUpkeep } from '../upkeep/port.ts';
 import type { Projects } from './projects.ts';
 
-/** A new daemon first finishes the deployments of the last one, whose undo is quicker from an unpacked snapshot. */
+/**
+ * How long a new daemon waits before it packs snapshots. It first finishes its predecessor's deployments, and undoing
+ * one of those is quicker from an unpacked snapshot.
+ */
 const PACK_AFTER_START_MS = 60_000;
 
 type Migrations = ReturnType<typeof openMigration>;
@@ -27,7 +30,7 @@ export interface ProjectData {
 
 const isProject = ({ plan }: { readonly plan: Plan }): boolean => projectOf(plan.launch) !== null;
 
-/** It first thaws what a dead daemon left frozen (C3). */
+/** Opens the ports for projects' data. Containers that a dead daemon left frozen are thawed first (C3). */
 export function openProjectData(
   projects: Projects,
   { directories, timers, warn }: Pick<HostOptions, 'directories' | 'timers' | 'warn'>,
@@ -119,7 +122,8 @@ export function openProjectData(
       ...backups,
       take(request, signal) {
         if (request.state.project === undefined) return backups.take(request, signal);
-        // The backup must queue at once, so that a later deployment waits for it. So the driver loads in its turn.
+        // The backup must join the queue at once, so that a later deployment waits for it. The driver is therefore
+        // loaded only when the backup's turn comes.
         const { release, ...rest } = request;
         return takeFrom(
           { snapshot: async (...asked) => (await load()).store.storeOf(release).snapshot(...asked) },

@@ -1,4 +1,4 @@
-// Leads the host's calls about a Compose project to its runtime, and all others to the drivers of programs.
+// Sends the host's calls about a Compose project to the Compose runtime, and all others to the drivers of programs.
 import { existsSync } from 'node:fs';
 import type {
   ChannelEvent,
@@ -30,7 +30,10 @@ export interface ProjectDispatch {
   close(): void;
 }
 
-/** Without a project, the answer about programs stays as it is: `absent` does not say that none runs (I10). */
+/**
+ * Merges the evidence about programs with that about projects. Without a list of projects, `programs` is returned
+ * unchanged: `absent` must not become an empty list, which would claim that nothing runs (I10).
+ */
 function both<T>(
   programs: Evidence<readonly T[]>,
   projects: Evidence<readonly T[]> | undefined,
@@ -64,7 +67,10 @@ export async function dispatchProjects(
   if (projects.hasAny()) await opened();
 
   const noteOf = (activation: string) => runtime?.driver.notes.of(activation) ?? null;
-  /** A reboot takes an activation's directory. A target that has become a project has no older program left by then. */
+  /**
+   * Whether the activation belongs to a project. A reboot deletes the activation's directory, and then the target
+   * decides: if it has become a project, none of its earlier programs has survived the reboot.
+   */
   const isOwn = (target: string, activation: string): boolean =>
     noteOf(activation) !== null ||
     (runtime !== undefined && projects.has(target) && !existsSync(runtime.driver.activationDirectory(activation)));

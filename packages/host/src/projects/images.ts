@@ -49,7 +49,8 @@ export function createProjectBuilds({ directories, warn }: HostOptions, projects
         const seal = () => service.seal(plan, signal, progress);
         if (isStaticPlan(plan) || projectOf(plan.launch) === null) return seal();
         const sealed = await (await open()).sealing(plan.target, seal);
-        // A rollback has passed this check before, and its domains may have changed since.
+        // Only a promotion has its images checked. A rollback skips the check, because it has passed once and its
+        // domains may have changed since.
         if (!sealed.ok || plan.promoted === undefined || plan.filesFrom !== undefined) return sealed;
         const { driver, context } = await projects.load();
         const checked = await driver.checkPromotedImages(context, plan, sealed.value.release, signal);

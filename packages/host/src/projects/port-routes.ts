@@ -5,14 +5,17 @@ import type { PortRoutes } from '@idunn/drivers/compose';
 import { digestJson, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { HostRouter } from '../routes/router.ts';
 
-/** The member of each such route. A container outlives activations, and so do the connections to it. */
+/**
+ * Stands in for the activation in the member of each port route. It is constant, because a container and the
+ * connections to it outlive activations.
+ */
 export const PORT_MEMBER = 'published-port';
 
 const HOLD = { termMs: 120_000, holdMs: 60_000, holdRequests: 1_024, holdBytes: 16 * 1_024 ** 2 } as const;
 
 type ServedPort = PublishedPort & { readonly host: string };
 
-/** No name of a service's route has a space. */
+/** The spaces keep these names apart from those of services' routes, which never contain one. */
 const prefixOf = (target: string): string => `${target} port `;
 const nameOf = (target: string, { listen }: PublishedPort): string =>
   `${prefixOf(target)}${listen.host}:${listen.port}`;
@@ -90,7 +93,8 @@ export function createPortRoutes(routerOf: () => HostRouter): HostPortRoutes {
       if (!routes.ok) return routes;
       const own = routes.value.filter((name) => name.startsWith(prefixOf(target)));
       if (own.length === 0) return routes;
-      // While the website's route has a member, the project is only being restarted or restored.
+      // While the website's route has a member, the project is only being restarted or restored. The port routes then
+      // hold their connections instead of being removed.
       const others = await Promise.all(
         routes.value.filter((one) => !own.includes(one)).map((one) => routerOf().port.read(one)),
       );

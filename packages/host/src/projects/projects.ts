@@ -36,7 +36,7 @@ async function loadProjects(options: HostOptions, inBackground: InBackground): P
     import('@idunn/drivers/compose'),
     import('@idunn/drivers/containers'),
   ]);
-  // The engine may be started, or named in the settings, after a first refusal.
+  // The socket is looked up at each use, because the operator may start or configure Docker after a refusal.
   const socket = (): string => settings().containers?.socket ?? '/run/docker.sock';
   const configFile = dockerConfigOf({ environment, home: secrets.home ?? '/' });
   const context: ComposeDriver.ComposeContext = {

@@ -4,7 +4,7 @@ import { ok } from '@idunn/kernel';
 import { type ProjectPort, stagePaths, stagesDirectory } from '@idunn/release';
 import type { Projects } from './projects.ts';
 
-/** Lets the planner have a staged tree read by this machine's Compose. */
+/** Gives the planner a port that reads a staged tree with this machine's Compose. */
 export function projectReading(projects: Projects, cache: string): ProjectPort {
   const treeOf = (stage: string): string => stagePaths(stagesDirectory(cache), stage).tree;
   return {
@@ -12,7 +12,7 @@ export function projectReading(projects: Projects, cache: string): ProjectPort {
       const { driver, context } = await projects.load();
       await driver.writePlaceholders(treeOf(stage), unstaged);
       const asked = await driver.unenforcedLimits(context);
-      // A plan that promises no limit needs no running Docker.
+      // Docker's answer matters only if the plan promises limits. Other plans can be made while Docker is down.
       if (!asked.ok && (order.boundLimits || order.isPreview)) return asked;
       const outline = await driver.outlineProject(context, order, treeOf(stage), signal, asked.ok ? asked.value : []);
       return outline.ok ? ok(await driver.withTakeOver(context, order, outline.value)) : outline;

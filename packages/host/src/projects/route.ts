@@ -1,9 +1,10 @@
-// The engine knows a member by the endpoint of its activation. For a project, the router gets the container's address.
+// Routes requests to a Compose project's website. Idunn's engine addresses a route member by its activation's endpoint,
+// and this wrapper replaces that endpoint with the container's address.
 import type { RouteMember, RoutePort } from '@idunn/authority';
 import { type Outcome, refusal, refused } from '@idunn/kernel';
 
 export interface ContainerMembers {
-  /** `null` if the activation is no project's, and `unknown` until its website is up. */
+  /** The website's address. `null` if the activation is not a project's, and `unknown` until the website is up. */
   readonly backendOf: (activation: string) => RouteMember['backend'] | 'unknown' | null;
   /** Removes the routes of a project's other ports. */
   readonly closePorts: (target: string) => Promise<Outcome<unknown>>;
@@ -13,7 +14,10 @@ export function withContainers<Port extends RoutePort>(
   routes: Port,
   { backendOf, closePorts }: ContainerMembers,
 ): Port {
-  /** By route. A restart stages before its containers exist, so that stage is made again when it is published. */
+  /**
+   * The stages that lack a container's address, by route name. A restart stages its route before its containers exist,
+   * so `publish` stages such a route again.
+   */
   const early = new Map<string, { readonly stage: string; readonly request: Parameters<RoutePort['stage']> }>();
   const isUnknown = (members: readonly RouteMember[]): boolean =>
     members.some(({ activation }) => backendOf(activation) === 'unknown');

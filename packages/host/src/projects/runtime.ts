@@ -1,4 +1,5 @@
-// Puts the runtime of Compose projects together. It is loaded at the start if this machine has one, or at the first.
+// Assembles the runtime of Compose projects. This module is loaded at startup if the machine has a project, and
+// otherwise when the first project needs it.
 
 import type { WorkloadDriverOptions } from '@idunn/drivers';
 import type { ProjectDriver } from '@idunn/drivers/compose';
@@ -30,7 +31,7 @@ export async function openProjectRuntime(loaded: LoadedProjects, parts: RuntimeP
       return good || `does not serve yet: ${said}`;
     },
   });
-  // Requests then wait for the next activation, as for a process that has exited.
+  // Tell the router when an activation ends. It then holds requests for the next one, as when a process exits.
   driver.notes.onChange(({ activation, phase, running }) => {
     if (phase === 'ended' && running?.website && router().isUsed()) void router().driver.markEnded(activation);
   });

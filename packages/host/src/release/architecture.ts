@@ -10,8 +10,9 @@ const ELF_MAGIC = 0x7f_45_4c_46;
 const ELF_MACHINE_OFFSET = 18;
 const LIBRARY = /\.(?:node|so(?:\.\d+)*)$/;
 /**
- * npm also installs binaries that a service never runs: those of build tools, and those for other CPUs. Only an addon
- * that was built or fetched for the builder, into `build/Release`, says which CPU the service needs.
+ * Matches binaries in node_modules that say nothing about the CPU that a service needs: npm also installs those of
+ * build tools and for other CPUs. Only an addon in `build/Release` counts, because it was built or fetched for the
+ * machine of the build.
  */
 const STRAY = /(?:^|\/)node_modules\/(?!.*\/build\/Release\/[^/]+\.node$)/;
 
@@ -19,8 +20,8 @@ const STRAY = /(?:^|\/)node_modules\/(?!.*\/build\/Release\/[^/]+\.node$)/;
 export const fromImageName = (architecture: string): string => (architecture === 'amd64' ? 'x64' : architecture);
 
 /**
- * The CPU architectures that the release in `root` has machine code for. Empty if it has none. The image or the
- * executable decides. Without one, each library and program counts, unless it is stray.
+ * The CPU architectures that the release in `root` has machine code for; empty if it has no machine code. The image or
+ * the main executable decides. Without either, every library and program counts, unless it matches `STRAY`.
  */
 export async function architecturesOf(plan: AnyPlan, release: SealedRelease, root: string): Promise<string[]> {
   const { launch, artifacts } = plan;
@@ -28,7 +29,7 @@ export async function architecturesOf(plan: AnyPlan, release: SealedRelease, roo
   const image = launch.program.kind === 'image' ? packagedOf(launch.program) : null;
   if (image !== null) {
     const { readImageArchive } = await import('@idunn/drivers/containers');
-    // Loading the image refuses a faulty archive, with a better reason.
+    // A faulty archive is ignored here, because loading the image later refuses it with a better reason.
     const archive = await readImageArchive(join(root, image.artifact)).catch(() => null);
     return archive?.architecture === undefined ? [] : [fromImageName(archive.architecture)];
   }
@@ -53,7 +54,10 @@ async function architectureOfFile(path: string): Promise<string | undefined> {
   return header.readUInt32BE() === ELF_MAGIC ? ELF_MACHINES[header.readUInt16LE(ELF_MACHINE_OFFSET)] : undefined;
 }
 
-/** What a build from another fleet needs. A package names that, and the files of an imported build show it. */
+/**
+ * The architectures that a build from another fleet needs. A package lists them, and an imported build's files show
+ * them. The value is `undefined` if there is nothing to check.
+ */
 export async function neededArchitectures(
   releases: string,
   port: Pick<ReleasePort, 'installed'>,
@@ -69,7 +73,10 @@ export async function neededArchitectures(
   return whole.ok ? ok(await architecturesOf(plan, whole.value, releaseDirectory(releases, release))) : whole;
 }
 
-/** Refuses at the seal a build that this machine cannot run (I7). A cluster compares it with the image instead. */
+/**
+ * Makes `seal` refuse a build that this machine's CPU cannot run (I7). A build for a cluster is compared with its image
+ * instead, in cluster/images.ts.
+ */
 export const withArchitecture = <Port extends ReleasePort>(releases: string, port: Port): Port => ({
   ...port,
   async seal(plan, signal, progress) {

@@ -2,7 +2,10 @@ import type { Bar, HostQuestions, ListenAddress } from '@idunn/config';
 import { barTo, type Carrier, carrierFor, type RouteDispatch } from '@idunn/drivers';
 import type { HostRouter } from './router.ts';
 
-/** What keeps a route from an address. Its own driver does not, nor the one that gives the route up at the stage. */
+/**
+ * Finds what prevents a route from listening on an address; `null` if nothing does. The route's own router or proxy is
+ * no obstacle. Nor is its previous one, which gives the route up when it is staged.
+ */
 export async function barFor(
   router: HostRouter,
   routes: RouteDispatch,
@@ -15,6 +18,6 @@ export async function barFor(
     carriers.add(routes.carrierOf(name));
   }
   const running = carriers.delete('router') && router.isUsed() ? await router.driver.look() : null;
-  // A router that does not answer may be the listener itself.
+  // A router that does not answer may itself be the listener, so no obstacle is reported.
   return running?.ok === false ? null : barTo(address, running?.value.pid ?? null, [...carriers]);
 }

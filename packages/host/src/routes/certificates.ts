@@ -13,7 +13,8 @@ export function certificatePort(
   const inTurn = createLanes();
   return {
     ...acme,
-    // On an agent an order outlives the daemon that asked for it, and the next daemon may ask again.
+    // Orders for one name run one at a time. On an agent, an order outlives the daemon that asked for it, and the next
+    // daemon may ask again.
     order: (order) => inTurn(order.name, () => acme.order(order)),
     async send(name, recipient) {
       const text = await acme.text(name);

@@ -23,7 +23,7 @@ export async function fileServerChecks(server: FileServer): Promise<readonly Hos
   return [{ check, verdict: 'bad', detail: running.refusal.reason, remedy: running.refusal.remedy }];
 }
 
-/** For each allowed endpoint, whether the other tables let a connection through. */
+/** Checks for each allowed endpoint that no other nftables table drops connections to it. */
 export async function allowChecks(keeper: FirewallKeeper | null): Promise<readonly HostCheck[]> {
   if (keeper === null) return [];
   const { allows, fault } = keeper;

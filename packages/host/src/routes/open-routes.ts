@@ -23,10 +23,10 @@ import { dispatchRoutes, tryProxy } from './proxies.ts';
 import { createHostRouter } from './router.ts';
 import { RouteSettingsFiles } from './settings.ts';
 
-/** The activation of a route's member that this very process serves. */
+/** Stands in for the activation of a route member that the current process serves itself. */
 export const OWN_ACTIVATION = 'own-process';
 
-/** In the state directory: the static releases that have a route. */
+/** The file in the state directory that lists the static releases with a route. */
 export const ROUTED_SITES = 'sites.json';
 
 export type TrafficDrivers = Awaited<ReturnType<typeof openRoutes>>;
@@ -49,7 +49,7 @@ export async function openRoutes(
     controlSocket: join(directories.runtime, 'files.sock'),
     logFile: join(directories.logs, 'file-server.log'),
   });
-  // The file server gets no secret.
+  // The file server gets no secrets, so there is nothing to redact for it.
   const redact = async (activation: string, text: string): Promise<string> =>
     isFileServer(activation) ? text : workload.redact(activation, text);
   const router = createHostRouter(host, {

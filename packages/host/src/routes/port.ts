@@ -19,7 +19,10 @@ export interface TrafficPort {
 export interface CertificatePort extends Pick<AcmeDriver, 'names' | 'read' | 'order' | 'noteFailure' | 'remove'> {
   /** A certificate with its key, encrypted to another machine's public key. Absent on an older agent. */
   send?(name: string, recipient: string): Promise<SealedBox | null>;
-  /** Stores what `send` gave, unless the machine's own certificate is valid as long. Returns whether it did. */
+  /**
+   * Stores the certificate that `send` returned, unless the machine's own is valid at least as long. Returns whether it
+   * was stored.
+   */
   receive?(name: string, box: SealedBox): Promise<boolean>;
   /** Makes the router read every certificate file again. */
   reload(): Promise<Outcome<'reloaded'>>;
@@ -35,7 +38,7 @@ export interface ErrorPageFile {
   readonly digest: Digest;
 }
 
-/** What holds for a target's route whichever build serves. */
+/** The settings of a target's route that apply whichever build serves. */
 export interface WantedRouteSettings
   extends Pick<RouteSettings, 'maintenance' | 'accessLog' | 'noindex' | 'compress' | 'sleep'> {
   readonly pages?: readonly ErrorPageFile[];

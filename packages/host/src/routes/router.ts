@@ -22,7 +22,7 @@ export function createHostRouter(
   const controlSocket = join(directories.runtime, 'router.sock');
   const options = { fleet: name, controlSocket, build: routerBuild(), clock, timers, ids };
   const driver: RouterDriver = createRouterDriver({ ...options, ...paths, ...members });
-  // Every router writes this file before it serves.
+  // Every router writes its state file before it serves, so the file shows that this machine has used one.
   let isUsed = existsSync(paths.stateFile);
   let started: Outcome<unknown> | null = null;
 

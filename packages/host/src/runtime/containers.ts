@@ -29,7 +29,8 @@ export function createContainers(options: HostOptions): Containers {
   const directory = join(directories.state, 'images');
   async function load() {
     const driver = await import('@idunn/drivers/containers');
-    // The engine may be started, or named in the settings, after a first refusal.
+    // The socket is looked up at each use, because the operator may start or configure the container engine after a
+    // refusal.
     const socket = (): string => driver.engineSocket(settings().containers?.socket, environment['XDG_RUNTIME_DIR']);
     const engine = new driver.ContainerEngine(socket);
     const images = new driver.ReleaseImages({
@@ -57,7 +58,7 @@ export function createContainers(options: HostOptions): Containers {
     open: async () => (await loaded()).manager,
     trial: async () => (await loaded()).trial(),
     images: async () => (await loaded()).images,
-    // Each writable image leaves that directory.
+    // Using a writable image creates `directory`. If that is missing, there is no need to load the driver.
     writes: async (target) => (existsSync(directory) ? (await loaded()).manager.writes(target) : []),
     forget: async (target) => (existsSync(directory) ? (await loaded()).manager.forget(target) : undefined),
     async collectImages() {
@@ -75,7 +76,10 @@ async function pullLogin(
   return (await import('@idunn/drivers/registry')).readLogin(login, options.secrets);
 }
 
-/** `USER:PASSWORD`, if there is one. A registry that wants one says so at the pull. */
+/**
+ * The machine's login for a repository as `USER:PASSWORD`, or `null`. A missing login is no error here, because a
+ * registry that needs one refuses the pull.
+ */
 export async function machineLogin(
   { secrets, environment, settings }: HostOptions,
   repository: string,

@@ -39,7 +39,8 @@ export function createManagers(
   /** Services and their tasks share one connection to each manager. */
   const opened: Partial<Record<Driver, Promise<ProcessManager>>> = {};
   return {
-    // A manager may remember a name over a reboot, but the runtime directory does not survive one.
+    // The names are kept in the state directory: a manager may remember a name across a reboot, which the runtime
+    // directory does not survive.
     directory: join(state, 'managed'),
     async open(driver) {
       if (!isKnown(driver)) {

@@ -20,7 +20,7 @@ import type { AttendedProgram } from '../upkeep/port.ts';
 
 type Handle = DriverHandle<'opaque', OpaqueIdentity>;
 
-/** How one activation is looked at, and what an earlier daemon knew about it. */
+/** How to probe one activation, and what an earlier daemon knew about it. */
 export type Attendance = Pick<SetProbing, 'hasPassed' | 'epoch' | 'look' | 'passed'>;
 
 export interface SignedChannelParts {
@@ -40,7 +40,7 @@ export interface SignedChannelParts {
 
 export interface SignedChannel extends ChannelPort {
   attended(target: string): readonly AttendedProgram[];
-  /** Looks again at once, at one activation or at all. */
+  /** Probes the given activation again at once, or all activations if none is given. */
   wake(activation?: string): void;
   closeAll(): void;
 }
@@ -131,7 +131,7 @@ export function createSignedChannel(host: HostOptions, parts: SignedChannelParts
     },
     async lastReading(activation) {
       const { state, reading } = all.get(activation)?.prober.view() ?? {};
-      // The refusal of a failed activation has the same sentence.
+      // The refusal of a failed activation already contains this reading, so it is not reported twice.
       if (state === 'failed') return null;
       return reading ? { good: reading.good, said: reading.said, status: reading.status, body: reading.body } : null;
     },

@@ -9,7 +9,7 @@ export interface HostSystem {
   describe(): string;
   /** Where a local server of this agent listens. `runtime` tells the agents of one machine apart. */
   socketPath(runtime: string, name: 'agent' | 'attendant'): string;
-  /** Where this activation sends its presence. Without one, the socket that programs share. */
+  /** Where an activation sends its presence. Without `activation`, returns the socket that all programs share. */
   presencePath(runtime: string, activation?: string): string;
   /** Creates the missing directories. Refuses if they are unusable, or if another user could modify them. */
   prepare(directories: Directories): Promise<Outcome<unknown>>;

@@ -25,7 +25,7 @@ type Manager = 'user' | 'system';
 
 const managerOf = (name: string): Manager => (existsSync(join(SYSTEM_UNITS, unitOf(name))) ? 'system' : 'user');
 
-/** systemd reads `%` as a specifier. */
+/** Quotes a word for a unit file. A `%` is doubled, because systemd would read it as a specifier. */
 const quoted = (word: string): string => JSON.stringify(word.replaceAll('%', '%%'));
 
 export const unitText = ({ name, argv, isSystem }: AgentStart, path: string): string =>
@@ -65,7 +65,7 @@ export function userUnits(
     system: SYSTEM_UNITS,
     user: join(environment['XDG_CONFIG_HOME'] || join(homedir(), '.config'), 'systemd/user'),
   };
-  // After su or sudo -u the variable is missing, and systemctl would not find the user's manager.
+  // After su or sudo -u, XDG_RUNTIME_DIR is unset, and systemctl would not find the user's manager.
   const env = { XDG_RUNTIME_DIR: `/run/user/${user.uid}`, ...environment, LC_ALL: 'C' };
   const lingers = (): boolean => existsSync(`/var/lib/systemd/linger/${user.name}`);
   const LINGER = `Run: loginctl enable-linger ${user.name}`;
@@ -101,7 +101,7 @@ export function userUnits(
     });
   }
 
-  /** Refuses a unit that is not seen to be off. One whose state cannot be read may be enabled (I10). */
+  /** Refuses unless the unit is known to be disabled and inactive. An unreadable unit may be enabled (I10). */
   async function checkOff(unit: string, role: string): Promise<Outcome<UnitState>> {
     const state = await stateOf(unit);
     if (state.ok && !state.value.enabled && !state.value.active) return state;

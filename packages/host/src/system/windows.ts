@@ -80,7 +80,7 @@ export function windowsSystem(environment: SystemEnvironment): HostSystem {
 const TRAPPED = 'whatever started this agent holds it in a job object; the programs end when that job is closed';
 const INSTALL = 'Run the agent’s install command.';
 
-/** Files created in a directory inherit its access control list. */
+/** Creates the directories as private ones. Files created in them inherit that access control list. */
 async function prepare(directories: Directories): Promise<Outcome<unknown>> {
   const [top, paths] = [dirname(directories.runtime), Object.values(directories)];
   if ((await mkdir(top, { recursive: true })) !== undefined) makePrivate(top);

@@ -45,7 +45,10 @@ export function diskMeasurer(owners: DiskOwners): NonNullable<HostUpkeep['disks'
   };
 }
 
-/** Idunn asks no engine that it has never used, because a connection to its socket may start it. */
+/**
+ * The sockets of the container engines that Idunn has used. Others are left alone, because connecting to a socket may
+ * start its engine.
+ */
 async function enginesInUse({ projects, containers }: DiskOwners): Promise<ReadonlySet<string>> {
   const sockets = [
     ...(projects.hasAny() ? [(await projects.load()).context.engine.socket] : []),

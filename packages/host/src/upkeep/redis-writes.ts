@@ -8,7 +8,7 @@ import type { HostOptions } from '../options.ts';
 /** Asks the Redis or Valkey of this plan whether it takes writes. */
 export type ReadRedisWrites = (plan: Plan) => Promise<Evidence<RedisWrites>>;
 
-/** The probe goes past the router, where it would count as traffic and keep the server from sleeping. */
+/** The probe bypasses the router, which would count it as traffic and keep the server from sleeping. */
 export const redisWritesReader =
   ({ secrets }: Pick<HostOptions, 'secrets'>, routes: Pick<RoutePort, 'read'>): ReadRedisWrites =>
   async ({ route, launch }) => {

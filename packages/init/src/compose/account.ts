@@ -103,7 +103,10 @@ export function memberGaps(
   return doubts;
 }
 
-/** Compose builds and mounts the work tree, and Idunn builds a commit. */
+/**
+ * Warns of untracked env files that a service sees only under Compose. Compose builds and mounts the work tree, whereas
+ * Idunn builds a commit.
+ */
 function unseenGaps({ service: { name, build, mounts }, dockerfile }: ComposeMember, facts: Facts): readonly Doubt[] {
   if (build === undefined) return [];
   const read = composeReader(facts);

@@ -8,8 +8,8 @@ import { proposeWithParts } from './translate.ts';
 const USE_INIT = 'To take over all of it, run idunn init in a clone of the repository.';
 
 /**
- * The proposal of `idunn init`, if that is one service. The page writes one binding, so otherwise it proposes the app
- * alone and names the rest.
+ * The proposal for the dashboard, which writes only one binding. If `idunn init` would propose more than one service,
+ * this proposes the app alone and names what is left out.
  */
 export function proposeAlone(facts: Facts, wishes: Wishes): Answer<AnyProposal> {
   const whole = proposeWithParts(facts, wishes);

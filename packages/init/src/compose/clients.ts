@@ -19,14 +19,17 @@ export interface ComposeClient {
   readonly member: ComposeMember;
   readonly server: ComposeServer;
   readonly login: ComposeLogin;
-  /** It gets a store of its own, or Redis' password. Otherwise it gets only a link. */
+  /** Whether the client gets its own store on the server, or Redis' password. Otherwise it gets only a link. */
   readonly isAdmitted: boolean;
   readonly doubts: readonly Doubt[];
-  /** No variable of it names the server, but its build or a mounted file may. */
+  /** None of the client's variables names the server, but its build or a mounted file may. */
   readonly hasFiles?: boolean;
 }
 
-/** Images whose installer writes the database's login into a file, and where others may keep such a file. */
+/**
+ * `SAVES_LOGIN` matches images whose installer writes the database's login into a file. `SETTINGS` matches the
+ * directories where other images may keep such a file.
+ */
 const SAVES_LOGIN = /(?:^|\/)(?:nextcloud|owncloud|matomo|mediawiki|drupal|joomla|prestashop|moodle)(?:[:@/]|$)/;
 const SETTINGS = /^\/(?:var\/www(?:\/html)?|app|bitnami.*|etc\/.*)$|\/conf(?:ig)?$/;
 
@@ -58,7 +61,8 @@ export function clientsOf(
     const candidates = near.flatMap((member) => {
       const isApp = member.partOf === undefined;
       const login = loginAt(server.service, server.kind, member, store === null || !hasStore(member));
-      // Its code may name a Redis that was open to it, and a database that nobody names is the app's.
+      // A member can be a client without naming the server in a variable: its code may name a Redis that it could
+      // access. A database that no member names is assumed to be the app's.
       const isOpen = member.isContainer && (login.told.has('password') || !mayBeLocked(server.service));
       const isImplied = store === null ? isOpen || isApp : isApp && (isOwnStore || !near.some(calls));
       const isIdle = isApp && own?.isOutside && !isOwnStore && !calls(member) && login.told.size === 0;
@@ -75,10 +79,10 @@ export function clientsOf(
       const isAdmitted = store === null || (owner === undefined && !hasStore(member));
       const client = { member, server, login, isAdmitted };
       const doubts = isAdmitted ? loginGaps(client, isOwnStore && !member.partOf, own) : [sharedGap(client, owner)];
-      // Such a file's second database is for tests.
+      // If the app is outside the compose file, a second database there is for tests, so it gets no client.
       if (isAdmitted || !own?.isOutside) clients.push({ ...client, doubts });
     }
-    // The others keep its name, which opens nothing without a login.
+    // The other containers can still reach the server by its name. Without a login, that gives them no access.
     for (const member of store === null || candidates.length === 0 || own?.isOutside ? [] : near) {
       if (!member.isContainer || candidates.some((one) => one.member === member)) continue;
       const login = loginAt(server.service, server.kind, { environment: new Map(), isContainer: true }, false);
@@ -118,13 +122,17 @@ function sharedGap({ member, server, login }: Client, owner: Client | undefined)
     : `${name} also uses ${database}, but a service has only one database`;
   const renamed = owner ? ` The database has a new name, which idunn plan ${owner.member.target} shows.` : '';
   const remedy = `If it needs that, make a login on ${server.target}, and give it with idunn env set.${renamed}`;
-  // One that does not wait for it, as the owner does, may only share a file of variables.
+  // If the owner depends on the server and this member does not, the two may merely share an env file. The missing
+  // login then does not block.
   const isOther = owner && (imageOf(member.service) || name) !== imageOf(owner.member.service);
   const isBystander = isOther && waitsFor(owner.member, server.service) && !waitsFor(member, server.service);
   return leftOut(what, remedy, login.told.has('password') && !isBystander);
 }
 
-/** `isTold`: the app's own proposal has found its variables. */
+/**
+ * Warns of problems with a client's login. `isTold` means that the app's own proposal has already found the variables
+ * for the login.
+ */
 function loginGaps({ member, server, login }: Client, isTold: boolean, own: OwnApp | null): readonly Doubt[] {
   const { service, kind } = server;
   const isDatabase = SERVERS[kind].store !== null;

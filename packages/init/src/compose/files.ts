@@ -14,7 +14,7 @@ const SERVER_FOLDER = /(?:^|\/)\.?(?:prod|production|deploy(?:ments?)?|docker)\/
 const ENV_FILES = ['.env', '.env.local', '.env.production', '.env.production.local'];
 const READ = { files: 200, fileBytes: 256 * 1024 };
 
-/** What the operator's own `init` asks for. Without it, nothing is read that Git does not track. */
+/** The operator's options to `idunn init`. Files that Git does not track are read only with such a request. */
 export interface ComposeRequest {
   /** The values of `--compose`. */
   readonly chosen: readonly string[];
@@ -31,7 +31,10 @@ export const composeReader =
     return file && changed?.includes(path) ? { ...file, isChanged: true } : file;
   };
 
-/** The first file of each project that may describe the app. Beside Compose's default file, only a server's counts. */
+/**
+ * The first file of each project that may describe the app. Beside Compose's default file, another file counts only if
+ * its name or folder shows that it is for a server.
+ */
 export function composeEntries(facts: Pick<Facts, 'texts' | 'compose'>): readonly SourceText[] {
   const [read, [chosen] = []] = [composeReader(facts), facts.compose?.chosen];
   if (chosen !== undefined) return [read(chosen) ?? { path: chosen, text: '' }];
@@ -44,7 +47,10 @@ export function composeEntries(facts: Pick<Facts, 'texts' | 'compose'>): readonl
   return [...(top ? [top] : []), ...facts.texts.filter(({ path }) => COMPOSE_FILES.test(path) && counts(path))];
 }
 
-/** As Compose reads it, with `COMPOSE_FILE` or its override. A server's file that is not whole overrides its base. */
+/**
+ * Loads a project as Compose does, following `COMPOSE_FILE` or adding the override file. If a file such as
+ * `compose.prod.yml` does not load alone, it is loaded on top of `compose.yml`.
+ */
 export function projectAt(
   file: string,
   read: ComposeReader,
@@ -68,7 +74,7 @@ export function projectAt(
 
 export const envFilesIn = (folder: string): readonly string[] => ENV_FILES.map((name) => posix.join(folder, name));
 
-/** Loads each project again until it asks for no further file. */
+/** Reads the files that the projects refer to. Each project is loaded repeatedly, until it asks for no new file. */
 export async function readComposeTexts(
   readFile: (path: string, limitBytes: number) => Promise<Buffer | null>,
   isTracked: (path: string) => boolean,
@@ -97,11 +103,11 @@ export async function readComposeTexts(
           for (const one of envFilesIn(build.context)) probed.add(one);
         }
       } catch {
-        // A file may be missing only so far. The proposal names a fault that remains.
+        // The load may have failed for a file that the next round reads. The proposal reports a fault that remains.
       }
     }
   }
-  // Of these, it only matters that they exist.
+  // Only the existence of a build's untracked env files matters, so their text is not kept.
   for (const path of request === undefined ? [] : [...probed].slice(0, READ.files))
     if (!posix.isAbsolute(path) && !known(path) && !isTracked(path) && (await readFile(path, READ.fileBytes)))
       compose.texts.push({ path, text: '', isTracked: false });

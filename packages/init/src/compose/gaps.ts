@@ -1,4 +1,5 @@
-// Names all that a translation leaves out. It lists what is carried, so a key that nobody thought of is named.
+// Reports everything that the translation of a compose file leaves out. The code lists the keys that are carried over,
+// so an unforeseen key is reported too.
 import { SERVERS } from '@idunn/kernel';
 import type { Doubt } from '../model.ts';
 import type { ComposeProject } from './load.ts';
@@ -6,7 +7,7 @@ import { isProxy, mentionsOf, serverIn } from './roles.ts';
 import { HIDDEN, publicValue, wholeCommand } from './secrets.ts';
 import { type ComposeService, tableOf } from './service.ts';
 
-/** Carried over, or without a meaning once Idunn runs the service and keeps its log. */
+/** Keys that are carried over, or that lose their meaning once Idunn runs the service and keeps its log. */
 const CARRIED = new RegExp(
   '^(?:x-.*|image|command|entrypoint|environment|env_file|depends_on|ports|expose|volumes|restart|profiles|labels|' +
     'container_name|networks|links|pull_policy|logging|init|tty|stdin_open|develop|' +
@@ -18,7 +19,7 @@ const NEEDED = new RegExp(
   '^(?:privileged|cap_add|pid|ipc|use_api_socket|devices|gpus|runtime|network_mode|secrets|configs|working_dir|' +
     'volumes_from|build\\..*|post_start|pre_stop)$',
 );
-/** What a server's container may have, and Idunn's server settles in its own way. */
+/** Settings of a server's container that need no warning, because Idunn's server handles them in its own way. */
 const HARMLESS = ['--requirepass', '--appendonly', '--save', 'secrets', 'shm_size', 'hostname', 'stop_grace_period'];
 const BY_HAND = 'For the setting that takes its place, if there is one, see docs/guides/translate-compose.md.';
 const ARGS = 'Write each into image.args of its recipe, and a secret into the environment of [runner.dockerfile].';

@@ -2,17 +2,17 @@
 
 /** A text of a compose file after interpolation. */
 export interface ComposeValue {
-  /** What Compose makes of it. Write it nowhere if it is private. */
+  /** The value as Compose resolves it. If `isPrivate` is set, it must not be written anywhere. */
   readonly text: string;
-  /** With `${NAME}` in place of each private or unset variable. */
+  /** The value for display, with `${NAME}` in place of each private or unset variable. */
   readonly shown: string;
-  /** Part of it comes from a file of variables that Git does not track, or that has changed since. */
+  /** Part of the value comes from an env file that is untracked, or has uncommitted changes. */
   readonly isPrivate: boolean;
   /** Part of it comes from a variable that nothing sets. With `required`, Compose would refuse to start. */
   readonly unset?: 'optional' | 'required';
 }
 
-/** Each value may hold marks. */
+/** Values by variable name. A value may contain marks: see `MARK`. */
 export type ComposeVariables = ReadonlyMap<string, string>;
 
 // Until a text is complete, a mark stands for each private or unset variable. It survives splitting and merging.
@@ -21,7 +21,7 @@ const mark = (name: string, content: string): string => `\uE000${name}\uE001${co
 export const unsetMark = (name: string): string => mark(name, '?');
 export const requiredMark = (name: string): string => mark(name, '!');
 
-/** References can multiply a value. */
+/** Limits the length of a value, because repeated references can multiply it. */
 const VALUE_CHARACTERS = 262_144;
 
 export function valueOf(marked: string): ComposeValue {
@@ -73,7 +73,7 @@ const ESCAPES: Readonly<Record<string, string>> = { n: '\n', r: '\r', t: '\t', $
 
 const SETTING = /(?:^|_)(?:TZ|TIME_?ZONE|LANG(?:UAGE)?|LOCALE|LEVEL|VERSION|TAG|PORT|P[UG]ID|ENV|MODE|TIMEOUT|SIZE)$/i;
 
-/** What is no secret wherever it stands: a switch, or one word under a name such as `TZ`. */
+/** Whether a value is no secret even in a private file: a switch, or one word under a name such as `TZ`. */
 const isPlainSetting = (name: string, value: string): boolean =>
   !/PASS|PWD|SECRET|TOKEN|KEY|SALT/i.test(name) &&
   (/^(?:true|false|yes|no|on|off|[01])$/i.test(value) || (SETTING.test(name) && /^[\w./+-]{1,32}$/.test(value)));

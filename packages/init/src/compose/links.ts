@@ -23,9 +23,11 @@ export function linksOf(member: ComposeMember, members: readonly ComposeMember[]
       if (isNeeded) doubts.push(leftOut(what, remedy, mentions.length > 0));
       continue;
     }
-    // Its code or a file of settings may name any service of its networks.
+    // A container is linked even to siblings that it does not mention, because its code or a settings file may name any
+    // service on its networks.
     if (!isNeeded && (!isContainer || (isSelf && member.tasks.length + mentions.length === 0))) continue;
-    // Only a link to itself, by which its workers call it, may have a container's own port.
+    // A link to a sibling cannot use the container's own port, so it moves to another. Only the container's link to
+    // itself, by which its workers call it, keeps that port.
     const isMoved = !isContainer || (!isSelf && other.port === member.port);
     const port = isContainer && isMoved ? (other.port % 50_000) + 10_000 : other.port;
     const wait = !isSelf && waitsFor(member, other.service) && !waitsFor(other, service);

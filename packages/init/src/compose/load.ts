@@ -10,7 +10,7 @@ export interface ComposeText {
   readonly path: string;
   readonly text: string;
   readonly isTracked: boolean;
-  /** It differs from what Git has. */
+  /** The file has uncommitted changes. */
   readonly isChanged?: boolean;
 }
 
@@ -29,7 +29,7 @@ export interface ComposeProject {
   readonly top: ComposeTable;
 }
 
-/** How deep `include` and `extends` may nest, how many files they may lead to, and lines to indent. */
+/** Limits how deep `include` and `extends` nest, how often they are followed, and how many lines `parsed` indents. */
 const LIMITS = { depth: 16, steps: 1_000, indented: 64 };
 
 interface Scope {
@@ -66,7 +66,8 @@ export function loadCompose(files: readonly string[], reader: ComposeReader, fol
   if (all.length === 0) throw new Error('it has no services');
   const chosen = valueOf(variables.get('COMPOSE_PROFILES') ?? '').text.split(/\s*,\s*/);
   const on = all.filter(({ profiles }) => !profiles[0] || [...profiles, '*'].some((one) => chosen.includes(one)));
-  // Compose would start nothing, so the profiles were chosen on its command line.
+  // With no service active, Compose would start nothing. The profiles must then have come from its command line, so all
+  // services are taken.
   const active = on.length > 0 ? on : all;
   return {
     files,
@@ -126,7 +127,10 @@ function extended(document: Parsed, name: string, directory: string, scope: Scop
   return merged(paths.reduce(without, inherited), own);
 }
 
-/** `environment` beats `env_file`. Afterwards that key lists only the files that were needed and not found. */
+/**
+ * Merges the env files into `environment`, whose own values win. Afterwards `env_file` lists only the required files
+ * that are missing.
+ */
 function withEnvFiles(service: ComposeTable, { read, variables }: Scope): ComposeTable {
   const values = new Map<string, unknown>();
   const own = Object.entries(tableOf(service['environment']));
@@ -143,7 +147,10 @@ function withEnvFiles(service: ComposeTable, { read, variables }: Scope): Compos
   return { ...service, environment: Object.fromEntries(values), env_file: missing, 'x-passed': passed };
 }
 
-/** Compose lets a quoted value go on at any indentation, and YAML does not. Indenting it changes no value. */
+/**
+ * Parses YAML as leniently as Compose, which lets a quoted value continue at any indentation. Such a line is indented,
+ * which changes no value, and the text is parsed again.
+ */
 function parsed(text: string, left = LIMITS.indented): readonly Document[] {
   const documents = parseAllDocuments(text, { merge: true, uniqueKeys: false, logLevel: 'error' });
   const [fault] = documents.flatMap(({ errors }) => errors);
@@ -166,7 +173,8 @@ function documentOf(file: string, document: Document, variables: ComposeVariable
   if (fault !== undefined) throw new Error(`${fault.message.split(/:?\n/)[0]} of ${file}`);
   const replaced: string[][] = [];
   visit(document, {
-    // In Coolify's templates a mount may spell out its file, where a $ is plain text.
+    // In Coolify's templates a mount may have its file's `content` inline. A $ is plain text there, so the key is
+    // dropped before interpolation.
     Map: (_, map) => void (map.has('target') && map.delete('content')),
     Pair(_, pair, parents) {
       const tag = isNode(pair.value) ? pair.value.tag : undefined;
@@ -175,13 +183,13 @@ function documentOf(file: string, document: Document, variables: ComposeVariable
       return tag === '!reset' ? visit.REMOVE : undefined;
     },
     Scalar(place, node) {
-      // As a number, a long id or the version 1.10 would change.
+      // A number keeps its source text, because parsing would change a long id or the version 1.10.
       if (place === 'key' || node.value === null) return;
       const written = typeof node.value === 'number' ? node.source : node.toString();
       node.value = interpolate(written ?? '', variables);
     },
   });
-  // JSON refuses an alias that contains itself.
+  // The round trip through JSON throws for an alias that contains itself.
   return {
     file,
     data: tableOf(JSON.parse(JSON.stringify(document.toJS()))),
@@ -194,7 +202,7 @@ function without(table: ComposeTable, [key = '', ...rest]: readonly string[]): C
   return rest.length === 0 || inner === undefined ? others : { ...table, [key]: without(tableOf(inner), rest) };
 }
 
-/** Tables are merged and lists appended, but a command is replaced, and a mount by one with the same target. */
+/** Merges tables and appends lists. A command is replaced instead, and so is a mount with the same target. */
 function merged(base: ComposeTable, over: ComposeTable): ComposeTable {
   const entries = Object.entries(over).map(([key, own]) => {
     const old = base[key];

@@ -8,14 +8,17 @@ import type { ComposeService } from './service.ts';
 export interface ComposeLogin {
   /** The new value of each variable. `null`: it is left out. */
   readonly values: ReadonlyMap<string, string | null>;
-  /** What the program learns through them. */
+  /** The parts of the login that the program receives through those variables. */
   readonly told: ReadonlySet<LoginPart>;
   /** The databases that its variables named. */
   readonly databases: ReadonlySet<string>;
   readonly users: ReadonlySet<string>;
 }
 
-/** Wider than those of `loginPartOf`, because here a name also has to stand near one that leads to the server. */
+/**
+ * How a variable's name ends for each part of a login. These patterns can be looser than those of `loginPartOf`,
+ * because here the name must also be related to a variable that leads to the server.
+ */
 const ENDINGS: Readonly<Record<LoginPart, string>> = {
   url: 'UR[LI]|DSN|CONNECTION_?STRING',
   host: 'HOST_?(?:NAME)?|SERVER|ADDR(?:ESS)?',
@@ -26,13 +29,16 @@ const ENDINGS: Readonly<Record<LoginPart, string>> = {
 };
 const partAt = (ending: string): LoginPart | undefined =>
   (Object.keys(ENDINGS) as LoginPart[]).find((part) => new RegExp(`^(?:${ENDINGS[part]})$`, 'i').test(ending));
-/** A name as its beginning and the part of a login that it ends with. */
+/** Splits a variable's name into a prefix, the part of a login, and an optional `_FILE`. */
 const NAME = new RegExp(`^(.*?[_.]|PG|DB)?(${Object.values(ENDINGS).join('|')})(_+FILE)?$`, 'i');
 
 /** Gives the slot for a part of the login, and notes that the program learns it in place of `old`. */
 type Slot = (part: LoginPart, old?: string) => string;
 
-/** With `isExpected`, a variable without a value also leads there, if its name says so. */
+/**
+ * Rewrites the variables that lead to `server` with slots. With `isExpected`, an empty variable counts too if its name
+ * refers to such a server.
+ */
 export function loginAt(
   server: ComposeService,
   kind: ServerProduct,
@@ -58,13 +64,14 @@ export function loginAt(
     if (file !== '') values.set(name + file, null);
     values.set(name, slot(part, text));
   }
-  // Only under its link's name has the server its usual port.
+  // A container that is not told the port will use the usual one. The server has that port only under its link's name,
+  // so the host must be the link's.
   for (const [name, value] of isContainer && !told.has('port') ? values : [])
     values.set(name, value?.replace(loginSlot('host'), `{dependency-host:${server.name}}`) ?? null);
   return { values, told, databases, users };
 }
 
-/** A value that names the server, in slots: a host, a URL, or pairs of key and value. `undefined` for other text. */
+/** Rewrites a host, a URL or a list of `key=value` pairs with slots. Returns `undefined` for any other text. */
 function rewritten({ port, before, after }: HostMention, isDatabase: boolean, slot: Slot): string | undefined {
   const place = (): string => `${slot('host')}:${slot('port')}`;
   const parameters = (text: string): string =>

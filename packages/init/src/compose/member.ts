@@ -1,4 +1,4 @@
-// One service of Idunn's from a service of a compose file and the tasks beside it, without its variables.
+// Turns a compose service and its tasks into one Idunn service, called a member. variables.ts adds its variables.
 
 import { describeService } from '../declared/compose.ts';
 import { dockerfilesOf } from '../declared/dockerfile.ts';
@@ -40,7 +40,8 @@ export function memberOf(
   // A sibling serves the port that the others call.
   const run = isApp ? described : { ...described, ports: portsOf(service, services).slice(0, 1) };
   const dockerfile = run.build && dockerfilesOf(facts, run).find(({ path }) => path === run.build?.dockerfile);
-  // A task gets the variables of its service, so what only a task had goes there too, unless its command can carry it.
+  // A task gets the variables of its service. A variable that only the task had is therefore added to the service,
+  // unless it can be written into the task's command.
   const further = tasks
     .flatMap(({ environment }) => [...environment])
     .filter(([key, value]) => !isPlain(key, value, services));
@@ -58,7 +59,7 @@ export function memberOf(
     environment: new Map([...further, ...service.environment]) as ComposeService['environment'],
     port,
     isContainer: true as boolean,
-    /** `null`: it reaches all. */
+    /** The networks that the member is on. `null` means that it reaches every service. */
     networks: 'network_mode' in service.written ? null : [service, ...tasks].flatMap(({ networks }) => networks),
   };
 }
@@ -75,7 +76,7 @@ const isPlain = (name: string, value: ComposeValue, services: readonly ComposeSe
     (isSetting(name, value.text) && Number.isNaN(Number(value.text)))) &&
   !services.some((one) => mentionsOf(one, new Map([[name, value]])).length > 0);
 
-/** `wishes` hold only for the app. */
+/** Proposes a member's service. `wishes` apply only to the app, not to its parts. */
 export function proposalOf(member: ComposeMember, facts: Facts, wishes: Wishes): Proposal {
   const { service, target, run, dockerfile, port, partOf, isHttp } = member;
   const given = partOf === undefined ? wishes : NO_WISHES;
@@ -120,7 +121,7 @@ export function withTasks(proposal: Proposal, member: ComposeMember, hasState: b
   const taskOf = (task: ComposeService) => {
     const differing = [...task.environment].filter(([name, value]) => environment.get(name)?.text !== value.text);
     const words = [...publicWords(task.entrypoint), ...publicWords(task.command)];
-    // Nothing can stand before an entrypoint that only the image knows.
+    // The task's variables are passed by a leading `env`, which cannot go before the image's own entrypoint.
     const usesEntrypoint = task.entrypoint === undefined;
     const [first = ''] = words;
     const isProgram =
@@ -140,7 +141,7 @@ export function withTasks(proposal: Proposal, member: ComposeMember, hasState: b
     return { program: IN_IMAGE, args: [...lead, ...words], usesEntrypoint };
   };
   const processes = workers.map((task) => ({ id: processIdOf(task.name), ...taskOf(task) }));
-  // A release command is tried on a copy of the state, so it needs one.
+  // A release command is rehearsed on a copy of the state, so a service without a state gets none.
   const releaseCommand = release && hasState ? taskOf(release) : undefined;
   const lent = [...new Set(tasks.flatMap((task) => [...task.environment.keys()]))].filter(
     (name) => !service.environment.has(name) && environment.get(name)?.text,
@@ -158,7 +159,7 @@ export function withTasks(proposal: Proposal, member: ComposeMember, hasState: b
       doubts.push(leftOut(`${task.name} runs once, and is not translated`, remedy, true));
     else guesses.push(declaredFact(`${task.name} becomes the release command of ${member.target}`, because));
   }
-  // A build by the stack has found the programs of its tasks itself.
+  // Without a container, the stack's proposal already has the commands of the tasks.
   if (!isContainer) return { ...proposal, doubts };
   return { ...proposal, processes, ...(releaseCommand && { releaseCommand }), doubts, guesses };
 }

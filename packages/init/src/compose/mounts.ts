@@ -27,7 +27,10 @@ const holdsCode = (mount: ComposeMount, facts: Facts): boolean => filesIn(mount,
 const isPassing = ({ type, source, target }: ComposeMount): boolean =>
   type === 'tmpfs' || (source.shown === '' && (TEMPORARY.test(target) || TOOL_CACHE.test(target)));
 
-/** It becomes a store: a volume, or a directory that is neither the system's nor filled by the repository. */
+/**
+ * Whether a mount becomes a store. Volumes do, and so do directories that neither belong to the system nor are filled
+ * by the repository.
+ */
 export function holdsData(mount: ComposeMount, facts: Facts): boolean {
   const { type, source, target, isReadOnly } = mount;
   if (isPassing(mount) || TEMPORARY.test(target)) return false;

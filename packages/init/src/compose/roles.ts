@@ -1,5 +1,5 @@
-// What each service of a compose file is: a server, a proxy, a worker, or a program with a port.
-// A service's own name never counts, and an image's name only as a whole.
+// Classifies each service of a compose file as a server, a proxy, a worker, or a program with a port. The service's
+// name is never used for that, and an image's name must match as a whole.
 
 import { type NamedServer, SERVER_KINDS, SERVERS } from '@idunn/kernel';
 import { migrates } from '../declared/files.ts';
@@ -7,7 +7,10 @@ import { nameOfImage } from '../names.ts';
 import type { ComposeValue } from './interpolate.ts';
 import type { ComposeService } from './service.ts';
 
-/** Other publishers add extensions or modules, which a plain server would lack. */
+/**
+ * Images that Idunn replaces with its own server. Only these publishers match, because others add extensions or modules
+ * that a plain server would lack.
+ */
 const SERVER_IMAGE = new RegExp(
   '^(?:[\\w-]+[.:][\\w.:-]+/)?(?:(?:docker/)?library/|(?:bitnami(?:legacy)?|pgvector|ankane|postgis|mysql|valkey|' +
     'linuxserver)/)?(postgres|pgvector|postgis|mysql|mariadb|redis|valkey)(?:ql|-server)?(?::([^@]*))?(?:@.*)?$',
@@ -40,11 +43,11 @@ const STREAMS = [
 
 export const imageOf = ({ image }: ComposeService): string => image?.text ?? '';
 export const speaksHttp = (port: number | undefined): boolean => !STREAMS.includes(port ?? 80);
-/** Empty for a build, whose `image` only names the result. */
+/** The name of a service's ready-made image. Empty for a build, whose `image` only names the result. */
 const productOf = (one: ComposeService): string => (one.build === undefined ? nameOfImage(imageOf(one)) : '');
 export const isProxy = (one: ComposeService): boolean => PROXIES.includes(productOf(one));
 
-/** `version` is the major version of the tag, if Idunn has that. */
+/** The server that a service runs, or `null`. `version` is the tag's major version, if Idunn supports it. */
 export function serverIn(service: ComposeService): NamedServer | null {
   const [, name, tag = ''] = (service.build === undefined && SERVER_IMAGE.exec(imageOf(service))) || [];
   if (name === undefined) return null;
@@ -81,7 +84,7 @@ const lineOf = ({ entrypoint = [], command = [] }: ComposeService): string =>
 export const isPermanent = ({ restart, written }: ComposeService): boolean =>
   ['always', 'unless-stopped', 'any'].includes(restart) || (restart === '' && 'deploy' in written);
 
-/** A worker that migrates before it starts is still a worker. */
+/** The last command of a service's line. Only that counts, because a worker that first migrates is still a worker. */
 const lastCommand = (one: ComposeService): string =>
   lineOf(one)
     .trim()
@@ -92,7 +95,7 @@ export function runsOnce(one: ComposeService, services: readonly ComposeService[
   if (services.some(({ dependsOn }) => dependsOn.get(one.name) === 'service_completed_successfully')) return true;
   if (isPermanent(one) || one.ports.length > 0 || isCalled(one, services)) return false;
   const isOff = ({ restart }: ComposeService): boolean => ['no', 'none', 'false'].includes(restart);
-  // A file may turn restarts off for its web server too.
+  // `restart: no` marks a one-off task only if no public service has restarts turned off too.
   return (isOff(one) && !services.filter(isPublic).some(isOff)) || migrates(lastCommand(one));
 }
 
@@ -112,7 +115,7 @@ export const isPublic = ({ ports, labels, environment }: ComposeService): boolea
   ports.some(({ isPublished }) => isPublished) ||
   [...labels.keys(), ...environment.keys()].some((name) => /^traefik\..*\.rule$|^caddy|^VIRTUAL_HOST$/.test(name));
 
-/** A compose file declares a port, and seldom its protocol. */
+/** Whether anything shows that the port speaks HTTP. A compose file seldom declares the protocol. */
 export function showsHttp(one: ComposeService, port: number | undefined, services: readonly ComposeService[]): boolean {
   const check = one.healthcheck?.map(({ text }) => text).join(' ') ?? '';
   const calls = services.flatMap(({ environment }) => mentionsOf(one, environment));
@@ -123,7 +126,7 @@ export function showsHttp(one: ComposeService, port: number | undefined, service
   );
 }
 
-/** The services, with the one first that visitors most likely come for. */
+/** Sorts the services by how likely visitors come for them. Each criterion outweighs all the later ones. */
 export function byRank(services: readonly ComposeService[]): readonly ComposeService[] {
   const rank = (one: ComposeService): number =>
     [
@@ -132,7 +135,7 @@ export function byRank(services: readonly ComposeService[]): readonly ComposeSer
       one.ports.some(({ published }) => published === 80),
       one.build !== undefined,
       portsOf(one, []).some((port) => showsHttp(one, port, services)),
-      // What another public service waits for is its backend.
+      // A service that another public service depends on is a backend, and ranks lower.
       !services.some((other) => isPublic(other) && !isProxy(other) && other.dependsOn.has(one.name)),
       one.ports.length > 0,
       one.command === undefined,
@@ -155,7 +158,7 @@ export const comparable = ({ text, shown, unset }: ComposeValue): string => (uns
 
 export function mentionsOf(to: ComposeService, environment: ComposeService['environment']): readonly HostMention[] {
   const names = to.hosts.map((host) => host.replaceAll(/\W/g, '\\$&'));
-  // Compose also knows it as NAME.PROJECT_NETWORK and PROJECT-NAME-1.
+  // Compose also resolves the service as NAME.PROJECT_NETWORK and PROJECT-NAME-1.
   const hosts = `(?:${names.join('|')})(?:\\.[\\w-]+_[\\w-]+)?|[\\w-]+[-_]${names[0]}[-_]1`;
   const pattern = new RegExp(
     `(?<=(://|@|tcp\\(|(?:host|server|source)=)|^|[,\\s"])(${hosts})(?::(\\d+|\\$\\{\\w+\\}))?(?=$|[/,;)?\\s"'])`,
@@ -163,7 +166,7 @@ export function mentionsOf(to: ComposeService, environment: ComposeService['envi
   );
   return [...environment].flatMap(([variable, value]) => {
     const text = comparable(value);
-    // `DB_TYPE=postgres` names no host.
+    // A bare name counts as a host only if the variable is named like an address: `DB_TYPE=postgres` is not.
     const isAddress = /HOST|SERVER|ADDR|ENDPOINT|UR[LI]$|NODES?$|SEEDS|UPSTREAM/i.test(variable);
     const found = [...text.matchAll(pattern)].find(([, lead, , port]) => lead ?? port ?? isAddress);
     if (found === undefined || /ALLOWED|TRUSTED|ORIGINS|NO_PROXY|EMAIL$/i.test(variable)) return [];

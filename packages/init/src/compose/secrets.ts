@@ -1,4 +1,4 @@
-// Which values of a compose file go into no recipe and no output.
+// Finds the secret values of a compose file, which must appear in no recipe and no output.
 import { isSetting, variable } from '../declared/documents.ts';
 import { type ComposeValue, settled } from './interpolate.ts';
 
@@ -24,6 +24,6 @@ export const publicWords = (words: readonly ComposeValue[] = []): readonly strin
       : shown.replaceAll(IN_WORD, HIDDEN),
   );
 
-/** Empty unless the whole command can be written. */
+/** The words of a command, or an empty list if any word is secret or comes from outside Git. */
 export const wholeCommand = (words: readonly ComposeValue[]): readonly string[] =>
   publicWords(words).every((word, at) => word === settled(words[at])) ? publicWords(words) : [];

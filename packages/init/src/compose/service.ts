@@ -1,4 +1,4 @@
-// One service of a compose file, whichever syntax each key has (chapter 5 of the specification).
+// Normalizes one service of a compose file, whichever syntax its keys use (chapter 5 of the Compose specification).
 import { posix } from 'node:path';
 import { isTable } from '@idunn/config/toml';
 import { type ComposeValue, settled, unsetMark, valueOf } from './interpolate.ts';
@@ -10,7 +10,7 @@ type ComposeValues = ReadonlyMap<string, ComposeValue>;
 export interface ComposePort {
   readonly target: number;
   readonly protocol: string;
-  /** Others than the file's services could reach it. */
+  /** The port can be reached from outside the project. */
   readonly isPublished: boolean;
   /** The machine's port, if the file names one. */
   readonly published: number | undefined;
@@ -66,14 +66,14 @@ export function longForm(service: ComposeTable, at: (path: unknown) => string): 
 
 function mountForm(written: unknown, at: (path: unknown) => string): ComposeTable {
   const hasColon = typeof written === 'string' && written.includes(':');
-  // One variable may hold source and target.
+  // A single variable may contain `source:target`, so a text without a colon is resolved before it is split.
   const [first, target, mode = ''] = isTable(written)
     ? []
     : (hasColon ? written : textOf(written)).split(/(?<!^[A-Z]):/);
   const short =
     target === undefined ? { target: first } : { source: first, target, read_only: `${/\bro\b/.test(mode)}` };
   const { source = '', ...mount }: ComposeTable = isTable(written) ? written : short;
-  // A shell always sets PWD, and Compose is run in the file's folder.
+  // `$PWD` becomes `.`, because a shell always sets it and Compose is run in the file's folder.
   const { text, shown, isPrivate, unset } = valueOf(String(source).replace(unsetMark('PWD'), '.'));
   const type = mount['type'] ?? (/^[./~]|^[A-Z]:/.test(text) && !unset ? 'bind' : 'volume');
   const path =
@@ -87,7 +87,7 @@ function portsOf(written: unknown, isPublished: boolean): readonly ComposePort[]
   const short = isTable(written) ? `${textOf(target)}/${textOf(own)}` : textOf(written);
   const [, from, to, protocol = 'tcp'] = /(?:^|:)(\d+)(?:-(\d+))?(?:\/(\w+))?$/.exec(short.trim()) ?? [];
   const published = Number(textOf(tableOf(written)['published']) || /(\d+):[^:]+$/.exec(short)?.[1]) || undefined;
-  // A range counts by its ends.
+  // Of a range, only the first and the last port are listed.
   return [from ?? [], to ?? []].flat().map((one) => ({ target: Number(one), protocol, isPublished, published }));
 }
 
@@ -131,7 +131,7 @@ export function serviceOf(name: string, service: ComposeTable, further: readonly
     entrypoint: wordsOf(service['entrypoint']),
     command: wordsOf(service['command']),
     environment: valuesOf(service['environment']),
-    /** The variables that it gets only if they are set outside. */
+    /** The variables that are listed without a value. The service gets them only if they are set outside the file. */
     passed: listed(service['x-passed']),
     missingEnvFiles: listed(service['env_file']).map((one) => String(tableOf(one)['path'])),
     labels: valuesOf(service['labels']),
@@ -151,7 +151,7 @@ export function serviceOf(name: string, service: ComposeTable, further: readonly
       disable === 'true' || form === 'NONE'
         ? null
         : wordsOf(form === 'CMD-SHELL' ? ['/bin/sh', '-c', check.join(' ')] : form && check),
-    /** All its keys. A text in them must go through `valueOf`. */
+    /** All keys of the service as written. Read a string in them through `valueOf`, because it may contain marks. */
     written: service,
   };
 }

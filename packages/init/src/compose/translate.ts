@@ -33,7 +33,10 @@ import { type ComposeWiring, withVariables } from './variables.ts';
 const DETACHED = 'the repository is on no branch (a detached HEAD)';
 const BRANCH = 'Run git switch -c BRANCH, and then idunn init again.';
 
-/** The proposal of `proposeAny` with the rest of its deployment, or else that of a file of ready images. */
+/**
+ * Proposes the app as `proposeAny` does, and adds the other services of its deployment file. A file of ready-made
+ * images is translated by itself.
+ */
 export function proposeWithParts(facts: Facts, wishes: Wishes): Answer<AnyProposal> {
   const whole = proposeWhole(facts, wishes);
   const all = whole.ok && whole.value.kind !== 'static' ? [whole.value, ...(whole.value.parts ?? [])] : null;
@@ -42,7 +45,7 @@ export function proposeWithParts(facts: Facts, wishes: Wishes): Answer<AnyPropos
   const answer = needsSource && isDetached ? declined('init-repository-unusable', DETACHED, BRANCH) : whole;
   if (answer.ok || facts.compose?.chosen[0] !== undefined) return answer;
   const { file } = deploymentOf(facts).platform ?? {};
-  // To choose the file that was followed would change nothing.
+  // The remedy suggests another compose file. Suggesting the file that was just used would change nothing.
   const [passed] = composeEntries(facts)
     .map(({ path }) => path)
     .filter((path) => !path.includes('/') && path !== file)
@@ -132,13 +135,13 @@ function proposeMember(facts: Facts, wishes: Wishes, member: ComposeMember, wiri
   const stores = clients.map(({ server }) => SERVERS[server.kind].store);
   const hasServer = stores.some((store) => store !== null);
   if (own !== null) {
-    // With a store on a server, it can have a release command.
+    // An app with a store on a database server can have a release command, so it is proposed again with that fact.
     const again = hasServer && !own.proposal.postgres ? proposeAny(facts, { ...wishes, hasServer }) : null;
     const base = again?.ok && again.value.kind !== 'static' ? again.value : own.proposal;
     const titles: readonly string[] = stores.map((store) => SERVERS[store ?? 'redis'].title);
     const served = { ...base, doubts: base.doubts.filter(({ about }) => !titles.includes(about?.server ?? '')) };
     if (base.image) return withVariables(served, member, wiring, own);
-    // The file's values replace some of the stack's, such as NODE_ENV.
+    // The file's values replace some of the stack's, such as NODE_ENV, so the check for development runs again.
     const wired = withVariables(withTasks(served, member, true), member, wiring, own);
     const others = wired.doubts.filter(({ about }) => !about?.isOfDevelopment);
     return { ...wired, doubts: [...developmentDoubts(wired), ...others] };
@@ -170,7 +173,7 @@ function sorted(facts: Facts, project: ComposeProject, target: string, own: OwnA
   const mayRun = ({ build }: ComposeService): boolean =>
     build === undefined || facts.tracked.includes(build.dockerfile);
   const hasSiblings = own === null || (!own.isOutside && facts.engine?.answers === true);
-  // A web server with nothing behind it is the app.
+  // Proxies are left out only if they have something to front. A web server with nothing behind it is the app.
   const fronts = own !== null || rest.some((one) => !isProxy(one));
   const leaders = byRank(services).filter(
     (one) => rest.includes(one) && hasSiblings && mayRun(one) && !(fronts && isProxy(one)) && !runsOnce(one, services),
@@ -186,7 +189,10 @@ function sorted(facts: Facts, project: ComposeProject, target: string, own: OwnA
   return { members, servers, left: rest };
 }
 
-/** Outside the file's network, the variables that only the code or an example names must lead to a server too. */
+/**
+ * Adds the variables that only the app's code or an example file names. An app that runs outside the compose file's
+ * network needs those to lead to its servers too.
+ */
 function withKnown(member: ComposeMember, { proposal, isOutside }: OwnApp, facts: Facts): ComposeMember {
   const { image, asked = [], open } = proposal;
   const known = [...asked, ...open, ...readVariables(facts), ...deploymentOf(facts).declared.variables];

@@ -28,7 +28,7 @@ const NOTES = {
   ],
 } as const;
 
-/** Idunn fills it in: it is an address, a login or the place of a store. */
+/** Whether Idunn fills in the variable's value: an address, a login or the path of a store. */
 const hasSlot = ({ value = '' }: Partial<Variable> = {}): boolean =>
   typeof value !== 'string' || value.includes('{state-') || value.includes('{endpoint-');
 
@@ -77,7 +77,8 @@ export function withVariables(
       if (isAdmitted || isLogin) wired.add(name);
       if (!isAdmitted && isLogin && gaps.some(({ isBlocking }) => isBlocking))
         asked.set(name, { name, why: 'it gets no login of Idunn’s', isSecret: true });
-      // The app's own proposal knows the form that its driver takes, unless the file shows it.
+      // The app's own proposal knows the format that its database driver takes, so its value stays unless the compose
+      // file has one.
       const isKnown =
         store === 'postgres' && proposal.postgres && variables.has(name) && !member.environment.get(name)?.text;
       if (isAdmitted && !isKnown) set(name, value);
@@ -114,7 +115,8 @@ export function withVariables(
   }
   const added = [...variables.keys()].filter((name) => member.isContainer && !own?.isOutside && !isDeclared(name));
   notes.push(...added.map((name) => ['added', name] as const));
-  // What the app's own proposal said of a variable, or of the SQLite file that it led to, ends with its value.
+  // When a variable's value is replaced, the proposal's guesses about it are dropped. So is a SQLite store that only
+  // the old value led to, if the app now has a database server.
   const replaced = proposal.variables.filter((one) => variables.get(one.name) !== one);
   const leadsTo = (id: string, all: Iterable<Variable>): boolean => [...all].some((one) => storeNamedBy(one) === id);
   const gone = proposal.stores.filter(

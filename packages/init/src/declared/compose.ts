@@ -23,7 +23,10 @@ import { dockerfilesOf, hasManifest, MANIFEST } from './dockerfile.ts';
 import { lineOf, variable } from './documents.ts';
 import type { DeploymentFile } from './model.ts';
 
-/** The beginning of a command that waits for another service, which has no such name outside a container. */
+/**
+ * Matches the start of a command that waits for another service. That part is removed, because the service's name does
+ * not resolve outside a container.
+ */
 const WAITS = /^.{0,200}?(?:wait-for|\/dev\/tcp|pg_isready|nc -z).*?(?:\bdone\s*(?:;|&&)| -- |&&)\s*/s;
 
 /** What a compose file says about the repository's program. It may have only the servers that the program needs. */
@@ -43,8 +46,9 @@ export function readCompose(file: string, text: string, facts: Facts): Deploymen
 }
 
 /**
- * Beside a program in the repository, a ready image is that program only if it has its name or its port. Many images
- * share a usual port, so such an image must also mention the name, as `acme/shop-web` does.
+ * Finds the service that runs the repository's program. If the repository has a program, a ready-made image counts only
+ * if it has that program's name or port. Many images share the usual web ports, so an image on one of them must also
+ * mention the name, as `acme/shop-web` does.
  */
 function programIn({ services }: ComposeProject, facts: Facts): ComposeService | undefined {
   const ranked = byRank(services);

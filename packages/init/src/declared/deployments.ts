@@ -16,7 +16,10 @@ import { readRender } from './render.ts';
 /** A reader throws if the file is malformed. */
 type Reader = (file: string, text: string, facts: Facts) => DeploymentFile | null;
 
-/** Each of these describes a whole deployment. A compose file comes last, since it may be a laptop's without a sign. */
+/**
+ * The files that describe a whole deployment, in order of preference. A compose file comes last, because it may be
+ * meant for development without saying so.
+ */
 const PLATFORMS: readonly (readonly [RegExp, Reader])[] = [
   [/^config\/deploy\.yml$/, readKamal],
   [/^fly\.toml$/, readFly],
@@ -27,9 +30,9 @@ const PLATFORMS: readonly (readonly [RegExp, Reader])[] = [
 export interface DeploymentFiles {
   /** The file that says how the app runs. */
   readonly server: DeploymentFile | null;
-  /** That file, or else a compose file with only what the app needs beside it. */
+  /** The same as `server`, or else a compose file that has only the services that the app depends on. */
   readonly platform: DeploymentFile | null;
-  /** The files that hold for a server. Where two differ, the earlier one wins. */
+  /** The files that apply to production. Where two differ, the earlier one wins. */
   readonly files: readonly DeploymentFile[];
   readonly doubts: readonly Doubt[];
 }
@@ -71,7 +74,7 @@ export function deploymentFiles(facts: Facts): DeploymentFiles {
   }
   // Spring's settings are read with the framework. Here only a malformed file is named.
   read(/\/resources\/application[\w-]*\.ya?ml$/, (_, text) => yamlOf(text) && null);
-  // An example in another folder is that of another program.
+  // An example env file in any other folder belongs to another program, and is ignored.
   const folders = ['.', posix.dirname(server?.file ?? '')];
   const examples = read(ENV_EXAMPLES, readEnvExample).filter(({ file }) => folders.includes(posix.dirname(file)));
   const files = [...read(/^Procfile$/, readProcfile), ...(server ? [server] : heroku), ...examples];
@@ -102,7 +105,7 @@ const readProcfile: Reader = (file, text, facts) => {
   const releaseCommand = all.find(({ name }) => name === 'release')?.command;
   const processes = others.map(({ name, command }) => [name, command] as const);
   if (web !== undefined) return { file, isNative: true, start: web.command, releaseCommand, processes };
-  // One of the entries may be the service itself.
+  // Without a web entry, any entry may be the service itself, so the operator must choose the workers.
   const what = `${file} has no web entry, so these get no process: ${others.map(({ name }) => name).join(', ')}`;
   const remedy = 'Add each that is not the service itself to the recipe as a [[process]].';
   return { file, isNative: true, releaseCommand, doubts: others.length > 0 ? [{ what, remedy }] : [] };

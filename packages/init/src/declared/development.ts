@@ -3,7 +3,7 @@ import type { Described } from './described.ts';
 import { FOR_DEVELOPMENT, watches } from './files.ts';
 
 const SWITCH = /(?:^|_)DEBUG(?:_MODE)?$|^DEV(?:ELOPMENT)?(?:_MODE)?$/;
-/** Not so `PAYPAL_MODE`, which chooses an account. */
+/** Names of variables that choose the app's mode. `PAYPAL_MODE` must not match, because it chooses an account. */
 const MODE = /(?:^|_)(?:ENV|ENVIRONMENT|SETTINGS_MODULE|PROFILES_ACTIVE)$|^(?:RUN_|SERVER_)?(?:MODE|STAGE|CONFIG)$/;
 
 export const selectsDevelopment = (name: string, value: string): boolean =>

@@ -31,9 +31,12 @@ export interface FoundDockerfile {
   readonly copied?: readonly string[];
   /** `null` if the file is malformed. */
   readonly image: Described | null;
-  /** A deployment file names it, or it builds the inspected directory. Otherwise it may be another program's. */
+  /**
+   * A deployment file names this Dockerfile, or it builds the inspected directory. Any other Dockerfile may belong to
+   * another program.
+   */
   readonly isOfApp: boolean;
-  /** Its name says so, and no deployment file names it. */
+  /** The Dockerfile's path marks it as for development, and no deployment file names it. */
   readonly isForDevelopment: boolean;
   /** Why it gives no image for a server, as a sentence that begins with its path. */
   readonly obstacle: string | null;
@@ -107,7 +110,7 @@ function examine(facts: Facts, path: string, text: string, build: DeclaredBuild)
 export const hasManifest = ({ tracked }: Facts, folder: string): boolean =>
   tracked.some((file) => posix.dirname(file) === folder && MANIFEST.test(posix.basename(file)));
 
-/** What the build copies from its context. Of a pattern, only the directory is certain. */
+/** The paths that the build copies from its context. A glob is cut down to its directory, the only certain part. */
 const copiedBy = ({ stages, globals }: Dockerfile, args: ReadonlyMap<string, string>): readonly string[] =>
   stages.flatMap(({ instructions }) => {
     const variables = new Map(globals);
@@ -123,6 +126,6 @@ const copiedBy = ({ stages, globals }: Dockerfile, args: ReadonlyMap<string, str
     });
   });
 
-/** Git lists a submodule or a link without what is in it. */
+/** A path below a tracked entry counts too, because Git lists a submodule or a symlink without its contents. */
 const isInGit = ({ tracked }: Facts, path: string): boolean =>
   path === '.' || path.startsWith('..') || tracked.some((file) => isWithin(file, path) || isWithin(path, file));

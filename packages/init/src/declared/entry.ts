@@ -1,3 +1,5 @@
+// Splits a container's start command and entry scripts into the server, the setup before it, and the workers.
+
 import { posix } from 'node:path';
 import { anyOf, type Facts, type SourceText } from '../facts.ts';
 import { COMMAND_CHARACTERS } from '../guess/procfile.ts';
@@ -16,7 +18,10 @@ const SERVES = /gunicorn|uvicorn|daphne|puma|uwsgi|server|\b(?:start|serve|PORT|
 
 /** A container's command, taken apart. */
 export interface DeclaredEntry {
-  /** The server, without wrappers and entry scripts. The line itself, if only a run shows where it leads. */
+  /**
+   * The server's command, without wrappers and entry scripts. It is the original line if only running that would show
+   * which server it starts.
+   */
   readonly command: string;
   /** What runs before the server to migrate and fill the database, in its order. */
   readonly setup: readonly string[];
@@ -36,7 +41,7 @@ const textOfCall = ({ words }: ShellCall): string =>
     })
     .join(' ');
 
-/** A command of a first run, with the variable of its test in place of the image's path. */
+/** The text of a command in a first-run block. The image's path is replaced by the variable that the block tests. */
 const byVariable = (call: ShellCall, [name, value] = call.firstRun?.variable ?? ['', '']): string =>
   textOfCall(call).replaceAll(` ${value}`, () => ` "$${name}"`);
 const isPortable = (call: ShellCall): boolean =>
@@ -75,7 +80,8 @@ export function entryOf(
     server.how !== 'piped' &&
     !others.some(({ script, how }) => script === undefined && how === 'piped') &&
     (server.isCertain || (server.how === 'exec' && others.every(({ how }) => how !== 'exec')));
-  // A working directory below the app's is a folder of the repository, in which the command finds its file.
+  // Joins commands into one line. If they run in a subfolder of the repository, the line begins with a `cd`, so that
+  // they find their files.
   const placed = (all: readonly ShellCall[]): string => {
     const parts = (all[0]?.directory ?? '').split('/');
     const has = (folder: string): boolean =>
@@ -94,7 +100,8 @@ export function entryOf(
     });
     return [...(folder === undefined ? [] : [`cd ${folder}`]), ...texts].join(' && ');
   };
-  // A block runs as a whole or not at all, since its last command may be what ends the first run.
+  // One command that is not portable disqualifies its whole first-run block. The block must run whole or not at all,
+  // because its last command may be what marks the first run as done.
   for (const one of own) if (one.firstRun && !isPortable(one)) one.firstRun.test = null;
   const before = others.filter(
     ({ how, words, isCertain }) => (how === 'waits' || (how === 'exec' && isCertain)) && !words.some(isUnknown),

@@ -7,7 +7,10 @@ const ENTRY = /^((?:#.*\r?\n){0,8})(?:export )?([A-Za-z_]\w*) ?=(.*?)([ \t]#.*)?
 const saysRequired = (comment: string): boolean =>
   /\brequired\b/i.test(comment) && !/\b(?:optional|not|if|when|only|for|unless)\b/i.test(comment);
 
-/** The values of an example are for a laptop, or placeholders. A web address at least shows what is meant. */
+/**
+ * Reads the variables of an example env file. Its values are placeholders or for development, so they are not used.
+ * Only a web address is noted, because it shows what the variable means.
+ */
 export const readEnvExample = (file: string, text: string): DeploymentFile => ({
   file,
   variables: [...text.matchAll(ENTRY)].map(([, above = '', name = '', value = '', beside = '']) => ({

@@ -1,3 +1,5 @@
+// Patterns that recognize deployment files, and classify the paths and commands in them.
+
 export const DOCKERFILES = /(?:^|[/.])(?:docker|container)file(?:[.-](?!.*(?:ignore|md)$)[\w.-]+)?$/i;
 export const COMPOSE_FILES = /(?:^|\/)(?:[\w.]+-)?compose(?:[./-][\w.-]+)?\.ya?ml$|^prod(?:uction)?\.ya?ml$/;
 export const ENV_EXAMPLES = /(?:^|\/)(?:[\w-]*\.?env[.-](?:example|sample|template|dist)|\.?(?:example|sample)\.env)$/;
@@ -25,7 +27,7 @@ export const DEPLOYMENT_FILES = new RegExp(
 const word = (words: string): RegExp => new RegExp(`(?:^|[./_-])(?:${words})(?:$|[./_-])`, 'i');
 export const FOR_PRODUCTION = word('prod|production|release|deploy|final|runner|runtime|default');
 export const FOR_DEVELOPMENT = word('dev|develop|development|devcontainer|local|debug|override');
-/** Such a file says nothing about the app, not even on a laptop. */
+/** Matches files for tests, CI, docs and the like. They do not say how the app runs, even in development. */
 export const FOR_OTHERS = word(
   'tests?|testing|e2e|ci|cypress|playwright|lint|bench|benchmarks?|docs?|examples?|github|gitpod|dockerignore|j2|md',
 );

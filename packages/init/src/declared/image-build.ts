@@ -1,3 +1,5 @@
+// Follows a Dockerfile's COPY and RUN instructions, and translates the image's paths into paths of the repository.
+
 import { posix } from 'node:path';
 import { assignments, type BuildStage, expandWords, jsonWords, readDockerfile } from '@idunn/kernel/dockerfile';
 import { type Facts, isTracked } from '../facts.ts';
@@ -22,20 +24,20 @@ export interface StageLayout {
   readonly placed: Map<string, string>;
 }
 
-/** Without a WORKDIR, a program finds such a file by a path from its working directory. */
+/** A settings file at the top of the image. Without a WORKDIR, a program finds it by a relative path. */
 const SETTINGS = /^\/(?:conf\w*\/)?[\w.-]+\.(?:ya?ml|toml|json|ini|conf)$/;
 
 const movesBelowTop = ({ keyword, text }: BuildStage['instructions'][number]): boolean =>
   keyword === 'WORKDIR' && text !== '/';
 
-/** The path in the repository, by the nearest directory that has one. */
+/** Maps an image's path to the repository's, through the deepest of `places` that contains it; `null` if none does. */
 function within(places: Iterable<readonly [string, string]>, path: string): string | null {
   const [nearest] = [...places].filter(([top]) => isWithin(path, top)).toSorted(([a], [b]) => b.length - a.length);
   return nearest === undefined ? null : posix.join(nearest[1], posix.relative(nearest[0], path));
 }
 export const locate = ({ roots, placed }: StageLayout, path: string) => within([...roots, ...placed], path);
 
-/** A pattern for committed files, other than `NAME*` for a file that may be missing, or for manifests. */
+/** Whether a glob selects committed files. Globs for manifests do not count, nor does `NAME*` for an optional file. */
 const namesFiles = (facts: Facts, pattern: string): boolean =>
   /^[\w./-]*\*[\w.*-]*$/.test(pattern) &&
   !isTracked(facts, pattern.replaceAll('*', '')) &&
@@ -48,7 +50,7 @@ export function followImage(facts: Facts, { text, stage, args, context }: FoundD
   const layouts = new Map<BuildStage, StageLayout>();
   const folders = new Set(facts.tracked.filter((one) => MANIFEST.test(posix.basename(one))).map(posix.dirname));
   const isFolder = (path: string): boolean => facts.tracked.some((one) => one.startsWith(`${path}/`));
-  // `turbo prune` only copies a part of the repository to out/, so that an image can reuse its layers.
+  // `turbo prune` only copies part of the repository to out/, for layer caching. Paths there map to the originals.
   const unpruned = (path: string | null): string | null =>
     path !== null && /\bturbo\S* prune\b/.test(text) ? path.replace(/^out(?:\/json|\/full)?(?:\/|$)/, '') || '.' : path;
   const walk = (at: BuildStage, known: StageLayout['roots']) => {

@@ -1,3 +1,5 @@
+// Merges what an app's deployment files and Dockerfile declare into one description of how it runs in production.
+
 import { composeReader } from '../compose/files.ts';
 import type { Facts } from '../facts.ts';
 import { nameOfImage } from '../names.ts';
@@ -20,12 +22,12 @@ export const LOCAL_URL =
 const SERVERS = { postgres: /postg|pgvector|timescale/, mysql: /mysql|mariadb|jawsdb|cleardb/, redis: /redis|valkey/ };
 
 export interface ExistingDeployment extends DeploymentFiles {
-  /** The best for a server comes first. */
+  /** The Dockerfile that best suits production comes first. */
   readonly dockerfiles: readonly FoundDockerfile[];
   readonly declared: DeclaredDeployment;
 }
 
-/** Most guesses ask, and the files are parsed once. */
+/** Caches the result of `deploymentOf`, which most guesses call, so that the files are parsed only once. */
 const read = new WeakMap<Facts, ExistingDeployment>();
 
 export function deploymentOf(facts: Facts): ExistingDeployment {
@@ -58,10 +60,10 @@ export function deploymentOf(facts: Facts): ExistingDeployment {
   return deployment;
 }
 
-/** What the app's deployment files declare for a server, merged. For a build by its stack. */
+/** What the app's deployment files declare for production, merged and adapted to a build without a container. */
 export const declaredOf = (facts: Facts): DeclaredDeployment => deploymentOf(facts).declared;
 
-/** A compose file or Kamal's file runs the app, so it names all the variables and servers that the app gets. */
+/** Whether a compose file or Kamal's file runs the app. Such a file lists all of the app's variables and servers. */
 export const isComplete = (facts: Facts): boolean => deploymentOf(facts).server?.service !== undefined;
 
 /** What Compose needs to read the app's project. `null` without one. */
@@ -76,7 +78,7 @@ export function composeSources(facts: Facts) {
 export const usedDockerfile = (facts: Facts): FoundDockerfile | undefined =>
   deploymentOf(facts).dockerfiles.find(({ isOfApp, isForDevelopment }) => isOfApp && !isForDevelopment);
 
-/** Of each fact, what the first file that has it says. */
+/** Merges the files. For each fact, the first file that has it wins. */
 export function merged(files: readonly DeploymentFile[]): Omit<DeclaredDeployment, 'doubts'> {
   const all = <T>(pick: (file: DeploymentFile) => readonly T[] | T | undefined): readonly Stated<T>[] =>
     files.flatMap((file) => ([pick(file) ?? []].flat() as T[]).map((value) => ({ value, where: file.file })));
@@ -85,7 +87,7 @@ export function merged(files: readonly DeploymentFile[]): Omit<DeclaredDeploymen
   const { file: where = '', processes = [] } = files.find((one) => one.processes?.length) ?? {};
   const variables = files.flatMap(({ file: where, variables = [], others = [] }) =>
     variables.map((one) => {
-      // Another service of the file has no such address here.
+      // The address of another service of the file does not exist under Idunn, so the operator must supply one.
       const hosts = /HOST|SERVER|ADDR|:\/\/|:\d/i.test(`${one.name} ${one.written}`)
         ? one.written?.split(/[@/:,]/)
         : [];
@@ -122,7 +124,10 @@ const COMPUTED_PORT = /(?<=:)(?:["'\\]+ *\+[^+]*\+ *["'\\]+|\{[^}]*\})(?=\/)/g;
 /** What follows a URL to which nothing is appended. */
 const URL_END = /^(?:$|[\s;|&)]|["'`\\]+(?!["'`\\$]| *[+%]))/;
 
-/** It sends no header, login or body, asks only once, and does not look at the answer. So its path says it all. */
+/**
+ * Whether a health check is fully described by its path: it makes one request, sends no header, login or body, and does
+ * not inspect the answer.
+ */
 export const isPlainCheck = (check: string): boolean =>
   !/\s-\w*[HuXd]\b|header|--(?:http-)?(?:user|password|data|request)|\S@|&&|\b(?:grep|jq)\b|:\/\/.*:\/\//s.test(check);
 
@@ -130,7 +135,7 @@ export const isPlainCheck = (check: string): boolean =>
 export function pathOf(written: string): string | undefined {
   const check = written.replaceAll(COMPUTED_PORT, '0');
   const urls = /\b(?:curl|wget|https?)\b/.test(check) ? [...check.matchAll(new RegExp(LOCAL_URL, 'g'))] : [];
-  // A header or an option may name only the host.
+  // A match with a path is preferred, because a header or an option may mention just the host.
   const url = urls.find((one) => one[2]) ?? urls.find((one) => one[1] || /(?:\/\/| )$/.test(check.slice(0, one.index)));
   const isWhole = url !== undefined && URL_END.test(check.slice(url.index + url[0].length));
   return isWhole && !/\bpath["']?:/.test(check) ? (url[2] ?? '/') : undefined;

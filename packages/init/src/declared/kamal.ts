@@ -30,7 +30,7 @@ const accessory = z.looseObject({
 const role = z.object({ cmd: known, env: variables, options: z.unknown().optional() });
 const schema = z.object({
   primary_role: z.string().default('web'),
-  // A list of hosts has no commands.
+  // A role may be just a list of hosts. It has no command then, and gets the defaults.
   servers: z.record(z.string(), role.catch(role.parse({}))).catch({}),
   service: known,
   env: variables,
@@ -91,10 +91,10 @@ export function readKamal(file: string, text: string, facts: Facts): DeploymentF
   };
 }
 
-/** `NAME:OTHER` takes the value from the secret OTHER. */
+/** The variable's name in an entry of `env.secret`. An entry `NAME:OTHER` takes its value from the secret OTHER. */
 const secretName = (entry: string): string => entry.split(':')[0] ?? '';
 
-/** The values of its secrets are in `.kamal/secrets`, which may run commands. */
+/** Secrets become required variables. Their values in `.kamal/secrets` are not read, as that file may run commands. */
 const environmentOf = ({ clear, secret }: z.infer<typeof variables>) =>
   Object.fromEntries([
     ...[...clear].map(([name, value]) => [name, value?.replaceAll(COMPUTED, requiredMark(name))]),

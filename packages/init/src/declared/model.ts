@@ -10,9 +10,12 @@ export interface Stated<T> {
 
 export interface DeclaredVariable {
   readonly name: string;
-  /** For a server, and may contain slots. `null` if the operator gives it, or if the file only shows an example. */
+  /**
+   * The value for production, which may contain slots. `null` if the operator must supply it, or if the file only shows
+   * an example.
+   */
   readonly value: string | null;
-  /** The value in the file, which may be a secret. It only shows where the variable leads. */
+  /** The value as written, which may be a secret. It is used only to learn what the variable points to. */
   readonly written: string | null;
   readonly isRequired: boolean;
   readonly isSecret: boolean;
@@ -41,7 +44,7 @@ export interface DeploymentFile {
   readonly variables?: readonly Omit<DeclaredVariable, 'where'>[];
   /** The services that run beside the app. */
   readonly others?: readonly { readonly name: string; readonly image: string }[];
-  /** All its services, and the app's among them. */
+  /** `project` has all services of the file, and `service` is the app's. */
   readonly project?: ComposeProject;
   readonly service?: ComposeService | undefined;
   readonly doubts?: readonly Doubt[];

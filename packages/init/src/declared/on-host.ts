@@ -10,15 +10,18 @@ import { holdsInService } from './image-variables.ts';
 import type { DeclaredDeployment, DeploymentFile } from './model.ts';
 import { UNKNOWN } from './shell-words.ts';
 
-/** The settings of a program that runs beside the app in its container. The app may take them as a sign of it. */
+/** Settings of a sidecar in the app's container. They are dropped, or the app might assume that the sidecar runs. */
 const OF_A_SIDECAR = /^(?:LITESTREAM|LITEFS|S6|NGINX|SUPERVISORD?)_/;
 /** A further port that the app opens, and that only its container kept private. */
 const FURTHER_PORT = /(?:EXPOSE|METRICS|DEBUG|PPROF|INSPECT|ADMIN)_PORT$/;
 /** The path of a request in a script. */
 const REQUEST = /(?:https?:\/\/[^/\n]+|\bpath: *["'])(\/[\w./-]*)/;
-/** A script's login to a server does not hold here, nor does the address of a program that it starts. */
+/** Variables for a login or an address. A script's values for them are wrong outside its container. */
 const LOGIN = /(?:HOST|PORT|USER(?:NAME)?|PASS\w*|(?:DB|DATABASE)_NAME)$/;
-/** A path as an argument. A file of settings there is one that the image or its operator brings. */
+/**
+ * Matches `path` as a command's argument. A settings file below it does not count, because the image or its operator
+ * supplies that.
+ */
 const argumentIn = (path: string): RegExp =>
   new RegExp(`(?<=[ =])${path.replaceAll(/[^\w/-]/g, '.')}(?=[ /]|$)(?!\\S*\\.(?:ya?ml|json|toml|ini|conf)\\b)`, 'g');
 
@@ -45,7 +48,8 @@ export function onHost(
     image?.workingDirectory ?? '',
   );
   const top = isData ? null : image?.workingDirectory;
-  // A start that hands over to a package leaves the working directory for that package's folder.
+  // If the start delegates to a workspace package, the app runs in that package's folder. Paths must then be relative
+  // to that folder.
   const { outer } = facts;
   const back = outer && delegated(outer.facts, image?.command?.value ?? '') ? outer.folder : null;
   const within = (text: string): string =>

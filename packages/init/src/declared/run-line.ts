@@ -14,7 +14,10 @@ export interface RunCommand extends CommandLine {
 const COMMAND = /(?:"(?:[^"\\]|\\.)*"|'[^']*'|\$\([^)]*\)|\\.|(?<!&)&(?!&)|[^;&\n])+/g;
 const IGNORES_FAILURE = /\s*\|\|\s*(?:true|:)$/;
 
-/** The commands that a line runs. A subshell gives the commands `(` and `)`. `variables` may grow between commands. */
+/**
+ * Yields the commands of a shell line. A subshell appears as the pseudo-commands `(` and `)`. The caller may add to
+ * `variables` between commands.
+ */
 export function* commandsOf(line: string, variables: ReadonlyMap<string, string>): Generator<RunCommand> {
   // For each open `if` or loop, whether its branch runs; `null` if that is unknown.
   const branches: (boolean | null)[] = [];

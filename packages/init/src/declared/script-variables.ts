@@ -6,7 +6,7 @@ import type { DeclaredDeployment, DeclaredVariable } from './model.ts';
 /** A here document, or a line that edits or writes a file. */
 const WRITES = /^.*\bcat\b.*<<-? ?(\w+)[^]*?^\s*\1$|\bsed .*-i.*|\b(?:echo|printf) .*[^\d]>>? ?(?!\/dev)["$/.\w].*/gm;
 
-/** No source names these, since a framework reads them itself. */
+/** Variables that a framework reads itself. They are kept although the app's code never names them. */
 const OF_A_FRAMEWORK = /^(?:SECRET_KEY_BASE$|RAILS_|SPRING_|NEXTAUTH_|DJANGO_SETTINGS_MODULE$)/;
 
 /** Leaves out the variables that only an image's entry script reads, to write them into a file of settings. */

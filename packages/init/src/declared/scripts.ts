@@ -3,7 +3,7 @@ import { scriptOf } from '../guess/manifest.ts';
 import { migrates } from './files.ts';
 import type { Stated } from './model.ts';
 
-/** Those that say that they are for a server come first. */
+/** Usual names of a migration script. Those that are clearly for production come first. */
 const NAMES = ['migrate:deploy', 'migrate:prod', 'migrate:latest', 'migrate:up', 'migration:run', 'migrate'];
 
 /** The script of package.json that migrates the database, unless the start runs one itself. */
@@ -11,7 +11,8 @@ export function migrationScript(facts: Facts): Stated<string> | null {
   if (['prestart', 'start'].some((name) => migrates(scriptOf(facts, name) ?? ''))) return null;
   const name = NAMES.flatMap((one) => [`db:${one}`, one]).find((one) => {
     const script = scriptOf(facts, one);
-    // A file of variables is not in Git, and a release is too late for a build.
+    // Skip a script that builds first, or needs an env file or Docker. A sealed release cannot be built again, and the
+    // env file is not in Git.
     if (scriptOf(facts, `pre${one}`)?.includes('build')) return false;
     return script !== null && migrates(`migrate ${script}`) && !/\bdotenv |--env-file[= ]|\bdocker\b/.test(script);
   });

@@ -1,6 +1,8 @@
+// Splits and expands the words of a shell script, and evaluates `test`, for shell.ts and run-line.ts.
+
 import { COMMAND_CHARACTERS } from '../guess/procfile.ts';
 
-/** What a shell knows. A value with `$` in it is known only when the app runs. */
+/** A shell's variables and positional arguments. A value with `$` in it is known only when the app runs. */
 export interface ShellScope {
   readonly values: Map<string, string>;
   args: readonly string[];
@@ -37,7 +39,7 @@ export function wordsIn(token: string, scope: ShellScope, unset = UNKNOWN): read
 function expanded(text: string, scope: ShellScope, unset: string): string {
   const { values, args } = scope;
   return text.replaceAll(new RegExp(String.raw`\\(["\\])|${INNER}|\$(?:\w+|[@*#?!$])`, 'g'), (all, escaped) => {
-    // A service is never root.
+    // A service never runs as root, so a script that asks for its uid gets an ordinary one.
     if (/^\$\(id -u\)$|^\$\{?EUID\}?$/.test(all)) return '1000';
     if (/^\$\(dirname [- "]*\$\{?(?:0|BASH_SOURCE)[^/]*$/.test(all))
       return values.get('0')?.replace(/\/[^/]*$/, '') ?? '.';
@@ -53,7 +55,7 @@ function expanded(text: string, scope: ShellScope, unset: string): string {
   });
 }
 
-/** Decides the words of `test`. `null` if only a run can. */
+/** Evaluates the arguments of the shell's `test`. `null` if the result is known only at run time. */
 export function holds(words: readonly string[]): boolean | null {
   const [left = '', sign = '', right = ''] = words;
   const and = words.indexOf('-a', 1);

@@ -1,3 +1,5 @@
+// Finds the programs that a shell line would run, by interpreting the line and its scripts without executing them.
+
 import { posix } from 'node:path';
 import { type Facts, isShell, type SourceText } from '../facts.ts';
 import { DOCKERFILES, migrates } from './files.ts';
@@ -8,11 +10,14 @@ export interface ShellCall {
   /** With its leading assignments, and without wrappers. */
   readonly words: readonly string[];
   readonly directory: string;
-  /** `undefined` for the line itself. */
+  /** The script that makes the call; `undefined` if the line itself does. */
   readonly script: SourceText | undefined;
-  /** No condition that only a run can decide guards it. */
+  /** The call depends on no condition that is decided only at run time. */
   readonly isCertain: boolean;
-  /** A program's answer or an early exit may skip it. That still leads to a server, but sets up no data. */
+  /**
+   * Another program's status or an early exit may skip the call. It can still be taken as the server, but not as a step
+   * that sets up data.
+   */
   readonly maySkip?: boolean;
   readonly how: 'waits' | 'exec' | 'background' | 'piped';
   readonly firstRun?: FirstRun | undefined;
@@ -21,19 +26,22 @@ export interface ShellCall {
 /** A block that runs only while a file is missing. `test` is `null` unless the block can be run elsewhere. */
 type FirstRun = { test: string | null; readonly variable: readonly [name: string, value: string] };
 
-/** `null` is "perhaps". */
+/** Three-valued logic: `null` means that the value is known only at run time. */
 type Truth = boolean | null;
 const MAX_COMMANDS = 5_000;
 const MAX_DEPTH = 40;
 const MAX_WORDS = 200;
 const WRAPPER =
   /^(?:exec|env|nohup|tini(?:-static)?|dumb-init|catatonit|thrust|setpriv|sudo|chpst|(gosu|su-exec|s6-setuidgid))$/;
-/** The users of an image do not exist here, and a service is never root. */
+/**
+ * Commands for users and permissions. They are ignored: the image's users do not exist here, and a service never runs
+ * as root.
+ */
 const HOUSEKEEPING = /^(?:(?:find .* )?ch(?:own|mod|grp)|(?:user|group)(?:add|mod|del)|(?:add|del)(?:user|group)) /;
 const AS_USER = /(?<=\b(?:gunicorn|uwsgi|celery|sudo|chpst)(?:\0.*)?)\0(?:--(?:user|group|[ug]id)|-[ug])[=\0][^\0]*/g;
 const FILE_TEST = /^(?:test|\[) (! )?(-[defs]) "?(?:\$\{?(\w+)\}?"?([\w./-]*)|\S+?)"?(?: \])?$/;
 const SILENT = /^(?::|echo|printf|trap|wait|sleep|umask|ulimit|unset|read|break|continue)$/;
-/** Such a command is meant to succeed. Before `&&` or `||`, any other may be asking a question. */
+/** Commands that are expected to succeed. Any other command before `&&` or `||` may be a condition. */
 const PREPARES = /^(?:mkdir|touch|cp|ln|rm)$/;
 const LEAVES = /^(?:&& (?:exit|return)|\|\| (?:exit|return|exec|\{))$/;
 const SETS_PATHS = /(?:activate|profile|nvm\.sh)$/;
@@ -66,7 +74,10 @@ export function followShell(facts: Facts, line: string, known: Iterable<readonly
   const maySkip = (): boolean => may.beChecked || may.haveReturned || may.haveExited;
   const isOpen = (text: string): boolean => may.haveAnyValue && /\$\{?[a-z_]/i.test(text);
   let checks = 0;
-  /** The block that is being followed, and that which the last command opens if its status is `missing`. */
+  /**
+   * `firstRun` is the first-run block that is being followed. `tested` is set if the last command tested a file: its
+   * `block` begins where that command's status equals `missing`.
+   */
   let firstRun: FirstRun | undefined;
   let tested: { missing: boolean; block: FirstRun } | undefined;
   const after = (status: boolean, follow: () => Truth): Truth => {
@@ -170,7 +181,8 @@ export function followShell(facts: Facts, line: string, known: Iterable<readonly
         .split('\0');
       const [isFileTest, negated, flag, name = '', below] =
         (when && !maySkip() && FILE_TEST.exec(plain.join(' '))) || [];
-      // A test that looked in the wrong place would set the data up again, so only the app's own variable will do.
+      // The file test is kept only if its path comes from a declared variable. A test that looked in the wrong place
+      // would set the data up a second time.
       const value = directory === start ? (declared.get(name) ?? '') : '';
       const test = value.startsWith('/') ? `test ${flag} "\${${name}:?}${below}"` : null;
       tested = isFileTest ? { missing: negated !== undefined, block: { test, variable: [name, value] } } : undefined;
@@ -203,9 +215,9 @@ export function followShell(facts: Facts, line: string, known: Iterable<readonly
       const [path = '', ...args] = isSourced || /^(?:ba|a|da)?sh$/.test(name) ? operands(rest) : [program, ...rest];
       const file = fileBehind(facts, path);
       const body = functions.get(program);
-      // What a script runs as its arguments is the line's own.
+      // If a script runs its own arguments, as with `exec "$@"`, the call belongs to the line and not to the script.
       const script = scope.args.join() === [program, ...rest].join() ? undefined : current;
-      // What a file holds when the app runs can replace any variable.
+      // After an unknown file is sourced or an unknown text is evaluated, any variable may have any value.
       may.haveAnyValue ||= isSourced
         ? file === undefined && !SETS_PATHS.test(path)
         : /^(?:eval|export)$/.test(name) && rest.includes(UNKNOWN);
@@ -219,7 +231,7 @@ export function followShell(facts: Facts, line: string, known: Iterable<readonly
       else if (name === 'shift') scope.args = when ? scope.args.slice(Number(rest[0] ?? 1)) : [UNKNOWN];
       else if (name === 'set') scope.args = rest[0] !== '--' ? scope.args : when ? rest.slice(1) : [UNKNOWN];
       else if (name === 'exit' || name === 'return') {
-        // A script that fails lacks a variable, which the operator will give.
+        // A failing exit is assumed to be about a missing variable, which the operator will supply. It is ignored.
         if (name === 'exit' && (rest[0] ?? '0') !== '0') return true;
         may[name === 'exit' ? 'haveExited' : 'haveReturned'] = true;
         hasLeft ||= when === true;

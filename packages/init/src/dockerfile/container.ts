@@ -1,4 +1,4 @@
-// One container, as its Dockerfile and the file that runs it declare it. No line of it comes from the app's code.
+// Proposes a container from its Dockerfile and the deployment file that runs it, not from the app's code.
 
 import { posix } from 'node:path';
 import { publicWords } from '../compose/secrets.ts';
@@ -23,7 +23,7 @@ export function wordsInImage(line: string): readonly string[] {
   return plain === null || plain.variables.length > 0 ? ['sh', '-c', line] : plain.argv;
 }
 
-/** Has neither variables nor tasks. `dockerfile` is `undefined` for a ready image. */
+/** The proposal for a container, as yet without variables or tasks. `dockerfile` is `undefined` for a ready image. */
 export function proposeContainer(
   facts: Facts,
   wishes: Wishes,
@@ -36,7 +36,7 @@ export function proposeContainer(
   const { stores, scratch, guesses: kept } = volumesOf(facts, wishes, target, run, image);
   const given = wishes.start.map((word) => word.replaceAll(/\{(?:endpoint-)?port\}/g, String(port.value)));
   const command = given.length > 0 ? given : commandOf(run);
-  // An empty entrypoint takes the image's away.
+  // An empty entrypoint removes the image's own, so the command takes its place.
   const [entrypoint = [], words] = run?.entrypoint?.length === 0 ? [command, []] : [run?.entrypoint, command];
   const own = { value: [...entrypoint, ...words].join(' '), where: given.length > 0 ? 'your command' : `${run?.file}` };
   const start = own.value === '' ? image?.command : own;

@@ -1,3 +1,5 @@
+// Chooses the port and the health check of a container.
+
 import { ANY_ANSWER } from '@idunn/kernel';
 import { HIDDEN } from '../compose/secrets.ts';
 import { type Described, tcpPort } from '../declared/described.ts';
@@ -65,7 +67,7 @@ export function portOf(run: DeploymentFile | null, image: Described | null): Rea
     return { value: FALLBACK_PORT, guesses: [], doubts: [{ what, remedy }] };
   }
   const { value, where } = chosen;
-  // The translation of a compose file speaks of its ports itself.
+  // The translation of a compose file reports on the ports itself, so nothing is said here.
   if (isComposed(run)) return { value, guesses: [], doubts: [] };
   const ports = [...new Set(portsOf(run, image).map((one) => one.value))];
   const guess = declaredFact(`it listens on port ${value}, in a network of its own`, `${where} says so`);

@@ -113,7 +113,7 @@ export function chooseBuilder(
   return answered({ ...proposal, doubts: [...doubts, ...proposal.doubts, ...left] });
 }
 
-/** The services that nothing replaces, unless their file is translated. */
+/** Warns of the other services in the deployment files, which Idunn does not run unless their file is translated. */
 const otherServices = ({ platform, files }: ExistingDeployment, hasPostgres: boolean): readonly Doubt[] =>
   [...new Set([platform ?? [], files].flat())].flatMap(({ file, others = [] }) => {
     const left = others.filter(({ image }) => !hasPostgres || serverOf(image) !== 'postgres');
@@ -180,14 +180,14 @@ function withCommands(
       .flatMap((word) => fileBehind(facts, word) ?? [])
       .flatMap(linesOf),
   ].join('\n');
-  // The image's own command may start its workers.
+  // A worker that the image's own command already starts gets no process, or it would run twice.
   const workers = processes.filter(
     ({ value, where }) => !run.includes(value) && !(where === 'Procfile' && RUNS_PROCFILE.test(run)),
   );
   const further = guessProcesses(facts, inImage(start), workers, ({ value }) => inImage(value));
   const found = line && { started: inImage(line.value), because: says('release', line) };
   const { releaseCommand, guesses, doubts } = guessReleaseCommand(facts, found, hasState);
-  // A platform's command replaces only CMD, and a Procfile's line is whole.
+  // A platform's command replaces only CMD, so the entrypoint still runs. A Procfile's line is the whole command.
   const { server } = deploymentOf(facts);
   const entry = server !== null && server.isNative !== true && image.entrypoint !== null && { usesEntrypoint: true };
   return {

@@ -1,4 +1,5 @@
-// The code in an image adds no store, variable or command to a proposal. What it suggests becomes a question.
+// Turns what an image's source code suggests into questions for the operator. The code never adds a store, a variable
+// or a command to an image's proposal.
 
 import { posix } from 'node:path';
 import { withAskedVariables } from '../asked.ts';
@@ -19,7 +20,7 @@ import { storesOf } from '../stores.ts';
 
 const KEEP = 'If it keeps data in files, name their directory: by VOLUME, or from WORKDIR by --state files:DIRECTORY.';
 
-/** A question about data or a key also calls for a trial before the first deployment. */
+/** Adds the questions. One about data or a key also sets `untried`, which asks for a trial before deploying. */
 export function withQuestions(all: Facts, proposal: Proposal, wishes: Wishes, image: Described): Proposal {
   const facts = reachedBy(all, []);
   const hasServer = proposal.postgres !== undefined || wishes.hasServer === true;
@@ -35,7 +36,7 @@ export function withQuestions(all: Facts, proposal: Proposal, wishes: Wishes, im
     doubts.push({ what: '--state sqlite:FILE is not used: an image keeps whole directories', remedy: KEEP });
   const isReleased = proposal.releaseCommand !== undefined;
   if (!isReleased) doubts.push(...unrunMigration(facts, proposal, settings, image));
-  // A backup before each deployment does not change how the app runs.
+  // Backups before each deployment are proposed without a question, because they do not change how the app runs.
   const hasState = proposal.stores.length > 0 || hasServer;
   const own = hasState && !isReleased && !postgres ? guessMigrations(facts, proposal) : null;
   const backedUp = own && { migrations: own.migrations, guesses: [...proposal.guesses, own.guess] };
@@ -52,7 +53,8 @@ function unkeptPlaces(
 ) {
   const { stores, target } = proposal;
   const inCode = withUploads(facts, storesOf(facts, settings, readVariables(facts), target), []).stores.filter(
-    // A server or a volume probably holds a database whose place is only a guess.
+    // A SQLite file is not reported if the app has a database server, or if it is only a guess and there is a volume.
+    // The data is then probably kept there.
     ({ kind, guess }) => kind === 'files' || !(hasServer || (stores.length > 0 && guess !== undefined)),
   );
   const values = new Map<string, { readonly value: unknown }>([

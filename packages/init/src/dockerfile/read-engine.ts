@@ -19,7 +19,7 @@ export async function readEngine(
 ): Promise<Pick<Facts, 'engine'>> {
   if (compose === undefined && !tracked.some((path) => IMAGE_FILES.test(path))) return {};
   const read = fleet === null ? null : await readTextFile(join(fleet, 'fleet.toml'));
-  // The daemon reports an invalid file.
+  // An invalid fleet.toml is read as empty, because the daemon reports the error.
   const named = valueAt(tomlOrEmpty(read && 'text' in read ? read.text : ''), ['containers', 'socket']);
   const socket = engineSocket(typeof named === 'string' ? named : undefined, variable('XDG_RUNTIME_DIR'));
   const ping = (await ask(socket, '/_ping'))?.resume();
@@ -47,7 +47,7 @@ async function readInfo(socket: string): Promise<EngineInfo | null> {
   return answer?.statusCode === 200 ? (info as EngineInfo | null) : null;
 }
 
-/** The ids that this process may give away. A machine that is a container itself has only some. */
+/** How many user ids this process may assign to containers. A machine that is itself a container has only some. */
 type OwnIds = 'none' | 'some' | 'all';
 
 async function ownIds(): Promise<OwnIds> {
@@ -55,7 +55,7 @@ async function ownIds(): Promise<OwnIds> {
   return (await readFile('/proc/self/uid_map', 'utf8').catch(() => '')).includes(ALL_IDS) ? 'all' : 'some';
 }
 
-/** `undefined` if only the daemon can tell. */
+/** Whether a container's root is mapped to an ordinary user of the machine. `undefined` if only the daemon can tell. */
 export function mapsIdsOf(info: EngineInfo | null, ids: OwnIds): boolean | undefined {
   if (info?.Rootless || info?.SecurityOptions?.includes('name=rootless')) return true;
   if (info === null || ids === 'none') return undefined;

@@ -1,3 +1,5 @@
+// Detects an image whose start command needs root, and explains to the operator what that requires.
+
 import type { Described } from '../declared/described.ts';
 import { SUPERVISOR_FILES } from '../declared/files.ts';
 import { fileBehind } from '../declared/shell.ts';
@@ -6,10 +8,10 @@ import { declaredFact, type Proposal } from '../model.ts';
 
 const OF_ROOT =
   /(?<![\w-])(gosu|su-exec|setpriv|runuser|su|chown|usermod|groupmod) (?!.*\|\| *(?:true|:))|^(\/init)\b/m;
-/** Such a script does without those commands when it is not root. */
+/** A script that checks its user is assumed to skip the commands of `OF_ROOT` when it is not root. */
 const ASKS_WHO = /\bid -u\b|\$\{?E?UID\b|\bwhoami\b/;
 
-/** What in an image's start works only as root; `null` if nothing is known to. */
+/** The name of a command in the image's start that works only as root; `null` if none is known. */
 export function needOfRoot(facts: Facts, { user = 'root' }: Described, start: string): string | null {
   if (!/^(?:root|0)(?::|$)/.test(user)) return null;
   const scripts = [start, ...start.split(' ').map((word) => fileBehind(facts, word)?.text ?? '')]
@@ -20,7 +22,7 @@ export function needOfRoot(facts: Facts, { user = 'root' }: Described, start: st
   return command ?? supervisor ?? (switches && /supervisord/.test(scripts.join()) ? 'supervisord' : null);
 }
 
-/** What `init` says about a start that needs root. It ticks that only if the engine has said that it maps ids. */
+/** What `init` reports about a start that needs root. It is a doubt unless the container engine is known to map ids. */
 export function rootFindings(
   { engine }: Pick<Facts, 'engine'>,
   need: string | null,

@@ -6,7 +6,7 @@ import type { Wishes } from '../model.ts';
 import { findDatabase } from '../postgres/database.ts';
 import type { Framework } from './framework.ts';
 
-/** A release command migrates only a database that Idunn keeps. */
+/** Whether Idunn keeps the app's database. Only then may a release command migrate it. */
 export const keepsDatabase = (facts: Facts, wishes: Wishes): boolean =>
   wishes.hasServer === true || usesSqlite(facts) || findDatabase(facts, wishes) !== null;
 
@@ -18,7 +18,7 @@ export const alembic: Framework = {
   name: 'Alembic',
   language: 'python',
   detect: (facts) => (isTracked(facts, 'alembic.ini') ? 'alembic.ini is there' : null),
-  // An app may run its migrations itself, with settings that alembic.ini lacks.
+  // The command is only suspected, because the app may migrate by itself, with settings that alembic.ini lacks.
   settings: (facts, wishes) =>
     keepsDatabase(facts, wishes)
       ? {

@@ -13,7 +13,7 @@ export const knex: Framework = {
     const migration = facts.tracked.find((path) => /(?:^|\/)migrations\/[^/]+\.[cm]?[jt]s$/.test(path));
     if (migration === undefined || (!wishes.hasServer && findDatabase(facts, wishes) === null)) return {};
     const file = firstTracked(facts, CONFIGS) ?? '';
-    // A file without a connection only serves to write migrations.
+    // A knexfile without a connection can only create migration files, so it gives no release command.
     if (!/\b(?:client|connection|production|require|from)\b/.test(textOf(facts, file) ?? 'client')) return {};
     const argv = ['node', 'node_modules/knex/bin/cli.js', 'migrate:latest', '--knexfile', file, '--env', 'production'];
     return {

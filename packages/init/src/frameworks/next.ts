@@ -17,7 +17,8 @@ export const next: Framework = {
   detect: (facts) => (exportsFiles(facts) ? null : dependsOn(facts, 'next')),
   starts(facts) {
     const script = scriptOf(facts, 'start');
-    // The standalone server lacks the static files until something copies them.
+    // A usual start script is replaced by `next start`. So is the standalone server, which lacks the static files until
+    // something copies them.
     const isUsual = /^[^&;]*\bnext(?: start)?(?: (?:-p|--port)[ =]\S+)?$|^next dev\b|^node \.next\/standalone/;
     if (script !== null && !isUsual.test(script)) return [];
     // Next.js would listen on every address, and a port in the script would win over PORT.
@@ -26,9 +27,9 @@ export const next: Framework = {
   },
   settings: (facts) => ({
     variables: [{ name: 'NEXT_TELEMETRY_DISABLED', value: '1', why: 'Next.js would write and send usage data' }],
-    // The second is how the templates of T3 build without the app's secrets.
+    // SKIP_ENV_VALIDATION lets an app from a T3 template build without its secrets.
     buildVariables: { NEXT_TELEMETRY_DISABLED: '1', SKIP_ENV_VALIDATION: '1' },
-    // Nx infers the build, so its apps have no script.
+    // An Nx app has no build script, because Nx infers the build. Such an app gets a step here.
     steps: scriptOf(facts, 'build') === null ? [buildStep('build', BUILD)] : [],
     // Some versions install TypeScript at startup to read the configuration.
     keepsDevelopmentPackages: firstTracked(facts, CONFIGS)?.endsWith('ts') === true,

@@ -9,7 +9,7 @@ import type { Framework } from './framework.ts';
 
 const CLI = ['node', 'node_modules/prisma/build/index.js'] as const;
 const PROVIDER = /^\s*datasource\s+\w+\s*\{[^}]*?\bprovider\s*=\s*"(\w+)"/m;
-/** In the schema, or since Prisma 7 in prisma.config.ts. */
+/** Matches the database's URL in the schema or, since Prisma 7, in prisma.config.ts. */
 const URL = /^\s*url\s*[=:]\s*(?:(?:env\(|process\.env[.[])["']?(\w+)|["'](file:[^"']+)["'])/m;
 const DIRECT_URL = /^\s*directUrl\s*=\s*env\("(\w+)"/m;
 

@@ -23,7 +23,7 @@ export function withStore(
   if (holder !== undefined) return holder;
   const base =
     store.id || (kind === 'sqlite' ? 'data' : store.path.toLowerCase().replaceAll(/[^a-z0-9]/g, '') || 'files');
-  // A PostgreSQL store is not in this list, and may be added later.
+  // The PostgreSQL store's id is reserved, because that store is not in `stores` and may be added later.
   const isTaken = base === POSTGRES_STORE || stores.some((one) => one.id === base);
   const id = isTaken ? `${base}-${stores.length + 1}` : base;
   const path = stores.some((one) => one.path === store.path) ? `${id}-${store.path}` : store.path;

@@ -20,7 +20,10 @@ const OTHER_LANGUAGES = [
   ['Clojure', /^(?:deps\.edn|project\.clj)$/],
 ] as const;
 
-/** The proposal for the one server app in a subfolder, unless `here`, that for the top, is the better one. */
+/**
+ * Looks for a single server app in a subfolder, and proposes that. Returns `here`, the proposal for the top folder, if
+ * no subfolder is a better fit.
+ */
 export function inAppFolder(
   facts: Facts,
   here: Answer<AnyProposal>,
@@ -42,7 +45,7 @@ export function inAppFolder(
   const { platform } = deploymentOf(facts);
   const isBuilt = (folder: string): boolean =>
     platform?.build !== undefined && image?.context === '.' && isWithin(image.path, folder);
-  // It has an image of its own, and that of the app does not name it.
+  // A folder is a sidecar if it has its own Dockerfile, and the app's Dockerfile does not mention it.
   const isSidecar = (folder: string): boolean =>
     image?.path === 'Dockerfile' && isTracked(facts, `${folder}/Dockerfile`) && !image.text.includes(basename(folder));
   const isDjango = (folder: string): boolean =>
@@ -76,19 +79,22 @@ export function inAppFolder(
 }
 
 function foldersOf(facts: Facts): readonly string[] {
-  // Another framework's manage.py is a module of a package, which is imported from the folder above.
+  // A manage.py inside a package that does not mention Django is just a module, so its folder is not an app.
   const isModule = (path: string): boolean =>
     isTracked(facts, path.replace(/manage\.py$/, '__init__.py')) && /^(?![^]*django)/i.test(textOf(facts, path) ?? '');
   const tracked = facts.tracked.filter((path) => !path.endsWith('/manage.py') || !isModule(path));
   const manifests = new Set(['Procfile', 'manage.py', ...STACKS.flatMap((one) => one.manifests)]);
   const files = tracked.filter((path) => path.includes('/') && manifests.has(basename(path)) && !CHORES.test(path));
   const folders = [...new Set(files.map((path) => posix.dirname(path)))].slice(0, MAX_FOLDERS);
-  // The packages may be listed one level above Django's project.
+  // The folder above a Django project may list that project's packages, so it is not a second app.
   const projects = folders.filter((one) => tracked.includes(`${one}/manage.py`));
   return folders.filter((one) => !projects.some((project) => posix.dirname(project) === one));
 }
 
-/** A file or a `main` alone makes a library, except in a folder such as `server/` at the top. */
+/**
+ * Whether a folder holds a server. A likely file name or a package's `main` may belong to a library, so those count
+ * only in a folder such as `server/`.
+ */
 function isServer(app: Facts, folder: string): boolean {
   const found = findStart(app, []);
   if (!found.ok) return false;

@@ -16,8 +16,8 @@ const HEROKU = 'heroku-postbuild';
 const REMOVE = "fs.rmSync('node_modules', { recursive: true, force: true })";
 
 /**
- * Builds the CSS and JavaScript that a server embeds, collects or serves, if no Dockerfile does. That comes before the
- * server's own build. An image that needs nothing of the package.json beside the server shows that this is only a tool.
+ * The steps that build a server's CSS and JavaScript, if no Dockerfile does. They run before the server's own build. If
+ * the app's image is built without the package.json beside the server, that file is taken to be only tooling.
  */
 export function assetsOf(facts: Facts, language: Language | null, hasImage: boolean): Assets {
   const { folder: app = '.', facts: top = facts } = facts.outer ?? {};
@@ -25,7 +25,7 @@ export function assetsOf(facts: Facts, language: Language | null, hasImage: bool
   if (language === null || language === 'ruby' || evidence(facts.texts, byPlugin) !== null) return NONE;
   const named = top.tracked.filter((path) => FRONT_END.test(path) && !CHORES.test(path)).map(posix.dirname);
   const built = (facts.workspace?.needed ?? []).map(({ path }) => posix.join(app, path));
-  // A script at the top only calls that of the front end's own folder.
+  // A front end's own folder is preferred, because a build script at the top only calls the one there.
   const beside = language === 'node' || hasImage ? [] : [app, '.'];
   const forHeroku = beside.filter((one) => scriptOf(factsIn(top, one), HEROKU) !== null);
   const folder = [...forHeroku, ...named.toSorted((a, b) => a.length - b.length), ...beside].find(
@@ -56,7 +56,7 @@ export function assetsOf(facts: Facts, language: Language | null, hasImage: bool
   };
 }
 
-/** A script that writes outside its package puts the output where the server wants it. */
+/** Chooses the build script. One that writes outside its package wins, as it puts the output where the server looks. */
 function buildScript(front: Facts): string | null {
   const scripts = Object.keys(manifestOf(front)?.scripts ?? {});
   const outward = scripts.find((name) => /\bbuild\b.*--out-?dir[= ]\.\.\//i.test(scriptOf(front, name) ?? ''));

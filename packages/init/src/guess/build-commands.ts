@@ -11,7 +11,7 @@ const BUILDS =
 /** Removes the build commands from a start line, because a release is read-only when it starts. */
 export function withoutBuilds(line: string): { readonly line: string; readonly builds: readonly BuildCommand[] } {
   const builds: BuildCommand[] = [];
-  // Later commands depend on the shell state that these leave.
+  // A line with `cd`, `export` or `source` stays whole, because its later commands depend on that shell state.
   if (/(?:^|[;&]\s*)(?:cd|export|source|\.)\s/.test(line)) return { line, builds };
   const rest = line.replace(/;$/, '').replaceAll(LEADING, (whole, command: string, after: string) => {
     if (!BUILDS.test(command)) return whole;

@@ -13,7 +13,7 @@ import { delegated } from './unwrap.ts';
 
 export const delegationOf = (top: Facts) => delegated(top, declaredOf(top).start?.value ?? 'npm start');
 
-/** The start that the app's deployment files declare, as far as it holds outside their platform. */
+/** The start command that the deployment files declare, if it also works outside their platform. */
 export function declaredStarts(facts: Facts): readonly StartCandidate[] {
   const sent = facts.outer && delegationOf(facts.outer.facts);
   const member = sent && sent.folder === facts.outer?.folder && startedByLine(facts, sent.line, 'package.json');
@@ -25,21 +25,22 @@ export function declaredStarts(facts: Facts): readonly StartCandidate[] {
   if (started === null && webEntry(facts)?.name !== 'web') return [];
   const because = `Procfile says "${webEntry(facts)?.name}: ${line}"`;
   if (where === 'Procfile') return [{ started: started ?? unfollowed(line), because }];
-  // A script that was not followed to its end prepares a container.
+  // A line that still has unknown parts or scripts is taken to prepare a container, so it is not used.
   if (isUnknown(line) || entryOf(facts, line).scripts.length > 0) return [];
-  // The stack and the framework know more about the start script. A jar is renamed on its way into an image.
+  // Leave `npm start` and the like to the stack and the framework, which know more. Java is left to them too, because a
+  // jar is renamed when it is copied into an image.
   if (!started?.language || started.language === 'java' || /^\w+(?: run)? start$/.test(line)) return [];
-  // A program such as nginx, and a file at an absolute path, came with the image.
+  // The line is not used if it needs something that only the image has, such as nginx or an absolute path.
   const isInstalled = started.brought === null || /\b(?:np[mx]|pnpm|yarn|bun) /.test(line);
   return isInstalled && !/[ =]\/(?!dev\/|tmp\b)/.test(line) ? [{ started, because: `${where} starts ${line}` }] : [];
 }
 
-/** Names the declared start, if `started` is not what that leads to. */
+/** A sentence saying that the declared start is not followed. `null` if there is none, or `started` matches it. */
 export function passedOver(facts: Facts, started: Started): string | null {
   const { start } = declaredOf(facts);
   if (start === null) return null;
   const { value: line, where } = start;
-  // A compiled program is renamed on its way into an image.
+  // A compiled program is renamed when it is copied into an image, so a different name means nothing.
   const isCompiled = started.language === 'java' || started.service.interpreter === null;
   if (isCompiled && /^(?:java .*-jar )?\S+(?<!\.sh)$/.test(line)) return null;
   const own = startedByLine(facts, line, where);
@@ -51,7 +52,7 @@ export function passedOver(facts: Facts, started: Started): string | null {
   return isSame ? null : `${where} declares another start, which is not followed: ${line}`;
 }
 
-/** A script that only migrates and then starts the server is taken as that one line, so the server gets its address. */
+/** Inlines a script that only migrates and then starts the server, so that the server can be given its address. */
 function unwrapped(facts: Facts, line: string): string {
   const entry = entryOf(facts, line);
   const lines = entry.scripts.flatMap(linesOf).filter((one) => !/^set -\w+$/.test(one));

@@ -19,7 +19,7 @@ const CAPABILITY = /name:\s*["']([\w./-]+)["'],\s*schema:\s*["']([\w./-]+)["']/g
 export const embedsWorkload = (facts: Facts): string | null =>
   evidence(sources(facts), /["'](?:@idunn\/workload|#workload)["']/)?.where ?? null;
 
-/** Such a program has no lenient health check, so it needs a path. */
+/** The health path of a program that embeds the SDK. It needs one, because it has no lenient health check. */
 export const sdkHealthPath = (facts: Facts): string =>
   evidence(sources(facts), /["'`](?:GET )?(\/healthz?)["'`]/)?.match[1] ?? '/';
 

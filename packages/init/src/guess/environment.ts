@@ -44,7 +44,7 @@ const SETTINGS_CLASS = /^class \w+\(.*BaseSettings.*\):\r?\n((?:[ \t].*\n|\r?\n)
 const FIELD =
   /^ {4}(\w+): ([^=\n#]+)(=\s*(?:(?:(?:Field|SecretStr|\w+(?:Dsn|Url))\((?:default=)?)?f?["']([^"'\n]*))?)?/gm;
 
-/** The tag of a field in Go that must have a value. A struct may get a prefix, and then the name is not whole. */
+/** Matches the tag of a required field in Go. Files that use a prefix are skipped, as the name is incomplete there. */
 const REQUIRED_TAG = /\benv:"([A-Z]\w+),(?:required|notEmpty)"(?!.*[dD]efault)/g;
 
 /** Every environment variable that the sources read, once each, with its first location. */
@@ -59,7 +59,7 @@ export function readVariables(facts: Facts, withScripts = true): readonly ReadVa
       const later = purposeOf(name) === 'state-url' && !written ? SQLITE_DEFAULT.exec(text.slice(index)) : null;
       const fallback = known?.fallback ?? later?.[1] ?? written;
       const line = text.slice(text.lastIndexOf('\n', index) + 1).split('\n', 1)[0] ?? '';
-      // In Ruby, a lower-case `env` is the request.
+      // Skip comments, and Ruby's lower-case `env`, which is the request and not the environment.
       if (/^\s*(?:#|\/\/)/.test(line) || (path.endsWith('.rb') && text.startsWith('env[', index))) return;
       const purpose = shownPurpose(name.toUpperCase().replace(own, ''), fallback, line);
       found.set(name, {
@@ -95,7 +95,10 @@ export function readVariables(facts: Facts, withScripts = true): readonly ReadVa
   return [...found.values()].filter(({ name }) => !/^(?:IDUNN|TEST(?:ING)?)_/.test(name));
 }
 
-/** Python fails on a variable that it reads without a default, and under no condition, while it loads a module. */
+/**
+ * A variable is `required` if a Python module reads it while loading, without a default or a condition. It is
+ * `conditional` under a top-level `if`, and otherwise its need is unknown.
+ */
 function needInPython(name: string, text: string, index: number): ReadVariable['need'] {
   const start = [...text.slice(0, index + 1).matchAll(/^\w/gm)].at(-1)?.index ?? 0;
   const statement = text.slice(start, index) + text.slice(index).split('\n', 1)[0];

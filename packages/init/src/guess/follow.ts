@@ -83,7 +83,7 @@ const binary = (path: string, args: readonly string[]): Started => ({
 /** The directory where npm links the programs of dependencies. They are Node scripts. */
 const LINKS = 'node_modules/.bin/';
 
-/** Commands of the shell and of every server, which no package brings. A line that ends in one runs as it is. */
+/** Shell builtins and system tools, which no npm package provides. A line that ends in one is run unchanged. */
 const OF_THE_SYSTEM: ReadonlySet<string> = new Set(
   (
     ': . [ cd echo eval exit export false kill printf pwd set test trap true unset wait awk cat chmod cp curl date ' +
@@ -91,7 +91,7 @@ const OF_THE_SYSTEM: ReadonlySet<string> = new Set(
   ).split(' '),
 );
 
-/** The names of a package's programs are not known before it is installed. */
+/** Any dependency may provide the program, because a package's programs are unknown until it is installed. */
 function mayComeFromNpm(facts: Facts, program: string): boolean {
   const { dependencies = {}, devDependencies = {} } = manifestOf(facts) ?? {};
   return Object.keys(dependencies).length > 0 || Object.hasOwn(devDependencies, program);

@@ -1,3 +1,5 @@
+// Adapts the arguments of a Dockerfile's commands to build steps that run without a container.
+
 import { posix } from 'node:path';
 import { holdsInBuild } from '../declared/image-variables.ts';
 import type { BuildStep } from '../model.ts';
@@ -8,7 +10,10 @@ export const FOR_SERVING = / --(?:omit[= ]dev|only=prod\w*|prod(?:uction)?(?:=tr
 const TOLERATES = /^--(?:legacy-peer-deps|force|ignore-engines)$/;
 const PYTHON_TOOL = /^(?:django-admin|flask|pybabel|mkdocs|sphinx-build)$/;
 
-/** The stack's install, but no stricter than the declared one, and with the packages that a build needs. */
+/**
+ * Relaxes the stack's install step to be no stricter than the Dockerfile's. If a build follows, development packages
+ * are installed too.
+ */
 export function asTolerant(
   { argv: [program, ...own], ...step }: BuildStep,
   { argv }: ImageCommand,
@@ -21,14 +26,17 @@ export function asTolerant(
   return { ...step, argv: [program, ...new Set([...words, ...argv.filter((word) => TOLERATES.test(word))])] };
 }
 
-/** A step has no variables of its own, and finds only allowed programs. A shell gives it both. */
+/**
+ * The argv of the step for a command. A step has no variables of its own and finds only allowed programs, so a command
+ * that needs more is wrapped in a shell.
+ */
 export function argvOf(
   { argv: [first = '', ...words], variables, mayFail }: ImageCommand,
   programs: readonly string[],
   tools: readonly string[] = [],
 ): BuildStep['argv'] {
   const name = posix.basename(first);
-  // The first line of a Python script may name an interpreter that is not there.
+  // A Python script is run through python3, because its shebang may name an interpreter that is missing.
   const script = PYTHON_TOOL.test(name) ? [`${programs[0]}/${name}`] : name === 'manage.py' ? [first] : [];
   const isPython = script.length > 0 || name.startsWith('python');
   const argv: BuildStep['argv'] = [isPython ? 'python3' : first, ...script, ...words];
@@ -36,7 +44,7 @@ export function argvOf(
     ([one, value]) => holdsInBuild(one) && !/^(?:file:|\w+:\/\/)?\/|\$/.test(value),
   );
   const isAllowed = /^(?:npm|pnpm|yarn|bun|node|go|python3|mvn|gradle|make|sh|bash)$/.test(argv[0]);
-  // In an image, every command finds the programs that were installed. npm and its like add their own.
+  // Installed programs go on the PATH, as in an image. npm and similar tools add node_modules/.bin themselves.
   const installed = programs.filter((one) => !isAllowed || !one.endsWith('node_modules/.bin'));
   const own = /^(?:tsc|vite|webpack|ng|gulp|tailwindcss)$|\//.test(argv[0])
     ? ['node_modules/.bin', ...programs]
@@ -69,7 +77,7 @@ export function withFlags(own: readonly string[], { argv, isPlain }: ImageComman
     const flags = argv.flatMap((word, at) =>
       /^--?(?:tags|ldflags|gcflags|mod|buildvcs)\b/.test(word) ? argv.slice(at, at + (word.includes('=') ? 1 : 2)) : [],
     );
-    // Static linking needs libraries that only the image has.
+    // The flags are dropped if they ask for static linking, which needs libraries that only the image has.
     return flags.length === 0 || /extldflags|linkmode/.test(flags.join())
       ? own
       : [...own.slice(0, 3), ...flags, ...own.slice(-3)];

@@ -1,3 +1,5 @@
+// Classifies the commands of a Dockerfile's RUN lines, to decide which of them become build steps.
+
 import { posix } from 'node:path';
 import type { ImageAction } from '../declared/image-build.ts';
 import { commandsOf } from '../declared/run-line.ts';
@@ -40,7 +42,7 @@ export const classified = (facts: Facts, actions: readonly ImageAction[]): reado
       : action,
   );
 
-/** The packages of a global install. Idunn installs the package tools themselves. */
+/** The packages that a global install names, without package managers, which Idunn installs itself. */
 export const toolsIn = (argv: readonly string[]): readonly string[] =>
   argv.filter((word) => /^(?!(?:npm|pnpm|yarn|bun|corepack|i|install|global|add)(?:@|$))[@a-z][^:]*$/.test(word));
 
@@ -60,16 +62,19 @@ function purposeOfCommand(facts: Facts, { argv, cwd, isPlain, text }: ImageComma
   if (purpose === 'tools') return toolsIn(argv).length === 0 ? 'none' : isPlain ? purpose : 'unknown';
   if (purpose === 'system' || purpose === 'compile') return purpose;
   if (purpose === 'arrange' && isOutside) return 'none';
-  // The stack compiles the program itself, and needs no static libraries for it.
+  // A script that only runs `go build` is left out: the stack compiles the program, without static libraries.
   const code = isScript ? (textOf(facts, posix.join(cwd ?? '/', script)) ?? '') : '';
   if (/\bgo build\b/.test(code) && !/\b(?:np[mx]|pnpm|yarn|bun|make|cp|go (?:generate|run)) /.test(code))
     return 'unknown';
-  // A script that installs needs the image's own system.
+  // An install script is left out too, because it needs the image's operating system.
   if (isOutside || !isPlain || (isScript && /install|setup|deps/.test(script))) return 'unknown';
   return purpose as keyof typeof PURPOSES;
 }
 
-/** Removes what finds a program or a folder. Plain targets of `make` are written out, as a server may lack it. */
+/**
+ * Removes wrappers such as `uv run`, and turns options such as `-C` into a working directory. Simple targets of `make`
+ * are replaced by their commands, because the server may lack make.
+ */
 function unwrapped(facts: Facts, command: ImageCommand, depth = 0): readonly ImageCommand[] {
   const [program, ...words] = command.argv;
   if (/(?:^|\/)(?:uv|poetry|pipenv)$/.test(program ?? '') && words[0] === 'run')

@@ -15,7 +15,7 @@ import { type ClassifiedCommand, classified, type ImageCommand } from './image-c
 import { commandsFor, isProgram, translated } from './image-translation.ts';
 import { factsIn, stepIn } from './subfolder.ts';
 
-/** A bundler writes the value of such a variable into the pages. */
+/** Matches a localhost address in a variable that a bundler writes into the pages. */
 const LOCAL_IN_PAGES = /\b(?:\w*PUBLIC|VITE|REACT_APP|VUE_APP)_\w+=['"]?\w+:\/\/(?:localhost|127\.0\.0\.1)\b[^\s;]*/g;
 
 /** How many commands or packages a doubt names. */
@@ -49,7 +49,7 @@ export function imageSteps(
   const isScripted = commandsFor(actions, 'build').length > 0 && commandsFor(actions, 'compile').length === 0;
   const made = copied.filter((path) => isScripted && !top.tracked.some((one) => isWithin(one, path))).map(here);
   const build = { top, app, here, language, actions, usual: usual.map((step) => orMade(facts, step, made)), programs };
-  // Rails builds its own assets, so it only needs their packages, and the files that are renamed.
+  // Rails builds its own assets, so only package installs and file copies are taken from the Dockerfile.
   const isForRuby = (one: (typeof actions)[number]): boolean =>
     'argv' in one ? /^(?:unknown|install)$/.test(one.purpose) || one.argv[0] === 'cp' : isTracked(top, one.from);
   const carried = language === 'rust' ? [] : actions.filter((one) => language !== 'ruby' || isForRuby(one));
@@ -57,7 +57,7 @@ export function imageSteps(
   const added = steps.filter(({ id }) => !usual.some((one) => one.id === id)).length;
   const factsOf = (cwd: string): Facts => factsIn(top, posix.join(app, cwd));
   const installs = fronts.map((cwd) => npmSteps(factsOf(cwd), 'output'));
-  // Any other packages may be the server's own.
+  // For a Node server, only folders named like a front end are pruned. The server may need any other packages.
   const spare = fronts.filter((cwd) => language !== 'node' || FRONT_END.test(`${posix.basename(cwd)}/package.json`));
   const pruned = spare.flatMap((cwd, at) =>
     pruneStep(facts, language, factsOf(cwd)).map((step) => stepIn(cwd, { ...step, id: `prune-${at + 1}` })),
@@ -74,7 +74,7 @@ export function imageSteps(
   const local = steps.flatMap(({ argv }) => argv.join(' ').match(LOCAL_IN_PAGES) ?? []);
   return {
     steps: [...steps, ...pruned],
-    /** Whether it shows the whole build. Otherwise it may expect a front end that was built before. */
+    /** Whether the Dockerfile builds the front end. If not, it may expect one that was built beforehand. */
     buildsFrontEnd:
       fronts.length > 0 || commandsFor(actions, 'build').some(({ argv }) => !/^(?:go|make)$/.test(argv[0] ?? '')),
     variables: variables.map((one) => ({ ...one, why: `where the build puts what ${file.path} copies there` })),

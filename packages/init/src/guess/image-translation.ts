@@ -8,14 +8,14 @@ import { argvOf, asTolerant, FOR_SERVING, isSameBuild, withFlags } from './image
 import { type ClassifiedCommand, type ImageCopy, toolsIn } from './image-commands.ts';
 import { quotedWord } from './shell-line.ts';
 
-/** Takes what the image installs globally with npm. */
+/** The folder for the packages that the image installs globally with npm. */
 const TOOLS = '.tools';
 
 interface ImageBuild {
   /** The facts of the repository's top, where the paths of the actions begin. */
   readonly top: Facts;
   readonly app: string;
-  /** Makes such a path relative to the app's directory. */
+  /** Converts a path from the repository's top into one relative to the app's directory. */
   readonly here: (path: string) => string;
   readonly language: Language;
   readonly actions: readonly (ClassifiedCommand | ImageCopy)[];
@@ -26,7 +26,7 @@ interface ImageBuild {
 
 interface Translation extends ImageBuild {
   readonly steps: BuildStep[];
-  /** The stack's steps that have no place yet. */
+  /** The stack's steps that have not been moved to `steps` yet. */
   readonly pending: BuildStep[];
   /** The directories where packages were installed, apart from the server's own. */
   readonly fronts: Set<string>;
@@ -35,7 +35,7 @@ interface Translation extends ImageBuild {
 export const commandsFor = (actions: ImageBuild['actions'], ...purposes: readonly ClassifiedCommand['purpose'][]) =>
   actions.filter((one) => 'argv' in one).filter(({ purpose }) => purposes.includes(purpose));
 
-/** The stack puts the compiled program where the recipe expects it. */
+/** Whether the path is the compiled program. That needs no copy, as the stack puts it where the recipe expects it. */
 export function isProgram({ top, actions }: ImageBuild, path: string): boolean {
   const words = commandsFor(actions, 'compile').flatMap(({ argv }) => argv.map((word) => posix.basename(word)));
   const isOutput = /(?:^|\/)(?:target|bin|libs)(?:\/|$)/.test(path) || words.includes(posix.basename(path));
@@ -61,7 +61,7 @@ function add({ steps }: Translation, name: string, argv: BuildStep['argv'], cwd 
   steps.push(buildStep(`${name}-${steps.length + 1}`, argv, { cwd }));
 }
 
-/** Places the stack's steps up to the first that matches, or else all. */
+/** Moves the pending steps before the first match to `steps`. Moves all of them if none matches. */
 function placeUpTo({ steps, pending }: Translation, isNext: (step: BuildStep) => boolean): void {
   const at = pending.findIndex(isNext);
   steps.push(...pending.splice(0, at === -1 ? pending.length : at));
@@ -74,14 +74,14 @@ const covers = (own: BuildStep | undefined, cwd: string): boolean => own !== und
 
 function copy(state: Translation, one: ImageCopy, at: number): void {
   const { here, language, pending, usual, actions } = state;
-  // A jar is sealed alone, and a copy of the whole into a part of it would never end.
+  // Skip a copy after Java's build, because only the jar is sealed. Also skip a copy of a directory into itself.
   const isUseless = (language === 'java' && pending.length < usual.length) || one.to.startsWith(`${one.from}/`);
   if (isUseless || isProgram(state, one.from) || /(?:\.md|LICEN[CS]E)$/.test(one.from)) return;
   const [from, to] = [quotedWord(here(one.from)), quotedWord(here(one.to))];
   const folder = one.isFile ? quotedWord(posix.dirname(here(one.to))) : to;
   const paths = one.from.includes('*') ? `${here(one.from)} ${folder}` : `${from}${one.isFile ? '' : '/.'} ${to}`;
   const line = `${folder === '.' ? '' : `mkdir -p ${folder} && `}cp -R ${paths}`;
-  // A command that is not carried over may have made the source.
+  // The copy is allowed to fail if its source may come from a command that was left out.
   const mayLack = commandsFor(actions.slice(0, at), 'unknown').some(({ stage }) => stage !== one.stage);
   add(state, 'copy', ['sh', '-c', mayLack ? `${line} || true` : line]);
 }
@@ -98,13 +98,13 @@ function install(state: Translation, one: ClassifiedCommand): void {
   }
   const argv = argvOf(one, []);
   const isRepeated = steps.some((step) => step.cwd === cwd && step.argv.join() === argv.join());
-  // One folder stands for every stage here, so a later install must not remove what a build needs.
+  // All stages share one folder here, so a later production install is skipped: it would remove what a build needs.
   const removes = fronts.has(cwd) && FOR_SERVING.test(one.argv.join(' '));
   if (!isRepeated && !removes) add(state, 'install', argv, cwd);
   fronts.add(cwd);
 }
 
-/** The stack has the same command, which gets this place and these flags. */
+/** Puts the stack's equivalent step in this command's place, with this command's flags. */
 function replaceBuild(state: Translation, one: ClassifiedCommand): void {
   const step = state.pending.find(({ id, argv }) => /^(?:build|assets)\b/.test(id) && isSameBuild(argv, one));
   if (step === undefined) return;
@@ -117,7 +117,7 @@ function run(state: Translation, one: ClassifiedCommand): void {
   const { language, pending, fronts, programs } = state;
   const [own, cwd] = [ownInstall(state), state.here(one.cwd ?? '.')];
   const isOfServer = !fronts.has(cwd) && (own !== undefined || (language === 'python' && cwd === '.'));
-  // A build at the top of a workspace sees to its packages itself.
+  // A build at the top of a workspace also builds its packages, so their separate steps are dropped.
   if (own?.cwd === cwd && cwd !== '.' && /^\S+ (?:run )?(?:turbo (?:run )?)?build(?: |$)/.test(one.argv.join(' ')))
     pending.splice(0, Infinity, ...pending.filter(({ id }) => !id.startsWith('build-package-')));
   if (one.purpose === 'python' || isOfServer) placeUpTo(state, ({ id }) => /^(?:build|assets|test|prune)$/.test(id));
@@ -135,7 +135,7 @@ function arrange(state: Translation, one: ClassifiedCommand, at: number): void {
   const inStage = (actions: ImageBuild['actions']) => actions.filter(({ stage }) => stage === one.stage);
   const later = commandsFor(inStage(state.actions.slice(at + 1)), 'build', 'python', 'arrange');
   const makesDirectory = ({ argv }: ClassifiedCommand): boolean => argv[0] === 'mkdir';
-  // An empty directory at the end is one for data.
+  // A mkdir that nothing follows creates a directory for data, so it needs no step.
   if ([one, ...later].every(makesDirectory)) return;
   const argv = makesDirectory(one) ? [...new Set(['mkdir', '-p', ...one.argv])] : one.argv;
   const mayFail = one.mayFail || commandsFor(inStage(state.actions.slice(0, at)), 'unknown').length > 0;

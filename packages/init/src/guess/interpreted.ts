@@ -37,7 +37,7 @@ export function interpreted(facts: Facts, program: string, words: readonly strin
   return path === null ? null : { ...common, service: { artifact: 'app', path, interpreter, ...flags } };
 }
 
-/** A sealed release has nothing to watch, and no env file that is not committed. */
+/** Whether to drop a Node option. A sealed release has no changes to watch, and no uncommitted env file. */
 function isForDevelopment(facts: Facts, word: string): boolean {
   const file = /^--env-file=(.+)/.exec(word)?.[1];
   return file === undefined ? /^--(?:watch|hot)$/.test(word) : !isTracked(facts, relative(file));

@@ -73,7 +73,7 @@ export function launched(
       (isSuspected === true ? suspicion : declaredFact)(said(service), because),
       ...assets.guesses,
       ...(image?.guesses ?? []),
-      // The Dockerfile's commands may have replaced a step.
+      // Drop the guesses about steps that the Dockerfile's commands have replaced.
       ...built.guesses.filter(({ step }) => step === undefined || usual.some(({ id }) => id === step)),
       ...moved.guesses,
       ...settings.guesses,
@@ -86,13 +86,13 @@ export function launched(
   };
 }
 
-/** A build that loads the app finds its required variables set, and so needs no secret. */
+/** Placeholders for the required variables, so that a build can load the app without its real secrets. */
 function placeholders(facts: Facts, { postgres, generatedSecrets }: MergedSettings): Record<string, string> {
   const required = declaredOf(facts).variables.filter((one) => one.isRequired || one.isGenerated);
   const names = [...required, ...(postgres?.variables ?? [])].map(({ name }) => name);
   return Object.fromEntries(
     [...names, ...generatedSecrets]
-      // A bundler would write these into the pages.
+      // Public variables get no placeholder, because a bundler would write it into the pages.
       .filter((name) => !/PUBLIC_|^(?:VITE|REACT_APP|VUE_APP)_/.test(name))
       .map((name) => [name, standInFor(name).inBuild]),
   );

@@ -1,8 +1,8 @@
 import type { ProposedProcess } from '../model.ts';
 
-/** What may stand before a tool, and the directories of its file. A wrapper of the app's own may not. */
+/** Matches a known launcher and directories before a tool's name. The app's own wrapper scripts do not match. */
 const LAUNCHER = /^(?:(?:python[\d.]*(?: -m)?|-m|node|npx|ruby|uv run|poetry run|bundle exec) )*(?:\S*?\/)??/;
-/** Each applies the migrations that its table lacks, and does nothing else. */
+/** Commands that apply pending migrations and do nothing else. */
 const MIGRATORS = [
   /manage\.py migrate(?: --no-?input)?/,
   /(?:rails|rake) db:(?:prepare|migrate)/,
@@ -14,8 +14,8 @@ const MIGRATORS = [
 ].map(({ source }) => new RegExp(`${LAUNCHER.source}${source}$`));
 
 /**
- * Whether a release command is a migration tool alone. Then what it does to a copy, it would do to the live data. A
- * script or an entrypoint may also clear a cache or load rows that depend on the time.
+ * Whether a release command runs only a migration tool. If so, its effect on a copy predicts its effect on the live
+ * data. A script or an entrypoint gives no such assurance: it may clear a cache, or load rows that depend on the time.
  */
 export function onlyMigrates({ program, args, usesEntrypoint }: Omit<ProposedProcess, 'id'>): boolean {
   const words = [...(program.interpreterArgs ?? []), program.module ?? program.path ?? '', ...args];

@@ -23,7 +23,7 @@ function commandOf(facts: Facts, { value, where }: Stated<string>): Started {
   return started === null || started.variables.length > 0 ? wholeShellLine(value, where) : started;
 }
 
-/** Only a Procfile can be quoted. The other commands were put together from several lines or files. */
+/** Says where a command comes from. Only a Procfile is quoted, as other commands are assembled from several places. */
 export function says(name: string, { value, where }: Stated<string>): string {
   if (where === 'package.json') return `package.json has the script ${value.split(' ').at(-1)}`;
   return where === 'Procfile' ? `Procfile says "${name}: ${value}"` : `${where} leads to ${value}`;

@@ -10,7 +10,7 @@ export const procfileOf = (facts: Facts): readonly { readonly name: string; read
     .filter(([line]) => line.length <= COMMAND_CHARACTERS)
     .map(([, name = '', rest = '']) => ({ name, command: rest.trim() }));
 
-/** The entry of the server. Only a platform insists on the name `web`. */
+/** The Procfile's entry for the server. Only hosting platforms require the name `web`, so other names are tried too. */
 export function webEntry(facts: Facts): ReturnType<typeof procfileOf>[number] | undefined {
   const all = procfileOf(facts);
   const others = all.some(({ command }) => watches(command)) ? [] : all;

@@ -38,7 +38,7 @@ function develops(facts: Facts, line: string, depth = 0): boolean {
 
 const FIXED_PORT = /(?<=(?:^|\s)(?:-p|--port)[\s=]|(?:^|[\s=])(?:0\.0\.0\.0|127\.0\.0\.1|\[::\])?:)\d{2,5}(?=\s|$)/g;
 
-/** Two builds run side by side, each on a private port behind the route. */
+/** Replaces a fixed address in the command with Idunn's, because two builds run side by side on private ports. */
 export function onOwnPort(started: Started): Started {
   const { service, args, variables } = started;
   const own = args

@@ -31,13 +31,13 @@ const JS_ENDINGS = ['', '/index'].flatMap((name) =>
 );
 
 /**
- * Narrows `sources` to the code that these commands reach through imports. If they start a framework's program or a
- * build's output, or load a whole directory, all code counts that does not lie aside.
+ * Narrows `sources` to the code that these commands reach through imports. Imports cannot be followed from a
+ * framework's program, a build's output, or code that loads a whole directory. Then all code outside `ASIDE` counts.
  */
 export function reachedBy(facts: Facts, commands: readonly Started[]): Facts {
   const all = new Map(sources(facts).map((one) => [one.path, one]));
   const language = commands[0]?.language ?? null;
-  // An image without Python does not run the maintainers' scripts in it.
+  // If the image has no Python, the repository's Python files are maintainers' scripts, and do not count.
   const hasPython =
     commands.length > 0 || facts.texts.some(({ path, text }) => DOCKERFILES.test(path) && PYTHON.test(text));
   const isRun = (path: string) => (language ? FILES[language].test(path) : hasPython || !FILES.python.test(path));
@@ -61,10 +61,10 @@ export function reachedBy(facts: Facts, commands: readonly Started[]): Facts {
   follow([...(named[0] ?? []), ...mains.map(({ path }) => path)]);
   const code = [...reached].flatMap((path) => (/\.(?:[cm]?[jt]sx?|py|go)$/.test(path) ? (all.get(path) ?? []) : []));
   const isFollowed = code.length > 0 && !code.some(({ text }) => LOADS_BUILD.test(text) || loadsDirectory(text));
-  // The packages of a workspace are imported by their names.
+  // Sibling packages of a workspace always count, because they are imported by name and not by path.
   const further = usual.filter(({ path }) => !isFollowed || LOADED.test(path) || path.startsWith('../'));
   follow([...named.flat(), ...further.map(({ path }) => path)]);
-  // Its lines stay, empty, so that the others keep their numbers.
+  // Settings classes for tests are blanked instead of removed, so that line numbers stay right.
   const texts = facts.texts.map(({ path, text }) => ({
     path,
     text: path.endsWith('.py') ? text.replaceAll(FOR_TESTS, (all) => all.replaceAll(/.+/g, '')) : text,
@@ -79,13 +79,13 @@ const loadsDirectory = (text: string): boolean =>
 const namedIn = (line: string, cwd: string): readonly string[] =>
   line.split(/[\s"'=;:]+/).flatMap((word) => [...jsFiles(posix.join(cwd, word)), ...pythonFiles([cwd, 'src'], word)]);
 
-/** TypeScript imports a file by the name of its output. */
+/** The files that an import may mean. TypeScript imports `a.ts` as `a.js`, so other extensions are tried too. */
 const jsFiles = (path: string): readonly string[] => [
   path,
   ...JS_ENDINGS.map((ending) => posix.normalize(path.replace(/\.[cm]?js$/, '') + ending)),
 ];
 
-/** Importing a module also runs each package above it. */
+/** The files that importing a Python module may run, including those of each package above it. */
 const pythonFiles = (roots: readonly string[], module: string): readonly string[] =>
   module
     .split('.')

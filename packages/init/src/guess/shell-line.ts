@@ -51,7 +51,7 @@ export function shellLine(facts: Facts, command: string, file: string, follow: F
       .replaceAll(MASK, (_, flags, one) => (flags === undefined ? `"${variables[one]}"` : `${variables[flags]}`))
       .replaceAll(/\{(port|host)\}/g, (_, name) => (name === 'port' ? '"$PORT"' : `"\${HOST:-127.0.0.1}"`));
   const own = inner.variables.map(([name, value]) => `${name}=${shown(value)} `).join('');
-  // The build gives a compiled program another path, wherever the line names it.
+  // The build puts a compiled program at another path, so the earlier commands of the line need that path too.
   const earlier = before.replaceAll(/(?<=^|&& *|; *)[\w./-]+/g, (program) => {
     const built = follow({ argv: [program], variables: [] });
     return built?.language && built.service.interpreter === null ? `./${built.service.path}` : program;
@@ -64,7 +64,7 @@ export function shellLine(facts: Facts, command: string, file: string, follow: F
   return { ...inner, service: { ...shell(script, file), becomes: turnsInto }, args: [], variables: [] };
 }
 
-/** The start without a first command that is the release command. */
+/** Removes the first command of the start line if it is the release command. */
 export function withoutCommand(started: Started, release: Started): Started {
   const [flag, line = ''] = started.service.interpreterArgs ?? [];
   const [first = ''] = /^.*? && /.exec(line) ?? [];
@@ -89,6 +89,6 @@ const shell = (script: string, path: string): Started['service'] => ({
   interpreterArgs: ['-c', script],
 });
 
-/** Masks and placeholders stay outside the quotes. */
+/** Quotes a word for the shell. Masks and placeholders stay outside the quotes. */
 export const quotedWord = (word: string): string =>
   word === '' ? "''" : word.replaceAll(/[^\w@%+=:,./{}-]+/g, (part) => `'${part.replaceAll("'", `'\\''`)}'`);

@@ -19,7 +19,7 @@ export interface FoundStart {
   readonly isPackageEntry?: boolean;
 }
 
-/** The programs that start a server in another language than that of its assets. */
+/** For each language, the programs in a start command that show that the server is written in it. */
 const STARTS = {
   java: /\bjava /,
   python: /\b(?:python3?|gunicorn|uvicorn|uwsgi|daphne|granian) /,
@@ -57,7 +57,8 @@ function shown(facts: Facts): Answer<FoundStart> {
   const [obstacle] = frameworks.flatMap((one) => one.obstacle?.(facts) ?? []);
   const declared = declaredStarts(facts);
   const manifested = stacksOf(facts).filter(({ manifests }) => manifests.some((one) => isTracked(facts, one)));
-  // A script in a language without a manifest is a maintainer's tool, where anything else says what the app is.
+  // A guessed script in a language without a manifest is taken for a maintainer's tool, if another manifest or a
+  // declared start identifies the app.
   const isStray = ({ started, isSuspected }: FoundStart): boolean =>
     isSuspected === true &&
     !manifested.some(({ language }) => language === started.language) &&

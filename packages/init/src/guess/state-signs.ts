@@ -71,7 +71,10 @@ export function serverSigns(facts: Facts): readonly { name: string; because: str
   });
 }
 
-/** A driver shows a need only if the program has no other place for its data. A trial sees which others it dials. */
+/**
+ * Warns of database servers that Idunn does not manage. A driver alone counts only if the program has no other place
+ * for its data. A trial shows which other servers it connects to.
+ */
 export function serverDoubts(facts: Facts, stores: readonly Store[], hasPostgres: boolean, said: readonly Doubt[]) {
   const signs = serverSigns(facts).filter(({ name }) => !hasPostgres || name !== 'PostgreSQL');
   const isOnly =
@@ -104,7 +107,10 @@ export const serverDoubt = ({ name, because }: { readonly name: string; readonly
 });
 const MANAGE = '\nOr let Idunn manage it, with its URL in DATABASE_URL: idunn add postgres, or idunn init --postgres.';
 
-/** A release command would migrate that server, of which a rehearsal has no copy. */
+/**
+ * Whether a doubt is about an unmanaged database. A release command would migrate that database, and a rehearsal has no
+ * copy of it.
+ */
 export const isDatabaseDoubt = ({ about }: Doubt): boolean => about?.server !== undefined && about.server !== 'Redis';
 
 export const DECLARE = 'Declare it with --state files:DIRECTORY or --state sqlite:FILE; otherwise nothing is kept.';

@@ -6,7 +6,10 @@ import { findDependency } from './dependencies.ts';
 import type { ReadVariable } from './environment.ts';
 import { DECLARE, serverSigns, sqliteSign } from './state-signs.ts';
 
-/** A quoted path or URL of a database file. Django's engine name and a setting’s dotted key have the same suffix. */
+/**
+ * Matches a quoted path or URL of a database file. Django's backend name and dotted setting keys end the same way, and
+ * are excluded.
+ */
 const DATABASE_FILE = /["'`](?!django\.|\w+\.\w+\.db\b)([^"'`\n]*?[\w-]\.(?:db|sqlite3?))(?:\?[^"'`\n]*)?["'`]/;
 /** The code before a path that is relative to its source file's directory. */
 const BESIDE_SOURCE = /(?:__dirname|import\.meta\.dirname|dirname\(__file__\)|Path\(__file__\)\.parent)\s*[,/]\s*$/;
@@ -50,7 +53,7 @@ export function guessStores(
   return [{ id, kind: 'sqlite', path, ...(mount === null ? {} : { mount }), guess }, ...directories];
 }
 
-/** The file of a variable that names a database of its own, by its default or as in `CACHE_DATABASE_PATH`. */
+/** The database file that a variable stands for, from its default or from a name such as `CACHE_DATABASE_PATH`. */
 export const fileOf = ({ name, fallback }: ReadVariable): string | null =>
   fileName(fallback) ?? /^([A-Z]+)_(?:DATABASE|DB)_/.exec(name)?.[1]?.toLowerCase().concat('.db') ?? null;
 

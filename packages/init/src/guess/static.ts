@@ -56,7 +56,10 @@ const SUBMODULES: Doubt = {
   remedy: 'Add a [[source.submodule]] with path, origin and ref for each: docs/guides/sources.md.',
 };
 
-/** The package.json of a site may name a main file, or start a server for development. */
+/**
+ * Whether what looks like a Node service is only a static site. A site's package.json may also name a main file, or
+ * start a development server.
+ */
 function onlyBuildsSite(
   facts: Facts,
   { kind, service, guesses }: ProposedLaunch,

@@ -49,7 +49,7 @@ export function factsIn(facts: Facts, folder: string, isApp = false): Facts {
 export const liesAtTop = ({ outer }: Facts, path: string): boolean =>
   outer !== undefined && outer.facts.tracked.includes(path) && !outer.facts.tracked.includes(`${outer.folder}/${path}`);
 
-/** A step of a folder, seen from outside it. */
+/** Prefixes a step's paths with `folder`, so that the step can be listed outside that folder. */
 export function stepIn(folder: string, { cache, ...step }: BuildStep): BuildStep {
   const at = (path: string): string => joined(folder, path);
   const moved = cache && { cache: { inputs: cache.inputs.map(at), outputs: cache.outputs.map(at) } };

@@ -8,7 +8,10 @@ const SHORT = /^(?:start|stop|restart|test)$/;
 const SELECTS = / (?:workspace|-[wFC]|--(?:workspace|filter|prefix|cwd|dir|scope))[ =]["']?([^\s"']+)["']?/;
 const MAX_SCRIPTS = 4;
 
-/** The package that a line hands over to, through the scripts at the top, and the line as that package runs it. */
+/**
+ * Follows the root package's scripts to the workspace package that a line delegates to. Returns that package's folder
+ * and the line to run there, or `null`.
+ */
 export function delegated(facts: Facts, line: string, depth = 0): { folder: string; line: string } | null {
   const script = scriptOf(facts, /^(?:npm|pnpm|yarn|bun) (?:run )?(\S+)$/.exec(line)?.[1] ?? '');
   if (script !== null) return depth < MAX_SCRIPTS ? delegated(facts, script, depth + 1) : null;
@@ -30,7 +33,7 @@ export function unwrapped(
   argv: readonly string[],
 ): CommandLine | { readonly script: string } | 'unknown' | null {
   const [program = '', first = '', ...rest] = argv;
-  // Thruster is a proxy on ports of its own, and the route does its job.
+  // Thruster is removed: it is a proxy with ports of its own, and Idunn's route does its job.
   const proxy = argv.slice(0, 3).findIndex((word) => /(?:^|\/)thrust$/.test(word));
   if (proxy !== -1) return withoutVariables(argv.toSpliced(proxy, 1));
   switch (program) {
@@ -42,7 +45,7 @@ export function unwrapped(
     case 'bunx':
       return withoutVariables(argv.slice(1).filter((word, index) => index > 0 || !word.startsWith('-')));
     case 'dotenv':
-      // Idunn gives the variables, and the file is seldom committed.
+      // dotenv is removed, because Idunn sets the variables and the env file is seldom committed.
       return argv.includes('--') ? withoutVariables(argv.slice(argv.indexOf('--') + 1)) : null;
     case 'tsx':
       return first === 'watch' ? { argv: [program, ...rest], variables: [] } : null;

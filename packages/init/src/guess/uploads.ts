@@ -1,4 +1,4 @@
-// A trial uploads nothing, so it may not see where uploads go.
+// Finds upload directories in the source code. A trial may miss them, because it uploads nothing.
 import { posix } from 'node:path';
 import { type Facts, placeOf, sources, textOf } from '../facts.ts';
 import { withStore } from '../frameworks/settings-state.ts';

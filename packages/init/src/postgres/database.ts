@@ -19,7 +19,7 @@ import { BUILD_URL, login, loginPartOf, loginSlot, loginsOf, POSTGRES_STORE, url
 /** The evidence that a program uses PostgreSQL, and the variables that give it a login. */
 export interface FoundDatabase {
   readonly because: string;
-  /** Only a driver among the dependencies shows it. */
+  /** The only evidence is a driver among the dependencies. */
   readonly isSuspected?: boolean;
   readonly variables: readonly Variable[];
 }

@@ -21,7 +21,7 @@ const ENDINGS: readonly (readonly [LoginPart, RegExp])[] = [
   ['password', /^PASS(?:WORD|WD)?$/],
   ['database', /^(?:DATABASE|DB|(?:DB)?NAME)$/],
 ];
-/** Libraries for settings read variables in ways of their own. */
+/** Any mention of DATABASE_URL is a last resort, because settings libraries read variables in their own ways. */
 const USUAL_URL = /\bDATABASE_URL\b/;
 /** Without an address, these drivers read libpq's variables. */
 const NO_ADDRESS = /\bnew (?:pg\.)?Pool\(\s*\)|\bpostgres\(\s*\)|\bpgx(?:pool)?\.(?:New|Connect)\(.*,\s*""\)/;
@@ -44,7 +44,10 @@ export const login = (name: string, part: LoginPart, why: string): Variable => (
 export const libpqLogin = (part: LoginPart): Variable =>
   login(`PG${part.toUpperCase()}`, part, 'its PostgreSQL driver reads it');
 
-/** SQLAlchemy takes a plain URL to mean psycopg2, and JDBC has a form of its own. */
+/**
+ * A variable with the database's URL, in the form that the app's driver needs. SQLAlchemy takes a plain URL to mean
+ * psycopg2, and JDBC has its own syntax.
+ */
 export function urlLogin(facts: Facts, name: string, why: string, fallback: string | null = null): Variable {
   const has = (names: RegExp): boolean => findDependency(facts, names) !== null;
   const named = evidence(sources(facts), /\bpostgresql\+(psycopg|asyncpg)\b/)?.match[1];
@@ -65,7 +68,7 @@ export function loginsOf(facts: Facts): readonly Variable[] {
   const declared = declaredOf(facts).variables.map(({ name, written, where }) => ({ name, where, fallback: written }));
   const valued = declared.filter(({ fallback }) => fallback !== null);
   const all = new Map([...declared, ...readVariables(facts), ...valued].map((one) => [one.name, one]));
-  // A file leaves out the parts whose defaults suit its own server.
+  // A deployment file omits the parts of a login whose defaults suit its server, so those are looked for in the code.
   const prefix = valued.find(({ name }) => loginPartOf(name.replace(own, '')) === 'host')?.name.replace(/[A-Z]+$/, '');
   for (const ending of prefix ? ['PORT', 'USER', 'USERNAME', 'PASSWORD', 'NAME', 'DATABASE'] : []) {
     const name = `${prefix}${ending}`;

@@ -53,7 +53,7 @@ function usualIn(paths: readonly string[], directory: string): FoundProjectFiles
   return { files: override === undefined ? [base] : [base, override], ...(directory === '.' && { isImplied: true }) };
 }
 
-/** What `idunn up` may run for somebody in the directory `prefix`. That may be nothing. */
+/** The projects that `idunn up` could run from the directory `prefix`. The list may be empty. */
 export function projectChoices(paths: readonly string[], prefix: string): FileChoices {
   const directories = upwards(prefix);
   const wanted = paths.filter((path) => !NOT_FOR_A_SERVER.test(path));
@@ -74,7 +74,7 @@ export function projectChoices(paths: readonly string[], prefix: string): FileCh
   const [base] = usual?.files ?? [];
   if (usual && base !== undefined) {
     const others = composeFiles.filter((file) => isProductionBelow(file, posix.dirname(base)) && file !== base);
-    // Nothing in such a file tells whether it stands alone or changes the usual one.
+    // A production file does not show whether it stands alone or overrides the usual file, so both are offered.
     const forms = (file: string) =>
       posix.dirname(file) === posix.dirname(base) ? [{ files: [base, file] }, { files: [file] }] : [alone(file)];
     return limited([usual, ...others.flatMap(forms)], true);
@@ -94,5 +94,5 @@ function isProductionBelow(file: string, directory: string): boolean {
   return !way.startsWith('../') && FOR_PRODUCTION.test(way);
 }
 
-/** The name of a service after a folder. Empty if the folder's name has no letter or digit to use. */
+/** Derives a service's name from a folder's. Empty if the folder's name has no usable letter or digit. */
 export const nameOfFolder = (folder: string): string => idOf(folder.normalize('NFKD').replaceAll(/\p{M}/gu, ''));

@@ -1,4 +1,5 @@
-// What a project uses of its folder. Only the server has Compose, so Idunn's own reader must tell what to send there.
+// Finds the files of a folder that a project uses, so that they can be sent to the server. Idunn's own reader does
+// this, because only the server has Compose.
 import { posix } from 'node:path';
 import { valueOf } from '../compose/interpolate.ts';
 import { loadCompose } from '../compose/load.ts';
@@ -7,12 +8,12 @@ import type { FoundProjectFiles } from './files.ts';
 
 export interface FolderMount {
   readonly path: string;
-  /** No container writes there, or its names are those of configuration. Any other directory counts as data. */
+  /** No container writes to the mount, or its paths suggest configuration or source code. Other mounts are data. */
   readonly isConfiguration: boolean;
   readonly isWritable: boolean;
 }
 
-/** All paths begin at the folder, and lie in it. */
+/** All paths are relative to the folder, and lie inside it. */
 export interface FolderUse {
   /** Compose files, Dockerfiles and the like. */
   readonly files: readonly string[];

@@ -1,4 +1,4 @@
-// What the ports of a project are for. Only the compose file is asked, never the app's code.
+// Classifies a project's ports, and finds its website. This reads only the compose file, never the app's code.
 import type { ProjectGrant, ProjectSurvey } from '@idunn/schemas';
 import type { DeepReadonly } from '@idunn/schemas/answer';
 import { DATABASE_IMAGE, HELPER_IMAGE, speaksHttp, WEB_PORTS } from '../compose/roles.ts';
@@ -25,7 +25,7 @@ const isDatabase = (service: Service): boolean => DATABASE_IMAGE.test(nameOfImag
 const isHelper = (service: Service): boolean => HELPER_IMAGE.test(nameOfImage(service.image ?? ''));
 const isDatabasePort = (service: Service, port: number): boolean => isDatabase(service) || DATABASE_PORTS.has(port);
 
-/** The file only supports an app that runs outside it, as for development. */
+/** Whether all services are databases or helpers, as in a development file whose app runs outside Compose. */
 export const hasOnlyHelpers = (services: readonly Service[]): boolean =>
   services.length > 0 && services.every((one) => isDatabase(one) || isHelper(one));
 
@@ -59,7 +59,7 @@ export function websiteChoices(services: readonly Service[], isTcp: boolean): re
   const likely = apps.length > 0 ? apps : all;
   const published = likely.filter(({ choice }) => choice.published !== null);
   const rank = ({ choice, service }: (typeof all)[number]): number =>
-    // What another candidate depends on is a backend.
+    // A service that another candidate depends on is a backend, and ranks last.
     4 * Number(likely.some((other) => other.service.dependsOn.includes(service.name))) +
     2 * Number(choice.published?.port !== 80) +
     Number(!WEB_PORTS.includes(choice.port));
@@ -70,7 +70,7 @@ const PORT_GRANT = /^port:(.+):(\d+)(?:-\d+)?(\/udp)?$/;
 
 export const isPortGrant = (grant: string): boolean => PORT_GRANT.test(grant);
 
-/** The form of a grant that only this machine can reach, if it is a port's. */
+/** The loopback-only form of a port grant; `undefined` if the grant has none. */
 export const onLoopback = ({ grant, narrower }: ProjectGrant): string | undefined =>
   [grant, narrower].find((one) => /^port:(?:127\.[\d.]+|\[?::1\]?):/.test(one ?? ''));
 
@@ -82,7 +82,7 @@ export function openedDatabase({ grant, narrower }: ProjectGrant, services: read
   return narrower === undefined ? undefined : services.find(opens)?.name;
 }
 
-/** With a domain, the router takes these TCP ports, and no container gets them. */
+/** Whether the grant is for TCP port 80 or 443. With a domain, the router takes those, and no container gets them. */
 export function isRoutersPort({ grant }: ProjectGrant): boolean {
   const [, , port, udp] = PORT_GRANT.exec(grant) ?? [];
   return udp === undefined && (port === '80' || port === '443');

@@ -32,7 +32,7 @@ function commitOf(headers: readonly string[], author: string, atMs: number, subj
 }
 
 const EMPTY_TREE: GitObject = { type: 'tree', bytes: Buffer.alloc(0) };
-/** Its id is `SNAPSHOT_ROOT`, so it must never change. */
+/** The empty root commit. Its id must equal `SNAPSHOT_ROOT`, so its content must never change. */
 const ROOT = commitOf([`tree ${idOf(EMPTY_TREE)}`], 'Idunn', 0, 'No files yet');
 
 /** Answers the id of the tree, and adds it and its subtrees to `objects`. */

@@ -14,7 +14,7 @@ export function readEnvFile(path: string, text: string, outer: ProjectVariables 
 
 const VALUE_CHARACTERS = 32_768;
 
-/** Whether a binding can hold it. Compose's own variables would steer the program on the server. */
+/** Whether a binding can store the variable. `COMPOSE_*` is excluded, because it would steer Compose on the server. */
 export const isStorable = (name: string, value: string): boolean =>
   isVariableName(name) && !name.startsWith('COMPOSE_') && value.length <= VALUE_CHARACTERS && !value.includes('\0');
 
@@ -26,15 +26,15 @@ const SETTING = new RegExp(
 );
 
 /**
- * A secret's value is hidden wherever it occurs in a log. So a switch, or one word under a name such as `DB_USER`, is
- * kept as text: `postgres` must stay readable.
+ * Whether a value is stored as plain text instead of as a secret. A secret is redacted wherever it occurs in a log, so
+ * switches and simple settings such as `DB_USER=postgres` stay plain to keep logs readable.
  */
 export const isPlainValue = (name: string, value: string): boolean =>
   value === '' ||
   (!SECRET.test(name) &&
     (/^(?:true|false|yes|no|on|off|\d{1,2})$/i.test(value) || (SETTING.test(name) && /^[\w./+-]{1,40}$/.test(value))));
 
-/** A reference, or a name without a value as in `environment: [NAME]`. */
+/** Matches a variable that a compose file takes from outside: `$NAME`, or a bare name as in `environment: [NAME]`. */
 const TAKEN_FROM_OUTSIDE = /\$\{?(\w+)|[\s[,"'](\w+)["']?:?[ \t]*(?=$|[#,\]])/gm;
 
 export interface ProjectEnvFile {
@@ -45,15 +45,19 @@ export interface ProjectEnvFile {
 export interface EnvFilePlacement {
   /** To be added to the project's variables. */
   readonly variables: ProjectVariables;
-  /** The files that keep their own list of variables. One that is in neither list gets all others. */
+  /**
+   * The names of each env file's variables, by path. A file that is neither here nor in `whole` gets all variables that
+   * no other file lists.
+   */
   readonly listed: Readonly<Record<string, readonly string[]>>;
   /** The files that are stored as one secret each, because their variables cannot be the project's. */
   readonly whole: readonly string[];
 }
 
 /**
- * Each container must get what Compose would give it. A project has one set of variables, which also fills in the
- * compose files. `known` are those that it has already, and `composeText` is the text of its compose files.
+ * Decides how to store env files so that each container gets what Compose would give it. A project has one set of
+ * variables, which is also interpolated into its compose files, so a file that conflicts with either is stored whole.
+ * `known` has the project's variables so far, and `composeText` is the text of its compose files.
  */
 export function placeEnvFiles(
   files: readonly ProjectEnvFile[],
@@ -75,7 +79,8 @@ export function placeEnvFiles(
     for (const [name, value] of own) all.set(name, value);
     split.push({ path, names: own.map(([name]) => name) });
   }
-  // A variable that is set later reaches only a file without a list, so one stays without if that changes nothing.
+  // A variable that is set later reaches only an env file without a list. So one file is left unlisted, provided that
+  // it still gets the same variables.
   const rest = split.find((file) => {
     const taken = new Set(split.flatMap((other) => (other === file ? [] : other.names)));
     return [...all.keys()].every((name) => file.names.includes(name) !== taken.has(name));
@@ -87,7 +92,7 @@ export function placeEnvFiles(
   };
 }
 
-/** The stored secret for a whole file. A number keeps apart paths that give the same name. */
+/** The name of the secret that stores a whole file. A number is appended if that name is taken. */
 export function secretOfFile(path: string, taken: readonly string[]): string {
   const name = `file.${path.replaceAll(/[^\w.-]/g, '_').slice(-80)}`.replace(/\.draft$/, '_draft');
   const alike = taken.filter((one) => one.startsWith(name)).length;

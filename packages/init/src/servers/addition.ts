@@ -21,13 +21,15 @@ export interface AdditionOrder extends NamedServer {
   readonly app: string;
   /** The texts of the fleet's bindings, by service. */
   readonly bindings: ReadonlyMap<string, string>;
-  /** The app's recipe, and from a work tree its `serverVariables`, for a link named as the kind. */
+  /**
+   * The app's recipe. For a work tree, `found` is the result of `serverVariables`, with the kind as the link's name.
+   */
   readonly tree: { readonly recipe: string; readonly found?: Readonly<Record<string, string>> } | null;
   /** The app's stored secrets that have a value. */
   readonly secrets: readonly string[];
   /** Further variables that should lead to the server. */
   readonly variables: readonly string[];
-  /** Leave the server that the app has now. */
+  /** Switch the app to the new server even if it already has one. */
   readonly replace: boolean;
   /** The fleet's services that run now. */
   readonly running: readonly string[];
@@ -41,11 +43,14 @@ export interface AdditionOrder extends NamedServer {
 export interface ChosenServer {
   readonly target: string;
   readonly link: string;
-  /** Its binding, in the version that was asked for. `null` for a new server. */
+  /** The server's existing binding, changed to the requested version. `null` for a new server. */
   readonly text: string | null;
   /** The state root of a server that has a binding, and has never run. */
   readonly unused?: string;
-  /** Another major version starts in an empty directory. `owners` have a store in the old one. */
+  /**
+   * Set if the major version changes, so that the server starts in an empty directory. `owners` are the services with a
+   * store in the old one.
+   */
   readonly moved?: { readonly from: string; readonly to: string; readonly owners: readonly string[] };
 }
 
@@ -107,7 +112,7 @@ export function chooseServer(order: AdditionOrder): Answer<ChosenServer> {
     if (!replace) return declined(code, reason, remedy);
     return declined(code, `${user} still runs on ${target}`, `Run idunn down ${user}, and this command again.`);
   }
-  // Its name, port and password stay, because a restore uses the login that the app's last plan had.
+  // The server keeps its name, port and password, because a restore uses the login of the app's last plan.
   const moved = { from: root, to: `${root.replace(new RegExp(`-${from}$`), '')}-${wanted}`, owners };
   return answered({ target, link, text: textOfSections(withKey(changed, 'state', 'root', moved.to, '')), moved });
 }
@@ -126,7 +131,10 @@ export interface Addition {
   readonly isNewDatabase: boolean;
 }
 
-/** The files with the server in them. Refused if the app would lose sight of data. Throws if an edit fails. */
+/**
+ * Adds the server to the app's recipe and binding. Refuses if the app would stop using its existing data. Throws if an
+ * edit fails.
+ */
 export function addition(
   order: AdditionOrder,
   wanted: WantedServer & ChosenServer,
@@ -173,7 +181,8 @@ export function addition(
   const edited = kept === undefined || store === null ? kept : withServerStore(kept, server, names, id);
   const isFirst = store !== null && at(before, 'state', store) === undefined;
   let linked = withServer(before, server, added, stateRoot);
-  // Only the operator's own work tree has `found`. A commit must not grant itself anything (I11).
+  // The release command is granted only from the operator's own work tree, which alone has `found`. A commit must not
+  // grant itself anything (I11).
   if (store !== null && tree?.found && edited !== kept) linked = withCommandGranted(linked, tree.recipe);
   const binding = tree === null && edited !== undefined ? withRecipe(linked, () => edited) : linked;
   const lines = `[[state.store]] with id = "${id}", kind = "${store}", and ${names.join()} in required_environment`;
@@ -182,7 +191,10 @@ export function addition(
   return answered({ server: text, binding, recipe: tree && (edited ?? null), variables, notes, isNewDatabase });
 }
 
-/** The variables that lead to the server already, those to add, and which of these name another server now. */
+/**
+ * `known` lists the variables that already lead to the server, and `added` has those to set. `taken` describes the
+ * added ones that now name another server.
+ */
 function variablesOf(order: AdditionOrder, binding: string, server: WrittenServer, link: string, id: string) {
   const [{ kind, tree }, { store }] = [order, server];
   const slots = store === null ? [`{dependency-host:${link}}`] : [`{state-url:${id}}`, `{state-host:${id}}`];

@@ -5,14 +5,17 @@ import { type Answer, declined } from '@idunn/schemas/answer';
 
 type Known = Readonly<{ target: string; admitted: unknown; down?: { revision: string | null } }>;
 
-/** A removed server has no record, and still has its files. */
+/** Whether a server has never run. The disk is checked too, because a removed server has files but no record. */
 export const isUnusedServer =
   (targets: readonly Known[]) =>
   (server: string, root: string): boolean =>
     !targets.some(({ target, admitted, down }) => target === server && (admitted ?? down?.revision)) &&
     !existsSync(join(root, 'server/data'));
 
-/** Another machine gets the package together with the server's grants. */
+/**
+ * Refuses a server that must come from a system package, if that is missing here or a version was asked for. Another
+ * machine is not checked, because it gets the package together with the server's grants.
+ */
 export function whyNotInstalled({ kind, version }: NamedServer, isHere = true): Answer<never> | null {
   const { title, packaged } = SERVERS[kind];
   if (packaged === null) return null;

@@ -1,4 +1,5 @@
-// `init` proposes a release command only for a database that Idunn keeps. So `idunn add` makes up for it.
+// Adds the release command when `idunn add` gives an app its database. `init` left the command out, because it proposes
+// one only for a database that Idunn keeps.
 
 import { SERVERS } from '@idunn/kernel';
 import type { Facts } from '../facts.ts';

@@ -1,4 +1,4 @@
-// The SQLite file that a database server takes the place of.
+// Handles an app's SQLite file when `idunn add` replaces it with a database server.
 
 import { sectionsOf, textOfSections, valueAt } from '@idunn/config/toml';
 import { type Answer, answered, declined } from '@idunn/schemas/answer';
@@ -34,7 +34,7 @@ function fileNamedBy(value: unknown, stores: readonly RecipeStore[]) {
   return null;
 }
 
-/** The recipe without that store. It stays if it is a directory, or if the recipe or one of `values` still names it. */
+/** Removes a store from the recipe, unless it is a directory or the recipe or one of `values` still refers to it. */
 function withoutStore(recipe: string, store: RecipeStore, values: readonly unknown[]): string {
   const isNamed =
     new RegExp(`state-path:${store.id}(?![a-z0-9-])`).test(recipe) ||
@@ -56,7 +56,10 @@ interface Leaving {
   readonly moving: readonly string[];
 }
 
-/** Takes the SQLite files that the app leaves out of its recipe. One with data needs `--replace`, and stays a store. */
+/**
+ * Removes from the recipe the empty SQLite files that the server replaces. A file with data needs `--replace`, and
+ * remains a store.
+ */
 export function leaveSqlite(
   leaving: Leaving,
 ): Answer<{ readonly recipe: string | undefined; readonly notes: readonly string[] }> {

@@ -11,7 +11,10 @@ export interface ServersToAdd {
   readonly needsSetup: boolean;
 }
 
-/** `init` only prints the commands for these servers: a script that gives the app a hosted one must keep working. */
+/**
+ * The servers that the operator should add. `init` only prints the commands, because a script that gives the app a
+ * hosted server must keep working.
+ */
 export function serversToAdd(proposal: AnyProposal, facts: Facts, binding: string, hasLocal: boolean): ServersToAdd {
   if (proposal.kind === 'static') return { kinds: [], variables: [], needsSetup: false };
   const lacksDatabase = proposal.postgres !== undefined && !at(binding, 'secret', 'postgres', 'server');

@@ -58,7 +58,7 @@ export function serverVariables(facts: Facts, kind: ServerProduct, link: string)
   return Object.fromEntries(all.map(({ name, fallback }) => [name, serverValue(kind, link, name, fallback)]));
 }
 
-/** The servers for which an app has both a driver and variables, with those variables. PostgreSQL has its own way. */
+/** The MySQL and Redis servers for which an app has both a driver and variables. postgres/ handles PostgreSQL. */
 export function declaredServers(facts: Facts, { stores, postgres }: Pick<Proposal, 'stores' | 'postgres'>) {
   const hasDatabase = postgres !== undefined || stores.some(({ kind }) => kind === 'sqlite');
   const signs = serverSigns(facts).map(({ name }) => name);

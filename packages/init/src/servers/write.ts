@@ -52,7 +52,7 @@ export interface WrittenServer {
 /** The id of a new store in a server. */
 const STORE = 'db';
 
-/** Where the search for a server's port begins. A server of the machine may want the usual one. */
+/** Where the search for a free port begins. The usual port is avoided, since the machine's own server may need it. */
 export const firstPortOf = ({ kind }: NamedServer): number => SERVERS[kind].port + 10_000;
 
 export function serverBinding(wanted: WantedServer): WrittenServer {
@@ -100,12 +100,12 @@ export function withServer(
 ): string {
   let sections = sectionsOf(binding);
   if (store !== null && valueIn(sections, 'state', 'root') === undefined) {
-    // Its builds have overlapped so far, and PostgreSQL lets them go on.
+    // Without state, the app's builds overlapped during a deployment. With PostgreSQL they can continue to.
     const overlaps = store === 'postgres' && valueIn(sections, 'route', 'protocol') !== 'tcp';
     const undo = namesDefaults(sections) ? '' : '\nrequire_undo = true';
     const more = `\ntransition = "migrate"${undo}${overlaps ? '\noverlap = true' : ''}`;
     const [, state] = sectionsOf(`\n${stateText(stateRoot, more, namesDefaults(sections))}`);
-    // Two users would take turns, and only one can own the data.
+    // Remove the alternate user: two users would take turns, and only one can own the data.
     if (!overlaps) sections = withKey(sections, 'workload', 'alternate_user', null, '');
     if (state !== undefined) sections = withSection(sections, state, () => false);
   }
@@ -113,7 +113,7 @@ export function withServer(
     const impliesUndo = namesDefaults(sections) && valueIn(sections, 'state', 'transition') === 'migrate';
     if (!impliesUndo && valueIn(sections, 'state', store) === undefined)
       sections = withDefault(sections, 'state', 'require_undo', true);
-    // The lines of the database that this one replaces.
+    // Remove the settings of the database that this server replaces.
     sections = withKey(sections, 'state', 'own_database', null, '');
     sections = sections.map((one) =>
       one.name === `secret.${store}` ? { ...one, entries: one.entries.filter(({ key }) => key === 'server') } : one,

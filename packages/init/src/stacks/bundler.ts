@@ -81,7 +81,7 @@ function build(facts: Facts, { commands }: BuildNeeds): StackBuild {
     buildVariables: { ...settings, LANG: 'C.UTF-8' },
     variables: [
       ...Object.entries(settings).map(([name, value]) => ({ name, value, why })),
-      // The scripts in bin/ load Bundler themselves.
+      // Only a plain .rb file needs RUBYOPT, because the scripts in bin/ load Bundler themselves.
       ...(paths.some((path) => path.endsWith('.rb')) ? [{ name: 'RUBYOPT', value: '-rbundler/setup', why }] : []),
       { name: 'RACK_ENV', value: 'production', why: 'usual for a server' },
       { name: 'LANG', value: 'C.UTF-8', why: 'Ruby would read files as ASCII' },

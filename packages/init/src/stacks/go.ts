@@ -18,7 +18,10 @@ interface MainPackage {
   readonly output: string;
 }
 
-/** The package that the project's own build names comes first, then the root, then a name typical of a server. */
+/**
+ * The main packages, with the likeliest server first: the one that the project's own build names, then the root, then
+ * one with a name typical of a server.
+ */
 function mainPackages(facts: Facts): readonly MainPackage[] {
   const module = goModuleOf(facts)?.replace(/\/v\d+$/, '');
   if (module === undefined) return [];
@@ -48,7 +51,10 @@ function mainPackages(facts: Facts): readonly MainPackage[] {
 
 const packageIn = (word: string): string => word.replace(/^\.\/|\/(?:[^/]*\.go)?$/g, '');
 
-/** Whether a file's build constraint may hold on a server. One with brackets is taken to hold. */
+/**
+ * Whether a file's build constraint may be satisfied on a Linux server. A constraint with parentheses is not parsed,
+ * and counts as satisfied. So does a missing constraint.
+ */
 function isCompiled(text: string, tags: ReadonlySet<string>): boolean {
   const constraint = /^\/\/(?:go:| \+)build (.*)/m.exec(text)?.[1] ?? '(';
   const holds = (term: string): boolean => /^(?:!|go1|(?:linux|unix|cgo|amd64|arm64)\b)/.test(term) || tags.has(term);
@@ -114,7 +120,8 @@ function build(facts: Facts, { commands }: BuildNeeds): StackBuild {
   const steps = built.map((main, at) =>
     buildStep(at === 0 ? 'build' : `build-${at + 1}`, [...command, '-o', main.output, from(main)]),
   );
-  // Go turns cgo off where it finds no compiler, and this driver then fails only at run time.
+  // This SQLite driver needs cgo, so cgo is forced on. Without a C compiler, Go would otherwise turn it off silently,
+  // and the driver would fail only at run time.
   const needsC = /mattn\/go-sqlite3 \S+$|driver\/sqlite /m.test(textOf(facts, 'go.mod') ?? '');
   const inImage = /^ENV\b.*\bCGO_ENABLED[= ]"?([01])/im.exec(usedDockerfile(facts)?.text ?? '')?.[1];
   const cgo = /CGO_ENABLED=([01])/.exec(buildLines(facts)[0] ?? '')?.[1] ?? (needsC ? '1' : (inImage ?? null));
@@ -128,7 +135,10 @@ function build(facts: Facts, { commands }: BuildNeeds): StackBuild {
   };
 }
 
-/** Takes the program if `make` or a script has left it at one of these paths. A second build would lack its flags. */
+/**
+ * Makes a `go build` step reuse the binary that `make` or a script left at one of `paths`. Building it again would lose
+ * that build's flags.
+ */
 export function orMade(facts: Facts, step: BuildStep, paths: readonly string[]): BuildStep {
   const [output, line] = [step.argv.at(-2), step.argv.map(quotedWord).join(' ')];
   const made = paths.find((path) => step.argv[0] === 'go' && resolve(facts, [path])?.service.path === output);
@@ -158,7 +168,7 @@ const buildLines = ({ texts }: Facts): readonly string[] =>
           .match(/^(?!\s*#).*(?:\bgo build|\$[({]GO\w*[)}] build|\$[({]GO_?BUILD[)}]) .*/gm) ?? [],
     );
 
-/** The command of a program with several: from its deployment files, or else one that its sources define. */
+/** The subcommand that starts the server, such as `serve`: from the deployment files, or else from the sources. */
 function subcommand(facts: Facts): { readonly words: readonly string[]; readonly where: string | null } {
   const { start } = declaredOf(facts);
   const declared = / (serve|server|web|start|run)(?: |$)/.exec(start?.value ?? '')?.[1];

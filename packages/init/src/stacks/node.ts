@@ -62,7 +62,7 @@ function starts(facts: Facts): readonly StartCandidate[] {
   const output = builtServer(facts);
   const named = output ?? (manifest === null ? null : mainOf(facts, manifest));
   const path = named?.path ?? firstTracked(facts, ENTRIES);
-  // The src/main.ts of a page is for the browser.
+  // With a src/index.html, a file such as src/main.ts is browser code and not a server.
   if (path === null || (named === null && isTracked(facts, 'src/index.html'))) return scripted;
   const service = { artifact: 'app', path, interpreter: program === 'bun' ? 'bun' : 'node' };
   const started: Started = { ...ALONE, service, args: [], language: 'node' };
@@ -91,7 +91,7 @@ const notFollowed = (said: string, path: string): Doubt => ({
 /** `main`, else `bin`. */
 function mainOf(facts: Facts, manifest: Manifest): { readonly path: string; readonly because: string } | null {
   const named = [manifest.main, ...binaries(manifest.bin)].find((path) => typeof path === 'string');
-  // npm init takes any script at the top as `main`.
+  // `npm init` writes any top-level script into `main`, so configuration and task files are ignored.
   if (typeof named !== 'string' || /\.config\.|^(?:gulp|grunt)file/i.test(named)) return null;
   const path = relative(named);
   const made = typeof manifest.scripts?.['build'] === 'string' && isThere(facts, path);

@@ -67,7 +67,7 @@ export interface StackBuild {
   readonly registries?: readonly string[];
 }
 
-/** A build yields to the services, and a small server may have to compile packages. */
+/** A step with a long timeout: builds run at low priority, and a small server may have to compile packages. */
 export const buildStep = (id: string, argv: BuildStep['argv'], more: Partial<BuildStep> = {}): BuildStep => ({
   id,
   stage: 'build',

@@ -1,4 +1,4 @@
-// What an app's errors say that it lacks: variables, tables, or built assets.
+// Reads an app's error output to find what it lacks: variables, tables, or built assets.
 
 import { posix } from 'node:path';
 import { SIGNING_KEY } from '../asked.ts';
@@ -11,11 +11,11 @@ const LACKS = new RegExp(
     '(?:please|need to|have to) (?:set|configure|provide|define|specify)',
   'i',
 );
-/** Python, django-environ, Spring, and Pydantic, which names the field on the line before. */
+/** Matches a missing variable in errors of Python, django-environ, Spring and Pydantic. */
 const NAMED = /KeyError: '([A-Z]\w+)'|Set the (\w+) env|resolve placeholder '([A-Z]\w+)'|^(\w+)\n +Field required/gm;
 const NO_VARIABLE = /^(?:ERR|ERROR|E[A-Z]+$|MODULE_NOT|FATAL|WARN|INFO|DEBUG|NULL|NOT$|SQL|JSON|URL$|API$|HTTP$|TLS$)/;
 const DJANGO_SETTING = /\b(?:[Rr]equested setting |settings\.)\w+/g;
-/** "KEY or KEY_FILE must be set": the first is enough, and both together may be an error. */
+/** Matches the second name in "KEY or KEY_FILE must be set". It is ignored, because setting both may be an error. */
 const ALTERNATIVES = /(?<=\b[A-Z][A-Z0-9_]{2,63}['"`]?),? \(?(?:or|nor) ['"`$]?[A-Z][A-Z0-9_]{2,63}\b/g;
 const INFORMS = /^.{0,40}\bINFO\b.*/gm;
 const VARIABLES_LIMIT = 24;
@@ -48,7 +48,7 @@ export function missingVariablesIn(
   isVariable = (name: string): boolean => name.includes('_'),
 ): readonly string[] {
   const named = [...errors.matchAll(NAMED)].map((match) => (match.slice(1).find(Boolean) ?? '').toUpperCase());
-  // A traceback quotes source lines, which are indented by four, and a warning has not stopped the app.
+  // Skip warnings, which did not stop the app, and the source lines that a traceback quotes with an indent of four.
   const complaints = errors.split('\n').filter((line) => LACKS.test(line) && !/warn|^ {4}\S.*\(/i.test(line));
   const plain = complaints.map((line) => line.replaceAll(DJANGO_SETTING, '').replaceAll(ALTERNATIVES, ''));
   const mentioned = namesIn(plain, /./).filter((name) => isVariable(name));
@@ -58,9 +58,9 @@ export function missingVariablesIn(
 function missingVariables(start: TrialStart, errors: string): readonly TrialFinding[] {
   const given = start.recipe.service?.required_environment ?? [];
   const missing = missingVariablesIn(errors, (name) => mayBeVariable(start, name));
-  // An app may check the form of a value, so a failed start is tried again with likely ones.
+  // An app may validate a value's format, so a failed start is retried with realistic placeholders.
   const placeholders = errors === '' ? [] : start.seen.placeholders.filter((name) => name === name.toUpperCase());
-  // A name that the errors still mention with a value was not the cause, so its finding stays.
+  // If the errors mention a variable that already has a value, it was not the cause, so nothing is tried for it.
   const attemptsFor = (name: string): readonly TrialAttempt[] =>
     placeholders.includes(name) ? [asking(name)] : given.includes(name) ? [] : [valueFor(start, name)];
   return [...new Set([...missing, ...placeholders])]
@@ -68,7 +68,10 @@ function missingVariables(start: TrialStart, errors: string): readonly TrialFind
     .map((name) => ({ id: `variable ${name}`, kind: 'hint', what: `it needs ${name}`, attempts: attemptsFor(name) }));
 }
 
-/** The sources name it as a variable and not only as a constant, or else a library or a prefix brings the name. */
+/**
+ * Whether a name may be an environment variable, and not just a constant. A name that the sources lack may come from a
+ * library or a prefix, and counts if it has an underscore.
+ */
 function mayBeVariable(start: TrialStart, name: string): boolean {
   const lines = linesWith(start, name);
   const asVariable = new RegExp(`(?:["'{]|env\\.|^#? ?)${name}\\b(?! =)|^\\s*${name}\\??:`);
@@ -116,7 +119,7 @@ function missingTables(start: TrialStart, errors: string): readonly TrialFinding
   ];
 }
 
-/** An app in a subfolder runs there. */
+/** The path of manage.py, which lies in the service's working directory. */
 export const manageFile = ({ recipe }: Pick<TrialStart, 'recipe'>): string =>
   posix.join(recipe.service?.cwd ?? '', 'manage.py');
 

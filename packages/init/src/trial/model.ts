@@ -8,7 +8,7 @@ export type TrialEdit =
   | { readonly kind: 'variable'; readonly name: string; readonly value: string }
   /** Idunn generates the value, or the operator gives it. */
   | { readonly kind: 'generated' | 'asked'; readonly name: string }
-  /** Of the recipe, or of the binding. A value of `null` removes the key. */
+  /** `key` changes the recipe, and `grant` the binding. A value of `null` removes the key. */
   | { readonly kind: 'key'; readonly section: string; readonly key: string; readonly value: unknown }
   | { readonly kind: 'grant'; readonly section: string; readonly key: string; readonly value: unknown }
   | { readonly kind: 'item'; readonly section: string; readonly key: string; readonly value: ProposedArgument }
@@ -35,7 +35,10 @@ export interface TrialFinding {
   readonly output?: string;
   /** Corrections to try, the likeliest first. */
   readonly attempts?: readonly TrialAttempt[];
-  /** If no attempt helps, this fits the binding to what was seen. It needs no start, and `cost` is a question. */
+  /**
+   * If no attempt helps, this adapts the binding to the app's behaviour without another start. Its drawback, `cost`, is
+   * shown as a question.
+   */
   readonly lastResort?: TrialAttempt & { readonly cost: Pick<TrialFinding, 'what' | 'remedy'> };
 }
 
@@ -53,7 +56,7 @@ export interface TriedStore {
   readonly mount?: string;
 }
 
-/** What the findings read of a recipe. The daemon has accepted it before they do. */
+/** The fields of a recipe that findings use. The daemon has already validated the recipe by then. */
 export interface TriedRecipe {
   readonly target: string;
   readonly step?: readonly { readonly id: string; readonly argv: readonly string[] }[];

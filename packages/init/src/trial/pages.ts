@@ -45,12 +45,12 @@ function healthFindings({ seen: { pages }, recipe: { health } }: TrialStart): re
   const probe = pages.find(({ kind }) => kind === 'health');
   if (probe === undefined || health?.kind !== 'http') return [];
   const unknown = pages.find(({ kind }) => kind === 'unknown');
-  // A single-page app answers every path with its page.
+  // A single-page app answers every path, so a health path counts only if its answer differs from an unknown path's.
   const isOwn = ({ kind, status, contentType }: ObservedPage): boolean =>
     kind === 'asked' && status === 200 && (unknown?.status !== 200 || unknown.contentType !== contentType);
   const better = pages.filter(isOwn).map(({ path }) => probing(path, null));
   if (!(health.status ?? [200]).includes(probe.status ?? 0)) {
-    // Another path would only hide an error of the app.
+    // After a 5xx or no answer, no other path is tried, because that would only hide the app's error.
     const isWrongPath = probe.status !== null && probe.status < 500;
     return [
       {

@@ -63,7 +63,7 @@ export function patchedBinding(text: string, corrections: readonly TrialCorrecti
     if (edit.kind !== 'table' || edit.section.startsWith('step')) continue;
     if (valueIn(sections, 'state', 'root') === undefined) {
       const [, state] = sectionsOf(`\n${stateText(stateRoot, '', namesDefaults(sections))}`);
-      // Two users would take turns, and only one can own the data.
+      // Remove the alternate user: two users would take turns, and only one can own the data.
       const single = withKey(sections, 'workload', 'alternate_user', null, '');
       sections = state === undefined ? single : withSection(single, state, () => false);
     }
@@ -74,7 +74,10 @@ export function patchedBinding(text: string, corrections: readonly TrialCorrecti
   return corrections.length === 0 ? text : textOfSections(sections);
 }
 
-/** For a check of both files: a value that the operator has yet to give is no mistake in them. */
+/**
+ * Drops the required variables that the binding does not set, so that a check of the two files does not fail for values
+ * that the operator has yet to give.
+ */
 export function withoutAsked(recipe: string, binding: string): string {
   const [sections, bound] = [sectionsOf(recipe), sectionsOf(binding)];
   const required = valueIn(sections, 'service', 'required_environment');

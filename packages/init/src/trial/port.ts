@@ -11,7 +11,7 @@ export function portFindings(start: TrialStart): readonly TrialFinding[] {
   const { seen, recipe } = start;
   const port = seen.askedPort ?? seen.listening[0]?.port;
   if (port === undefined || seen.givenPort === null) return [];
-  // A program that is still failing to start may hold a port, as gunicorn does while its workers die.
+  // An open port alone proves nothing. A failing program may have one, as gunicorn does while its workers die.
   if (!hasAnswered(seen)) return [];
   if (seen.listening.some((one) => one.port === seen.givenPort)) {
     return [{ id: 'listens', kind: 'seen', what: 'it starts, and listens on the port that Idunn gives it' }];
@@ -48,7 +48,9 @@ const onItsOwnPort = (port: number): NonNullable<TrialFinding['lastResort']> => 
   },
 });
 
-/** The variables and flags that stand beside the port's number in the sources, and then the usual ones. */
+/**
+ * Attempts to tell the app its port: first the variables and flags on source lines with that port, then usual names.
+ */
 function waysToTell(start: TrialStart, port: number): readonly TrialAttempt[] {
   const lines = linesWith(start, String(port));
   const valueFor = (name: string): string => (/port$/i.test(name) ? PORT : ADDRESS);

@@ -56,7 +56,7 @@ export function runFindings({ seen }: TrialStart): readonly TrialFinding[] {
   });
 }
 
-/** A socket of the machine refuses a trial, or is missing there. */
+/** The remedy if the app failed to reach a Unix socket of the machine, which a trial cannot do. Otherwise `null`. */
 function socketRemedy(output: string): string | null {
   if (!/connect (?:ECONNREFUSED|ENOENT) \/|\/[\w.-]+\.sock\b/.test(output)) return null;
   return (

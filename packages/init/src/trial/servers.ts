@@ -16,7 +16,7 @@ const OTHER_SERVERS: Readonly<Record<number, string>> = {
 /** The name of what usually listens on a port. */
 const serverOn = (port: number): string | undefined =>
   Object.values(DATABASES).find((one) => one.port === port)?.title ?? OTHER_SERVERS[port];
-/** Not Redis, since a trial may bring one. */
+/** Names of variables with a server's address. Redis is left out, because a trial may provide one. */
 const SERVER_ADDRESS =
   /(?:DATA(?:BASE|SOURCE)|DB|SQL|PG|POSTGRES|MONGO|AMQP|RABBIT|ELASTIC|S3)\w*(?:UR[LI]|DSN|HOST|SERVER|ENDPOINT)/i;
 const NAMES_SHOWN = 5;
@@ -67,7 +67,7 @@ export const untriedServers = ({ dialled, lookedUp, placeholders }: TrialStart['
 
 const partOf = (name: string): LoginPart | null => partNamed(/CONNECTION_STRING$|[A-Z]*$/.exec(name)?.[0] ?? '');
 
-/** The sources' variables for a whole URL, and then those for its parts. */
+/** Attempts to give the app its database login: first in the sources' URL variables, then in those for its parts. */
 function logins(start: TrialStart, store: string): readonly TrialAttempt[] {
   const lines = ['DATABASE', 'DB_', 'POSTGRES'].flatMap((part) => linesWith(start, part));
   const names = namesIn(lines, /^(?!.*(?:TEST|REDIS|MYSQL|MONGO))(?:\w+_)?(?:DATABASE|DB|POSTGRES(?:QL)?)_\w+$/);

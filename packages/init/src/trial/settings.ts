@@ -8,8 +8,9 @@ import { linesWith, namesIn, prefixOf } from './suspects.ts';
 
 const MARK = 'idunn-settings ';
 /**
- * A key is printed only if no variable holds it. It is then in the repository, or was made for this trial. `os.environ`
- * would also have what the app has loaded from a committed `.env`.
+ * Python that prints the settings. It prints the secret key only if no variable supplied it: such a key is in the
+ * repository, or was made for this trial. It reads /proc/self/environ, because `os.environ` also has what the app
+ * loaded from a committed `.env`.
  */
 const REPORT = `import json, os
 key = key.decode('latin1') if isinstance(key, bytes) else str(key or '')
@@ -37,7 +38,7 @@ const reported = z.object({ debug: z.boolean(), key: z.string().nullable(), uplo
 export function settingsCommands(start: Omit<TrialStart, 'seen'>): NonNullable<TryRequest['commands']> {
   const { path = '', module = path, args = [], image } = start.recipe.service ?? {};
   if (isDjango(start)) {
-    // Django's shell runs its code in a scope that lambdas cannot see.
+    // The code gets its own globals through `exec`, because lambdas cannot see the scope of Django's shell.
     const words = ['shell', '-c', `exec(${JSON.stringify(`${DJANGO}\n${REPORT}`)}, {})`];
     const command =
       image === undefined ? { file: manageFile(start), args: words } : { args: ['python', 'manage.py', ...words] };
@@ -92,7 +93,7 @@ export function settingsFindings(start: TrialStart): readonly TrialFinding[] {
   const names = [...namesIn(lines, /SECRET|KEY/), ...namesIn(linesWith(start, 'SECRET'), /SECRET_KEY$/)];
   const attempts = [...new Set([...names, `${prefixOf(start)}_SECRET_KEY`])].slice(0, 3).map(generating);
   const remedy = 'Read it from os.environ["SECRET_KEY"], commit, and run idunn try again.';
-  // The app may keep a key that it has made in one of its stores.
+  // A key that is not in the sources is only a question: the app may have generated it, and kept it in a store.
   const what =
     lines.length > 0
       ? 'its secret key is in the repository, so whoever reads that can forge sessions'

@@ -1,4 +1,4 @@
-// Source text only chooses what a trial tries next. Nothing found here reaches the files unless a start confirms it.
+// Searches the source text for corrections to try. None reaches the recipe or binding unless a start confirms it.
 import type { TrialStart } from './model.ts';
 
 const NAME = /\b[A-Z][A-Z0-9_]{2,63}\b/g;
@@ -21,5 +21,5 @@ export function namesIn(lines: readonly string[], wanted: RegExp): readonly stri
   return [...new Set(names)].filter((name) => wanted.test(name));
 }
 
-/** The prefix that libraries such as Viper and envconfig usually get. */
+/** The likely prefix of the app's variables, as libraries such as Viper and envconfig use one. */
 export const prefixOf = ({ recipe }: TrialStart): string => recipe.target.toUpperCase().replaceAll('-', '_');

@@ -29,7 +29,7 @@ export interface TrialResult {
   readonly starts: number;
   /** `isNeeded`: without it the app would fail, lose data or be unsafe. */
   readonly corrections: readonly (TrialCorrection & { readonly isNeeded: boolean })[];
-  /** Of the last start, which had exactly these corrections. */
+  /** The findings of the last start, which had exactly these corrections. */
   readonly findings: readonly TrialFinding[];
   /** The variables that the operator must give. */
   readonly asked: readonly Pick<AskedVariable, 'name' | 'isSecret'>[];
@@ -38,9 +38,12 @@ export interface TrialResult {
   readonly buildFailure?: TrialObservation['buildFailure'];
 }
 
-/** The deployment itself notices an app that does not start, but not one that loses data or is unsafe. */
+/** Ids of the findings that a deployment would not notice: lost data and unsafe settings. */
 const UNNOTICED = /^(?:writes |debug$|public key$)/;
-/** This machine, caller or daemon can never do a trial. After any other refusal, the next `up` may. */
+/**
+ * Refusal codes meaning that this machine, caller or daemon can never run a trial. After any other refusal, the next
+ * `up` may try again.
+ */
 export const NO_TRIAL_HERE = /^(?:feature-not-yet-supported|operator-only|request-invalid|sandbox-|bubblewrap-)/;
 
 export const unsafeIn = ({ findings }: TrialResult): readonly TrialFinding[] =>
@@ -52,14 +55,17 @@ type Judged = { readonly seen: TrialObservation; readonly findings: readonly Tri
 const isBuilt = ({ runs }: TrialObservation): boolean => !runs.some((run) => run.kind === 'build' && hasFailed(run));
 
 function findingsOf(start: TrialStart): readonly TrialFinding[] {
-  // No attempt mends a build, and each would repeat it.
+  // After a failed build, no corrections are proposed: none can fix a build, and each would repeat it.
   if (!isBuilt(start.seen)) return runFindings(start);
   const judges = [portFindings, messageFindings, serverFindings, writeFindings, pageFindings, runFindings];
   // An app that cannot start cannot tell its settings either.
   return [...judges, ...(hasAnswered(start.seen) ? [settingsFindings] : [])].flatMap((judge) => judge(start));
 }
 
-/** Two attempts would give one name to different tables. The second gets another name in the next start. */
+/**
+ * Whether two attempts would add different tables under one name. The second then waits for the next start, where it
+ * gets another name.
+ */
 const clash = (one: Tried, other: Tried): boolean =>
   one.edits.some((a) =>
     other.edits.some((b) => a.kind === 'table' && b.kind === 'table' && a.section === b.section && !isSame(a, b)),
@@ -138,10 +144,10 @@ export async function runTrial(
   });
 }
 
-/** Any other refusal, such as a lost daemon or an interrupt, ends the trial. */
+/** Whether the attempted edits may have caused a refusal. Any other, such as a lost daemon, ends the trial. */
 const isAboutFiles = (code: string): boolean => !/^(?:daemon-|host-|try-|interrupted)/.test(code);
 
-/** The daemon reports a recipe that is no TOML, with the line. */
+/** Parses the recipe. Invalid TOML gives an empty one, because the daemon reports that error with its line. */
 function readable(text: string): TriedRecipe {
   try {
     return withDefaults(parse(text)).value as unknown as TriedRecipe;

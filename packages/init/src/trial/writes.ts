@@ -19,7 +19,7 @@ import {
 import { uploadsOf } from './settings.ts';
 import { linesWith, namesIn, prefixOf } from './suspects.ts';
 
-/** Programs do without these writes. */
+/** Writes that need no store of their own. */
 const NEEDLESS = /__pycache__|-(?:wal|shm|journal)$/;
 const NEEDLESS_AT_HOME = /^\.(?:cache|npm|gunicorn|java|config\/(?:go|matplotlib|configstore|nextjs-nodejs))(?:\/|$)/;
 const DATA = /^[._]*(?:data|db|databases?|storage|uploads?|media|attachments|instance|userdata|pb_data)$/;
@@ -41,7 +41,7 @@ export function writeFindings(start: TrialStart): readonly TrialFinding[] {
       !((place === 'release' || place === 'elsewhere') && writable.some((one) => isWithin(path, one))),
   );
   const places = Map.groupBy(writes, (write) => `${write.place} ${write.store ?? placeOf(start, write)}`);
-  // A directory that is kept holds everything below it.
+  // Only the outermost places get findings, because keeping a directory keeps everything below it.
   const outermost = [...places].filter(([id]) => [...places.keys()].every((other) => !id.startsWith(`${other}/`)));
   const unseen = seen.unseen.filter(({ what }) => what === 'written');
   return [
@@ -57,7 +57,10 @@ export function writeFindings(start: TrialStart): readonly TrialFinding[] {
 const volumesOf = (start: TrialStart): readonly string[] =>
   linesWith(start, 'VOLUME').flatMap((line) => (/^VOLUME\b/.test(line) && line.match(PATHS)) || []);
 
-/** The image's settings lead into a volume by a key that is also a flag. A start may not write there at all. */
+/**
+ * Finds settings of the image that point into a volume and also exist as flags, and proposes those flags. Observed
+ * writes are not enough, because a start may not write to the volume at all.
+ */
 function volumeFindings(start: TrialStart): readonly TrialFinding[] {
   const { service = {} } = start.recipe;
   if (service.image !== undefined || !hasAnswered(start.seen)) return [];
@@ -80,7 +83,10 @@ function volumeFindings(start: TrialStart): readonly TrialFinding[] {
   });
 }
 
-/** Outside the release a write fails, and only the app's error shows it. An image's volume is missing there. */
+/**
+ * The writes that only the app's errors show. They failed because the path is outside the release, or in a volume that
+ * exists only in the image.
+ */
 function failedWrites(start: TrialStart): readonly ObservedWrite[] {
   const errors = errorsOf(start);
   const named = start.recipe.service?.image === undefined ? (errors.match(ABSOLUTE_PATHS) ?? []) : [];
@@ -175,7 +181,10 @@ function findingsFor(start: TrialStart, id: string, all: readonly ObservedWrite[
   return lost(what, [{ change: `${place} is writable, and is not kept between starts`, edits: [edit] }]);
 }
 
-/** A backup of a directory may catch a database in the middle of a write, unless that is a store of its own. */
+/**
+ * Findings for writes into an existing store. A database there should be a store of its own, because a backup of the
+ * directory could catch it mid-write.
+ */
 function inStore(start: TrialStart, id: string, name: string, databases: readonly string[]): readonly TrialFinding[] {
   const stores = storesOfRecipe(start.recipe);
   const { path = '', mount = path } = stores.find((one) => one.id === name) ?? {};

@@ -1,3 +1,5 @@
+// Finds the versions of languages and package tools that a repository asks for.
+
 import { posix } from 'node:path';
 import { compareToolVersions, type ToolName } from '@idunn/kernel';
 import {
@@ -49,7 +51,7 @@ const floorsOf = ({ texts }: Facts, tool: ToolName): readonly NamedVersion[] =>
     });
 
 const PNPM_LOCK = /^lockfileVersion: '?(\d+)/;
-/** Each of these formats is refused by later versions. */
+/** The pnpm version for each old lockfile format. Later versions of pnpm refuse these formats. */
 const PNPM_OF_LOCK: Readonly<Record<string, string>> = { 5: '7', 6: '8' };
 
 /** Every version that the repository names for a tool, the most binding first. `directories` are those of the steps. */
@@ -81,18 +83,20 @@ export function namedVersions(facts: Facts, tool: ToolName, directories: readonl
       return format === undefined ? [] : { range: PNPM_OF_LOCK[format] ?? '>=9', file };
     }),
   ];
-  // What the app is really built with beats a range that only admits it. Any newer Go builds the same program.
+  // The version that the app is really built with takes precedence over a range that includes it. Go is exempt, because
+  // any newer Go builds the same program.
   const narrows = ({ range }: NamedVersion): boolean =>
     tool !== 'go' &&
     /^\d/.test(range) &&
     ranges.every((one) => !singleVersion(one.range)?.includes('.') && satisfies(`${range}.9999`, one.range));
   const narrowed = used.filter(narrows).map((one) => ({ ...one, within: ranges[0]?.range }));
-  // Of ranges that are open above, the highest holds.
+  // If all ranges are lower bounds, the frameworks' bounds are added, and the highest then comes first.
   const lowest = ({ range }: NamedVersion): string => /^>= ?([\d.]+)$/.exec(range)?.[1] ?? '';
   const floors = ranges.every(lowest) ? floorsOf(facts, tool) : [];
   const bounds = [...ranges, ...floors];
   if (floors.length > 0) bounds.sort((one, other) => compareToolVersions(lowest(other), lowest(one)));
-  // A pom's level is that of its class files, which a newer JDK also writes.
+  // A pom's Java level is dropped if a framework needs more. It only sets the class files' format, which a newer JDK
+  // can write too.
   const pins = pinned.filter(
     ({ file, range }) => !file.endsWith('pom.xml') || floors.every((floor) => satisfies(range, floor.range)),
   );

@@ -34,7 +34,7 @@ const RUNS_ON: Readonly<Record<string, ToolName>> = {
   gradlew: 'java',
 };
 
-/** An app that calls `psql` gets no whole server installed for that. */
+/** The tool that provides a program. Servers are excluded, so that calling `psql` does not install PostgreSQL. */
 export const toolOf = (program: string): ToolName | undefined =>
   TOOL_NAMES.find((name) => !(name in SERVERS) && TOOL_PROGRAMS[name].some((one) => one === program));
 
@@ -106,7 +106,7 @@ export function withTools<P extends AnyProposal>(proposal: P, facts: Facts): P {
     }
   }
   if (Object.keys(tools).length === 0) return proposal;
-  // Those are the headers of the machine's Node.
+  // If Idunn installs Node, drop npm_config_nodedir, which points to the headers of the machine's Node.
   const variables = Object.entries(proposal.buildVariables ?? {}).filter(
     ([one]) => !tools.node || one !== 'npm_config_nodedir',
   );

@@ -110,7 +110,7 @@ export function bindingText(
     service === null ? SITE_WORKLOAD : workloadText(service, place),
     service !== null && service.health.kind === 'http' && cluster === undefined ? REPLAY : null,
     interpreters.includes('java') ? SLOW_START : null,
-    // Kubernetes decides when a pod restarts.
+    // A cluster gets no restart setting, because Kubernetes decides when a pod restarts.
     service === null || cluster !== undefined ? null : RESTART_IF_HUNG,
     service === null || isStream || cluster !== undefined ? null : ROLL_BACK,
     service === null ? null : '# Private ports come from [ports] of fleet.toml.\n[endpoint]',
@@ -165,7 +165,7 @@ export function routeText(place: BindingResources, isStream: boolean): readonly 
 export const stateText = (root: string, more = '', hasDefaults = false): string =>
   `# The data directory. Deployments keep it.\n[state]\nroot = ${quoted(root)}${more}${hasDefaults ? '' : BACKUPS}`;
 
-/** What the schedule below means. Its time is that of `[offsite]`, so that one backup serves both. */
+/** The schedule of `BACKUPS` in words. It runs at the same time as `[offsite]`, so that one backup serves both. */
 export const DAILY_BACKUPS = 'every day at 03:00 UTC, keeping the last 7';
 
 const BACKUPS = [

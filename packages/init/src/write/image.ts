@@ -35,7 +35,7 @@ export interface ImageService {
   readonly port?: number | undefined;
   /** The directories to keep, as paths in the container. Any other `VOLUME` of the image is kept too. */
   readonly volumes: readonly string[];
-  /** The image was read, and keeps nothing. Otherwise the binding gets a `[state]` even without `volumes`. */
+  /** The image is known to keep no data. Otherwise the binding gets a `[state]` even without `volumes`. */
   readonly isStateless?: boolean;
   readonly health?: ProposedHealth | undefined;
   readonly entrypoint?: readonly string[] | undefined;
@@ -63,7 +63,7 @@ const DEADLINES = [
 
 const hostOf = (image: string): string => /^(localhost|[^/]*[.:][^/]*)\//.exec(image)?.[1] ?? 'docker.io';
 
-/** Named after the host, so that an image from another registry never gets the token of the one before. */
+/** The name of the secret with a registry's token. It includes the host, so that no other registry gets that token. */
 export const registrySecretOf = (image: string): string => `registry.${hostOf(image).replaceAll(/[^\w.-]/g, '_')}`;
 
 /** Renders the binding of an image, with its recipe inside. Further tables, such as links, can be appended. */
@@ -105,7 +105,7 @@ function bindingWith(recipe: string, service: ImageService, place: BindingResour
       '[workload]',
       'driver = "container"',
       'container_root = "mapped"',
-      // Without a port, the default is the machine's own network.
+      // A container without a port would otherwise share the machine's network.
       protocol === null && 'network = "bridge"',
       user && `user = ${quoted(user)}`,
     ),
@@ -133,7 +133,7 @@ export function withImage(binding: string, service: ImageService, place: Binding
   const recipe = sectionsOf(typeof written === 'string' ? written : '');
   const ofStores = (key: string) =>
     recipe.flatMap((one) => (one.name.startsWith('state.store') ? [valueIn([one], one.name, key)] : []));
-  // A volume that a plan has kept by itself must keep its directory.
+  // New stores are named as a plan names them, so a volume that a plan already kept retains its directory.
   const mounts = [...new Set(service.volumes)].filter((mount) => !ofStores('mount').includes(mount));
   const added = volumeStores(mounts, [...ofStores('id'), ...ofStores('path')]);
   const changed = overlaid(
@@ -152,7 +152,7 @@ export function withImage(binding: string, service: ImageService, place: Binding
   return textOfSections(overlaid(sections, taken));
 }
 
-/** The sections with the keys of `fresh`, which keep their place and comment. */
+/** Overlays `fresh` on the sections. A key that already exists keeps its place and its comment. */
 const overlaid = (sections: readonly TomlSection[], fresh: readonly TomlSection[]): readonly TomlSection[] =>
   fresh.reduce((all, section) => {
     const old = all.find(({ name }) => name === section.name);

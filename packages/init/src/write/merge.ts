@@ -11,7 +11,7 @@ import {
 
 /** Keys whose items are independent of each other. Any other value is replaced whole. */
 const COLLECTIONS = /^(?:required_environment|secrets|scratch|programs|allowed_programs|environment)$/;
-/** What contradicts a proposal that lacks it: another program, health check, builder or database. */
+/** Settings that choose a program, health check, builder or database. They conflict with a proposal that lacks them. */
 const OF_ONE_PROPOSAL = [
   /^service (?:artifact|image|entrypoint|port|path|cwd|interpreter|interpreter_args|module|args|protocol|routed)\b/,
   /^(?:service\.(?:becomes|image)|static_release|artifact#\S+) /,
@@ -20,10 +20,10 @@ const OF_ONE_PROPOSAL = [
 ];
 
 /**
- * Returns the file with the changes that lead from the earlier proposal to the new one. All else stays as a person, or
- * `idunn try`, left it: an edited value too, if `keeps` says so for its name, such as `health.path`. Without the
- * earlier proposal, the new one replaces values and removes only what contradicts it.
- * Returns `null` for a file that is no TOML, or spells its tables another way.
+ * A three-way merge: applies to `file` the changes from the `earlier` proposal to the new one. Edits by a person or by
+ * `idunn try` stay. Where both changed a value, `keeps` decides by its name, such as `health.path`. Without `earlier`,
+ * the new proposal replaces values, and removes only what contradicts it. Returns `null` if the file is invalid TOML,
+ * or writes its tables in another syntax.
  */
 export function mergedText(file: string, earlier: string | null, proposal: string, keeps: Keeps): string | null {
   if (file === earlier || file === '') return proposal;
@@ -63,7 +63,8 @@ function merged(own: Sections, earlier: Sections, next: Sections, keeps: Keeps):
     const entries = mergedEntries(keeps, section, before, proposed);
     const isUntouched = section.entries.every(({ key, value }) => isSame(entryIn(before, key)?.value, value));
     if (before !== undefined && proposed === undefined) {
-      // An element of an array means nothing without its other keys.
+      // The proposal dropped this section, so it goes unless it was edited. An edited element of an array stays whole,
+      // because it means nothing without its other keys.
       if (isUntouched) return [];
       if (section.name.includes('#')) return [section];
     }
@@ -81,7 +82,7 @@ function merged(own: Sections, earlier: Sections, next: Sections, keeps: Keeps):
 
 const valuesOf = ({ entries }: TomlSection): unknown => entries.map(({ key, value }) => [key, value]);
 
-/** An edit is in question only where the proposal has changed to something else. */
+/** Merges one value. `keeps` is asked only if the file and the proposal have both changed it, in different ways. */
 const chosen = (own: unknown, earlier: unknown, next: unknown, keeps: () => boolean): unknown =>
   isSame(earlier, next) || (!isSame(own, earlier) && !isSame(own, next) && keeps()) ? own : next;
 
@@ -89,7 +90,7 @@ function mergedEntries(keeps: Keeps, own: TomlSection, earlier?: TomlSection, ne
   const kept = own.entries.flatMap((entry) => {
     const [before, proposed] = [entryIn(earlier, entry.key)?.value, entryIn(next, entry.key)];
     const name = own.name === '' ? entry.key : `${own.name}.${entry.key}`;
-    // Only the operator gives this grant, and takes it back.
+    // Only the operator may give or revoke this grant, so a merge never changes it.
     if (name === 'workload.container_root' && entry.value === 'unmapped') return entry;
     const items = COLLECTIONS.test(entry.key) && mergedItems(entry.value, before, proposed?.value, name, keeps);
     const value = items || chosen(entry.value, before, proposed?.value, () => keeps(name));

@@ -9,7 +9,7 @@ const DOCS = 'docs/reference/defaults.md';
 const OF_RECIPE = `# The usual settings for steps, the release and the route: ${DOCS}.\n`;
 const OF_BINDING = `# Daily backups, a rollback if errors rise, a restart if it hangs, and more: ${DOCS}.\n`;
 
-/** What a file without the set means by leaving these out. */
+/** The value that each of these keys has if a file without `defaults` omits it. */
 const AS_IF_LEFT_OUT: Readonly<Record<string, unknown>> = {
   routed: false,
   replay: 'warn',
@@ -20,13 +20,13 @@ const AS_IF_LEFT_OUT: Readonly<Record<string, unknown>> = {
 
 const meaningOf = (sections: readonly TomlSection[]): FilledFile => withDefaults(parse(textOfSections(sections)));
 
-/** The defaults that would change how the service behaves. The form of an image's seal does not. */
+/** The defaults that would add behaviour which the proposal lacks. An image's `seal` changes no behaviour. */
 const unproposed = (sections: readonly TomlSection[]): FilledFile['implied'] =>
   meaningOf(sections).implied.filter((path) => path.at(-1) !== 'seal');
 
 /**
- * The same proposed recipe or binding, but it names the set of defaults and leaves out what that implies.
- * It stays long if it is to be merged with an `existing` file without that set: a line may be missing there on purpose.
+ * Shortens a proposed recipe or binding: it names the set of defaults, and drops the lines that the set implies. The
+ * text stays long if it will be merged with an `existing` file without defaults, which may omit a line on purpose.
  */
 export function shortened(text: string, existing: string | null = null): string {
   const file = parse(text);
@@ -48,7 +48,7 @@ export function shortened(text: string, existing: string | null = null): string 
     if (isDeepStrictEqual(meaningOf(shorter).value, meaning)) sections = shorter;
   };
   for (const { name, lead, header, entries } of sections.filter((one) => one.name !== 'environment')) {
-    // The first `up` looks for the mark, to decide whether it tries the files.
+    // A section that is marked as a guess stays, because the first `up` looks for that mark to decide on a trial.
     if (header !== '' && !lead.includes(GUESS_MARK)) takeIfSame(sections.filter((one) => one.name !== name));
     for (const { key } of header === '' ? [] : entries) takeIfSame(withKey(sections, name, key, null, ''));
   }

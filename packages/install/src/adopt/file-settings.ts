@@ -12,7 +12,7 @@ export function settingsIn(bytes: Buffer, format?: 'systemd'): (readonly [string
   for (const [, name = ''] of faults.length === 0 ? [] : bytes.toString().matchAll(/^\s*(\w+)\s*=(?!=*$)/gm)) {
     unread(name, 'the file cannot be read up to this variable');
   }
-  // It is unknown which library loads a `.env`, so the most common one must read the same value.
+  // It is unknown which library loads a `.env`, so a value is trusted only if Node's dotenv would read it the same.
   const others = format === undefined ? parseEnvFile(bytes, 'dotenv').entries : entries;
   for (const { name, value, line, doubt } of entries) {
     if (doubt !== undefined) unread(name, `line ${line}: ${doubt}`);

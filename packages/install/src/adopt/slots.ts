@@ -1,3 +1,5 @@
+// Rewrites a unit's arguments and variables for a recipe, with slots in place of its address and data paths.
+
 import { basename, relative, resolve } from 'node:path';
 import type { AdoptedStore } from '@idunn/client';
 import { looksSecret, SECRET_VALUE } from '@idunn/client/words';
@@ -30,7 +32,8 @@ export function withSlots(word: string, name: string | null, { listen, stores, p
   if (name !== null && !LISTEN_NAME.test(name)) return word;
   const [, option = '', host = '', colon = '', port] = ADDRESS.exec(word) ?? [];
   if (port === String(listen.port)) return `${option}${host === '' ? '' : '{endpoint-host}'}${colon}{endpoint-port}`;
-  // The same address may refer to another service on this machine, but a wildcard never does.
+  // A wildcard address is always the service's own. Any other may name a different service on this machine, so it is
+  // replaced only in an argument or a variable such as HOST.
   const isOwn = name === null || /^(?:HOST|BIND|LISTEN)/.test(name);
   const [, flag = '', value] = /^(--?[\w-]+=)?(.*)$/s.exec(word) ?? [];
   return value === '0.0.0.0' || value === '::' || (isOwn && value === listen.host) ? `${flag}{endpoint-host}` : word;

@@ -36,7 +36,10 @@ export class AdoptionSteps {
     return left.length === 0 ? DONE : decline('adopt-step-failed', `Process ${left.join(', ')} outlived ${unit.name}.`);
   }
 
-  /** Fails immediately without the daemon, because the unit's files are unchanged and it can start again. */
+  /**
+   * Copies the unit's data. This step does not wait for an unreachable daemon, because the unit's files are unchanged
+   * and the unit can start again.
+   */
   async copy(adoption: Adoption): Promise<StepResult> {
     const { id, unit, target, commit, stores, databases } = adoption;
     const context = this.#context;
@@ -145,7 +148,7 @@ export class AdoptionSteps {
     return DONE;
   }
 
-  /** The drop-in stays, because the unit would serve stale data from the day of the adoption. */
+  /** Disables the unit. Its drop-in stays, because a start would serve stale data from the day of the adoption. */
   async finish({ unit, target }: Adoption): Promise<StepResult> {
     const properties = await show(unit);
     if (properties['LoadState'] !== 'loaded') return DONE;

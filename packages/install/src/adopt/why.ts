@@ -1,3 +1,5 @@
+// Builds the refusals of `idunn adopt`.
+
 import type { RefusalAnswer } from '@idunn/client';
 import { type Code, catalogue, messageOf } from '@idunn/kernel';
 

@@ -1,4 +1,4 @@
-// Carries out what the owner of this machine has agreed to.
+// Installs the packages, creates the users and writes the grants that the owner of an agent's machine has agreed to.
 import { existsSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { type Answer, answered } from '@idunn/client';
@@ -32,7 +32,8 @@ async function userChanges(pairs: readonly string[]): Promise<Answer<readonly Se
 async function dockerChanges(powers: readonly string[]): Promise<Answer<readonly SetupChange[]>> {
   const offer = needsDocker(powers) ? planDocker(await lookAtDocker()) : null;
   if (offer?.kind === 'install') return answered([offer.change]);
-  // A single container also runs on Podman, or without the plugins. Planning tries that engine.
+  // Only Compose projects are refused here. A single container also runs on Podman or without Docker's plugins, and
+  // planning checks that.
   if (offer?.kind !== 'by-hand' || !powers.includes('compose')) return answered([]);
   return decline('setup-failed', `${hostname()} lacks ${offer.parts}`, { remedy: offer.advice });
 }
@@ -40,7 +41,7 @@ async function dockerChanges(powers: readonly string[]): Promise<Answer<readonly
 function packageChanges(programs: readonly string[]): readonly SetupChange[] {
   const packages = [...new Set(programs.flatMap(packagesOfProgram))];
   if (packages.length === 0 || !existsSync('/usr/bin/apt-get')) return [];
-  // A server often has python3 without its venv, so the program's own file proves nothing.
+  // Ask dpkg instead of looking for the program, because a server often has python3 without python3-venv.
   const script = `packages=$1; dpkg -s $packages > /dev/null 2>&1 || { ${APT_INSTALL}; }`;
   const argv = ['sh', '-c', script, 'sh', packages.join(' ')] as const;
   return [{ what: `install ${packages.join(', ')}`, actions: [{ kind: 'run', argv }] }];

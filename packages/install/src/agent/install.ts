@@ -14,7 +14,7 @@ const DIRECTORY = '/var/lib/idunn-agent';
 const ENROLMENT = `${DIRECTORY}/agent/enrolment.json`;
 const CONNECT_MS = 5_000;
 
-/** The users of services could not reach the default directory, which is in root's home. */
+/** A new agent.toml. It sets `directory`, because the default is in root's home, which services' users cannot reach. */
 const NEW_FILE = `# What the fleet may do here. agent.example.toml explains the keys.
 schema = "idunn.agent/v1"
 directory = "${DIRECTORY}"
@@ -67,7 +67,8 @@ async function joinAtFirst({ name, urls, code, isKnown }: MachineConnection): Pr
         const remedy = `Run idunn machine remove in that fleet. If it is gone, delete ${ENROLMENT} on ${name}.`;
         return { ok: false, refusal: { ...joined.refusal, remedy } };
       }
-      // Here, a private address of the daemon may be another machine's.
+      // After these two refusals, try the next URL: from here, the daemon's private address may lead to another
+      // machine.
       if (joined.refusal.code !== 'hub-unreachable' && joined.refusal.code !== 'hub-not-trusted') return joined;
       why = joined.refusal.reason;
     }

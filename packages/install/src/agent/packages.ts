@@ -1,6 +1,6 @@
 import type { MissingGrants } from '@idunn/client';
 
-/** Debian's packages for the programs that `init` and `add` write into bindings. A daemon can name no other. */
+/** Debian's packages for the programs that `init` and `add` write into bindings. A daemon can request only these. */
 const BY_PROGRAM: ReadonlyMap<string, readonly string[]> = new Map(
   Object.entries({
     python3: ['python3', 'python3-venv', 'python3-pip'],
@@ -23,7 +23,10 @@ const BY_PROGRAM: ReadonlyMap<string, readonly string[]> = new Map(
   }),
 );
 
-/** A binding names the real file, such as /usr/bin/python3.13. No package has a program outside /usr/bin and sbin. */
+/**
+ * The packages for a program's path, which may have a version, as in /usr/bin/python3.13. Empty for a path outside the
+ * system's bin and sbin directories.
+ */
 export const packagesOfProgram = (path: string): readonly string[] =>
   BY_PROGRAM.get(/^\/(?:usr\/)?s?bin\/(python3|[a-z]+)[\d.]*$/.exec(path)?.[1] ?? '') ?? [];
 

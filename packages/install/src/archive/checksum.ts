@@ -8,7 +8,7 @@ export async function digestOfFile(file: string, algorithm: string, encoding: 'h
   return hash.digest(encoding);
 }
 
-/** Compares a file with `FILE.sha256`. Without that file there is nothing to contradict it. */
+/** Compares a file with `FILE.sha256`. Returns true if there is no such checksum file. */
 export async function matchesChecksum(file: string): Promise<boolean> {
   if (!existsSync(`${file}.sha256`)) return true;
   return (await readFile(`${file}.sha256`, 'utf8')).startsWith(await digestOfFile(file, 'sha256', 'hex'));

@@ -7,7 +7,7 @@ import { type Ran, runSystemProgram, SYSTEM_PATH } from '../system/system-progra
 const PRIVILEGES = `SELECT, INSERT, UPDATE, DELETE, CREATE, DROP, REFERENCES, INDEX, ALTER, CREATE TEMPORARY TABLES,
   LOCK TABLES, EXECUTE, CREATE VIEW, SHOW VIEW, CREATE ROUTINE, ALTER ROUTINE, EVENT, TRIGGER, CREATE USER, PROCESS`;
 
-/** Idunn's login for one service of one fleet, so that a new password never locks another one out. */
+/** Creates Idunn's login for one service of one fleet. Each has its own, so a new password locks out no other. */
 export function newMysqlAdmin({ stateId, fleet }: { readonly stateId: string; readonly fleet: string }) {
   const role = `idunn_${createHash('sha256').update(`${fleet} ${stateId}`).digest('hex').slice(0, 16)}`;
   // The suffix satisfies the server's `validate_password`.

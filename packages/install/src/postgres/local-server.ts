@@ -9,7 +9,7 @@ import { type Ran, runSystemProgram, SYSTEM_PATH } from '../system/system-progra
 
 /** Where the distributions' servers have their sockets. /tmp is not searched, since any user can listen there. */
 const SOCKETS = '/run/postgresql';
-/** A pooler has a socket there too, but no lock file. */
+/** Servers are found by their lock files, because a connection pooler has a socket there too, but no lock file. */
 const LOCK_FILE = /^\.s\.PGSQL\.(\d+)\.lock$/;
 
 /** A running PostgreSQL server on this machine. */

@@ -11,7 +11,7 @@ export interface DockerFacts {
   /** The text of /etc/os-release. */
   readonly osRelease: string;
   readonly missing: readonly DockerPart[];
-  /** Who provides the `docker` command, if not the distribution. Their packages and its own exclude each other. */
+  /** Who provides the `docker` command; `null` for the distribution. Packages of different providers conflict. */
   readonly provider: 'docker-ce' | 'snap' | 'podman' | null;
 }
 
@@ -22,7 +22,9 @@ export type DockerOffer =
 
 type Packages = Readonly<Record<DockerPart, readonly string[]>>;
 
-/** Without recommended packages, Debian's engine would lack its command, and the parser of its AppArmor profile. */
+/**
+ * docker-cli and apparmor are listed because Debian only recommends them, and recommended packages are not installed.
+ */
 const DEBIAN: Packages = {
   Docker: ['docker.io', 'docker-cli', 'apparmor'],
   Compose: ['docker-compose'],
@@ -44,7 +46,7 @@ const OF_DOCKER: Packages = {
   buildx: ['docker-buildx-plugin'],
 };
 
-/** The first version of each whose Compose is new enough. Debian 12 has only Compose 1. */
+/** `from` is the first release of each distribution whose Compose is new enough. Debian 12 has only Compose 1. */
 const DISTRIBUTIONS: Readonly<Record<string, { readonly from: number; readonly packages: Packages }>> = {
   debian: { from: 13, packages: DEBIAN },
   ubuntu: { from: 22.04, packages: UBUNTU },
@@ -61,7 +63,7 @@ export function planDocker({ osRelease, missing, provider }: DockerFacts): Docke
     return byHand('The docker command here is Podman’s. Remove the package podman-docker first.');
   if (provider === 'snap') return byHand('Idunn cannot use the Docker of a snap. Move its data, and remove it first.');
   const field = (name: string) => new RegExp(`^${name}="?([^"\\n]*)`, 'm').exec(osRelease)?.[1];
-  // Debian's testing and unstable have no number.
+  // Debian's testing and unstable have no version number, and count as new enough.
   const [id = '', version = Infinity] = [field('ID'), field('VERSION_ID')];
   const known = Object.hasOwn(DISTRIBUTIONS, id) ? DISTRIBUTIONS[id] : undefined;
   if (known === undefined) return byHand(`Install them as ${GUIDE} shows.`);

@@ -7,7 +7,10 @@ const DEFAULT = 1_024;
 const DIRECTORIES = ['/etc/sysctl.d', '/usr/local/lib/sysctl.d', '/usr/lib/sysctl.d'];
 const SETTING = /^\s*-?net[./]ipv4[./]ip_unprivileged_port_start\s*=\s*(\d+)\s*$/gm;
 
-/** A value set only with `sysctl` is lost at a reboot, and the routes would then fail. */
+/**
+ * The lowest unprivileged port, now and after a reboot. Both matter: a value set only with `sysctl` is lost at a
+ * reboot, and the routes would then fail.
+ */
 export async function lowestPort(directories: readonly string[] = DIRECTORIES): Promise<SetupFacts['lowestPort']> {
   const files = new Map<string, string>();
   for (const directory of directories.toReversed()) {

@@ -16,7 +16,7 @@ import { isForeign } from './plan.ts';
 
 /** Undoes what the record lists. Anything that services or their state still need is kept, and stays in the record. */
 export function planRemoval(facts: SetupFacts): SetupPlan {
-  // The record with this id then belongs to the other fleet.
+  // If the unit belongs to another fleet with the same id, so does the record, and nothing is removed.
   if (isForeign(facts)) return { changes: [], kept: [] };
   const { fleet, daemon, state, user, record } = facts;
   const ends = facts.written !== null && daemon?.idle === true && daemon.pid === state?.pid;
@@ -74,7 +74,7 @@ export function planRemoval(facts: SetupFacts): SetupPlan {
   return { changes, kept };
 }
 
-/** The file is deleted after the stop and the link, so that an interrupted removal finds the unit again. */
+/** The unit's file is deleted after it is stopped and disabled, so that an interrupted removal finds it again. */
 export function removeUnit({ unit, written, state }: Pick<SetupFacts, 'unit' | 'written' | 'state'>): SetupChange[] {
   const reload = { kind: 'run', argv: systemctl(unit, 'daemon-reload') } as const;
   if (written === null) {

@@ -1,7 +1,7 @@
 /**
- * One shell line that installs the packages in `$packages`, and prints only a failure. A new cloud server is often
- * still updating itself, so it waits for apt's lock. A list that cannot be renewed may still have the packages.
- * Ubuntu's needrestart would restart other services.
+ * One shell line that installs the packages in `$packages`, and prints only a failure. It waits for apt's lock, because
+ * a new cloud server is often still updating itself. It ignores a failed update, because the old lists may have the
+ * packages. It suspends Ubuntu's needrestart, which would restart other services.
  */
 export const APT_INSTALL = [
   'export DEBIAN_FRONTEND=noninteractive NEEDRESTART_SUSPEND=1',

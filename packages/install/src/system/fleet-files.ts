@@ -48,7 +48,7 @@ export async function removeFleetFiles(directories: FleetDirectories): Promise<r
   }
   // Each removed site has already deleted its own directory. Another fleet's site may still be there.
   await rmdir(join(directories.releases, 'sites')).catch(() => undefined);
-  // An application may keep files under this name too.
+  // These are removed only if empty, because an application may keep its own files under `migrations`.
   for (const name of ['migrations/runs', 'migrations'])
     await rmdir(join(directories.state, name)).catch(() => undefined);
   const left: string[] = [];
@@ -63,7 +63,7 @@ export async function removeFleetFiles(directories: FleetDirectories): Promise<r
   return left.toSorted();
 }
 
-/** A release in a service's own root has only a link here. */
+/** `.roots` is searched too, because it has the links to releases that lie in a service's own root. */
 async function hasSealedRelease(releases: string): Promise<boolean> {
   for (const place of [releases, join(releases, '.roots')]) {
     const names = (await namesIn(place)).filter((name) => /^[0-9a-f]{64}$/.test(name));

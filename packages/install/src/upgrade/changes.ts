@@ -20,7 +20,7 @@ export async function changesOf(
   return [{ service: null, kind: 'unchecked', text }];
 }
 
-/** What is accepted with a warning since 0.2.0 was refused by the release before it. */
+/** Warnings for a downgrade to 0.1.0, which refused what 0.2.0 accepts with a warning. */
 async function refusedBefore({ located }: InstallContext, { from, to }: VersionMove): Promise<ServiceChange[]> {
   const changes = await maintain(located.directory, 'changes', { since: (from ?? to).version });
   return (changes.ok ? changes.value : [])
@@ -28,7 +28,10 @@ async function refusedBefore({ located }: InstallContext, { from, to }: VersionM
     .map((change) => ({ ...change, text: `${change.text} The older version may refuse to deploy this.` }));
 }
 
-/** Three releases call themselves 0.1.0, so what they can do tells them apart. In doubt, the older one counts. */
+/**
+ * The release that the fleet upgrades from. Three releases call themselves 0.1.0, so they are told apart by their
+ * features, and named by commit. In doubt, the older one is assumed.
+ */
 async function formerRelease(context: InstallContext, versions: string, move: VersionMove): Promise<string> {
   const { version, build } = move.from ?? move.to;
   if (version !== '0.1.0' || move.from === null) return version;

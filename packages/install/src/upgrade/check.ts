@@ -57,8 +57,8 @@ async function revokedBuilds({ client, directories }: InstallContext): Promise<r
 }
 
 /**
- * Refuses a version that the region has shut out. While the floor is unknown, the way back stays open: the daemon may
- * be broken, and an older one takes no part once it has read the floor.
+ * Refuses a version whose format is below the region's floor. If the floor cannot be read, the version is allowed: the
+ * daemon may be broken, and an older daemon stays out of the region once it has read the floor.
  */
 export async function checkFloor(
   { client }: InstallContext,
@@ -83,7 +83,7 @@ export async function checkMove(
   const check = asked.value;
   const allowed = await checkFloor(context, to, async () => check);
   if (!allowed.ok) return allowed;
-  // A version that reports `newerUses` knows all the rest of this check too.
+  // A version that reports `newerUses` has done the whole check itself. For an older one, this version does it.
   const read = check?.newerUses === undefined ? await maintain(context.located.directory, 'check', null) : null;
   const own = read?.ok === true ? read.value : null;
   const unknownTo = (use: 'elsewhere' | 'inRoots' | 'inLayers'): readonly string[] =>

@@ -37,7 +37,7 @@ export async function standingOf(versions: string, daemon: Version | null): Prom
   };
 }
 
-/** A clone may have been rebuilt or deleted. */
+/** Returns `null` if the version's files have changed or are gone, as when a clone was rebuilt or deleted. */
 const intact = (version: KeptVersion | null): KeptVersion | null =>
   version !== null && installationAt(version)?.build === version.build ? version : null;
 

@@ -10,8 +10,8 @@ export function whyTooOld(version: string, uses: FleetCheck['newerUses'] = []): 
 }
 
 /**
- * Older records would have a service that has moved on its former machine, and start a second writer there (I1).
- * `lost` is the history since those records, as `SUBJECT KIND`.
+ * Refuses to restore older records if a service has moved since. Those records would place it on its former machine,
+ * and start a second writer there (I1). `lost` is the history since those records, as `SUBJECT KIND`.
  */
 export function whyRecordsStay(version: string, lost: readonly string[]): Answer<never> | null {
   const moved = new Set(lost.flatMap((line) => /^(\S+) move\.(?:done|failed)$/.exec(line)?.[1] ?? []));

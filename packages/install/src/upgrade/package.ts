@@ -12,7 +12,7 @@ import { decline } from '../system/decline.ts';
 import { checkFloor } from './check.ts';
 import { runCommand } from './run-command.ts';
 
-/** Given a git address, npm builds all of Idunn. */
+/** The limit is long because npm builds all of Idunn when it is given a git address. */
 const INSTALL_LIMIT_MS = 1_800_000;
 
 /** A file of this machine, or an address from which npm fetches the package. */
@@ -58,7 +58,8 @@ export async function runPackage(
     const root = unpacked.value;
     const [version, command] = [installationAt({ kind: 'package', root }), join(root, 'bin/idunn')];
     if (version?.kind !== 'package') return unusable(spec, `is no built package of Idunn for linux-${process.arch}`);
-    // A version below the floor may not know that there is one. If it cannot read the fleet, it says so itself.
+    // The region's floor is checked here, because a version below it may not know of floors. A version that cannot read
+    // the fleet passes, and reports that itself.
     const allowed = await checkFloor(context, version, async () => {
       const ran = await runCommand(command, ['--fleet', context.located.directory, '__check-fleet', '--json']);
       return ran.ok ? (JSON.parse(ran.out) as FleetCheck) : { regionFormat: Number.POSITIVE_INFINITY };

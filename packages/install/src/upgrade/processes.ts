@@ -72,8 +72,8 @@ export async function endObserver({ state, runtime }: FleetDirectories): Promise
 }
 
 /**
- * Kills a WAL reader of another version, which is how a reader always ends. A daemon would keep it for as long as it
- * speaks the same protocol. The next daemon starts its own.
+ * Kills a WAL reader of another version, so that the next daemon starts its own. A daemon would otherwise keep any
+ * reader that speaks its protocol. Killing is the normal way to end a reader.
  */
 export async function endWalReader({ runtime }: FleetDirectories, keptRoot: string): Promise<void> {
   for (const pid of await runningOn(WAL_READER, '--control', join(runtime, 'copiers/guard.sock'))) {

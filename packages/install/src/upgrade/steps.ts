@@ -92,7 +92,10 @@ async function fallBack(effects: UpgradeEffects, given: Intent, refusal: Refusal
   return { outcome: 'failed', refusal, second: moved?.refusal ?? null };
 }
 
-/** Copies the records for a later downgrade. Once `current` has changed, another version may have written to them. */
+/**
+ * Stops the daemon and copies the records for a later downgrade. This is skipped once `current` has moved on, because
+ * another version may then have written to them.
+ */
 async function leave(effects: UpgradeEffects, { back, fallback, to }: Intent): Promise<Answer<unknown>> {
   if (back || fallback === null || fallback.build === to.build) return answered(null);
   const current = await effects.current();

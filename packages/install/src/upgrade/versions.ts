@@ -24,7 +24,10 @@ export interface FleetLocation {
   readonly directories: FleetDirectories;
 }
 
-/** Stored with the releases, because programs with their own users start through Idunn's launcher. */
+/**
+ * The directory of the fleet's kept versions. It lies with the releases, because programs with their own users must
+ * reach Idunn's launcher.
+ */
 export const versionsOf = async ({ located, directories }: FleetLocation, id?: string): Promise<string> =>
   join(directories.releases, '.idunn', id ?? (await fleetIdIn(located.directory)) ?? '');
 
@@ -40,8 +43,8 @@ export async function ensureCurrent(fleet: FleetLocation): Promise<string> {
 }
 
 /**
- * The command that starts the fleet's daemon, or `null` if that is this command. A clone starts it itself until a
- * version is chosen.
+ * The command that starts the fleet's daemon, or `null` if that is the running command. A command in a clone starts the
+ * daemon itself until the fleet has a current version.
  */
 export async function daemonStarter(fleet: FleetLocation): Promise<string | null> {
   const [versions, own] = [await versionsOf(fleet), ownInstallation()];

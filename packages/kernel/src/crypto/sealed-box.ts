@@ -19,7 +19,7 @@ export interface SealedBox {
 const PRIME = 2n ** 255n - 19n;
 const X25519_PKCS8 = Buffer.from('302e020100300506032b656e04220420', 'hex');
 
-/** By Fermat's little theorem. Only public values pass through here. */
+/** The modular inverse, by Fermat's little theorem. It handles only public values. */
 function inverse(value: bigint): bigint {
   let result = 1n;
   for (const bit of (PRIME - 2n).toString(2)) result = (result * result * (bit === '1' ? value : 1n)) % PRIME;

@@ -6,10 +6,10 @@ export interface FilledFile {
   readonly implied: readonly DefaultPath[];
 }
 
-/** Other files turn these off by leaving them out. Here `false` stands for that. */
+/** A file without `defaults` turns these settings off by omitting them. A file with `defaults` writes `false`. */
 const OFF_IF_FALSE: DefaultPath = ['backup_schedule', 'failed_after_ms'];
 
-/** A recipe or a binding as if it wrote the defaults that it names. One that names no known set stays as it is. */
+/** Fills in the defaults that a recipe or a binding names. A file that names no known set is returned unchanged. */
 export function withDefaults(file: TomlTable): FilledFile {
   if (file['defaults'] !== DEFAULTS_NAME) return { value: file, implied: [] };
   const value = structuredClone(file);
@@ -26,7 +26,7 @@ export function withDefaults(file: TomlTable): FilledFile {
   return { value, implied };
 }
 
-/** `null` if the file has a plain value there, which validation then reports. */
+/** The table at a path, created if missing. `null` if the file has a plain value there, which validation reports. */
 function ensureTable(value: unknown, [first, ...rest]: DefaultPath): Record<string, unknown> | null {
   if (typeof value !== 'object' || value === null) return null;
   const table = value as Record<string, unknown>;

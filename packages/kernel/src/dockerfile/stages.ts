@@ -35,7 +35,7 @@ export interface DockerfileChoices {
   readonly architecture: string;
 }
 
-/** Stages are followed by recursion. */
+/** Limits the depth of the recursion that follows stages. */
 const MAX_STAGES = 500;
 
 /** Reads what a build of one stage uses. Throws a `DockerfileFault`. */

@@ -1,3 +1,5 @@
+// Reads a value of an env file by the quoting and expansion rules of the tool that the file was written for.
+
 import type { EnvFormat } from './names.ts';
 
 /** The context that a value's reader gets from the file parser. */
@@ -116,14 +118,20 @@ const systemd = joined(
   replacing(/\\./gs, continued),
 );
 
-/** `config:export`. Its form `envfile` is that of joho/godotenv; `exports` and `shell` are a shell's. */
+/** Dokku's `config:export`. Its format `envfile` follows joho/godotenv, and `exports` and `shell` follow the shell. */
 const godotenv = replacing(/\\.|\$(?:[A-Z0-9_]+|\{\w*\}?)/gs, (one) => (/[nr]/.test(one) ? controlOrItself(one) : one));
 const dokku: ValueReader = (rest, at) => firstOf([DOUBLE, godotenv])(rest, at) ?? shell(rest, at);
 
-/** As text, such a value would be useless, and would replace the secret that it refers to. */
+/**
+ * Matches a value that is nothing but a reference or a command. Imported as text, it would be useless, and would
+ * replace the secret that it refers to.
+ */
 const ONLY_A_REFERENCE = /^\$(?:[A-Z_][A-Z0-9_]*|\{[A-Za-z_]\w*\}|\((?:[^()]|\([^()]*\))+\))$/s;
 const FOR_SOME_TOOLS = 'its $ or ` is a reference or a command for some tools, and text for others';
-/** A `$` inside a word is more often part of a password or a hash. The import reports such a line. */
+/**
+ * Rejects a value that is clearly a reference. Any other `$` is kept as text, because it is more often part of a
+ * password or a hash. An ambiguous value gets a doubt, which the import reports.
+ */
 const withoutReference: Decode = (text, at) => {
   const namesEarlierLine = [...text.matchAll(/\$\{?(\w+)/g)].some(([, name = '']) => at.isSet(name));
   if (namesEarlierLine || ONLY_A_REFERENCE.test(text.trim())) return at.fault(FOR_SOME_TOOLS);
@@ -147,7 +155,7 @@ export const commonReader: ValueReader = firstOf(
   [BARE, (text, at) => withoutReference(before(/\s#/, text), at)],
 );
 
-/** `vercel env pull` escapes line breaks and nothing else, not even a quote. People add lines of their own. */
+/** `vercel env pull` escapes only line breaks, not even quotes. Lines that people added follow the common rules. */
 const vercel: ValueReader = (rest, at) =>
   firstOf([/^"([^\n]*)"(?=\n|$)/, lineBreaks])(rest, at) ?? commonReader(rest, at);
 

@@ -1,11 +1,16 @@
 import { AsyncLocalStorage } from 'node:async_hooks';
 import type { ChildProcess } from 'node:child_process';
 
-/** Work that yields to what serves, such as a build. The code that starts its programs reports them here. */
+/**
+ * Work that has a lower priority than the services, such as a build. Code that starts its programs reports them here.
+ */
 export interface BackgroundWork {
   /** Lowers the priority of a child and of its descendants. */
   addChild(child: Pick<ChildProcess, 'pid' | 'exitCode' | 'signalCode'>): void;
-  /** The same for processes that a manager starts. They are also killed at a shortage, since a manager is slow to. */
+  /**
+   * Lowers the priority of processes that a manager starts. They are also killed directly when resources run short,
+   * because a manager is slow to stop them.
+   */
   addProcesses(find: () => Promise<readonly number[]>): void;
   /** Watches one more disk. A container engine is slow to stop, so its fast writing is cancelled earlier. */
   addDisk(directory: string, writer?: 'engine'): Promise<void>;
@@ -13,7 +18,7 @@ export interface BackgroundWork {
   lacksDisk(): boolean;
   /** How long the work has waited for CPU or for its turn. */
   waitedMs(): number;
-  /** The work waits for its turn until the result is called. */
+  /** Marks the work as waiting for its turn, until the returned function is called. */
   enterQueue(): () => void;
 }
 

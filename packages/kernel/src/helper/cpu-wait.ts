@@ -2,7 +2,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 
 /** The kernel's interface fixes 100 ticks per second. */
 const TICK_MS = 10;
-/** How much CPU time that samples have missed is set against later waiting. */
+/** The most CPU time, used while samples saw no runnable thread, that is carried over to offset later waiting. */
 const MOST_UNSEEN_MS = 500;
 
 /** A set of processes at one moment. */
@@ -13,7 +13,7 @@ export interface CpuSample {
   readonly isRunnable: boolean;
 }
 
-/** Needs no privilege and no control group. Without /proc, nothing is runnable. */
+/** Samples the processes through /proc, which needs no privilege or control group. Without /proc, none is runnable. */
 export function sampleCpu(pids: readonly number[]): CpuSample {
   // Fields 14 to 17 are `utime`, `stime`, `cutime` and `cstime`. See proc_pid_stat(5).
   const ticks = pids.flatMap((pid) => statFields(`/proc/${pid}`).slice(11, 15));
@@ -32,7 +32,7 @@ export function threadsOf(pid: number): readonly number[] {
   }
 }
 
-/** The fields from the third, the state. None if the process has ended. */
+/** The fields of a `stat` file from the third on, which is the state. Empty if the process has ended. */
 function statFields(directory: string): readonly string[] {
   try {
     const line = readFileSync(`${directory}/stat`, 'latin1');
@@ -55,7 +55,7 @@ export class CpuWaitMeter {
 
   /** `elapsedMs` is the time since the sample before. */
   add(sample: CpuSample, elapsedMs: number): void {
-    // The sum falls when a program ends.
+    // The total falls when a process ends, so the difference is clamped at zero.
     const usedMs = Math.max(0, sample.usedMs - this.#lastUsedMs);
     const waitedMs = (sample.isRunnable ? elapsedMs : 0) - usedMs - this.#unseenMs;
     this.#lastUsedMs = sample.usedMs;

@@ -4,7 +4,7 @@ import { CpuWaitMeter, sampleCpu } from './cpu-wait.ts';
 
 /** However long work waits, it ends at this multiple of its time limit. */
 export const MOST_LIMIT_FACTOR = 10;
-/** Seldom, because the helper is as short of CPU as its programs. */
+/** Samples are infrequent, because the helper is as short of CPU as the programs that it watches. */
 const SAMPLE_MS = 1_000;
 
 /** Timers for time limits. They stand still while `waitedMs` grows. */

@@ -1,7 +1,8 @@
-// The only module that may read Idunn's own words. Nothing here may be reworded: released versions have written it.
+// Recognizes Idunn's own messages by their text, which no other module may do. Nothing here may be reworded, because
+// released versions have written these texts.
 import type { AnyRefusal, Subcode, WaitCode, WaitFacts } from './codes.ts';
 
-/** What daemons up to 0.2.0 say. That version has exported this table. */
+/** The sentences of daemons up to 0.2.0. That release also exported this table. */
 export const SENTENCES = {
   /** `what` of a wait. */
   wait: {
@@ -71,7 +72,10 @@ export function releasedWaitFacts(what: string, remedy: string): WaitFacts {
   return { ...(code && { code }), endsAlone: matchesAny(remedy, Object.values(SENTENCES.endsAlone)) };
 }
 
-/** Refusals that a released daemon or bridge sends without a subcode. Every version sends `unknown-field` so. */
+/**
+ * Recognizes refusals that a released daemon or bridge sends without a subcode. No version sends a subcode for
+ * `unknown-field`.
+ */
 const REFUSALS: readonly (readonly [Subcode, string, RegExp])[] = [
   ['cancelled-in-scaling', 'cancelled-by-operator', / in scaling\./],
   ['daemon-missing', 'daemon-unreachable', /: (?:it is not there|no process listens on it)$/],
@@ -92,8 +96,8 @@ export const releasedUnknownName = (reason: string): string | undefined =>
   /(?:service|target) (\S+)$/.exec(reason)?.[1];
 
 /**
- * Words that serve as codes where a released format has room for nothing but a text. The writer takes them from here,
- * and may word the rest of its text freely.
+ * Fixed phrases that act as codes where a released format has only a text field. Code that writes such a text takes the
+ * phrase from here, and may word the rest freely.
  */
 export const MARKS = {
   // The note of a phase, in a transaction's record.

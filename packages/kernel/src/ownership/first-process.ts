@@ -13,9 +13,9 @@ interface FirstProgram {
 }
 
 /**
- * For a helper that would start a program as its child. If the image needs that program to be the first process, the
- * helper starts itself again and becomes the program. In that second helper, the answer is true: the program runs as
- * process 1, and is stopped when the helper exits.
+ * Lets a program be process 1 if its image needs that, instead of being a helper's child. The helper spawns a copy of
+ * itself, and then execs the program. Returns true in that copy, which stops the program when it exits. Returns false
+ * if the helper should start the program as usual.
  */
 export function runsBesideFirst({ argv, environment, cwd }: FirstProgram): boolean {
   if (process.argv.includes(MARK)) {
@@ -28,7 +28,7 @@ export function runsBesideFirst({ argv, environment, cwd }: FirstProgram): boole
   process.chdir(cwd);
   const [name = ''] = argv;
   const places = name.includes('/') ? ['.'] : (environment['PATH'] ?? '').split(':');
-  // Node ignores SIGPIPE, and an ignored signal survives `exec`.
+  // Node ignores SIGPIPE, and an ignored signal stays ignored after `exec`. A handled one is reset to its default.
   process.on('SIGPIPE', () => {});
   process.execve?.(places.map((place) => resolve(place, name)).find(existsSync) ?? name, [...argv], { ...environment });
   return false;

@@ -131,7 +131,7 @@ async function belongs(pid: number, program: ExpectedListener): Promise<boolean>
     if (above === program.pid) return true;
     above = await parentOf(above);
   }
-  // Anybody can put an activation's id into their environment.
+  // The user must match first, because anybody can put an activation's id into their environment.
   if ((await userOf(pid)) !== (await userOf(program.pid))) return false;
   const environment = await text(`/proc/${pid}/environ`);
   if (environment.split('\0').includes(`IDUNN_ACTIVATION=${program.activation}`)) return true;
@@ -154,11 +154,14 @@ const isHidden = (pid: number): Promise<boolean> =>
 const userOf = async (pid: number): Promise<number> =>
   Number(/^Uid:\s+(\d+)/m.exec(await text(`/proc/${pid}/status`))?.[1]);
 
-/** Only root starts processes of other users, and the root of a user namespace only those of its ranges. */
+/**
+ * Returns a test for the users whose processes this one can start. Root can start any, the root of a user namespace
+ * those in its ranges, and any other user only its own.
+ */
 async function usersOpenTo(pid: number, uid: number): Promise<(other: number) => boolean> {
   if (uid === 0) return () => true;
   const map = await text(`/proc/${pid}/uid_map`);
-  // The map of our own namespace gives the ids of its parent, which say nothing here.
+  // Ignore the map if the process is in our own namespace. It then lists the parent namespace's ids, not ours.
   const rows = map === (await text('/proc/self/uid_map')) ? [] : [...map.matchAll(/(\d+) +(\d+) +(\d+)/g)];
   const ranges = rows.map(([, inside, first, count]) => ({ inside, first: Number(first), count: Number(count) }));
   if (!ranges.some(({ inside, first }) => inside === '0' && first === uid)) return (other) => other === uid;

@@ -9,7 +9,7 @@ import { kernel32 } from './windows-process.ts';
 const files = windowsCalls('kernel32.dll', {
   CreateFileW: 'intptr (str16, uint32, uint32, void *, uint32, uint32, intptr)',
 });
-/** Node's own C runtime has to make the descriptor. */
+/** Turns a Windows handle into a file descriptor. The descriptor must come from Node's own C runtime. */
 const node = windowsCalls(process.execPath, { uv_open_osfhandle: 'int (intptr)' });
 
 const [READ_AND_WRITE, OPEN_EXISTING, INVALID_HANDLE] = [0xc000_0000, 3, -1];

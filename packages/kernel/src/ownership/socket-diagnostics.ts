@@ -15,7 +15,7 @@ const [AF_INET, AF_INET6, AF_NETLINK, NETLINK_SOCK_DIAG, IPPROTO_TCP, TCP_LISTEN
 const [SOCK_DGRAM, SOCK_NONBLOCK, SOCK_CLOEXEC] = [2, 0o4000, 0o2000000];
 const [NLMSG_DONE, SOCK_DIAG_BY_FAMILY, REQUEST_AND_DUMP] = [3, 20, 0x301];
 const [HEADER_BYTES, REQUEST_BYTES] = [16, 72];
-/** The kernel sends no longer datagram. */
+/** The largest datagram that the kernel sends. */
 const DATAGRAM_BYTES = 32_768;
 
 /**
@@ -52,7 +52,7 @@ function dump(descriptor: number, family: number, port: number): readonly Listen
   }
 }
 
-/** `struct nlmsghdr` and `struct inet_diag_req_v2`. */
+/** Encodes the request as a `struct nlmsghdr`, followed by a `struct inet_diag_req_v2`. */
 function requestFor(family: number, port: number): Buffer {
   const request = Buffer.alloc(REQUEST_BYTES);
   request.writeUInt32LE(REQUEST_BYTES, 0);
@@ -64,7 +64,7 @@ function requestFor(family: number, port: number): Buffer {
   return request;
 }
 
-/** `struct inet_diag_msg`. */
+/** Decodes one `struct inet_diag_msg`. */
 function socketIn(message: Buffer): ListeningSocket {
   const address = Buffer.from(message.subarray(8, message[0] === AF_INET ? 12 : 24));
   return {

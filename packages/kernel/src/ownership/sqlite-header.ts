@@ -7,10 +7,12 @@ export const SQLITE_HEADER = 'SQLite format 3\0';
 /** The usual names of a SQLite database. */
 export const DATABASE_NAME = /\.(?:db3?|sqlite3?)$/;
 
-/** A program may have put a link or a fifo at the path. */
+/**
+ * A program may have put a symlink or a fifo at the path. These flags neither follow the link nor block on the fifo.
+ */
 const OPEN_AS_IS = constants.O_RDONLY | constants.O_NOFOLLOW | constants.O_NONBLOCK;
 
-/** `false` also for a file that cannot be read. */
+/** Whether the file begins with SQLite's header. Returns `false` if the file cannot be read. */
 export async function hasSqliteHeader(path: string): Promise<boolean> {
   await using file = await open(path, OPEN_AS_IS).catch(() => null);
   const head = await file?.read(Buffer.alloc(SQLITE_HEADER.length)).catch(() => null);

@@ -6,9 +6,12 @@ import { DATABASE_NAME, hasSqliteHeader } from './sqlite-header.ts';
 /** Where to look for a program's databases. All paths are as the program sees them. */
 export interface DatabaseSearch {
   readonly stores: readonly string[];
-  /** Only the program writes here, so they are searched to any depth. */
+  /** Directories in which only the program writes. They are searched to any depth. */
   readonly own: readonly string[];
-  /** Others write here too, so only new files of the program's user count, and no subdirectory. */
+  /**
+   * Directories in which others write too. The search skips their subdirectories, and counts only new files of the
+   * program's user.
+   */
   readonly shared: readonly string[];
   readonly uid: number;
 }
@@ -39,7 +42,7 @@ export async function strayDatabases(
   const { root = '' } = program;
   const inStores = new Set(await Promise.all(search.stores.map((store) => identityOf(root + store))));
   inStores.delete(null);
-  // By inode, because a store may be mounted at a second path.
+  // Whether the path lies in a store. It compares inodes, because a store may be mounted at a second path.
   const isStored = async (path: string): Promise<boolean> =>
     inStores.has(await identityOf(root + path)) || (dirname(path) !== path && isStored(dirname(path)));
   const found = new Map<string | null, string>();
@@ -62,7 +65,7 @@ export async function databasesBelow(directory: string, limit: number): Promise<
   return found;
 }
 
-/** The likeliest come first, because the search may be cut short. */
+/** Yields the files that may be databases. The likeliest come first, because the search may be cut short. */
 async function* candidates(
   { own, shared, uid }: DatabaseSearch,
   { pids, sinceMs, root = '' }: Program,
@@ -83,7 +86,7 @@ async function identityOf(path: string): Promise<string | null> {
   return stats && `${stats.dev}:${stats.ino}`;
 }
 
-/** The mode of a descriptor's link shows how the file was opened. */
+/** Yields the files that a process has open for writing, which the mode of each descriptor's link shows. */
 async function* openForWriting(pid: number): AsyncGenerator<string> {
   for (const descriptor of (await orNull(readdir(`/proc/${pid}/fd`))) ?? []) {
     const link = `/proc/${pid}/fd/${descriptor}`;
@@ -112,7 +115,7 @@ async function* filesBelow(
 async function isDatabase(path: string): Promise<boolean> {
   const stats = await orNull(lstat(path));
   if (stats?.isFile() !== true) return false;
-  // SQLite writes its header only with the first table.
+  // SQLite writes its header only with the first table, so an empty file is judged by its name.
   if (stats.size === 0) return DATABASE_NAME.test(path);
   return hasSqliteHeader(path);
 }

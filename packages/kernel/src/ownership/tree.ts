@@ -2,7 +2,10 @@ import { randomUUID } from 'node:crypto';
 import { chmod, chown, readdir, rename, rmdir, unlink } from 'node:fs/promises';
 import { type Pinned, pin } from './pin.ts';
 
-/** Each ancestor directory holds a descriptor open, so a deeper directory is first moved to the top. */
+/**
+ * The removal keeps a descriptor open for each ancestor directory. To limit their number, it moves a directory that is
+ * deeper than this to the top of the tree.
+ */
 const DEPTH_LIMIT = 256;
 
 /**
@@ -15,7 +18,7 @@ export async function takeDirectory({ path }: Pinned): Promise<void> {
   await chmod(path, 0o700);
 }
 
-/** A name is bytes, and need not be UTF-8. */
+/** Lists a directory's entries as buffers, because a file name need not be UTF-8. */
 export const entriesOf = async ({ path }: Pinned): Promise<readonly Buffer[]> =>
   (await readdir(path, 'buffer')).map((name) => Buffer.concat([Buffer.from(`${path}/`), name]));
 

@@ -9,10 +9,13 @@ import { libc } from './libc.ts';
 export type { Untrusted };
 
 const [GROUP_WRITES, OTHERS_WRITE, STICKY] = [0o020, 0o002, 0o1000];
-/** The same limit as the kernel's. */
+/** How many symlinks one path may pass through. Linux has the same limit. */
 const LINK_LIMIT = 40;
 const GETENT = { limitMs: 5_000, limitBytes: 64 * 2 ** 20 };
-/** Ubuntu lets its log daemon's group write here, and restores that at each boot. */
+/**
+ * This directory may be group-writable: Ubuntu lets its log daemon's group write here, and restores that permission at
+ * each boot.
+ */
 const SYSTEM_LOGS = '/var/log';
 
 /**

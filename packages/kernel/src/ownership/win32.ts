@@ -1,3 +1,5 @@
+// Calls functions of Windows libraries through the foreign function package koffi.
+
 import { existsSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { dirname, join } from 'node:path';
@@ -44,5 +46,5 @@ export function windowsCalls<Name extends string>(
   };
 }
 
-/** For a pointer within a structure. The caller keeps the buffer alive. */
+/** Returns a buffer's address, for use as a pointer in a structure. The caller must keep the buffer alive. */
 export const addressOf = (buffer: Buffer): bigint => koffi().address(buffer);

@@ -45,7 +45,7 @@ export function openProcess(pid: number, startTime: string): Evidence<number> {
   return absent;
 }
 
-/** Global, so that an agent in another logon session finds it too. */
+/** The name of an activation's job object. It is global, so that an agent in another logon session finds it too. */
 export const jobName = (activation: string): string => `Global\\idunn-${activation}`;
 
 export function openJob(activation: string): Evidence<number> {
@@ -102,7 +102,8 @@ export function windowsListener(program: { readonly pid: number; readonly activa
 
 function holds(job: number, pid: number): Evidence<boolean> {
   const process = kernel32().OpenProcess(ACCESS.process, 0, pid);
-  // Every process of the job belongs to this user and can be opened. So this one is not in the job.
+  // Every process of the job belongs to this user and can be opened. A process that cannot be opened is therefore not
+  // in the job.
   if (process === 0) return seen(false);
   const answer = Buffer.alloc(4);
   return withHandle(seen(process), () =>

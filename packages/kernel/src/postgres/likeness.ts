@@ -27,8 +27,9 @@ export async function originOf(session: TextSession, database: string): Promise<
 }
 
 /**
- * Copies the privileges, connection limit, settings and comment from another database with the same owner. A setting
- * that the database has already, as from its dump, stays. The server stores lists of names with its own quoting.
+ * Copies the privileges, connection limit, settings and comment from the database `like`, which has the same owner. A
+ * setting that `database` already has, for example from its dump, is kept. Lists such as `search_path` are quoted
+ * again, because the server stores them with its own quoting.
  */
 export const liken = (session: TextSession, database: string, like: string): Promise<void> =>
   performAll(

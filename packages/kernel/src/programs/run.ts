@@ -109,7 +109,7 @@ class Run {
       if (typeof this.#kill === 'function') this.#kill(this.#child);
       else this.#child.kill(this.#kill);
     } catch {
-      // The remaining processes belong to another user.
+      // The error is ignored: the remaining processes belong to another user, and cannot be killed.
     }
   }
 

@@ -15,7 +15,7 @@ const CALLS = {
   waitid: { arguments: ['int32', 'uint32', 'buffer', 'int32'], return: 'int32' },
 } as const;
 
-/** Each returns 0 if it succeeds. */
+/** The libc functions that start and collect a child. Each returns 0 if it succeeds. */
 export type SpawnCalls = Record<
   keyof typeof CALLS,
   (...given: (number | bigint | string | Uint8Array | Int32Array)[]) => number
@@ -24,8 +24,8 @@ export type SpawnCalls = Record<
 let loaded: SpawnCalls | null | undefined;
 
 /**
- * `null` where a call is missing, or the constants and layouts of this folder do not hold. A worker thread gets no
- * signals, so it would not learn of an exit.
+ * Loads the libc functions. Returns `null` if one is missing, or if this folder's constants and struct layouts do not
+ * fit the platform. A worker thread also gets `null`: it receives no signals, so it would miss a child's exit.
  */
 export function spawnCalls(): SpawnCalls | null {
   if (loaded !== undefined) return loaded;

@@ -21,14 +21,18 @@ export function listenForExits(calls: SpawnCalls): void {
   isListening = true;
 }
 
-/** Asks the kernel which child has exited, because asking about each would take longer with every service. */
+/**
+ * Collects the children that have exited. It asks the kernel for any such child, because polling each child would get
+ * slower with every service.
+ */
 function reap(calls: SpawnCalls): void {
   const hasExited = (kind: number, pid: number, flags = 0): boolean =>
     calls.waitid(kind, pid, info.fill(0), WEXITED | WNOHANG | flags) === 0 && info[PID] !== 0;
   while (running.size > 0 && hasExited(P_ALL, 0, WNOWAIT)) {
     const pid = info[PID] ?? 0;
     const isOurs = running.has(pid);
-    // A child that Node started is Node's to collect, and hides the others until then.
+    // Node must collect the children that it started. Until it does, `waitid` keeps reporting that child, so ask about
+    // each of our own children instead.
     for (const one of isOurs ? [pid] : [...running.keys()]) {
       if (hasExited(P_PID, one)) running.get(one)?.exited(info[CODE] === CLD_EXITED, info[STATUS] ?? 0);
     }
@@ -47,9 +51,9 @@ export class SpawnedChild extends EventEmitter {
   exitCode: number | null = null;
   signalCode: string | null = null;
   killed = false;
-  /** A signal's listener does not keep this process running, but a child must. */
+  /** This timer keeps the process running while the child lives. The SIGCHLD listener alone would not. */
   readonly #keepAlive = setInterval(() => undefined, LONGEST_TIMER_MS);
-  /** `close` follows the exit and the end of each output. */
+  /** How many events must still happen before `close`: the exit, and the end of each output stream. */
   #awaited = 1;
 
   constructor(pid: number, spawnargs: readonly string[], stdio: readonly (Socket | null)[]) {
@@ -64,12 +68,12 @@ export class SpawnedChild extends EventEmitter {
       this.#awaited += 1;
       output.once('close', () => this.#closeOne());
     }
-    // Node announces each of its own children here.
+    // Node announces its own children on this diagnostics channel, so announce this child too.
     channel('child_process').publish({ process: this });
     process.nextTick(() => this.emit('spawn'));
   }
 
-  /** The pid names this process until it is collected (F12). */
+  /** Signals the child unless it has been collected. After that, its pid may belong to another process (F12). */
   kill(signal: NodeJS.Signals | number = 'SIGTERM'): boolean {
     if (running.get(this.pid) !== this) return false;
     try {
@@ -96,7 +100,7 @@ export class SpawnedChild extends EventEmitter {
     else this.signalCode = Object.entries(constants.signals).find(([, is]) => is === status)?.[0] ?? `SIG${status}`;
     this.stdin?.destroy();
     this.emit('exit', this.exitCode, this.signalCode);
-    // Output that nobody reads would never end.
+    // Drain the output streams, because a stream that nobody reads would never end.
     process.nextTick(() => {
       for (const output of this.stdio.slice(1)) output?.resume();
     });

@@ -11,14 +11,15 @@ const [AF_UNIX, SOCK_STREAM, SOCK_CLOEXEC] = [1, 1, 0x8_0000];
 const FIONBIO = 0x5421n;
 const [SETSIGDEF, SETSIGMASK, SETSID] = [0x04, 0x08, 0x80];
 const POINTER_BYTES = 8;
-/** More than `posix_spawnattr_t` and `posix_spawn_file_actions_t` take in glibc and musl. */
+/** Buffers for `posix_spawnattr_t` and `posix_spawn_file_actions_t`, larger than glibc and musl need. */
 const [attributes, actions] = [Buffer.alloc(1_024), Buffer.alloc(1_024)];
 const ALL_SIGNALS = Buffer.alloc(128, 0xff);
 
 /**
- * Node's `spawn`, through `posix_spawn`. Node forks, which copies the parent's page tables and then faults on each page
- * that it writes: the cost grows with the fleet. Whatever `posix_spawn` cannot do, or fails to do, is left to Node, so
- * errors are Node's. With `uid`, a program that may not be started exits with 126 or 127 instead.
+ * Works like Node's `spawn`, but uses `posix_spawn`. Node forks, which copies the parent's page tables and causes a
+ * page fault for each page written afterwards. That cost grows with the fleet. If `posix_spawn` cannot start the
+ * program, the call falls back to Node, so callers see Node's errors. The exception is a call with `uid`: a program
+ * that may not be started then exits with 126 or 127.
  */
 export const spawnWithoutFork = ((program: string, args: readonly string[], options: SpawnOptions): ChildProcess => {
   const calls = spawnCalls();
@@ -52,7 +53,7 @@ function start(calls: SpawnCalls, argv: readonly string[], { cwd, env = {}, stdi
   listenForExits(calls);
   calls.posix_spawn_file_actions_init(actions);
   const isStarted =
-    // A source among the child's own numbers could be overwritten before it is copied.
+    // A source descriptor must lie above the child's descriptors, or it could be overwritten before it is copied.
     sources.every((one, at) => (one === 'ignore' || one >= sources.length) && inherit(calls, one, at) === 0) &&
     calls.posix_spawn_file_actions_addchdir_np(actions, String(cwd)) === 0 &&
     calls.posix_spawnattr_init(attributes) === 0 &&

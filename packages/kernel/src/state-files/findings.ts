@@ -70,7 +70,7 @@ export class CopyFindings<Kind extends string = string> {
 const cut = (text: string): string =>
   text.length > PATH_CHARACTERS ? `${text.slice(0, PATH_CHARACTERS).toWellFormed()}…` : text;
 
-/** All that a copy finds. */
+/** The findings of one copy of a state. */
 export interface CopyReport {
   readonly losses: CopyFindings<LossKind>;
   readonly omissions: CopyFindings;

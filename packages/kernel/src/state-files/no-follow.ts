@@ -6,7 +6,7 @@ import { pinSync, type SyncPinned } from '../ownership/pin.ts';
 import { resultCodeOf } from '../store/sqlite/faults.ts';
 import { ON_WINDOWS } from '../system/platform.ts';
 
-/** Begins a rollback journal, and ends one that names a super-journal. */
+/** The first bytes of a rollback journal. A journal that names a super-journal also ends with them. */
 export const JOURNAL_MAGIC = Buffer.from('d9d505f920a163d7', 'hex');
 
 /**
@@ -70,7 +70,9 @@ export function openDatabase(name: string, timeoutMs: number): DatabaseSync {
   throw new Error(`${path} was replaced while it was opened`);
 }
 
-/** SQLite would delete the file that such a journal names, wherever it is. */
+/**
+ * Whether a journal names a super-journal. That is unsafe, because SQLite would delete the named file, wherever it is.
+ */
 function namesSuperJournal({ path, status }: SyncPinned): boolean {
   const end = Buffer.alloc(JOURNAL_MAGIC.length);
   const descriptor = openSync(path, 'r');

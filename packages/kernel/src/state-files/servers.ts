@@ -1,3 +1,5 @@
+// Recognizes the data directories of database servers, whose files may be inconsistent if copied while in use.
+
 import { existsSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 

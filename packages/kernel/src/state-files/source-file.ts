@@ -4,9 +4,12 @@ import { pinFile } from './no-follow.ts';
 
 /** A file of a live state. The program may replace it with anything at any time. */
 export interface SourceFile {
-  /** Below a pinned directory. */
+  /** The file's path, which leads through a pinned directory. */
   readonly name: string;
-  /** Root is reading it for a less privileged program, so SQLite, which opens files by name, must not be used on it. */
+  /**
+   * Whether root reads the file for a less privileged program. SQLite must not open it then, because SQLite opens files
+   * by name.
+   */
   readonly isForeign: boolean;
   /** The service's users. A hard link to one of their files is safe, because they can read it anyway. */
   readonly owners?: readonly number[] | 'all' | undefined;

@@ -4,7 +4,7 @@ import { SQLITE_HEADER } from '../ownership/sqlite-header.ts';
 import { JOURNAL_MAGIC, SIDE_FILES } from './no-follow.ts';
 import { beside, pinSource, type SourceFile } from './source-file.ts';
 
-/* What a file is to SQLite, told by its bytes alone: opening it with SQLite could make or delete files beside it. */
+/* Recognizes SQLite's files by their bytes, because opening one with SQLite could create or delete side files. */
 
 const DATABASE_MAGIC = Buffer.from(SQLITE_HEADER, 'latin1');
 const LOG_MAGIC = Buffer.from('377f06', 'hex');
@@ -65,8 +65,8 @@ export const isLogged = (file: SourceFile): boolean => bytesAt(file, 1, 18)?.[0]
 export const isHot = (journal: SourceFile): boolean => begins(journal, JOURNAL_MAGIC);
 
 /**
- * SQLCipher and similar tools write pages of random-looking bytes. A plain database with an overwritten header still
- * has its first tables' pages, which are mostly zeros or text.
+ * Whether the file seems to be an encrypted database. SQLCipher and similar tools write pages that look random. A plain
+ * database does not, even if its header was overwritten: its first pages are mostly zeros or text.
  */
 export function isEncrypted(file: SourceFile): boolean {
   const size = lstatSync(file.name, { throwIfNoEntry: false })?.size ?? 0;

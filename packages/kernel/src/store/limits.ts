@@ -2,7 +2,10 @@
 export const MAX_PAGE = 10_000;
 /** The limit on mutations, and on history entries, in one batch. */
 export const MAX_BATCH = 1_000;
-/** Longest canonical form of one record or history entry. A sealed release names each file: 200,000 of them. */
+/**
+ * The size limit of one record or history entry, as canonical JSON. It must fit a sealed release that lists 200,000
+ * files.
+ */
 export const MAX_VALUE_BYTES = 32 * 1024 * 1024;
 /** The limit on operations queued for the store. Any more fail with a fault. */
 export const MAX_WAITING = 10_000;

@@ -1,20 +1,26 @@
 import { openLibc } from '../ownership/libc.ts';
 
 const LOOK_EVERY_MS = 4_000;
-/** A program rests while it takes less than this share of a core. Only then may it pause to collect. */
+/** A program is at rest while it uses less than this share of a core. Only then may it pause to collect garbage. */
 const RESTING_SHARE = 0.03;
-/** A release also drops compiled code, which a program would miss after each short pause in its work. */
+/**
+ * How many checks in a row must find the program at rest. Releasing memory also drops compiled code, so it should not
+ * happen in each short pause.
+ */
 export const LOOKS_AT_REST = 8;
-/** What must have been added since the last release. With less, the garbage of an idle program would cause one. */
+/**
+ * How much the memory must have grown since it was last released. With a lower threshold, the garbage of an idle
+ * program would trigger a release.
+ */
 const GROWTH = { bytes: 3 * 1024 * 1024, share: 0.04 } as const;
 
-/** What a program has taken so far. */
+/** The CPU time that a program has used so far, and its current memory. */
 export interface MemoryTaken {
   readonly cpuMs: number;
   readonly residentBytes: number;
 }
 
-/** Answers a function to call at each look. It calls `release` once the program has grown and come to rest. */
+/** Returns a function to call every `LOOK_EVERY_MS`. It calls `release` once the program has grown and is at rest. */
 export function releasingAtRest(read: () => MemoryTaken, release: () => void): () => void {
   let [lastCpuMs, keptBytes, looksAtRest] = [read().cpuMs, 0, 0];
   return () => {
@@ -49,8 +55,8 @@ let collect: NodeJS.GCFunction | undefined;
 let trim: ((padBytes: bigint) => void) | undefined;
 
 /**
- * The flag is taken back, because with other flags than its own Node compiles each of its modules anew. Threads share
- * the flags, so there is no answer if another has just taken it back.
+ * Gets V8's `gc` function by setting `--expose-gc` briefly. If the flag stayed set, Node would compile each of its
+ * built-in modules again. Threads share the flags, so the result is `undefined` if another thread has just unset it.
  */
 function collector(): NodeJS.GCFunction | undefined {
   const v8 = process.getBuiltinModule('node:v8');
@@ -60,7 +66,7 @@ function collector(): NodeJS.GCFunction | undefined {
   return gc;
 }
 
-/** Only glibc has the call. */
+/** Returns `malloc_trim`. Only glibc has it, so elsewhere the returned function does nothing. */
 function trimmer(): (padBytes: bigint) => void {
   try {
     const calls = openLibc({ malloc_trim: { arguments: ['uint64'], return: 'int32' } });

@@ -30,9 +30,9 @@ const STATEMENTS_OF = `SELECT sql FROM sqlite_schema AS one WHERE EXISTS (SELECT
   WHERE rootpage > 0 AND instr(?1 || '.', name || '.') = 1 AND one.name IN (name, tbl_name))`;
 /** A program can override these operators, like any function. */
 const REPLACEABLE = /\b(?:COLLATE|LIKE|GLOB|REGEXP|MATCH)\b|->/i;
-/** Under the plain schema, each index may produce a finding that is not damage. */
+/** The limit is high because, under `PLAIN_SCHEMA`, each index may produce a finding that is not damage. */
 const FINDINGS_LIMIT = 10_000;
-/** SQLite checks the header of a record up to the last column of its table. */
+/** The plain tables get many columns, because SQLite checks a record's header only up to its table's last column. */
 const COLUMNS = Array.from({ length: 64 }, (_, index) => `c${index}`).join();
 
 /**
@@ -111,7 +111,7 @@ function damageIn(finding: string): string | null {
   return finding === OF_A_RECORD ? finding : null;
 }
 
-/** Any other error points to the disk or a lock. */
+/** Whether the database's content caused the error. Any other error points to the disk or a lock. */
 function isOfTheContent(error: unknown): error is Error {
   const code = resultCodeOf(error);
   return code === SQLITE_ERROR || code === SQLITE_TOOBIG || BROKEN.has(code);

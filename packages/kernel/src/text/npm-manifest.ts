@@ -4,7 +4,7 @@ import { decodeJson } from './json.ts';
 const LIFECYCLE = 'preinstall install postinstall prepublish preprepare prepare postprepare dependencies'.split(' ');
 /** Packages whose own install script reads the project around them, or writes into it. */
 const READS_PROJECT = ['@prisma/client', 'prisma', 'msw', 'simple-git-hooks', 'lefthook', 'pre-commit'];
-/** A dependency, an override or a part of either that is a path. */
+/** Matches a local path in the JSON of dependencies or overrides. */
 const LOCAL = /":"(?:file:|link:|\.{1,2}(?:\/|")|~\/|\/|[^":]*\.(?:tgz|tar\.gz|tar)")/;
 
 /**

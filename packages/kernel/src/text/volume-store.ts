@@ -1,4 +1,6 @@
-/** The store for a directory of a container, named after its whole path, and unlike all `taken` names. */
+/**
+ * Builds the store for a container's directory. Its id comes from the path, with a number added if that id is taken.
+ */
 export function volumeStore(mount: string, taken: readonly unknown[]) {
   const name = (mount.toLowerCase().match(/[a-z0-9]+/g) ?? ['root']).join('-').slice(-60).replace(/^-/, '');
   let id = name;

@@ -1,5 +1,5 @@
-// All that a process needs to copy a directory. The package's main entry takes several times as long to load, and
-// visitors wait while such a process starts.
+// A small entry point for processes that only copy a directory. Visitors wait while such a process starts, and the
+// package's main entry takes several times as long to load.
 export { isErrno, messageOf } from '../errors.ts';
 export { openLibc } from '../ownership/libc.ts';
 export { pinSync, type SyncPinned } from '../ownership/pin.ts';

@@ -43,7 +43,7 @@ const PINS: Partial<Record<ToolName, readonly Place[]>> = {
     ['build.gradle.kts', JAVA_IN_GRADLE],
     ['.java-version', /^(?:[a-z]+\d*-)?(?:1\.)?(\d+)/m],
   ],
-  // A plugin seldom works with another major version than the wrapper's.
+  // Use the wrapper's major version, because Gradle plugins seldom work with another one.
   gradle: [['gradle/wrapper/gradle-wrapper.properties', /gradle-(\d+)\./]],
   pnpm: ofManager('pnpm'),
   yarn: [...ofManager('yarn'), ['.yarnrc.yml', /^yarnPath:.*yarn-(\d+(?:\.\d+)*)/m]],
@@ -87,7 +87,10 @@ export const namePatternOf = (tool: ToolName): string => NAMES[tool] ?? tool;
 export const versionPatternOf = (tool: ToolName): string =>
   tool === 'java' ? String.raw`(\d+)` : String.raw`(\d+(?:\.\d+){0,2})`;
 
-/** What the files in these directories ask for, the most binding first. `read` gives no text for a missing file. */
+/**
+ * Finds the versions of a tool that the files in these directories ask for, in order of priority. `read` must return an
+ * empty string for a missing file.
+ */
 export function versionsAsked(
   tool: ToolName,
   directories: readonly string[],

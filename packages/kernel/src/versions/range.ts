@@ -10,10 +10,10 @@ export const satisfies = (version: string, range: string): boolean =>
       const shares = (count: number): boolean =>
         compareToolVersions(version.split('.', count).join('.'), bound.split('.', count).join('.')) === 0;
       const order = shares(length) ? 0 : compareToolVersions(version, bound);
-      // How many numbers each of these operators fixes.
+      // For these operators, the version must share this many leading numbers with the bound.
       const fixed = { '^': 1, '~': Math.min(length, 2), '~=': length - 1 || 1, '~>': length - 1 || 1 }[operator];
       if (fixed !== undefined) return order >= 0 && shares(fixed);
-      // To Python, 3.9.1 is above 3.9.
+      // `>` compares the whole version, because in Python 3.9.1 satisfies `>3.9`.
       const above = compareToolVersions(version, bound) > 0;
       return (
         { '>=': order >= 0, '>': above, '<=': order <= 0, '<': order < 0, '!=': order !== 0 }[operator] ?? order === 0
@@ -21,6 +21,6 @@ export const satisfies = (version: string, range: string): boolean =>
     }),
   );
 
-/** The version, if the range is only one, such as `v22`, `3.12.*` or `==3.12.4`. */
+/** Returns the version if the range names just one, as `v22`, `3.12.*` and `==3.12.4` do. */
 export const singleVersion = (range: string): string | undefined =>
   /^\s*=*\s*v?(\d+(?:\.\d+){0,2})(?:\.[x*])*\s*$/.exec(range)?.[1];

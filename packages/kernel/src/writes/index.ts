@@ -1,4 +1,5 @@
-// What a program's writes mean. `init`, a trial and a running service must agree on that. The page loads this too.
+// Patterns for a program's disposable files and refused writes. `init`, a trial and a running service share them, so
+// that they agree. The page loads this file too.
 
 /** The name of a directory whose files a program can make again. */
 export const PASSING_DIRECTORY = /^(?:[._]*(?:logs?|te?mp|caches?|pids?|run)|__pycache__)$/;

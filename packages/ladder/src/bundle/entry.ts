@@ -30,7 +30,7 @@ export function unsafeEntryPath(path: string): string | null {
   return null;
 }
 
-/** By the bytes of the name. */
+/** Orders names by their UTF-8 bytes. */
 export const compareNames = (a: string, b: string): number => Buffer.compare(Buffer.from(a), Buffer.from(b));
 
 /** The name as a file system that ignores case or Unicode composition sees it. */

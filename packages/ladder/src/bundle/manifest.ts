@@ -42,7 +42,7 @@ const bodySchema = z.strictObject({
 export const bundleManifestSchema = bodySchema.extend({ digest });
 export type BundleManifest = z.infer<typeof bundleManifestSchema>;
 
-/** Beside the archive and not in it: a manifest cannot describe an archive that it is part of. */
+/** The manifest lies beside the archive, because it could not describe an archive that contains it. */
 export const manifestPath = (bundle: string): string => `${bundle}.json`;
 
 /** Adds the digest of the manifest's content. */

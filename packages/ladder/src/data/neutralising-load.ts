@@ -10,7 +10,7 @@ type Load = (...request: LoadArguments) => LoadResult;
 
 const loads = new WeakMap<object, { readonly after: object; readonly load: Load }>();
 
-/** Completes a kind of data whose `load` can also neutralise. */
+/** Builds an `AppData` from a kind whose `load` can also neutralise. `neutralisingLoadOf` finds that variant later. */
 export function withNeutralisingLoad(
   kind: Omit<AppData, 'load'> & { load(neutralises: boolean, ...request: LoadArguments): LoadResult },
 ): AppData {
@@ -22,7 +22,10 @@ export function withNeutralisingLoad(
   return { ...kind, load };
 }
 
-/** `undefined` if a program has its own version of either method, which must then be called. */
+/**
+ * Returns the load that also neutralises. Returns `undefined` if the program supplies its own `load` or
+ * `neutraliseAfterLoad`, because those must then be called.
+ */
 export function neutralisingLoadOf(data: Record<'load' | 'neutraliseAfterLoad', object>): Load | undefined {
   const known = loads.get(data.load);
   return known?.after === data.neutraliseAfterLoad ? known.load : undefined;

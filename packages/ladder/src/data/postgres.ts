@@ -86,7 +86,8 @@ export function postgresData(options: PostgresOptions): AppData {
           const incoming = { ...connection, database: names.incoming };
           await load(programs.pgRestore, { ...reaching(incoming, programs), file });
           const tables = await settled(incoming, programs, names);
-          // The slot's limit and settings could block the load, but the statements may need its search path.
+          // Copy the slot's connection limit and settings only now. They could have blocked the load, but the
+          // neutralising statements may need the slot's search path.
           if (replaced) await liken(maintenance, names.incoming, names.own);
           const done = neutralises ? await neutralise(incoming, options) : ok([]);
           if (!done.ok) {

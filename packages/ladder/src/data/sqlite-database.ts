@@ -86,7 +86,10 @@ export async function discard(database: string): Promise<void> {
   for (const suffix of ['', '-wal', '-shm', '-journal']) await rm(`${database}${suffix}`, { force: true });
 }
 
-/** SQLite says "not an error" of a database that another connection holds while a backup begins. */
+/**
+ * The message of an error. SQLite reports "not an error" if another connection holds the database when a backup begins,
+ * so that text is replaced.
+ */
 export const messageOf = (error: unknown): string => {
   const message = error instanceof Error ? error.message : String(error);
   return message === 'not an error' ? 'another connection holds it' : message;

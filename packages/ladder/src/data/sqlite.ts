@@ -125,7 +125,7 @@ function neutralise(file: string, options: SqliteOptions): Promise<Outcome<reado
         return `${what}: ${changes() - before} rows`;
       });
       database.exec('COMMIT');
-      // Free pages would still hold the old rows.
+      // Vacuum, because free pages would still hold the old rows.
       if (done.length > 0) vacuum(database);
       return ok(done);
     } finally {
@@ -134,7 +134,10 @@ function neutralise(file: string, options: SqliteOptions): Promise<Outcome<reado
   });
 }
 
-/** A schema with the app's own collation or function cannot be rewritten. `secure_delete` then has to do. */
+/**
+ * VACUUM fails if the schema uses the app's own collation or function. That error is ignored, and only `secure_delete`
+ * then erases the old rows.
+ */
 function vacuum(database: DatabaseSync): void {
   try {
     database.exec('VACUUM');

@@ -71,7 +71,9 @@ async function routeHost(
   return refused(refusal('generation-empty', `Nothing runs in ${namespace}: ${route.host} would have no backend.`));
 }
 
-/** A host that cannot be looked up might route to the namespace (I10). */
+/**
+ * Refuses if a host routes to the namespace. A failed lookup also refuses, because that host might route there (I10).
+ */
 async function requireUnrouted(
   operations: ReleaseOperations,
   { namespace, hosts }: PlanStep & { readonly kind: 'require-unrouted' },

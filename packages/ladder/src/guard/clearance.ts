@@ -50,7 +50,9 @@ export function judge(registry: SlotRegistry, keys: GuardKeys, ref: TargetRef): 
   return refused(refusal('guard-key-missing', reason, { remedy, detail: about(ref, registry.notesOn(slot)) }));
 }
 
-/** Anyone who edits the ladder file could remove the guard unnoticed, so that file alone is not enough. */
+/**
+ * The refusal for a slot that only the ladder file guards. Anyone who edits that file could remove the guard unnoticed.
+ */
 function noFloor({ name }: Slot, floorless: Floorless): Refusal {
   const reason = `${name} is guarded by ${floorless.ladder} alone: one edit of that file would take the guard away.`;
   const remedy = `Keep what it guards where that file does not reach: ${floorCommand(floorless)}`;

@@ -83,7 +83,7 @@ function sort(request: KubeRequest, { status, body }: KubeAnswer): Asked {
 /** The start of the server's status 500 message for an applied object that does not fit its schema. */
 const MISFIT = /^failed to (?:create typed patch|convert new) object /;
 
-/** The server's message about a rejected Secret may quote its values (F30). */
+/** Whether the server's message may be shown. A message about a rejected Secret may contain its values (F30). */
 const mayQuote = ({ path }: KubeRequest, status: number): boolean =>
   !/\/secrets(?:\/|$)/.test(path) || [401, 403, 404, 409, 410].includes(status);
 

@@ -41,7 +41,7 @@ export async function applyFields(
       body: { type: 'application/apply-patch+yaml', value: fields },
     });
   const asked = await apply(options.conflicts === 'take');
-  // Force a conflict with another of our own managers: the later change is the one that was cleared.
+  // If only our own managers own the fields, force the apply. The later change is the one that the guard cleared.
   const ours =
     asked.kind === 'conflict' && asked.owned.length > 0 && asked.owned.every(({ manager }) => isOurs(manager));
   return ours ? apply(true) : asked;

@@ -147,7 +147,10 @@ const tokenFilesSchema = z.object({
   users: z.array(z.object({ name: z.string(), user: z.object({ tokenFile: z.string().optional() }).nullish() })),
 });
 
-/** The parser's own message quotes the lines around the error, which may contain tokens (F30). */
+/**
+ * Describes a parse error by its reason and line. The parser's full message quotes the nearby lines, which may contain
+ * tokens (F30).
+ */
 function whyUnreadable(error: unknown): string {
   if (!(error instanceof Error)) return 'it is no kubeconfig';
   if (!('reason' in error && typeof error.reason === 'string')) return error.message;

@@ -8,7 +8,7 @@ import { accepted, applyFields, type FieldConflicts, MANAGERS } from './change.t
 /** The limit on objects in one apply. */
 const OBJECT_LIMIT = 1_000;
 
-/** Both become parts of a URL path, so they must not be able to redirect it. */
+/** The API version and the object's name become parts of a URL path, so they must not be able to redirect it. */
 const apiVersion = z.string().regex(/^(?:[a-z0-9](?:[a-z0-9.-]*[a-z0-9])?\/)?[a-z][a-z0-9]*$/);
 const objectName = z.string().regex(/^(?!\.{1,2}$)[^/%]{1,253}$/);
 
@@ -111,7 +111,7 @@ function readManifests(documents: readonly string[]): Outcome<readonly Manifest[
     for (const document of parseAllDocuments(text, { uniqueKeys: true, prettyErrors: false, lineCounter: lines })) {
       const [fault] = document.errors;
       if (fault !== undefined) {
-        // The parser's own message quotes the text, which may be a Secret (F30).
+        // Report only the error's code and position. The parser's message quotes the text, which may be a Secret (F30).
         const { line, col: column } = lines.linePos(fault.pos[0]);
         const why = fault.code + lookalikeAt(text, { line, column });
         return unusable(`Document ${index + 1} is not valid YAML at line ${line}, column ${column}: ${why}`);

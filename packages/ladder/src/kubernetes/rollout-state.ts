@@ -40,7 +40,10 @@ export function standingOf(ref: WorkloadRef, { metadata, spec, status }: KubeWor
   return { kind: 'ready' };
 }
 
-/** Only the count matters here, so a paused workload or one with mixed releases can still be scaled. */
+/**
+ * The progress of a change of the replica count. Only the count matters, so a workload can be scaled even if it is
+ * paused or has mixed releases.
+ */
 export function countStanding(
   wanted: number,
   ref: WorkloadRef,
@@ -58,8 +61,8 @@ export function countStanding(
 }
 
 /**
- * When the spec was last changed, from the server's record for each manager. Empty if there is none. A controller keeps
- * a timed-out rollout's condition until the next rollout has made progress.
+ * When any field manager last changed the spec, or an empty string. The caller ignores timeouts from before then,
+ * because a controller keeps an old rollout's timeout condition until the next rollout makes progress.
  */
 const changedAt = ({ managedFields }: KubeWorkload['metadata']): string =>
   managedFields

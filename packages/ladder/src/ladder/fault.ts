@@ -28,7 +28,7 @@ export function refusedFaults(faults: readonly LadderFault[]): Outcome<never> {
 
 const REMEDY = 'Correct each listed line of the ladder file; idunn ladder check reads it again.';
 
-/** The catalogue's remedies for these codes refer to other files. */
+/** These remedies replace the catalogue's, which refer to other files than the ladder file. */
 const REMEDIES: Readonly<Partial<Record<Code, string>>> = {
   'unknown-field':
     'Remove the field or correct its spelling; docs/reference/ladder.md lists every field of a ladder file.',

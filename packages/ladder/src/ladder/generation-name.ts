@@ -17,7 +17,7 @@ export function generationTimeMs(base: string, namespace: string): number | null
   if (minute === undefined) return null;
   const iso = `${year}-${month}-${day}T${hour}:${minute}:00.000Z`;
   const atMs = Date.parse(iso);
-  // Some engines roll a nonexistent day over into the next month.
+  // Compare the date with its text, because some JavaScript engines roll a nonexistent day into the next month.
   return Number.isNaN(atMs) || new Date(atMs).toISOString() !== iso ? null : atMs;
 }
 

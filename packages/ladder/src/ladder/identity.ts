@@ -14,8 +14,8 @@ export interface Identity {
 }
 
 /**
- * Every text that identifies this slot and no other, as any kind of reference. `www.` is folded only for guarded slots,
- * which can make the guard refuse more but never less.
+ * Every text that identifies this slot, in any kind of reference. A guarded slot also owns each of its hosts with
+ * `www.` added or removed. That can make the guard refuse more, but never less.
  */
 export function identitiesOf(slot: Identified): readonly Identity[] {
   return [

@@ -28,7 +28,7 @@ const host = z
 
 const meta = z.record(z.string(), z.json()).transform((value) => value as Readonly<Record<string, Json>>);
 
-/** Each field of a slot on its own, so that every fault is found at once. */
+/** The schema of each field of a slot. Fields are checked separately, so that all faults are found at once. */
 export const SLOT_FIELDS = {
   name: slotName,
   namespace: label('a namespace', 63),

@@ -142,6 +142,6 @@ export interface ReleaseOperations extends ReleaseReadings, ReleaseChanges {
     at: Placed & { readonly workload: string; readonly owner: unknown },
     settings: Omit<ServicePlace, 'name'>,
   ): Promise<Outcome<Readable>>;
-  /** Restores such a backup, and starts the workload on it. Resolves with notes for the user. */
+  /** Restores a backup from `scrubbedCopy`, and starts the workload on it. Resolves with notes for the user. */
   replaceData?(clearance: Clearance, order: DataReplacement): Promise<Outcome<readonly string[]>>;
 }

@@ -5,7 +5,7 @@ import { parseLadder } from '../ladder/parse.ts';
 import { createRegistry, loadOver, type SlotRegistry } from '../registry/registry.ts';
 import { readBytes, readBytesIfAny, realPath } from './files.ts';
 
-/** Where ladders' floors are stored. No edit of a ladder file or its places file affects them. */
+/** Where the stored baselines of ladders, called floors, are kept. Editing a ladder file does not affect them. */
 export interface Floors {
   /**
    * Each holds a ladder file's stored baseline (its floor) under that file's own path, as in

@@ -49,7 +49,10 @@ export interface OpenLadder {
   readonly notes: readonly string[];
   /** The audit log; `null` without a places file, and then nothing may be changed. */
   readonly audit: string | null;
-  /** Refused as `place-missing` when the places file does not say what runs the slot. Not guarded yet. */
+  /**
+   * The slot's operations, which the caller must still guard. Refused as `place-missing` if the places file does not
+   * say what runs the slot.
+   */
   operations(slot: Slot): Promise<Outcome<ReleaseOperations>>;
   data(slot: Slot): Promise<Outcome<AppData>>;
   /** The service of a fleet that the places file names for copies. */
@@ -88,7 +91,7 @@ export async function openLadder(options: PlacesOptions): Promise<Outcome<OpenLa
     return known;
   };
 
-  /** Only a fleet knows its stores. */
+  /** Lists the stores of a slot's workloads. Only an Idunn fleet knows them, so other slots get an empty list. */
   async function storesOf(slot: Slot): Promise<Outcome<readonly WorkloadStore[]>> {
     if (place(slot)?.runs?.kind !== 'idunn') return ok([]);
     const running = await operations(slot);

@@ -17,7 +17,7 @@ const watermark = z
 const runs = z.discriminatedUnion('kind', [
   z.strictObject({
     kind: z.literal('kubernetes'),
-    /** A kubeconfig, or the directory of a service account's credentials: in a pod its own. */
+    /** A kubeconfig, or the directory of a service account's credentials. The default is the pod's own account. */
     kubeconfig: path.optional().transform((given) => given ?? SERVICE_ACCOUNT),
     context: word.optional(),
     ingress_class: word.optional(),

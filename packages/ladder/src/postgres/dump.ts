@@ -10,9 +10,15 @@ export interface LoadRun extends DumpRun {
 
 /** The ids at the start of a line of `pg_restore --list`. */
 const IDS = /^\d+; \d+ \d+ /;
-/** Every database has the schema `public`. It and the extensions may belong to a superuser, who alone may comment. */
+/**
+ * Entries that a load skips. Every database already has the schema `public`. That schema and the extensions may belong
+ * to a superuser, and then only a superuser may comment on them.
+ */
 const NOT_THE_OWNERS = /^(?:COMMENT - EXTENSION |COMMENT - SCHEMA public |SCHEMA - public )/;
-/** What belongs to the source's server. A subscription would also make the copy read from its publisher. */
+/**
+ * These options leave out what belongs to the source's server. A subscription would also make the copy read from its
+ * publisher.
+ */
 const PORTABLE = ['--no-owner', '--no-privileges', '--no-tablespaces', '--no-subscriptions'];
 /** `pg_restore` 17 and newer begin with this setting, which older servers lack. */
 const UNKNOWN_SETTING = 'SET transaction_timeout = 0;';

@@ -64,8 +64,8 @@ const ownerAmong = (candidates: readonly Slot[], base: Slot): Slot | undefined =
 const omission = ({ name }: Slot): Demotion => ({ slot: name, how: 'omitted', because: `${name} is left out.` });
 
 /**
- * Gives the configuration's slot all identities of its guarded baseline slot. Other unguarded slots lose any host that
- * they share with one.
+ * Gives a configured slot all identities of `base`, its guarded slot in the baseline. An unguarded slot without a
+ * `base` loses any host that it shares with a guarded slot of the baseline.
  */
 function keeping(slot: Slot, base: Slot | undefined, baseline: readonly Slot[]): Slot {
   if (base === undefined) return slot.guarded ? slot : withoutClaims(slot, baseline);

@@ -106,7 +106,7 @@ export const replySchema = z.union([
 
 const SCHEMAS = ['idunn.plan/v1', 'idunn.expected/v1', 'idunn.activation/v1'];
 
-/** Ports that an agent may lack as a whole, because it is older or its system has no such driver. */
+/** Ports that an agent may lack entirely, because the agent is older or its system has no such driver. */
 export const OPTIONAL_PORTS = [
   'exec',
   'transfers',
@@ -135,7 +135,7 @@ export function unreadBy(reads: readonly string[]): readonly string[] {
   return [...SCHEMAS, ...calls].filter((name) => !reads.includes(name));
 }
 
-/** An agent refuses a request with a field that it does not know, so it names this one in its greeting. */
+/** An agent names this in its greeting if it knows the field `timed`. Other agents refuse a request with that field. */
 export const TIMED_REHEARSAL = 'field:workload.rehearse.timed';
 /** An agent names this in its greeting if it can seal and load an image by its layers. */
 export const SEALED_LAYERS = 'field:service.image.seal';

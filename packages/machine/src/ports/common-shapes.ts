@@ -18,7 +18,7 @@ import { z } from 'zod';
 export const object = z.object;
 export const text = z.string();
 export const count = z.int().nonnegative();
-/** Restricted, because drivers use these names in file names. */
+/** A name without slashes or a leading dot, because drivers use these names in file names. */
 export const name = z.string().regex(/^[^./\\\0][^/\\\0]{0,511}$/);
 export const list = <T extends z.ZodType>(item: T) => z.array(item).readonly();
 export const byName = <T extends z.ZodType>(value: T) => z.record(text, value);
@@ -32,10 +32,10 @@ export const notKnown = object({ kind: z.literal('unknown'), because: text });
 export const evidence = <T extends z.ZodType>(value: T) =>
   z.union([object({ kind: z.literal('seen'), value }), object({ kind: z.literal('absent') }), notKnown]);
 
-// The API's schema of a plan names every field, in looser types.
+// Reuses the API's schema of a plan. That schema has every field, but looser types, hence the cast.
 export const plan = typed<Plan>(shownPlan.omit({ policy: true, stateChange: true, difference: true }));
 export const staticPlan = typed<StaticPlan>(shownStaticPlan.omit({ policy: true, difference: true })).refine(
-  // The agent joins both to its own directories.
+  // The agent appends both names to its own directories, so they must not lead elsewhere.
   ({ site }) => [site.artifact, site.carry?.destination ?? site.artifact].every((one) => name.safeParse(one).success),
   'the artifact and the carried file of a site are single names',
 );

@@ -4,7 +4,7 @@ import { z } from 'zod';
 import { count, list, name, object, outcome, text } from './common-shapes.ts';
 import type { CallRows } from './row.ts';
 
-/** The host joins these to its own directories. */
+/** The host appends these paths to its own directories, so they must not lead out of them. */
 const inside = text.refine((path) => !path.split('/').includes('..'), 'a path without ..');
 const file = object({ path: inside, digest, bytes: count, executable: z.boolean(), link: text.exactOptional() });
 const document = object({

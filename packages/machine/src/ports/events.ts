@@ -33,7 +33,7 @@ export const agentEventSchema = z.discriminatedUnion('kind', [
       .max(PROGRAMS_LIMIT),
   }),
   object({ kind: z.literal('route'), event: routeEvent }),
-  /** A signed presence for the observer; `null`: its connection has ended. */
+  /** A signed presence for the observer. An `envelope` of `null` means that the program's connection has ended. */
   object({ kind: z.literal('relayed'), connection: count, envelope: envelopeSchema.nullable(), atMs }),
 ]);
 

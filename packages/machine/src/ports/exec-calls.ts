@@ -46,7 +46,7 @@ export const execRows: CallRows<CarriedExec> = {
   },
 };
 
-/** The agent's end. It ends a command when the connection is lost. */
+/** The agent's side of `exec`. It ends a command when the connection is lost. */
 export const serveExec = (port: ExecPort, streams: ServedStreams): CarriedExec => ({
   async start(orders) {
     const open = streams.opener();
@@ -84,7 +84,7 @@ async function* eventsOf({ ending, ended }: RunningExec): AsyncGenerator<Buffer>
   yield encode({ ended: await ended });
 }
 
-/** The daemon's end. */
+/** The daemon's side of `exec`, which follows a command on the agent through its streams. */
 export const remoteExec = (calls: CarriedExec, streams: RemoteStreams): ExecPort => ({
   async start(orders) {
     const begun = await calls.start(orders);
@@ -113,7 +113,7 @@ function follow(ids: z.infer<typeof started>, streams: RemoteStreams): RunningEx
     return Readable.from(chunks(), { objectMode: false }).on('close', () => resolve(true));
   }
 
-  /** An exit code must not hide that a part of the output was lost. */
+  /** Waits for the command's end. Throws if some output was lost, because an exit code would hide that. */
   async function ended(): Promise<ExecEnd> {
     for await (const bytes of streams.read(ids.control)) {
       const told = event.parse(JSON.parse(String(bytes)));

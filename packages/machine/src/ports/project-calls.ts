@@ -30,13 +30,13 @@ export interface AgentProjects extends CommitReader {
   readonly tryEngine: NonNullable<Host['tryProjects']>;
   /** Where a new project would keep its data. Refused unless the machine may and can run it. Changes nothing. */
   proposeRoot(target: string): Promise<Outcome<string>>;
-  /** Only for a new project. Later, a missing root may be a disk that is not mounted (F20). */
+  /** Creates the data root. Call it only for a new project: later, a missing root may be an unmounted disk (F20). */
   createRoot(target: string, root: string): Promise<Outcome<'created'>>;
   /** Deletes the commits and secrets that were sent for a project which the operator then gave up. */
   forgetDraft(target: string): Promise<void>;
 }
 
-/** Every field has a shape, also an optional one. The agent would refuse a field without one. */
+/** Requires a schema for every field, even an optional one. The agent would refuse a field that has no schema. */
 type ShapeOf<Value> = Record<keyof Value, z.ZodType>;
 
 const order = typed<ProjectOrder>(

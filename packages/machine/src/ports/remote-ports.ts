@@ -44,7 +44,7 @@ export interface RemotePorts extends AgentPorts {
   readonly link: MachineLink;
   /** An agent without a router refuses each call. */
   readonly route: RoutePort;
-  /** Always there, so that a silent machine is not mistaken for one without a link (I10). */
+  /** This port is never absent, so that a silent machine is not mistaken for one whose site has no symlink (I10). */
   readonly site: SitePort;
   close(): void;
 }

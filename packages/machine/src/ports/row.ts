@@ -1,3 +1,5 @@
+// The types of the table of calls between daemon and agent. One row describes one method of a port.
+
 import {
   type AnyPlan,
   type HealthContract,
@@ -23,15 +25,15 @@ export interface CallSubject {
   readonly route?: RouteContract;
   /** The secrets that a call without a launch reads. */
   readonly secrets?: readonly SecretGrant[];
-  /** The call also works without these, so neither a failure to send them nor a missing grant refuses it. */
+  /** Secrets that the call can do without. It is not refused if they cannot be sent or are not granted. */
   readonly optionalSecrets?: readonly SecretGrant[];
-  /** The project of plain Compose whose files a call without a plan reads. */
+  /** For a call without a plan: the plain Compose project that is being taken over, whose files the call reads. */
   readonly takeOver?: string | undefined;
   /** Other files and directories that the call uses. */
   readonly paths?: readonly string[];
   /** Backup files and directories that the call reads or writes. */
   readonly backups?: readonly (string | undefined)[];
-  /** With these arguments, the call only ends what an earlier one began. */
+  /** True if, with these arguments, the call only ends something that an earlier call began. */
   readonly onlyEnds?: boolean;
 }
 

@@ -29,7 +29,7 @@ export const secrets: CallRows<SecretsPort> = {
   give: { args: z.tuple([name, list(sealed)]), answer: done('kept'), about: (target) => ({ target }) },
 };
 
-/** A call carries secrets until their ciphertexts exceed this. One more of the largest size still fits a frame. */
+/** A batch of encrypted secrets is sent once it exceeds this size. Even with the largest secret, it fits in a frame. */
 const BATCH_BYTES = 400_000;
 
 /** The stored secrets that a call needs: those of its programs, and the URL of its database server. */
@@ -46,8 +46,9 @@ export function storedSecretsOf(subject: CallSubject): readonly StoredSecretName
 }
 
 /**
- * Sends an agent today's values before a call that needs them. So the agent stores none, and a restarted agent needs no
- * repair. Returns why the call must not be made. `port` is absent for an older agent.
+ * Sends the current values of secrets to an agent, before a call that needs them. The agent therefore stores none, and
+ * needs no repair after a restart. Returns a refusal if the call must not be made, and otherwise `null`. `port` is
+ * `undefined` for an older agent.
  */
 export async function sendSecrets(
   port: SecretsPort | undefined,
@@ -63,7 +64,7 @@ export async function sendSecrets(
     batch.push(secret.value);
     if (at < names.length - 1 && JSON.stringify(batch).length < BATCH_BYTES) continue;
     const given = await port.give(target, batch);
-    // The agent then refuses the call itself, and names all that its owner has not allowed.
+    // If a grant is missing, let the call go ahead. The agent refuses it, and names every missing grant.
     if (!given.ok) return given.refusal.code === 'agent-not-granted' ? null : given.refusal;
     batch = [];
   }

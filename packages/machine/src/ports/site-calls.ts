@@ -10,12 +10,12 @@ const link = z.union([
   object({ kind: z.literal('foreign'), what: text }),
 ]);
 
-/** For a call that only reads or removes. It needs the places, but no power. */
+/** The subject of a call that only reads or removes. Such a call needs the site's paths, but no power. */
 const ofPlaces = (of: StaticPlan): CallSubject => ({ target: of.target, paths: sitePaths(of.site) });
 const ofPlan = (of: StaticPlan): CallSubject => ({ target: of.target, plan: of });
 const ofRelease = (site: SiteRelease): CallSubject => ofPlan(site.plan);
 
-/** A reading of the link waits for a flip that a lost session asked for (I6). */
+/** `link` waits for any `flip` that is still running, even one that a lost session requested (I6). */
 export const site: CallRows<SitePort> = {
   link: { args: z.tuple([plan]), answer: evidence(link), about: ofPlaces, turn: 'waits' },
   install: { args: z.tuple([release]), answer: done('installed'), about: ofRelease, long: 'shared' },

@@ -203,7 +203,7 @@ const manifest = shownBackup.omit({ file: true, bytes: true, offsite: true }).ex
 });
 const backupFile = typed<LocatedBackups['backups'][number]>(object({ file: text, bytes: count, manifest }));
 const location = { target: name, backupRoot };
-// `about.target` and `about.takenAt` become a part of the file's name.
+// `target` and `takenAt` are checked strictly, because they become part of the backup's file name.
 const about = shownBackup
   .pick({ fleet: true, kind: true, actor: true, reason: true, revision: true, migratedBy: true, afterFailure: true })
   .extend({ target: name, takenAt: z.iso.datetime() });
@@ -240,7 +240,8 @@ export const backups: CallRows<CarriedBackups> = {
       state: asked.state,
       backups: [asked.to ?? asked.backupRoot],
       ...(asked.snapshotFrom && { secrets: asked.launch.secrets }),
-      // Compose reads a project for the files with which its backup runs without Idunn.
+      // A project's backup includes files for running it without Idunn. Compose reads the project to make them, and may
+      // use its secrets for that.
       ...(asked.state.project && { optionalSecrets: asked.launch.secrets }),
     }),
     long: 'own',
@@ -295,10 +296,11 @@ export const serveBackups = (port: HostBackups, streams: ServedStreams): Pick<Ca
   read: async (target, file) => streams.opener()(fromReadable(Readable.from(port.read(target, file)))),
 });
 
-/** The daemon's end. */
+/** The daemon's side of the backup calls, which sends and receives backup files as streams. */
 export const remoteBackups = (calls: CarriedBackups, streams: RemoteStreams): HostBackups => ({
   ...calls,
-  // The agent's greeting, which says whether it has this call, comes later and may change.
+  // This is a getter because only the agent's greeting says whether the call exists, and that comes later and may
+  // change.
   get tryOut() {
     return calls.tryOut;
   },

@@ -8,14 +8,14 @@ import type { CallRows } from './row.ts';
 // A stream is a sequence of calls that each carry one chunk. Only one call is under way at a time, so a slow reader
 // holds up the writer and no buffer grows. A read waits for data, so nothing polls. A stream ends with its connection.
 
-/** In base64, a chunk fits into one answer. */
+/** A chunk of this size fits into one reply, even in base64. */
 export const CHUNK_BYTES = 65_536;
-/** Streams that an agent keeps open. It closes a further one at once. */
+/** The most streams that an agent keeps open. Any further stream is closed at once. */
 const STREAMS_LIMIT = 256;
 
 /** Chunks are in base64, and `null` is the end of a stream. */
 export interface StreamCalls {
-  /** `false`: the agent no longer has the stream. */
+  /** Returns the next chunk, `null` at the end, or `false` if the agent no longer has the stream. */
   read(id: string): Promise<string | null | false>;
   /** Resolves once the chunk is written. `false` if the stream accepts no more. */
   write(id: string, chunk: string | null): Promise<boolean>;
@@ -78,7 +78,10 @@ export function serveStreams(clock: Clock) {
 
   return {
     calls,
-    /** Call it when a request begins. If the connection is lost meanwhile, the answered function closes each stream. */
+    /**
+     * Returns a function that registers a stream and returns its id. Call `opener` when a request begins. If the
+     * connection has been lost since then, the function closes the stream instead.
+     */
     opener(): (stream: ServedStream) => string {
       const began = open;
       return (stream) => {
@@ -101,7 +104,7 @@ export type RemoteStreams = ReturnType<typeof remoteStreams>;
 
 /** The daemon's end. Reads and writes throw `MachineSilent` if the connection is lost. */
 export function remoteStreams(calls: StreamCalls, machine: string) {
-  /** A close fails only with the connection, and then the agent closes the stream itself. */
+  /** Errors are ignored: `close` fails only if the connection is lost, and the agent then closes the stream itself. */
   const close = (id: string): void => void calls.close(id).catch(() => undefined);
   return {
     close,
@@ -115,7 +118,10 @@ export function remoteStreams(calls: StreamCalls, machine: string) {
         close(id);
       }
     },
-    /** The function sends bytes in the order of its calls; `null` ends them. `false`: the stream takes no more. */
+    /**
+     * Returns a function that sends bytes in call order, and ends the stream when given `null`. The function resolves
+     * with `false` if the stream accepts no more.
+     */
     writer(id: string): (bytes: Uint8Array | null) => Promise<boolean> {
       async function send(bytes: Uint8Array | null): Promise<boolean> {
         if (bytes === null) return calls.write(id, null);

@@ -8,7 +8,7 @@ import { byName, evidence, list, name, nothing, object, outcome, plan, text } fr
 import type { CallRows } from './row.ts';
 
 export interface AgentTools {
-  /** It reports progress only if it has something to install. */
+  /** Provides the requested tools. It reports progress only if it has to install something. */
   provide(
     order: Omit<ToolOrder, 'progress' | 'onInstall'>,
     signal: AbortSignal,
@@ -22,7 +22,7 @@ export interface AgentServers extends Required<Pick<LocalHost, 'redisWrites'>> {
 }
 
 const toolName = z.enum(TOOL_NAMES);
-/** The installer appends this path to its mirror's address. */
+/** The installer appends this path to its mirror's address, so it must be a plain relative path. */
 const file = text.refine((path) => /^[\w@][\w@./+!~=-]*$/.test(path) && !path.split('/').includes('..'));
 const packages = list(object({ file, hash: text }));
 const tool = object({ name: toolName, asked: text, version: name, digest, directory: text, packages });
@@ -35,7 +35,7 @@ export const tools: CallRows<AgentTools> = {
         asked: list(z.tuple([toolName, text]).readonly()),
         known: list(tool),
         pins: z.enum(['kept', 'exact', 'newest']),
-        // These become the environment of the installer.
+        // These variables become the installer's environment, so only known network variables are accepted.
         network: byName(text).refine((all) => Object.keys(all).every((one) => NETWORK_VARIABLES.includes(one))),
       }),
     ]),

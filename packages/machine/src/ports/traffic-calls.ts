@@ -33,7 +33,7 @@ export const trafficRows: CallRows<CarriedTraffic> = {
   tryFirewall: { args: z.tuple([]), answer: driverTrial, about: () => ({}) },
 };
 
-/** Runs in the agent. */
+/** The agent's side of `accessLog`, which writes the entries to a stream as lines of JSON. */
 export const serveAccessLog =
   (port: TrafficPort, streams: ServedStreams): CarriedTraffic['accessLog'] =>
   async (target, choice) => {
@@ -47,7 +47,7 @@ export const serveAccessLog =
     return streams.opener()({ ...fromReadable(source), close: () => (closed.abort(), source.destroy()) });
   };
 
-/** The daemon's end. */
+/** The daemon's side of the traffic calls, which parses the access log's stream back into entries. */
 export const remoteTraffic = (calls: CarriedTraffic, streams: RemoteStreams): TrafficPort => ({
   ...calls,
   async *accessLog(target, choice, signal) {

@@ -35,7 +35,7 @@ const upload = z.union([
 ]);
 export type UploadKind = z.infer<typeof upload>;
 
-/** What the machine has of a plan's inputs. If it has the plan's commit, that comes first. */
+/** The inputs of a plan that the machine already has. If it has the plan's commit, that is the first of `commits`. */
 const held = object({ commits: list(text), artifacts: list(digest), hasBuild: z.boolean() });
 export type Held = z.infer<typeof held>;
 
@@ -60,7 +60,7 @@ export interface TransferPort {
   scrubbed(order: ScrubOrder, signal: AbortSignal, progress: ReleaseProgress): Promise<Outcome<Readable>>;
 }
 
-/** All but `prepare` answer the id of a stream. That of an upload takes the bytes, then gives the outcome. */
+/** Every call except `prepare` returns a stream's id. An upload's stream takes the bytes, then gives the outcome. */
 export interface CarriedTransfers extends Pick<TransferPort, 'prepare'> {
   upload(plan: UploadSubject, what: UploadKind): Promise<Outcome<string>>;
   download(target: string, release: Digest): Promise<Outcome<string>>;
@@ -119,7 +119,7 @@ async function served(streams: ServedStreams, read: () => Promise<Outcome<Bytes>
   return ok(open(fromReadable(value instanceof Readable ? value : Readable.from(value, { objectMode: false }))));
 }
 
-/** Runs in the agent. */
+/** The agent's side of the transfers, which opens a stream for each upload or download. */
 export const serveTransfers = (port: TransferPort, streams: ServedStreams): CarriedTransfers => ({
   prepare: (...asked) => port.prepare(...asked),
   upload: async (asked, what) => ok(serveUpload(streams, (...sent) => port.upload(asked, what, ...sent))),

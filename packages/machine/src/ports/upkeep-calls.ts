@@ -148,7 +148,7 @@ export const upkeep: CallRows<UpkeepPort> = {
       list(object({ kind: z.enum(['data', 'backups', 'builds']), target: name, path: text })),
     ]),
     answer: list(object({ mount: text, totalBytes: z.number(), freeBytes: z.number(), contents: list(content) })),
-    // The agent leaves out the paths that it does not grant, so that one such binding refuses nothing.
+    // No paths are named here, so an ungranted path does not get the whole call refused. The agent skips such paths.
     about: () => ({}),
     long: 'own',
     optional: true,

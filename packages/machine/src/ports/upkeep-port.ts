@@ -27,7 +27,7 @@ export interface LogPage {
   readonly isLast: boolean;
 }
 
-/** The host's upkeep on the connection, with its logs cut into pages. */
+/** The host's upkeep port as it is carried over the connection, where logs are read in pages. */
 export interface UpkeepPort extends HostUpkeep {
   logs(target: string): Promise<readonly KeptLog[]>;
   /**

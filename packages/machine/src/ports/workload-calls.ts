@@ -52,7 +52,7 @@ const stopped = z.union([
   is.notKnown,
 ]);
 const next = object({ target: name, release: digest, launch, state: is.state.nullable() }).optional();
-/** A stop reads the next launch's model, but is never refused for it. */
+/** A stop reads the Compose model of the next launch. Its secrets are optional, so that they never block the stop. */
 const ofNext = (following: NextLaunch | undefined): CallSubject =>
   following === undefined ? {} : { optionalSecrets: following.launch.secrets };
 

@@ -46,7 +46,10 @@ export function openTrails(directory: string, bootId: string): Trails {
   };
 }
 
-/** A power loss may have corrupted the file. Its activations then continue from their next presence. */
+/**
+ * Reads the rows of an earlier boot's file. If a power loss corrupted it, there are none, and its activations continue
+ * from their next presence.
+ */
 function trailsIn(path: string): readonly Record<string, unknown>[] {
   if (!path.endsWith('.sqlite')) return [];
   try {

@@ -14,11 +14,11 @@ const claimSchema = z.looseObject({
 
 interface Connection {
   readonly socket: Socket;
-  /** `null` for the observer's own user, who could kill the observer anyway. */
+  /** The quota of the connecting user. It is `null` for the observer's own user, who could kill the observer anyway. */
   readonly share: UserShare<Connection> | null;
   /** True once a presence from this connection was accepted. */
   proven: boolean;
-  /** Only the newest unprocessed presence is kept, so a flood costs one at a time. */
+  /** The newest unprocessed presence. It replaces any older one, so a flood builds no queue. */
   inbox: IncomingPresence | null;
   /** Only the newest presence of an activation that is not current is kept. */
   early: IncomingPresence | null;
@@ -167,7 +167,10 @@ function claimOf(envelope: unknown): { subject: string; sequence: number } | nul
   }
 }
 
-/** Only for the program's log. A program that does not read gets no hints. */
+/**
+ * Tells a program whether its presence was accepted. This is only for its log, so it is dropped if the program does not
+ * read.
+ */
 function hint(socket: Socket, sequence: number, refused: Refusal | null): void {
   if (socket.destroyed || socket.writableLength > MAX_HINT_BACKLOG_BYTES) return;
   const said =

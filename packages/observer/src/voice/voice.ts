@@ -24,7 +24,7 @@ export type SignedLine = string;
 /** Builds the observer's signed messages. This is the only place in Idunn that builds a Ready receipt (I4). */
 export interface Voice {
   present(key: IncarnationKey, present: Present, disagreements: readonly Disagreement[]): SignedLine;
-  /** For an incarnation without obstacles; the digest is the receipt's name. */
+  /** Signs a Ready receipt for an incarnation without obstacles. `receipt` is the digest that identifies it. */
   ready(key: IncarnationKey, present: Present): { readonly line: SignedLine; readonly receipt: Digest };
   batch(kind: 'refresh' | 'roster' | 'roster-end', standings: readonly ObservedStatus[]): SignedLine;
   ack(requestId: string, subject: string, refusal: Refusal | null): SignedLine;

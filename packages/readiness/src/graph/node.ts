@@ -10,7 +10,7 @@ export interface Need {
   readonly kind: DependencyKind;
   readonly capability: string;
   readonly schema: string;
-  /** Set for a link of the binding, which every release of the provider meets. */
+  /** Set if the need comes from a link in the binding. Every release of the provider meets such a need. */
   readonly link?: object;
 }
 

@@ -50,7 +50,7 @@ class Resolver {
   }
 
   *resolve(): Reading<Outcome<ResolvedOrder>> {
-    // A map's iterator also visits what is added meanwhile.
+    // The loop also reaches the providers that `#visit` adds, because a map's iterator visits new entries.
     for (const target of this.#reached.keys()) {
       const why = yield* this.#visit(target);
       if (why !== null) return this.#refuse(target, why);
@@ -74,7 +74,8 @@ class Resolver {
 
   *#visit(target: string): Reading<Refusal | null> {
     const release = yield* this.#release(target);
-    // No target needs this one, or that dependent would have been refused. Its own transaction reports the error.
+    // Leave the error to this target's own transaction. Nothing depends on the target, because a dependent would
+    // already have been refused.
     if (!release.ok) return null;
     const dependencies: Dependency[] = [];
     for (const need of release.value.dependencies) {

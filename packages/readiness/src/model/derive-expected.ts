@@ -33,10 +33,9 @@ export interface SealedFacts {
 }
 
 /**
- * The sanitized Expected of a sealed release under the plan that it was sealed from; it names both content addresses
- * and what must be observed to run (I2, I4). `planDigest` is the digest of the plan at hand. Refused as
- * `release-not-of-plan` when the two do not belong together, `expected-not-publishable` when a fact is no public
- * word.
+ * Derives the sanitized Expected from a sealed release and its plan. It names the digests of both, and what must be
+ * observed running (I2, I4). `planDigest` is the digest of `plan`. Refused as `release-not-of-plan` if the release was
+ * not sealed from that plan, and as `expected-not-publishable` if a field is not safe to publish.
  *
  * @example
  * const expected = deriveExpected({ plan, planDigest: digestJson(plan), sealed });

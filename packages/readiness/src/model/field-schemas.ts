@@ -28,7 +28,7 @@ export const publicKey = z.string().regex(/^[A-Za-z0-9+/]{42}[AEIMQUYcgkosw048]=
 
 const INCARNATION = /^[A-Za-z0-9][A-Za-z0-9._-]{0,127}@sha256:[0-9a-f]{64}$/;
 
-/** `target@sha256:…`; a bare target is the shape of an older projection and is never read. */
+/** An incarnation's key, `target@sha256:…`. An older format used the bare target name, which is not accepted. */
 export const incarnation = z.custom<IncarnationKey>(
   (value) => typeof value === 'string' && INCARNATION.test(value),
   'an incarnation is a target, @ and a digest',

@@ -72,11 +72,14 @@ export const isSameRuntime = (one: RuntimeIdentity, other: RuntimeIdentity): boo
     ? instanceOf(one) === instanceOf(other)
     : one.pid === other.pid && one.startTime === other.startTime && one.bootId === other.bootId;
 
-/** An opaque run belongs to no boot, so no reboot proves that it has ended. */
+/** Whether the run started in this boot. Always true for an opaque run, because no reboot proves that it has ended. */
 export const startedInBoot = (identity: RuntimeIdentity, bootId: string): boolean =>
   identity.kind === 'opaque' || identity.bootId === bootId;
 
-/** Reflects the driver's capability when this process started, possibly under an earlier daemon. */
+/**
+ * Whether the driver can prove that all processes of this run are gone. That depends on how the run was started,
+ * possibly by an earlier daemon.
+ */
 export const provesAllProcessesGone = (identity: RuntimeIdentity): boolean =>
   identity.kind === 'windows-process' || (identity.kind === 'linux-process' && identity.controlGroup !== null);
 
@@ -96,10 +99,10 @@ export function mainProcess(identity: RuntimeIdentity): MainProcess | null {
   return identity.kind === 'opaque' ? null : { controlGroup: null, ...identity };
 }
 
-/** What names a run that has no main process. */
+/** The host's name for an opaque run, which has no pid. Returns `null` for other runs. */
 export const instanceOf = (identity: RuntimeIdentity): string | null =>
   identity.kind === 'opaque' ? identity.instance : null;
 
-/** For messages. */
+/** Describes a run for use in a message. */
 export const describeRuntime = (identity: RuntimeIdentity): string =>
   identity.kind === 'opaque' ? identity.instance : `pid ${identity.pid}, start ${identity.startTime}`;

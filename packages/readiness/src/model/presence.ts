@@ -17,7 +17,7 @@ export interface Presence extends JsonObject {
   readonly pid: number;
   /** Names the run on a host without pids. `pid` is then the signer's own, and is not compared. */
   readonly instance?: string;
-  /** The lease epoch it writes under; `null` while it may not write. */
+  /** The lease epoch under which the workload writes, or `null` while it may not write. */
   readonly epoch: number | null;
   readonly endpoint: { readonly host: string; readonly port: number } | null;
   readonly stateSchema: string | null;

@@ -24,7 +24,7 @@ export const NO_TRAIL: PresenceTrail = { sequence: 0, epoch: 0 };
 /** A presence whose signatures, audience, subject and order were checked. */
 export interface VerifiedPresence {
   readonly presence: Presence;
-  /** Over the exact payload bytes. */
+  /** The digest of the exact payload bytes. */
   readonly digest: Digest;
   readonly trail: PresenceTrail;
 }

@@ -106,8 +106,8 @@ function publishActivation(
 }
 
 /**
- * Replaces the current activation. It may become current again, for example if a candidate of the same build is
- * abandoned.
+ * Moves the current activation to `replaced`, to make way for `next`. A replaced activation may become current again,
+ * for example if a candidate of the same build is abandoned.
  */
 function replace(record: IncarnationRecord, next: string): IncarnationRecord {
   const before = record.current?.activation.activation;

@@ -1,3 +1,5 @@
+// Decides which members of a region may take a service, and ranks them.
+
 import { digestBytes } from '@idunn/kernel';
 import type { Claim } from '../model/claim.ts';
 import { sharesFormat } from '../model/member.ts';
@@ -53,7 +55,8 @@ export function choose(claim: Claim, peers: readonly SeenMember[], claims: reado
 
 /** Where a new service should run instead of on the member that deployed it. `null` if none is clearly better. */
 export function betterFirstHome(claim: Claim, peers: readonly SeenMember[], claims: readonly Claim[]): string | null {
-  // A member that measures nothing would look empty. It may also be too old to take forwarded commands.
+  // Consider only members that report measurements. Any other would look empty, and may be too old to take forwarded
+  // commands.
   const measuring = peers.filter(({ beat }) => beat?.offer.measured !== undefined);
   const [here, best] = [claim.home?.member, choose(claim, measuring, claims)[0]].map((name) =>
     measuring.find(({ member }) => member.name === name),

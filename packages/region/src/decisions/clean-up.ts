@@ -1,3 +1,5 @@
+// Selects the old copies, file lists and blobs that can be deleted from the region's bucket.
+
 import type { Claim } from '../model/claim.ts';
 import { KEYS } from '../model/keys.ts';
 import type { Listed } from '../ports/bucket.ts';
@@ -5,8 +7,8 @@ import type { Listed } from '../ports/bucket.ts';
 const HOUR_MS = 3_600_000;
 const DAY_MS = 24 * HOUR_MS;
 /**
- * How many of the newest lists are kept. A follower may still fetch one, and a taker may have named one before a late
- * upload landed.
+ * How many of the newest file lists are always kept. A follower may still be fetching one of them. A member that took
+ * the service may also have chosen one just before a newer upload landed.
  */
 const NEWEST_LISTS = 16;
 
@@ -35,7 +37,8 @@ export function stampsToDelete(claim: Claim, data: readonly Stored[], { nowMs, k
     spans.set(stamp, { fromMs: Math.min(fromMs, modifiedMs), untilMs: Math.max(untilMs, modifiedMs) });
   }
   const isOld = (atMs: number): boolean => nowMs - atMs > keepMs;
-  // A stamp's data may have been in use until yesterday, even if its last write is weeks old.
+  // A stamp's data may have been in use long after its last write. So the stamp counts as abandoned only if the claim's
+  // source, or the first write under a later stamp, is old too.
   const isGivenUp = (stamp: number): boolean =>
     isOld(claim.source?.atMs ?? nowMs) || [...spans].some(([later, { fromMs }]) => later > stamp && isOld(fromMs));
   return [...spans]

@@ -4,12 +4,15 @@ import type { RegionMember } from '../model/member.ts';
 import type { SeenMember } from '../ports/roster.ts';
 import { endOf, type KnownEnd } from './silence.ts';
 
-/** An ended member's records outlast any write that it had sent. A claim that lands late still needs the proof. */
+/**
+ * How long an ended member's records are kept. They must outlast any write that the member had sent, because a claim
+ * that lands late still needs the end proof.
+ */
 export const RECORDS_KEPT_MS = 3_600_000;
 
 export type ForgetStep =
   | { readonly step: 'leave'; readonly member: RegionMember }
-  /** In this order, so that the last key shows an interrupted deletion. */
+  /** Delete the keys in this order. If the deletion is interrupted, the last key remains and shows that. */
   | { readonly step: 'delete'; readonly keys: readonly string[] };
 
 /** The next step to forget a machine that cannot come back. A machine that is only off stays a member. */
@@ -25,7 +28,8 @@ export function forgetStep(
     if (!end?.record.ended || isNamed(name)) continue;
     const isTerminated = end.record.ended.how === 'aws-ec2';
     if (member.wanted !== 'left' && (isTerminated || doubt?.kind === 'foreign')) return { step: 'leave', member };
-    // A deletion has no condition, so it could hit a new member of the same name. AWS never reuses an instance's id.
+    // A deletion is unconditional, so it could hit a new member with the same name. Delete only members that are named
+    // after their instance id, which AWS never reuses.
     const isNamedById = identity.split(' ').some((id) => id.startsWith('aws-ec2:') && id.endsWith(`:${name}`));
     if (isTerminated && isNamedById && end.ageMs >= RECORDS_KEPT_MS) {
       return { step: 'delete', keys: [KEYS.beat(name), KEYS.member(name)] };

@@ -21,7 +21,10 @@ export const formatRefusal = ({ name, format }: RegionRecord): Refusal | null =>
     ? null
     : refusal('region-format', `The region ${name} has format ${format}; this version reads up to ${REGION_FORMAT}.`);
 
-/** The floor rises only if every member that may be on says now that it reads the new format. */
+/**
+ * Raises the region's format to this version's. Refused unless every member that may be running currently reports that
+ * it reads the new format.
+ */
 export function withRaisedFloor(found: RegionRecord | null, peers: readonly SeenMember[]): Outcome<RegionRecord> {
   if (found === null) return refused(refusal('region-absent', 'The bucket holds no region.'));
   if (found.format >= REGION_FORMAT) return ok(found);

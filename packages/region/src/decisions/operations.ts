@@ -1,3 +1,5 @@
+// Detects a repeated command whose operation id was first given to another member of the region.
+
 import { type Refusal, refusal } from '@idunn/kernel';
 import { type GivenOperation, OPERATIONS_KEPT } from '../model/operations.ts';
 
@@ -7,15 +9,18 @@ const has = (given: Given, { id, member }: GivenOperation): boolean =>
   given.some((one) => one.id === id && one.member === member);
 
 /**
- * A command for several services sends each other member its part as `ID:MEMBER`. A member's later parts also end in
- * `:idunn-N`. A bare number would look like the end of an id that the user chose.
+ * Recovers the operation id that the user typed. A command for several services sends each other member its part as
+ * `ID:MEMBER`, and later parts as `ID:MEMBER:idunn-N`. The `idunn-` keeps that number distinct from the user's id.
  */
 function typedId({ id, member }: GivenOperation): string {
   const first = id.replace(/:idunn-\d+$/, '');
   return first.endsWith(`:${member}`) ? first.slice(0, -member.length - 1) : first;
 }
 
-/** Refuses a repeat that this member has no receipt for (I12). Its own engine answers any other repeat. */
+/**
+ * Refuses a repeated command for which this member has no receipt (I12). If this member was given the command before,
+ * the result is `null`, and its engine answers the repeat.
+ */
 export function whyRepeated(service: string, given: Given, asked: GivenOperation): Refusal | null {
   const first = has(given, asked) ? undefined : given.find((one) => typedId(one) === typedId(asked));
   if (first === undefined) return null;
@@ -26,7 +31,7 @@ export function whyRepeated(service: string, given: Given, asked: GivenOperation
   return refusal('operation-unknown', reason, { remedy });
 }
 
-/** Adds what `shared` lacks, and returns the same list if that is nothing. */
+/** Adds the operations that `shared` lacks. If it lacks none, `shared` itself is returned. */
 export function withOperations(shared: Given, more: Given): Given {
   const added = more.filter((one) => !has(shared, one));
   return added.length === 0 ? shared : [...shared, ...added].slice(-OPERATIONS_KEPT);

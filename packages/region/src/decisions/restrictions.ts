@@ -2,8 +2,9 @@ import { type Digest, digestBytes } from '@idunn/kernel';
 import type { RestrictionState } from '../model/restrictions.ts';
 
 /**
- * Compares this machine's restriction with the bucket's. `agreed` is the digest of the last text that both had. Only a
- * member that has seen a restriction can lift it, a missing one lifts nothing (I10), and no clock decides (R9).
+ * Decides how to reconcile this machine's restriction with the bucket's. `agreed` is the digest of the last text that
+ * both had, so it shows which side has changed without using a clock (R9). A member can therefore lift only a
+ * restriction that it has seen, and a missing one lifts nothing (I10). If both sides changed, the stricter one wins.
  */
 export function mergeRestriction(
   own: RestrictionState | null,

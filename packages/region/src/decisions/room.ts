@@ -1,3 +1,5 @@
+// Computes how much memory and disk the members of a region have left for services.
+
 import type { Claim } from '../model/claim.ts';
 import type { SeenMember } from '../ports/roster.ts';
 

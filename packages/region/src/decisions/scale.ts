@@ -11,8 +11,9 @@ export type ScaleStep =
 export const takesPart = (peer: SeenMember): boolean => isAlive(peer) && peer.member.wanted !== 'left' && !peer.doubt;
 
 /**
- * The members that the group is about to terminate, or does not know. A drain also binds a daemon that asks no group.
- * Only a confirmed member drains others, so one that names the wrong group cannot empty the region.
+ * The members to drain because the scaling group is about to terminate them, has them on standby, or does not know
+ * them. A drain is obeyed even by daemons that do not query the group. Only a member that the group confirms drains
+ * others, so a member that names the wrong group cannot empty the region.
  */
 export function outsidersToDrain(self: string, peers: readonly SeenMember[]): readonly SeenMember[] {
   if (!peers.some((peer) => peer.member.name === self && takesPart(peer))) return [];
@@ -59,7 +60,7 @@ export function scaleStep(
   const isMoving = claims.some(({ wanted, next, settled }) => wanted === 'running' && (next !== null || !settled));
   if (isMoving || active.length < living.length) return null;
   const load = ({ member }: SeenMember): number => placedOn(member.name, claims).length;
-  // An operator has brought those back on purpose. One of them goes only if no other member is active.
+  // An operator brought the former standbys back on purpose. So one is drained only if no other member is active.
   const others = active.filter(({ member }) => !standbys.includes(member.name));
   const spare = (others.length > 0 ? others : active)
     .toSorted((a, b) => load(a) - load(b) || (a.member.name < b.member.name ? 1 : -1))

@@ -17,9 +17,9 @@ export function removedSecrets(earlier: readonly SentSecrets[], present: readonl
 }
 
 /**
- * The secrets that a member deletes, or a move would bring them back. A removal holds whatever the member's binding
- * names. Of the `copies` that it received earlier, one that is merely missing stays if it is `bound`: the home may have
- * failed to read it.
+ * The secrets that a member must delete, because a move to it would bring them back. A secret that the home removed is
+ * always deleted. One of the earlier `copies` that is merely missing from `sent` is kept if the member's binding names
+ * it (`bound`), because the home may only have failed to read it.
  */
 export function secretsToDrop(sent: SentSecrets, copies: readonly string[], bound: readonly string[]): Set<string> {
   const needed = new Set([...sent.secrets.map(({ name }) => name), ...bound]);

@@ -1,3 +1,6 @@
+// Decides when to ask the provider's driver whether a silent machine is off. A "question" is an end record that has no
+// answer yet.
+
 import type { Claim } from '../model/claim.ts';
 import type { EndRecord } from '../model/ended.ts';
 import type { RegionMember } from '../model/member.ts';
@@ -7,12 +10,10 @@ import type { SeenMember } from '../ports/roster.ts';
 export const ROUTER_QUIET_MS = 10_000;
 /** For this long, a question is reserved for the member that asked it. */
 export const QUESTION_MS = 300_000;
-/**
- * The asking machine calls the provider's driver only this early in that period, so that the call finishes within it.
- */
+/** A member calls the driver only this early in `QUESTION_MS`, so that the call ends while it holds the question. */
 const LAST_CALL_MS = 230_000;
 /**
- * After that period, the asker lets the others go first, because one of them may reach a power switch that it cannot.
+ * After `QUESTION_MS`, the asker waits this much longer than the others, which may reach a power switch that it cannot.
  */
 const OTHERS_FIRST_MS = 10_000;
 
@@ -86,7 +87,8 @@ function questionAbout({ member, silentMs }: SeenMember, facts: SilenceFacts): E
     ({ home, wanted }) => wanted === 'running' && home?.member === member.name && runs.includes(home.run),
   );
   const [run] = runs;
-  // A driver that only reads is asked about an idle machine too, while the provider still remembers its end.
+  // If the driver powers machines off, ask only when a service waits. A driver that only reads is asked about an idle
+  // machine too, while the provider still remembers its end.
   if (!isAwaited && facts.pauseMs > 0) return null;
   if (run === undefined || ends.some((end) => holdsBack(end, member.name, facts.pauseMs))) return null;
 
@@ -97,7 +99,10 @@ function questionAbout({ member, silentMs }: SeenMember, facts: SilenceFacts): E
   return isHeld || isFree ? { member, run, runs, open, isHeld } : null;
 }
 
-/** The driver ends one machine at a time, so that a fault in the askers cannot power off a whole region. */
+/**
+ * Whether another machine's open question or recent end delays the question about `name`. The driver ends one machine
+ * at a time, so that a fault in the askers cannot power off a whole region.
+ */
 function holdsBack({ record, ageMs }: KnownEnd, name: string, pauseMs: number): boolean {
   if (record.member === name || pauseMs === 0) return false;
   return record.ended === null ? ageMs < QUESTION_MS : record.ended.how !== 'person' && ageMs < pauseMs;

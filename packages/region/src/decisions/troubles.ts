@@ -50,7 +50,7 @@ export function memberTroubles(facts: TroubleFacts): Trouble[] {
   ];
 }
 
-/** The live members that the region's Auto Scaling group does not know. One that scaling gave back is expected. */
+/** Reports the live members that the Auto Scaling group does not know, except spare ones that scaling gave back. */
 export const foreignTroubles = (peers: readonly SeenMember[]): Trouble[] =>
   peers
     .filter((peer) => isAlive(peer) && peer.member.wanted !== 'left' && !peer.member.isSpare)

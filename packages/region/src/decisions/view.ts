@@ -120,7 +120,10 @@ export function serviceView(claim: Claim, facts: ViewFacts): RegionServiceView {
   };
 }
 
-/** A whole copy has a position for each store that it holds. */
+/**
+ * Which of the service's stores are in a database server. A whole copy has a position for each store that it holds, so
+ * a copy without positions means all of them.
+ */
 function storesInServerOf({ needs }: Claim, sending: Sending | null): 'all' | 'some' | null {
   if (needs.hasServer !== true || sending === null) return null;
   return sending.whole && Object.keys(sending.positions).length === 0 ? 'all' : 'some';
@@ -158,7 +161,9 @@ function whyItStays(
   return problems.includes(null) ? null : problems.join('; ') || null;
 }
 
-/** A copy that stalls keeps the pin, so the operator must see both. */
+/**
+ * Adds the effect of a pin to the copy's problem. A stalled copy keeps the pin in place, so the operator must see both.
+ */
 function copyProblemOf({ pinned }: Claim, problem: string | null): string | null {
   if (pinned === undefined) return problem;
   const failover = pinned === null ? 'it cannot fail over' : 'a failover goes back to before it';

@@ -72,7 +72,8 @@ export function createRegion(given: RegionPorts, options: RegionOptions): Region
   }
 
   async function look(): Promise<RegionView> {
-    // `drain` calls this several times a second. Those requests would slow down the move that it is waiting for.
+    // Let a move that holds requests finish first. `drain` calls `look` several times a second, and its reads of the
+    // bucket would slow that move down.
     await claims.afterCuts(LOOK_WITHIN_MS);
     await within(ports.timers, LOOK_WITHIN_MS, Promise.all([members.refresh(), claims.refresh()]));
     const answering = ends.routerAnswers();

@@ -18,7 +18,10 @@ type Given = readonly GivenOperation[];
 
 const keyOf = (id: string): RecordKey => ({ space: OPERATIONS_KIND.space, kind: OPERATIONS_KIND.kind, id });
 
-/** Tells a service's later homes which commands this machine was given. It may be down when one is repeated. */
+/**
+ * Records in the bucket which commands this machine was given. A service's later home can then recognize a repeated
+ * command, even while this machine is down.
+ */
 export class OperationLog {
   readonly loop: RegionLoop;
   readonly #ports: Ports;
@@ -31,7 +34,7 @@ export class OperationLog {
     this.#ports = ports;
     this.#self = self;
     this.loop = regionLoop(ports.timers, async () => {
-      // The copy is for a time without the bucket. It can wait until a move is over.
+      // The local copy is needed only while the bucket is unreachable, so updating it can wait until a move is over.
       for (const { service, stamp, settled } of claims()) {
         if (settled && this.#matched.get(service) !== stamp) await this.#match(service, stamp);
       }

@@ -39,7 +39,7 @@ export class RestrictionSync {
   readonly #self: string;
   readonly #hint: () => string | undefined;
   #agreed: Map<string, AgreedRestriction> | null = null;
-  /** Of the record as last read or sent. Empty while there is none. */
+  /** The `origin` of the bucket's record, as last read or sent. Empty while there is no record. */
   #origin = '';
   #copy: { shared: SharedRestrictions; version: string | null; hint: string | undefined; atMs: number } | null = null;
   #last: Outcome<RestrictionsRead> | null = null;
@@ -66,12 +66,12 @@ export class RestrictionSync {
     return this.#last ?? unread('the daemon is stopping');
   }
 
-  /** A machine takes or deploys a service only under what the bucket holds now (R11). */
+  /** Why this machine may not take or deploy a service, or `null`. It first reads the bucket's restrictions (R11). */
   async whyNot(step: RestrictedStep, service: string): Promise<Refusal | null> {
     const before = this.#adoptions;
     const read = await this.sync();
     if (!read.ok) return read.refusal;
-    // The deployment has passed its checks already. It repeats them before it asks again.
+    // The deployment passed its checks under the old restrictions. Refuse, so that it repeats them and asks again.
     if (step === 'deploy' && this.#adoptions !== before)
       return unshared('A revocation, freeze or policy has just changed.');
     return this.#ports.restrictions.whyNot(step, service, read.value);
@@ -120,7 +120,7 @@ export class RestrictionSync {
     return ok({ shared: entries, behind, unsent: null });
   }
 
-  /** Adopts what other members have changed, and returns what this one has. */
+  /** Adopts other members' changes. Returns this member's own `changes`, and in `behind` the entries that failed. */
   async #merge(all: readonly OwnEntry[], shared: SharedRestrictions) {
     const { store } = this.#ports;
     const [behind, changes] = [new Map<string, Refusal>(), new Map<string, RestrictionState>()];
@@ -152,13 +152,19 @@ export class RestrictionSync {
     return null;
   }
 
-  /** A record that was deleted may come back from a member that is behind, so no earlier agreement counts. */
+  /**
+   * The digest that this machine and the bucket last agreed on. It counts only for the same `origin`, because a deleted
+   * record may have been created again by a member that is behind.
+   */
   #agreedOn(name: string): Digest | null {
     const agreed = this.#agreed?.get(name);
     return agreed !== undefined && originOf(agreed) === this.#origin ? agreed.digest : null;
   }
 
-  /** The next round repeats a commit that failed. Without the record, a difference is settled for the stricter side. */
+  /**
+   * Stores that this machine and the bucket agree on a text. If the commit fails, the next round repeats it. Without
+   * such a record, the stricter side wins any difference.
+   */
   async #agree(name: string, text: string): Promise<void> {
     const next = { schema: 'idunn.restriction-agreed/v1', origin: this.#origin, digest: digestBytes(text) } as const;
     if (this.#agreedOn(name) === next.digest) return;

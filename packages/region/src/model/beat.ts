@@ -30,7 +30,7 @@ export const hostedSchema = z.strictObject({
   sending: sendingSchema.nullable(),
   /** The last move that arrived at this member, for `drain` and `status`. */
   arrival: z.strictObject({ startMs: z.number(), bytes: z.number() }).nullable(),
-  /** Format 3. */
+  /** Format 3. The progress of the service's jobs. */
   jobs: jobProgressSchema.exactOptional(),
 });
 export type Hosted = z.infer<typeof hostedSchema>;
@@ -78,7 +78,7 @@ export const reportShape = {
 };
 export type BeatReport = z.infer<z.ZodObject<typeof reportShape>>;
 
-/** What is free now, whoever uses the rest. `null`: no disk has been read. */
+/** The memory and disk that are really free now. `freeDiskBytes` is `null` if no disk has been read. */
 const measuredSchema = z.strictObject({ freeMemoryBytes: z.number(), freeDiskBytes: z.number().nullable() });
 export type Measured = z.infer<typeof measuredSchema>;
 

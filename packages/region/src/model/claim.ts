@@ -64,7 +64,9 @@ export const claimSchema = z.strictObject({
    * service is entering the region, and no copy fits yet.
    */
   pinned: copySchema.nullable().exactOptional(),
-  /** Format 2. The schema of the data, and those that migrations have left behind. The stores may not say them. */
+  /**
+   * Format 2. The data's current schema, and the earlier ones that it migrated from. The stores may not record them.
+   */
   schemas: z.strictObject({ current: z.string(), left: z.array(z.string()).max(64).readonly() }).exactOptional(),
   /** Format 3. A home ended during a migration of a database server. Only an operator starts the service (R10). */
   halfMigrated: z.literal(true).exactOptional(),
@@ -79,8 +81,8 @@ export const claimSchema = z.strictObject({
   /** How long the program's start took when it last arrived. */
   startMs: z.number().exactOptional(),
   /**
-   * The time from the last take to the admission, or `null` if no single daemon saw both. The old home adds it to its
-   * cut.
+   * The time from the last take to the admission, or `null` if no single daemon saw both. The old home uses it to
+   * compute how long the move held requests.
    */
   arrivalMs: z.number().nullable().exactOptional(),
   losses: z.array(lossSchema).max(LOSSES_KEPT).readonly(),

@@ -34,7 +34,7 @@ export const needsSchema = z.strictObject({
   group: nameSchema.nullable(),
   /** Format 3. A store is in a database server, so no copy has it. */
   hasServer: z.literal(true).exactOptional(),
-  /** Format 3. That is the only store, and the operator lets its fence replace the end proof (R2). */
+  /** Format 3. The database server has the only store, and the operator lets its fence replace the end proof (R2). */
   failsOverOnSilence: z.literal(true).exactOptional(),
 });
 export type Needs = z.infer<typeof needsSchema>;

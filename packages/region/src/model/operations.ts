@@ -15,7 +15,7 @@ export const operationsSchema = z.strictObject({
   given: listSchema,
 });
 
-/** This machine's copy of that record, and the commands that it took while the bucket was away. */
+/** This machine's copy of the bucket's operations, and the commands that it took while the bucket was unreachable. */
 const knownSchema = z.strictObject({
   schema: z.literal('idunn.known-operations/v1'),
   given: listSchema,

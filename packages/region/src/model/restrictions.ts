@@ -2,7 +2,7 @@ import type { RecordKind } from '@idunn/kernel';
 import { z } from 'zod';
 import { digestSchema, nameSchema, writeShape } from './field-schemas.ts';
 
-/** The state of one build, freeze or policy. One that is lifted stays, so that a member that was away learns of it. */
+/** One revocation, freeze or policy. A lifted one keeps its entry, so that a member that was away learns of that. */
 const restrictionSchema = z.strictObject({
   text: z.string(),
   /** Of two independent changes, the stricter wins. `null`: they cannot be compared, so an operator must choose. */
@@ -10,11 +10,11 @@ const restrictionSchema = z.strictObject({
 });
 export type RestrictionState = z.infer<typeof restrictionSchema>;
 
-/** What holds on every member. It is one record, so that a taker reads all of it with one request. */
+/** The restrictions that apply to every member. They are one record, so that one request reads them all. */
 export const restrictionsSchema = z.strictObject({
   schema: z.literal('idunn.restrictions/v1'),
   ...writeShape,
-  /** The write that created the record. A record that was deleted and sent again has another. */
+  /** The id of the write that created the record. It changes if the record is deleted and created again. */
   origin: z.exactOptional(nameSchema),
   /** By `KIND/ID`. A member keeps the entries of kinds that it does not know. */
   entries: z.record(nameSchema, restrictionSchema),

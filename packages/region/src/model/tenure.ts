@@ -25,8 +25,8 @@ export const tenureSchema = z.strictObject({
   /** The service was admitted here, so this machine's records say what the operator wants of it. */
   ran: z.boolean(),
   /**
-   * The operator's intent in this machine's records when the tenure began. The value may be left over from an earlier
-   * tenure, but a later change is not.
+   * What this machine's records said the operator wanted when the tenure began. That may be left over from an earlier
+   * tenure, so only a later change shows a new wish.
    */
   found: claimSchema.shape.wanted.exactOptional(),
 });

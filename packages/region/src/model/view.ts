@@ -75,7 +75,7 @@ export interface RegionServiceView {
   readonly stays: string | null;
   /** The age of the oldest store in the bucket's copy. `null` if the home has reported no copy. */
   readonly copiedAgoMs: number | null;
-  /** The same, but files count only from the time when their next copy was due. */
+  /** Like `copiedAgoMs`, but files count only from the time when their next copy was due. */
   readonly copyOverdueMs?: number;
   /** The age for each kind of store, if the service has both. */
   readonly copiedByKind?: { readonly databasesAgoMs: number; readonly filesAgoMs: number };

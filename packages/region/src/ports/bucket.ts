@@ -32,7 +32,7 @@ export interface Bucket {
   put(key: string, bytes: Uint8Array, condition: Condition): Promise<PutAnswer>;
   /** Everything beneath `prefix`, in key order; an empty list is `seen`. */
   list(prefix: string): Promise<Evidence<readonly Listed[]>>;
-  /** Has no condition, and may be retried. Without it, the records of forgotten members stay. */
+  /** Deletes unconditionally, and may be retried. Without this method, the records of forgotten members stay. */
   remove?(keys: readonly string[]): Promise<Outcome<'removed'>>;
 }
 

@@ -17,14 +17,14 @@ export interface Mark {
 
 export interface OwnSending extends Sending {
   readonly stamp: number;
-  /** How long it takes to look through the service's files. Every flush takes that, however little has changed. */
+  /** How long a scan of the service's files takes. Every flush needs that long, however little has changed. */
   readonly scanMs?: number;
 }
 
 export interface Following {
   readonly stamp: number;
   readonly pace: FollowPace;
-  /** `current`: fetched, and no further behind than its pace allows; at `close` pace also checked. */
+  /** `current`: the copy is fetched, and lags no more than its pace allows. At `close` pace, it is also checked. */
   readonly state: 'fetching' | 'current';
   readonly problem: string | null;
 }
@@ -96,8 +96,9 @@ export interface Copies {
   install(service: string, request: InstallRequest): Promise<Outcome<Installed>>;
 
   /**
-   * Moves the local data out of the service's place. `released`: it is compared page by page with that copy, in the
-   * background, and deleted after some days if they are equal. With `null` it may hold writes that no copy has.
+   * Moves the local data out of the service's location. The data is compared with the `released` copy page by page, in
+   * the background, and deleted after some days if they are equal. If `released` is `null`, the data may hold writes
+   * that no copy has.
    */
   setAside(service: string, released: Copy | null): Promise<Outcome<'set-aside'>>;
   /** Data that was set aside and waits for the operator. */

@@ -49,7 +49,7 @@ export interface RegionOptions {
   readonly end?: { readonly driver: MachineEnd; readonly afterMs: number; readonly pauseMs?: number } | undefined;
   readonly rebalance?: 'auto' | 'manual';
   readonly scale?: { readonly driver: Scale; readonly least: number } | undefined;
-  /** Takes the place of `scale`. */
+  /** If set, this is used instead of `scale`. */
   readonly group?: MachineGroup | undefined;
 }
 
@@ -60,7 +60,7 @@ export type MemberEvent = { readonly machine: string } & (
   | { readonly event: 'machine-drained'; readonly detail: string }
   | { readonly event: 'machine-ended'; readonly run: string; readonly ended: NonNullable<EndRecord['ended']> }
 );
-/** An event about a service has `service`. */
+/** Only the events about a service have the field `service`. */
 export type RegionEvent = MoveEvent | MemberEvent;
 
 export interface PlannedMove {

@@ -4,17 +4,17 @@ import type { RestrictionState, SharedRestrictions } from '../model/restrictions
 /** One restriction as this machine has it. */
 export interface OwnEntry {
   readonly name: string;
-  /** What messages call it, if not by its name. */
+  /** The restriction's label in messages. The default is `name`. */
   readonly label?: string;
   readonly found: Evidence<RestrictionState>;
-  /** Makes `text` hold here, durably. Returns `false` if the restriction has changed since it was found. */
+  /** Durably replaces the restriction with `text`. Returns `false` if it has changed since it was read. */
   replace(text: string): Promise<boolean>;
 }
 
 /** The result of comparing this machine's restrictions with the bucket's. */
 export interface RestrictionsRead {
   readonly shared: SharedRestrictions;
-  /** Why the bucket's restriction of each of these names does not hold on this machine. */
+  /** For each of the bucket's restrictions that is not in force on this machine, the reason. */
   readonly behind: ReadonlyMap<string, Refusal>;
   /** Why this machine's changes are not in the bucket. */
   readonly unsent: Refusal | null;
@@ -25,8 +25,8 @@ export type RestrictedStep = 'take' | 'keep' | 'deploy';
 
 /** The revocations, freezes and policies that this machine's engine obeys. */
 export interface OwnRestrictions {
-  /** Those that concern the region. The region leaves alone what is not returned. */
+  /** Reads this machine's restrictions that concern the region. Any that it does not return are left alone. */
   read(shared: SharedRestrictions): Promise<readonly OwnEntry[]>;
-  /** Refuses a step if a restriction that could forbid it does not hold here. */
+  /** Refuses a step if a restriction that could forbid it is not in force on this machine. */
   whyNot(step: RestrictedStep, service: string, read: RestrictionsRead): Promise<Refusal | null>;
 }

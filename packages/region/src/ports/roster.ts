@@ -32,7 +32,7 @@ export interface Roster {
   /** The format that every member reads. It is 1 until the bucket has answered. */
   floor(): number;
   proofOf(run: Run): EndProof | null;
-  /** For how long a member's beat has not changed, while this machine could read it and could beat itself. */
+  /** How long a member's beat has not changed, counting only while this machine could read it and send its own. */
   missedForMs(member: string): number;
   /**
    * `present`: this boot is the member's current one. `displaced`: it has an end proof, or another process beats in its

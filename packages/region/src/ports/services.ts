@@ -21,7 +21,7 @@ export interface SealedRef {
 }
 
 export interface Arrived {
-  /** From the launch of the program to its Ready. */
+  /** The time from the program's launch until it was Ready. */
   readonly startMs: number;
 }
 

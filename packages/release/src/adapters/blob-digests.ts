@@ -5,14 +5,20 @@ import type { BlobDigests, KnownBlobs } from '../ports/stage-port.ts';
 import { lastUsed } from './last-used.ts';
 
 interface Stored {
-  /** A blob that was let through as an LFS pointer must be read again once pointers are refused. */
+  /**
+   * The setting under which the blobs were read. A blob that passed as an LFS pointer must be read again once pointers
+   * are refused.
+   */
   readonly lfsPointers: string;
   readonly blobs: readonly (readonly [id: string, digest: Digest, bytes: number])[];
 }
 
 export const blobsFile = (directory: string, target: string): string => join(directory, `${target}.blobs`);
 
-/** A file's first line is the digest of the rest. So it needs no sync: a torn file counts as empty. */
+/**
+ * Caches the digests of Git blobs, in one file for each target. The file's first line is the digest of the rest. So it
+ * needs no sync: a torn file counts as empty.
+ */
 export function createBlobDigests(directory: string): BlobDigests {
   const parsed = lastUsed<KnownBlobs>(1);
   return {

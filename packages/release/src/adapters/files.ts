@@ -105,7 +105,10 @@ export async function syncPath(path: string): Promise<void> {
   }
 }
 
-/** Below a longer path, entries may be unreachable by path. The system's limit is 4,096 bytes. */
+/**
+ * `removeTree` moves a directory up once its path below the top is longer than this. Otherwise its entries could exceed
+ * the system's path limit of 4,096 bytes.
+ */
 const LONG_PATH_BYTES = 2_048;
 
 /**
@@ -144,7 +147,7 @@ export async function removeTree(
 const below = (path: Buffer, name: Buffer): Buffer => Buffer.concat([path, SLASH, name]);
 const SLASH = Buffer.from('/');
 
-/** Another process may have just deleted the entry. */
+/** Runs a file operation, and returns `null` if the entry is missing. Another process may have just deleted it. */
 export function unlessAbsent<T>(call: () => T): T | null {
   try {
     return call();

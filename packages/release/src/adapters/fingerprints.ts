@@ -7,24 +7,27 @@ import { digestFile, readSmall } from './files.ts';
 import { lastUsed } from './last-used.ts';
 import { looksAsSealed } from './windows-tree.ts';
 
-/** An inode as it was when it had this digest. The kernel changes the ctime on every write, and nobody can set it. */
+/** A file's metadata from when it had this digest. Every write changes the ctime, and nobody can set it back. */
 type Fingerprint = readonly [inode: number, ctimeMs: number, mtimeMs: number, digest: Digest];
 
 /** Beyond this many, the oldest fingerprints of a target are dropped. */
 const FINGERPRINTS_LIMIT = 1_000_000;
 /** How many targets' fingerprints stay in memory. */
 const TARGETS_IN_MEMORY = 4;
-/** How many fingerprints all targets have in common, and from which size a linked file gets one. */
+/** Limits for the fingerprints that all targets share: their number, and the least size of a hard-linked file. */
 const COMMON = { limit: 4_096, fromBytes: 1_048_576 } as const;
 
 /**
- * What is known about the files of one target's releases. It is a cache: a file without a matching fingerprint is read.
- * A link and an unlink change the ctime too, so both are made here, where they renew the fingerprint.
+ * Caches the digests of the files in one target's releases. A file without a matching fingerprint is read again.
+ * Linking and unlinking also change a file's ctime, so this class does both, and renews the fingerprint.
  */
 export class Fingerprints {
   readonly #file: string;
   readonly #known: Map<number, Fingerprint>;
-  /** By device and inode. Without these, one target's link to a layer would make all others read it again. */
+  /**
+   * The fingerprints that all targets share, by device and inode. Without them, one target's link to a layer would make
+   * all other targets read it again.
+   */
   readonly #common: Map<string, Fingerprint>;
   #releases: readonly Digest[];
   #isSaved = true;
@@ -54,7 +57,10 @@ export class Fingerprints {
     return this.#digestOf(found) === file.digest && looksAsSealed(found, file);
   }
 
-  /** Whether the file has these contents. `found` was taken before, so the next check detects a write in between. */
+  /**
+   * Reads the file, and returns whether it has the sealed contents. The new fingerprint comes from `found`, which was
+   * taken before the read, so the next check detects any write since then.
+   */
   async reads(path: string, found: Stats, file: ArtifactFile): Promise<boolean> {
     if (!looksAsSealed(found, file)) return false;
     const small = readSmall(path);
@@ -72,7 +78,9 @@ export class Fingerprints {
     this.#common.set(`${dev}:${ino}`, fingerprint);
   }
 
-  /** Links a file that `found` has just proven. Returns false, and leaves no link, if the file changed meanwhile. */
+  /**
+   * Hard-links a file that was just verified as `found`. Returns false, and leaves no link, if it has changed since.
+   */
   link(from: string, to: string, found: Stats, digest: Digest): boolean {
     linkSync(from, to);
     if (this.#renew(found, lstatSync(to), digest)) return true;

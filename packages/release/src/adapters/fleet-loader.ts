@@ -103,7 +103,7 @@ export class FleetReader {
       bindings.length === last.bindings.length &&
       bindings.every((binding, at) => binding === last.bindings[at]);
     const read = isSame ? last.read : this.#assemble(fleet.value, bindings, unread, faults);
-    // A fault can go away without a change to the file.
+    // After a fault, read everything again next time, because a fault can go away without a change to the file.
     this.#last = { read, fleet: fleet.value, bindings, linked, changes: faults.length === 0 ? changes : null };
     return read;
   }

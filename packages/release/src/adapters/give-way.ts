@@ -1,3 +1,5 @@
+// Keeps synchronous work on large file trees from blocking the event loop.
+
 import { setImmediate } from 'node:timers/promises';
 
 /**
@@ -19,10 +21,10 @@ export async function giveWay(): Promise<void> {
   await nextTurn;
 }
 
-/** An entry whose contents are not touched costs a few system calls. So many of them count as one. */
+/** An entry whose contents are not read or written costs only a few system calls. This many count as one entry. */
 const LIGHT_ENTRIES = 8;
 
-/** Does such light work for each item, and gives way in between. */
+/** Runs `work`, which must touch only metadata, on each item, and lets other work run in between. */
 export async function eachInTurn<T>(items: Iterable<T>, work: (item: T) => unknown): Promise<void> {
   let count = 0;
   for (const item of items) {

@@ -27,7 +27,8 @@ export interface InputOptions {
 
 export function createHttpsInputs({ cache, stages, ids, ca }: InputOptions): InputPort {
   const fetching = new Map<string, SharedFetch>();
-  // A branch could name production's digest with a URL that never answers.
+  // The key under which callers share a fetch. A preview's key includes the URL, because a branch could otherwise block
+  // production's fetch by naming its digest with a URL that never answers.
   const keyOf = ({ sha256, url, previewOf }: InputRequest): string => (previewOf ? `${sha256} ${url}` : sha256);
 
   /** Runs one fetch per digest at a time, shared by all callers. The fetch is cancelled when no caller is waiting. */

@@ -50,14 +50,15 @@ export function filesByName({ artifacts }: Pick<SealedRelease, 'artifacts'>): Na
 export function isWorthSharing(files: ReadonlyMap<string, Pick<ArtifactFile, 'bytes'>>): boolean {
   if (ON_WINDOWS) return false;
   if (files.size >= SHARED_FROM.files) return true;
-  // Even a small layer is costly to take from the engine again.
+  // Always share image layers, because even a small one is costly to export from the container engine again.
   if ([...files.keys()].some((name) => name.startsWith(`${IMAGE_LAYERS}/`))) return true;
   return [...files.values()].reduce((sum, { bytes }) => sum + bytes, 0) >= SHARED_FROM.bytes;
 }
 
 /**
- * Root can write to a read-only file. Through a link, a new version would damage the old one (I7). Pods and the
- * containers of a project never see the release's own files.
+ * Whether a plan's releases may share files by hard links. A program that runs as root can write to read-only files, so
+ * a new version could damage the old one (I7). Pods and a project's containers are safe, because they never see the
+ * release's own files.
  */
 export const mayShareFiles = ({ launch }: AnyPlan): boolean =>
   process.geteuid?.() !== 0 ||
@@ -77,8 +78,9 @@ interface Installation {
 }
 
 /**
- * Fills a release's directory. A file that the earlier release holds is linked, and any other is copied; each is proven
- * first (I2). Returns what must be synced, or the source of a file that is nowhere as it was sealed.
+ * Fills a release's directory. It links the files that the earlier release has, copies the others, and verifies each
+ * (I2). Returns the paths to sync as `written`. If no intact copy of some file exists, it returns that file's source
+ * path as `altered`.
  */
 export async function installFiles(
   installation: Installation,
@@ -97,7 +99,8 @@ export async function installFiles(
   await atOnce(FILES_AT_ONCE, rest, async ([name, file]) => {
     if (altered !== null || (await lender.linksEqual(name, file))) return;
     const to = `${root}/${name}`;
-    // The other release may not have synced its file yet.
+    // A linked layer must be synced too, because the release that lends it may not have done that yet. Any other file
+    // is copied from the build, or else from the earlier release.
     if (await lender.linksLayer(name, file)) written.push(to);
     else if (!(await copied(sourceOf(name), to, file)) && !(await lender.copiesEqual(to, file)))
       altered ??= sourceOf(name);
@@ -115,20 +118,21 @@ export async function installFiles(
 async function offerLayers({ release, layers, sourceOf }: Installation): Promise<void> {
   if (layers === undefined || ON_WINDOWS) return;
   for (const file of release.artifacts.find(({ id }) => id === IMAGE_LAYERS)?.files ?? []) {
-    // An empty file stands for one of the earlier release, which may have come from anywhere.
+    // An empty staged file is a placeholder for the earlier release's layer. That layer may have come from anywhere, so
+    // it does not count as written here.
     const staged = unlessAbsent(() => lstatSync(sourceOf(`${IMAGE_LAYERS}/${file.path}`)));
     await layers.index.add(release.release, file, layers.origin === 'built' && staged?.size === file.bytes);
   }
 }
 
-/** Leaves nothing at `to` unless it has the sealed bytes. */
+/** Copies a file, and returns whether the copy has the sealed bytes. If not, nothing is left at `to`. */
 export async function copied(from: string, to: string, file: ArtifactFile): Promise<boolean> {
   if (await copyOne(from, to, file).catch(unreadAsFalse)) return true;
   await rm(to, { force: true });
   return false;
 }
 
-/** Each directory comes before those inside it. */
+/** Lists a release's directories, each before those inside it. */
 function directoriesOf({ artifacts }: SealedRelease, files: ReadonlyMap<string, ArtifactFile>): readonly string[] {
   const directories = new Set(artifacts.flatMap(({ id, kind }) => (kind === 'directory' ? id : [])));
   const addAbove = (name: string): void => {
@@ -153,7 +157,7 @@ class Lender {
     this.#installation = installation;
   }
 
-  /** Links the file of the same name, if its fingerprint proves it. */
+  /** Links the earlier release's file of the same name, if its fingerprint shows that it is intact. */
   linksUnchanged(name: string, file: ArtifactFile): boolean {
     const { earlier, known } = this.#installation;
     const before = earlier?.files.get(name);
@@ -165,11 +169,11 @@ class Lender {
     return true;
   }
 
-  /** Links a file that was moved, or that must be read first. */
+  /** Links an equal file of the earlier release that has another name, or that must be read to verify it. */
   async linksEqual(name: string, file: ArtifactFile): Promise<boolean> {
     const { earlier, known } = this.#installation;
     if (earlier === null || !isShareable(name, file)) return false;
-    // New contents under an old name need a new mtime, or a web server answers 304 for them.
+    // Do not link new contents under an old name. They need a new mtime, or a web server would answer 304.
     if ((earlier.files.get(name) ?? file).digest !== file.digest) return false;
     this.#spare ??= this.#spareIn(earlier);
     const other = this.#spare.get(file.digest)?.pop();
@@ -190,14 +194,17 @@ class Lender {
     for await (const { place, file: held } of layers.index.holders(layer)) {
       const found = await lstat(place).catch(() => null);
       if (found?.dev !== dev || held.digest !== file.digest || held.path !== file.path) continue;
-      // A fingerprint misses damage that the disk has done, which must not spread to another service.
+      // Always read the file. A fingerprint misses damage by the disk, which must not spread to another service.
       const isIntact = await known.reads(place, found, file).catch(() => false);
       if (isIntact && this.#links(place, found, name, file)) return true;
     }
     return false;
   }
 
-  /** The build leaves out contents that the earlier release holds, even where they cannot be linked. */
+  /**
+   * Copies a file with the same digest from the earlier release. The build omits such contents, even if they cannot be
+   * linked.
+   */
   async copiesEqual(to: string, file: ArtifactFile): Promise<boolean> {
     const { earlier } = this.#installation;
     if (earlier === null) return false;
@@ -224,12 +231,13 @@ class Lender {
     try {
       return known.link(from, `${root}/${name}`, found, digest);
     } catch (error) {
-      // The file system has no links, or no more for this file. If the disk is at fault, the copy reports that.
+      // Fall back to a copy: the file system has no hard links, or no more for this file. If the disk is at fault, the
+      // copy reports that.
       if (isErrno(error)) return false;
       throw error;
     }
   }
 }
 
-/** SQLite locks and writes a committed database in place, so each release has its own. */
+/** Symlinks and databases are never shared. SQLite locks and writes a file in place, so each release needs its own. */
 const isShareable = (name: string, { link }: ArtifactFile): boolean => link === undefined && !DATABASE_NAME.test(name);

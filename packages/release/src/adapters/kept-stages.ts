@@ -1,3 +1,6 @@
+// Keeps the untouched files of a target's last build stage, so that the next build can move them into its own stage
+// instead of writing them again.
+
 import { mkdir, readFile, realpath, rename, rmdir, statfs, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import type { AnyPlan } from '@idunn/config';
@@ -13,7 +16,10 @@ import { type SpareFiles, StageFiles, type WrittenFile } from './stage-files.ts'
 
 /** With less free than this, the disk counts as full. */
 const ROOM = { bytes: 1_024 ** 3, inodes: 100_000 } as const;
-/** These change the ctime at once, also for a write through a memory mapping. Others, such as tmpfs, may not. */
+/**
+ * Stages are kept only on these file systems, which update the ctime at once, even for a write through a memory
+ * mapping. Others, such as tmpfs, may not.
+ */
 const FILE_SYSTEMS = { ext4: 0xef_53, xfs: 0x58_46_53_42, btrfs: 0x91_23_68_3e, overlay: 0x79_4c_76_30 } as const;
 const SPARE = 'spare';
 const LIST = 'files.json';
@@ -21,7 +27,7 @@ const LIST = 'files.json';
 export const keptStageDirectory = (cache: string, target: string): string =>
   join(inRoot(join(cache, KEPT), 'cache', target), target);
 
-/** `--no-cache` and a change of a runner begin with a fresh stage. */
+/** A kept stage is reused only if this digest is unchanged. So `--no-cache` or a changed runner gets a fresh stage. */
 const scopeOf = ({ runners, cacheClearedBy }: AnyPlan): Digest =>
   digestJson({ runners, cacheClearedBy: cacheClearedBy ?? null });
 
@@ -33,7 +39,9 @@ interface KeptStagesOptions {
 
 export function createKeptStages({ cache, stages, clock }: KeptStagesOptions) {
   const building = new Map<string, { readonly stage: StageId; readonly files: StageFiles }>();
-  /** Nothing is synced, so only the process that kept a stage trusts it. */
+  /**
+   * The kept stages are recorded only in memory. Their files are not synced, so a later process must not trust them.
+   */
   const kept = new Map<string, { readonly scope: Digest; readonly list: Digest }>();
 
   function filesOf(stage: StageId): StageFiles | undefined {
@@ -41,7 +49,10 @@ export function createKeptStages({ cache, stages, clock }: KeptStagesOptions) {
     return found?.stage === stage ? found.files : undefined;
   }
 
-  /** What is left of the last stage goes with the new one, also after a crash. */
+  /**
+   * Moves the kept stage into the new one, so that its leftovers are deleted with that, even after a crash. Returns its
+   * files, or `null` if they must not be reused.
+   */
   async function takeOver(plan: AnyPlan, stage: StageId): Promise<SpareFiles | null> {
     const last = kept.get(plan.target);
     kept.delete(plan.target);
@@ -99,7 +110,7 @@ export async function isFull(directory: string): Promise<boolean> {
   return bavail * bsize < ROOM.bytes || (files > 0 && ffree < ROOM.inodes);
 }
 
-/** A cache only saves time, so no build fails for it. */
+/** Ignores a file system error. A cache only saves time, so its errors must not fail a build. */
 export function diskErrorAsNull(error: unknown): null {
   if (isErrno(error)) return null;
   throw error;

@@ -6,7 +6,7 @@ const LANGUAGE = /^(?:python|node(?:js)?|ruby|bun|java)[\d.]*(?:\.exe)?$/;
 const NOBODY = { uid: 65_534, gid: 65_534 };
 const ANSWER_MS = 10_000;
 
-/** Asks the machine's interpreters for their versions, once for each content of a file. */
+/** Asks the machine's interpreters for their versions. Each answer is cached until the file changes. */
 export class LanguageVersions {
   readonly #known = new Map<string, { readonly stamp: string; readonly version: Promise<string | undefined> }>();
 
@@ -32,9 +32,9 @@ export class LanguageVersions {
 }
 
 async function askVersion(path: string): Promise<string | undefined> {
-  // A version manager's shim answers differently in each directory, and a wrapper may do anything.
+  // Skip scripts: a version manager's shim answers differently in each directory, and a wrapper may do anything.
   if (await isScript(path)) return undefined;
-  // The file may belong to another user, so root does not run it.
+  // The file may belong to another user, so root runs it as `nobody`.
   const options = { cwd: '/', env: {}, limitMs: ANSWER_MS, ...(process.geteuid?.() === 0 && NOBODY) };
   const { stdout } = await runToEnd(path, ['--version'], options);
   return /\d+(?:\.\d+)*/.exec(stdout)?.[0];

@@ -1,4 +1,4 @@
-/** Keeps the values that were used last. `make` runs for a key that is not among them. */
+/** A cache of the `limit` most recently used values. `make` computes the value for a key that is not cached. */
 export function lastUsed<T>(limit: number): (key: string, make: () => T) => T {
   const kept = new Map<string, T>();
   return (key, make) => {

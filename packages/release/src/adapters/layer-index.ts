@@ -27,7 +27,7 @@ export class LayerIndex {
     this.#rootOf = rootOf;
   }
 
-  /** Yields each inode once. The caller must prove that it still has the file's digest. */
+  /** Yields the release files that contain a layer, each inode once. The caller must verify the file's digest. */
   async *holders(layer: Digest): AsyncGenerator<HeldFile> {
     const seen = new Set<string>();
     for (const entry of await namesIn(join(this.#directory, layer))) {
@@ -41,7 +41,10 @@ export class LayerIndex {
     }
   }
 
-  /** A repository or a package can give any bytes a layer's name. So only a file that Idunn wrote may be new here. */
+  /**
+   * Records that a release has a layer's file. A repository or a package can give any bytes a layer's name. So the file
+   * is added only if Idunn wrote it, or if the index already has the same file.
+   */
   async add(release: Digest, file: ArtifactFile, isWrittenHere: boolean): Promise<void> {
     const layer = layerOf(file);
     if (layer === null) return;
@@ -52,14 +55,14 @@ export class LayerIndex {
       .catch(() => {});
   }
 
-  /** Call this while the release still has its files. */
+  /** Removes a release from the index. Call this while the release still has its files. */
   async forget(release: Digest): Promise<void> {
     const paths = await namesIn(join(this.#rootOf(release), IMAGE_LAYERS));
     for (const layer of new Set(paths.flatMap((path) => layerOf({ path }) ?? []))) {
       const directory = join(this.#directory, layer);
       const entries = (await namesIn(directory)).filter((entry) => entry.startsWith(release));
       await Promise.allSettled(entries.map((entry) => rm(join(directory, entry))));
-      // This fails while another release holds the layer.
+      // The failure is expected while another release still has the layer.
       await rmdir(directory).catch(() => {});
     }
   }

@@ -1,15 +1,20 @@
+// Classifies the addresses of a host name, so that a preview's fetches reach only public hosts.
+
 import type { LookupAddress } from 'node:dns';
 import { lookup } from 'node:dns/promises';
 import { BlockList, isIP, type LookupFunction } from 'node:net';
 import { networkInterfaces } from 'node:os';
 import { isPrivateAddress } from '@idunn/kernel';
 
-/** These lead to the machine that connects. */
+/** The address ranges that lead back to this machine. */
 const SELF = ['0.0.0.0/8', '127.0.0.0/8', '::/127'];
-/** Link-local, which has the clouds' metadata; Azure's and Oracle's own addresses; multicast; local translation. */
+/**
+ * Further ranges that are not public: link-local (with the clouds' metadata services), Azure's and Oracle's internal
+ * addresses, multicast, and local NAT64.
+ */
 const SPECIAL = ['169.254.0.0/16', 'fe80::/9', '168.63.129.16/32', '192.0.0.0/24', '224.0.0.0/3', '64:ff9b:1::/48'];
 
-/** Other ports of a public address may be forwarded to this machine, or take mail. */
+/** The allowed ports of a public address. Other ports may be forwarded to this machine, or accept mail. */
 export const PUBLIC_PORTS: readonly number[] = [80, 443];
 
 export interface Resolver {
@@ -33,9 +38,9 @@ function isIn(ranges: readonly string[], address: string): boolean {
   return list.check(address, familyOf(address));
 }
 
-/** Where the addresses of one name lead. The nearest of them decides. */
+/** Where a host name's addresses lead. If they differ, `machine` wins over `private`, and `private` over `public`. */
 export function reachOf(found: readonly LookupAddress[], own: readonly string[]): 'machine' | 'private' | 'public' {
-  // A NAT64 gateway passes the last 32 bits on as an IPv4 address.
+  // Judge a NAT64 address as IPv4, because the gateway uses its last 32 bits as an IPv4 address.
   const addresses = found.map(({ address }) => address.replace(/^64:ff9b::(?=[^:]+(?::[^:]+)?$)/, '::ffff:'));
   if (addresses.some((address) => isIn([...SELF, ...own], address))) return 'machine';
   return addresses.some((address) => isPrivateAddress(address) || isIn(SPECIAL, address)) ? 'private' : 'public';

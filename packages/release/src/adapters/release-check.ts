@@ -46,7 +46,10 @@ export async function compareFiles(
   return { damaged, added: [...files] };
 }
 
-/** Follows no link. A directory beside the artifacts counts as one file, because it is moved as a whole. */
+/**
+ * Lists a release's files and directories, without following links. A top-level directory that is not an artifact
+ * counts as one file, because it is set aside as a whole.
+ */
 async function namesIn(root: string, artifacts: ReadonlySet<string>) {
   const files = new Set<string>();
   const directories = new Set(['']);

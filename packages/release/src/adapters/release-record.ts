@@ -13,7 +13,7 @@ import { lastUsed } from './last-used.ts';
 export const RECORD = 'release.json';
 export const PROVENANCE = 'provenance.json';
 
-/** Holds the longest paths that a tree may have. */
+/** The size limit of an unpacked file list. It is enough for a tree with the longest allowed paths. */
 const LIST_LIMIT_BYTES = 256 * 1_048_576;
 const PIECE_BYTES = 1_048_576;
 
@@ -28,7 +28,7 @@ export const documentsOf = ({ longLists = [] }: SealedRelease): readonly string[
 
 type Files = SealedArtifact['files'];
 
-/** The lists of a deployment's two releases stay parsed, under the digests of the artifact and of the list's file. */
+/** Caches the parsed file lists of a deployment's two releases, by the digests of the artifact and of the list. */
 const parsedLists = lastUsed<Promise<Files | null>>(2);
 
 export async function compressedList(artifact: SealedArtifact): Promise<Buffer> {

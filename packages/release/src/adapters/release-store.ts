@@ -139,7 +139,7 @@ export function createReleaseStore({ directory, stages, fingerprints }: ReleaseS
       const documents = await writeDocuments(root, release, provenance);
       const unsynced = [...documents, ...files.written, root, dirname(root)];
       await whenCopied?.();
-      // A sync of the whole file system would write the stage to the disk too, only for it to be deleted.
+      // With this many files, the whole file system is synced. Delete the stage first, so that it is not written too.
       if (unsynced.length > SINGLE_SYNCS_LIMIT) await removeTree(stagePaths(stages, stage).root);
       // F27: make every byte and name durable before writing the record, because the record is what makes it a release.
       await syncAll(unsynced);
@@ -184,7 +184,9 @@ export function createReleaseStore({ directory, stages, fingerprints }: ReleaseS
     }
   }
 
-  /** The target's newest release, if sharing its files pays. Its record proves that they are durable. */
+  /**
+   * The target's newest release, if its files are worth sharing. Its completion record proves that they are durable.
+   */
   async function earlierOf(target: string): Promise<EarlierRelease | null> {
     for (const release of (await fingerprintsOf(target)).releases) {
       const root = releaseDirectory(directory, release);
@@ -196,7 +198,7 @@ export function createReleaseStore({ directory, stages, fingerprints }: ReleaseS
     return null;
   }
 
-  /** Refuses a release whose documents are not the sealed ones. */
+  /** Compares a release's files with its record. Refuses if the record, provenance or file list is not as sealed. */
   async function inspect(release: Digest): Promise<Outcome<Inspection>> {
     const root = releaseDirectory(directory, release);
     const text = await readFile(join(root, RECORD), 'utf8').catch(absentAsNull);
@@ -215,7 +217,7 @@ export function createReleaseStore({ directory, stages, fingerprints }: ReleaseS
     return ok({ record, ...compared });
   }
 
-  /** Also refuses a release with a changed or missing file. */
+  /** Like `inspect`, but also refuses a release with a changed or missing file. */
   async function intact(release: Digest): Promise<Outcome<Inspection>> {
     const found = await inspect(release);
     const first = found.ok ? found.value.damaged[0] : undefined;
@@ -245,7 +247,10 @@ export function createReleaseStore({ directory, stages, fingerprints }: ReleaseS
     return ok({ setAside: `${found}, and moved to ${await setAside(root, added, batches)}. ${ADVICE}` });
   }
 
-  /** A release that was damaged through shared files gets its own copies of them. No other damage is repaired. */
+  /**
+   * Checks a release that is already installed. If only files that it shares with another release are damaged, it gets
+   * its own fresh copies of them. No other damage is repaired.
+   */
   async function installAgain(
     release: SealedRelease,
     sourceOf: (name: string) => string,
@@ -258,10 +263,10 @@ export function createReleaseStore({ directory, stages, fingerprints }: ReleaseS
     const earlier = await earlierOf(release.target);
     for (const { name } of found.value.damaged) {
       const [to, file] = [join(releaseDirectory(directory, release.release), name), files.get(name)];
-      // On the release's disk but outside it, so a crash adds no file to it.
+      // The draft is on the release's disk but outside its directory, so a crash adds no file to the release.
       const draft = `${releaseDirectory(directory, release.release)}.new`;
       await rm(draft, { force: true });
-      // The build leaves out the layers that the newest release holds.
+      // Copy from the build, or else from the newest release, whose layers the build omits.
       const copies = async (from: string): Promise<boolean> => file !== undefined && copied(from, draft, file);
       const isCopied = (await copies(sourceOf(name))) || (earlier !== null && (await copies(join(earlier.root, name))));
       if (!isCopied) return changedInStage(sourceOf(name));

@@ -1,3 +1,6 @@
+// A service can keep its releases and caches in roots of its own. Symlinks in the `.roots` folders of the fleet's
+// directories record where those are.
+
 import { existsSync, lstatSync, readdirSync, readlinkSync } from 'node:fs';
 import { chmod, mkdir, symlink } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
@@ -29,7 +32,7 @@ export async function makeLink(link: string, to: string): Promise<void> {
   for (const directory of [dirname(link), dirname(dirname(link))]) await syncPath(directory);
 }
 
-/** Makes the missing directories of a path. The users of steps and programs can pass them, whatever the umask. */
+/** Creates a path's missing directories so that the users of steps and programs can enter them, whatever the umask. */
 export async function makeFolder(path: string): Promise<void> {
   if (existsSync(path)) return;
   await makeFolder(dirname(path));

@@ -9,7 +9,7 @@ import { toolsDirectory } from '../tools/store.ts';
 import { diskErrorAsNull } from './kept-stages.ts';
 import { followLink, makeFolder, makeLink, rootLink, rootLinksIn } from './root-links.ts';
 
-/** A target's files in the fleet's cache directory, by the root that takes them over. */
+/** For each kind of root, a glob of the target's files in the fleet's cache that such a root replaces. */
 const CACHED: { readonly [Kind in RootKind]?: (target: string) => string } = {
   source: (target) => `git/{.,reader-*}/${target}.{git,modules,pushed}`,
   cache: (target) => `{${KEPT},${STEPS},${TOOL_CACHES}}/${target}`,
@@ -25,10 +25,13 @@ export function createRoots({ cache, releases }: Pick<Directories, 'cache' | 're
   return {
     current,
 
-    /** Makes `folder` the place of the target's new files, or else the fleet's directory. Old caches are deleted. */
+    /**
+     * Sends the target's new files to `folder`, or to the fleet's directory if it is `undefined`. If that changes the
+     * place, the old caches are deleted.
+     */
     async use(target: string, kind: RootKind, folder: string | undefined): Promise<void> {
       if (folder !== undefined) {
-        // The removal must find the folder after the binding has stopped naming it.
+        // This link lets `remove` find the folder even after the binding has stopped naming it.
         await makeLink(rootLink(releases, `${target}.${digestBytes(folder).slice(-16)}`), folder);
         await makeFolder(folder);
         // Sandboxes look for the languages beside a release.

@@ -34,7 +34,7 @@ export class StageFiles implements StageFilesPort {
   readonly #written = new Map<string, WrittenFile>();
   readonly #links = new Map<string, string>();
 
-  /** With `keepsTimes`, an unchanged file keeps its time, as in a clone. BuildKit then does not read it again. */
+  /** With `keepsTimes`, an unchanged file keeps its mtime, as in a Git clone, so BuildKit does not read it again. */
   constructor(tree: string, spare: SpareFiles | null, begunMs: number, keepsTimes = false) {
     this.#keepsTimes = keepsTimes;
     this.#tree = tree;
@@ -47,7 +47,9 @@ export class StageFiles implements StageFilesPort {
     return link === undefined && spare?.digest === digest && spare.executable === executable;
   }
 
-  /** Moves a file out of the last stage, if its fingerprint proves it. */
+  /**
+   * Moves a file from the last stage to `to`, if its fingerprint shows that it is unchanged. Returns whether it did.
+   */
   moves(file: ArtifactFile, to: string): boolean {
     if (this.#spare === null || !this.hasSpare(file)) return false;
     const from = `${this.#spare.tree}/${file.path}`;
@@ -63,7 +65,8 @@ export class StageFiles implements StageFilesPort {
 
   async fill(files: readonly ArtifactFile[]): Promise<boolean> {
     const made = new Set(['.']);
-    // A link in place of a directory could lead anywhere on the host (I11).
+    // Creates a directory and its parents. Returns false if something else is in the way, because a link there could
+    // lead anywhere on the host (I11).
     const makes = (path: string): boolean => {
       if (made.has(path)) return true;
       if (!makes(dirname(path))) return false;
@@ -108,7 +111,10 @@ export class StageFiles implements StageFilesPort {
     if (isIntact) this.#note(path, written, lstatSync(at));
   };
 
-  /** The kernel's clock moves in ticks. A change in the newest fingerprint's tick might keep the ctime. */
+  /**
+   * Drops the fingerprints with the newest ctime. The kernel's clock moves in ticks, so a change within that same tick
+   * might not change the ctime.
+   */
   forgetNewest(): void {
     let newestMs = 0;
     for (const { ctimeMs } of this.#written.values()) newestMs = Math.max(newestMs, ctimeMs);
@@ -138,7 +144,7 @@ export class StageFiles implements StageFilesPort {
     const visit = async (path: string): Promise<void> => {
       await giveWay();
       const at = path === '.' ? this.#tree : `${this.#tree}/${path}`;
-      // A name that is not UTF-8 is not found. No build asks for it, and the next one deletes it with the rest.
+      // `lstat` misses a name that is not UTF-8, so that file stays. No build asks for it, and the next deletes it.
       const found = unlessAbsent(() => lstatSync(at));
       const written = this.#written.get(path);
       if (found === null) return;

@@ -83,7 +83,7 @@ export function createStages(directory: string, filesOf?: (stage: StageId) => St
   };
 }
 
-/** A file beside the tree. A pinned input becomes an executable file of the release. */
+/** Seals an artifact that is one file among the stage's inputs. A pinned input becomes executable in the release. */
 async function inputOf(inputs: string, spec: ArtifactSpec): Promise<Outcome<SealedArtifact>> {
   const path = join(inputs, spec.path);
   const stat = await lstat(path).catch(absentAsNull);

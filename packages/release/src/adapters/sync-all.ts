@@ -2,7 +2,7 @@ import { runToEnd } from '@idunn/kernel/programs';
 import { atOnce, FILES_AT_ONCE } from './at-once.ts';
 import { syncPath } from './files.ts';
 
-/** Each sync waits for the disk. Beyond so many, it is faster to write out the whole file system once. */
+/** Each sync waits for the disk. With more paths than this, it is faster to sync the whole file system once. */
 export const SINGLE_SYNCS_LIMIT = 256;
 
 /** Makes files and directories of one file system durable. */
@@ -14,6 +14,9 @@ export async function syncAll(paths: readonly string[]): Promise<void> {
   await atOnce(FILES_AT_ONCE, isSynced ? [first] : paths, syncPath);
 }
 
-/** Node has no `syncfs`. After a failure, the single syncs tell whether one of the files is affected. */
+/**
+ * Syncs the path's whole file system with `sync -f`, because Node has no `syncfs`. If that fails, the caller syncs each
+ * file, which shows whether any is affected.
+ */
 const syncsAround = async (path: string): Promise<boolean> =>
   (await runToEnd('/bin/sync', ['-f', '--', path], { env: {} })).error === null;

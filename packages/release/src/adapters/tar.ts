@@ -4,12 +4,12 @@ import { type Extract, extract, type Header, type Pack, pack } from 'tar-stream'
 
 export type TarEntry = Extract extends AsyncIterable<infer Entry> ? Entry : never;
 
-/** The entries of a tar stream. The next one skips what is unread of the last. Throws if the source fails. */
+/** Yields the entries of a tar stream. Advancing skips the unread rest of an entry. Throws if the source fails. */
 export async function* tarEntries(source: AsyncIterable<Uint8Array>, signal?: AbortSignal): AsyncGenerator<TarEntry> {
   // Nothing may be awaited between here and the loop: an entry that comes before the loop listens is lost.
   const tar = extract();
   const reading = pipeline(source, tar, { signal });
-  // The loop throws the same error.
+  // Ignore the rejection here, because the loop throws the same error.
   reading.catch(() => {});
   try {
     for await (const entry of tar) {
@@ -50,7 +50,7 @@ async function* packed(fill: (add: AddEntry) => Promise<void>): AsyncGenerator {
 
 async function addEntry(tar: Pack, header: TarHeader, content: Content): Promise<void> {
   const written = Promise.withResolvers<void>();
-  // It may reject while the loop waits for the content.
+  // The promise may reject while the loop waits for content. That must not be an unhandled rejection.
   written.promise.catch(() => {});
   const done = (error?: Error | null): void => (error ? written.reject(error) : written.resolve());
   if (typeof content === 'string' || Buffer.isBuffer(content)) {

@@ -24,14 +24,14 @@ const recordSchema = z.object({
 export type LastBuild = z.infer<typeof recordSchema>;
 
 const COMMIT_VARIABLES = ['IDUNN_COMMIT', 'SOURCE_COMMIT'];
-/** The length to which Git shortens an id. */
+/** The length to which Git shortens a commit id. */
 const SHORT_ID = 7;
 
 export const lastBuildFile = (cache: string, target: string): string => join(cache, 'last-builds', target);
 
 export type LastBuilds = ReturnType<typeof createLastBuilds>;
 
-/** Remembers what each target's last build was made from. Its files are those of its release, which is kept for it. */
+/** Remembers what each target's last build was made from. That build's release is kept, and supplies its files. */
 export function createLastBuilds(at: Record<'cache' | 'stages' | 'releases', string>, digests: DigestMemo) {
   const targets = async () => (await readdir(lastBuildFile(at.cache, '.')).catch(absentAsNull)) ?? [];
   const read = (target: string): Promise<LastBuild | null> =>
@@ -48,7 +48,7 @@ export function createLastBuilds(at: Record<'cache' | 'stages' | 'releases', str
       await writeFile(lastBuildFile(at.cache, target), JSON.stringify(last));
     },
 
-    /** Covers all that the steps are given, except the recipe's file and the commit's id. */
+    /** The digest of everything that the steps are given, except the recipe's file and the commit's id. */
     async keyOf(plan: AnyPlan, sources: readonly ArtifactFile[]): Promise<Digest> {
       const runners = Object.entries(plan.runners).map(async ([profile, grant]) => {
         return { profile, grant: { ...grant, limits: null }, tools: await toolsOf(grant, digests) };
@@ -63,9 +63,13 @@ export function createLastBuilds(at: Record<'cache' | 'stages' | 'releases', str
       });
     },
 
-    /** Looks at both ends: a jar hides the id, and a downloaded plugin hides the variable. */
+    /**
+     * Whether the build may contain its commit's id. It searches the steps and sources for the commit variables, and
+     * the output for the id. Neither search is enough alone: a jar hides the id, and a downloaded plugin hides the
+     * variable.
+     */
     async embedsCommit(plan: AnyPlan, stage: StageId, sources: readonly ArtifactFile[], built: Built) {
-      // An image may hold `.git`. The engine's own cache knows whether it does.
+      // Assume so for an image, which may contain `.git`. The container engine's own cache knows whether it does.
       if (plan.steps.some(({ dockerfile }) => dockerfile !== undefined)) return true;
       const others = sources.filter(({ path }) => path !== plan.source.recipePath);
       if (COMMIT_VARIABLES.some((name) => JSON.stringify(plan.steps).includes(name))) return true;
@@ -76,7 +80,7 @@ export function createLastBuilds(at: Record<'cache' | 'stages' | 'releases', str
       return anyHolds(releaseDirectory(at.releases, built.release), made, [built.commit.slice(0, SHORT_ID)]);
     },
 
-    /** Runs `place`, and then gives the tree this commit's recipe again in place of the earlier build's. */
+    /** Runs `place`, which brings the earlier build's recipe into the tree, and then restores this commit's recipe. */
     async keepingRecipe<T>({ source }: AnyPlan, stage: StageId, place: () => Promise<T>): Promise<T> {
       const { tree } = stagePaths(at.stages, stage);
       const file = join(tree, source.recipePath);

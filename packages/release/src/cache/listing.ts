@@ -69,7 +69,7 @@ export async function listingOf(tree: string, entries: readonly Walked[]): Promi
 /**
  * Copies exactly the listed files, makes them writable, and verifies each against its digest. Returns whether all
  * matched. All files get the same timestamp, because npm distrusts and make rebuilds any file that looks newer than the
- * others. `staged` supplies its spare files, and learns of all.
+ * others. With `staged`, spare files of the last stage are moved instead, and every file is fingerprinted.
  */
 export async function copyListing(
   from: string,

@@ -39,7 +39,7 @@ export function createStepCache({ cache, stages, digests, clock, filesOf }: Step
     clear: (target) => removeTree(stepCacheDirectory(cache, target)),
 
     async look({ plan, step, grant, stage, listed: list }) {
-      // The key would not cover the machine's compilers.
+      // On Windows, the cache key would not cover the machine's compilers.
       if (ON_WINDOWS) return ok({ bypassed: 'Windows has no step cache' });
       const directory = stepCacheDirectory(cache, plan.target);
       const { root, tree } = stagePaths(stages, stage);
@@ -146,7 +146,7 @@ async function restore(
   }
 }
 
-/** The entry's files are not read here. The installation verifies each one that it takes from there. */
+/** Adds a cached step's outputs to the list without reading them. The installation verifies each file that it takes. */
 async function addTo(list: ListedTree, entry: CacheEntry, step: Step, tree: string): Promise<Outcome<'restored'>> {
   for (const path of step.cache.outputs) {
     const obstacle = await obstacleAbove(tree, path);

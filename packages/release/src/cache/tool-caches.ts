@@ -34,13 +34,16 @@ const TARGET_LIMIT_BYTES = 2 * 1_024 ** 3;
 export const toolCacheDirectory = (cache: string, target: string): string =>
   join(inRoot(join(cache, TOOL_CACHES), 'cache', target), target);
 
-/** `--no-cache` begins with empty caches. So does another kind of runner, which must not trust what a sandbox left. */
+/**
+ * Names the directory of a plan's caches. `--no-cache` changes the name, and so starts with empty caches. Another kind
+ * of runner does too, because it must not trust what a sandbox left.
+ */
 const scopeOf = ({ runners, cacheClearedBy }: AnyPlan): string =>
   digestJson([Object.values(runners).map(({ kind }) => kind), cacheClearedBy ?? null]).slice(-16);
 
 export type ToolCaches = ReturnType<typeof createToolCaches>;
 
-/** Moves the caches of tools into a step's home or tree, and out again. That needs no mount, so any runner has them. */
+/** Moves tools' caches into a step's home or tree, and out again. That needs no mount, so it works with any runner. */
 export function createToolCaches(cache: string, stages: string) {
   const keptFor = (plan: AnyPlan): string => join(toolCacheDirectory(cache, plan.target), scopeOf(plan));
 
@@ -66,7 +69,7 @@ export function createToolCaches(cache: string, stages: string) {
       const { home, tree } = stagePaths(stages, stage);
       const lent = CACHES.map((path) => ({ kept: keptFor(plan), at: home, path }));
       for (const path of outermost(step?.cacheDirectories ?? [])) {
-        // What the source or an earlier step has put there belongs to the release.
+        // Skip a path that already exists: what the source or an earlier step put there belongs to the release.
         if ((await obstacleAbove(tree, path)) === null && (await lstat(join(tree, path)).catch(absentAsNull)) === null)
           lent.push({ kept: join(keptFor(plan), OF_STEPS, step?.id ?? ''), at: tree, path });
       }
@@ -84,7 +87,7 @@ export function createToolCaches(cache: string, stages: string) {
     },
     /** A cache that exceeds the limit is dropped whole, because a tool may not cope with a part of it. */
     trim: (plan: AnyPlan) => trim(plan).catch(diskErrorAsNull),
-    /** The caches of a running step are in its home, and stay. */
+    /** Deletes all stored caches. Those of a running step stay, because they are in its home. */
     async clearAll(): Promise<void> {
       for (const place of await inEveryRoot(join(cache, TOOL_CACHES), 'cache'))
         await removeTree(place).catch(diskErrorAsNull);
@@ -92,7 +95,7 @@ export function createToolCaches(cache: string, stages: string) {
   };
 }
 
-/** A step may have put a link in place of a directory, which could lead anywhere on the host (I11). */
+/** Moves a directory, unless a link is on its path. A step could have made one that leads anywhere (I11). */
 async function move(from: string, to: string, path: string): Promise<void> {
   if ((await lstat(join(from, path)).catch(absentAsNull))?.isDirectory() !== true) return;
   if (((await obstacleAbove(from, path)) ?? (await obstacleAbove(to, path))) !== null) return;

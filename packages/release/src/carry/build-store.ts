@@ -64,8 +64,8 @@ export interface CarriedBuilds {
 /** Exports and imports builds between fleets, as bytes. */
 export interface BuildShelf extends CarriedBuilds {
   /**
-   * Copies a sealed release of this fleet out as a directory `<build>` beneath `directory`, signed. An export that is
-   * there already is answered as it is. `root` holds the release's files, if they are not in their usual place.
+   * Exports a sealed release of this fleet, signed, to `<directory>/<build>`, and returns that path. An existing export
+   * is left as it is. `root` is the directory of the release's files, if they are not in their usual place.
    */
   export(
     from: { readonly release: SealedRelease; readonly plan: AnyPlan; readonly root?: string },

@@ -14,7 +14,7 @@ const documentsSchema = z.object({
 
 const encoded = (bytes: Uint8Array): string => Buffer.from(bytes).toString('base64');
 
-/** All that a policy reads of an OCI package, so that another machine can judge it without the registry. */
+/** Packs the documents of an OCI package that a policy reads, so another machine can judge it without the registry. */
 export async function packDocuments(releases: string, digest: Digest): Promise<Outcome<Uint8Array>> {
   const held = await heldPackage(releases, digest);
   if (!held.ok) return held;
@@ -47,6 +47,6 @@ export async function holdDocuments(
   );
   await store.hold(place, documents.repository, [...new Map(referrers.map((one) => [one.digest, one])).values()]);
   await store.usedBy(digest, release);
-  // Reading compares each document with the digest that the plan names.
+  // Read the package back, which checks each document against the digest that the plan names.
   return heldPackage(releases, digest);
 }

@@ -15,7 +15,7 @@ export function rebasedText(text: string, from: string, to: string): string {
 export const rebased = <T>(value: T, from: string, to: string): T =>
   JSON.parse(rebasedText(JSON.stringify(value), from, to));
 
-/** The source and the steps record how the build was made, so they stay unchanged. */
+/** Rebases a plan's paths. The source and the steps record how the build was made, so they stay unchanged. */
 export function rebasedPlan(plan: AnyPlan, from: string, to: string): AnyPlan {
   const { source, steps, artifacts, inputs, ...places } = plan;
   return { ...rebased(places, from, to), source, steps, artifacts, inputs };

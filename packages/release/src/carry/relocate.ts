@@ -48,7 +48,10 @@ function asPlanned({ plan, bound }: Relocation): BindingDocument {
   return { ...bound, binding: { ...binding, workload, state: rooted as Binding['state'] } };
 }
 
-/** The services on the fleet's agents share no path, port or user with this one, so they are left out. */
+/**
+ * The fleet with this binding added. Services on other machines are left out, because they share no path, port or user
+ * with it.
+ */
 function withBinding(fleet: Fleet, bound: BindingDocument): Fleet {
   const { target, node } = bound.binding;
   return fleetOn({ ...fleet, bindings: new Map([...fleet.bindings, [target, bound]]) }, node);

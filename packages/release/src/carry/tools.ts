@@ -16,7 +16,7 @@ export async function installCarriedTools(
 ): Promise<Outcome<unknown>> {
   if (known.length === 0) return ok(null);
   const here = toolsDirectory(releases);
-  // A build may hold a tool's path, as a virtual environment does.
+  // Each tool must have the same path here, because a build may contain that path, as a virtual environment does.
   const misplaced = known.find(({ directory }) => directory !== join(here, basename(directory)));
   if (misplaced !== undefined) {
     const there = dirname(misplaced.directory);
@@ -24,7 +24,7 @@ export async function installCarriedTools(
     const remedy = 'Give every machine of the region the same directories.releases in fleet.toml.';
     return refused(refusal('package-unfit', reason, { remedy }));
   }
-  // The pins of an earlier stay would take the next deployment back to older packages.
+  // Drop the pins from when the service last ran here. They would take the next deployment back to older packages.
   await removeToolPins(releases, target);
   const asked = known.map((tool) => [tool.name, tool.asked] as const);
   const order = { target, asked, known, pins: 'exact', network: networkOf(binding), progress: () => {} } as const;

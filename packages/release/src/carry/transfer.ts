@@ -43,7 +43,7 @@ function unpacked<T>(
       return await use(scratch, artifacts);
     } catch (error) {
       if (!(error instanceof BrokenArchive)) throw error;
-      // Unlike zlib's errors, that of a lost connection has no errno.
+      // Rethrow a lost connection, which is not a damaged archive. Unlike zlib's errors, its error has no errno.
       if (error.cause instanceof Error && !('errno' in error.cause)) throw error.cause;
       return broken(error.message);
     } finally {

@@ -84,7 +84,7 @@ export function createEntries({ releases, key, clock, limitBytes = COMPILED_LIMI
       const entry = join(directory, name);
       await mkdir(entry, { recursive: true });
       for (const path of [directory, entry]) await chmod(path, 0o711);
-      // Under root a copy would keep the owner that the sandbox gave its source.
+      // Write a new file instead of copying. Under root, a copy would keep the owner that the sandbox gave the output.
       await writeFile(join(entry, FILE), fileChunks(output), { flag: 'wx', mode: 0o600 });
       await chmod(join(entry, FILE), 0o444);
       const envelope = signed(name, await digestFile(output));

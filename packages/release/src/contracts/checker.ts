@@ -11,7 +11,10 @@ const WORDS = { lines: 30, characters: 300 };
 const unknown = (because: string, words: readonly string[] = []): Outcome<ContractVerdict> =>
   ok({ verdict: 'unknown', because, words });
 
-/** `checkers` is asked at each comparison, so an edit of `file` needs no new plan. */
+/**
+ * Compares two contract documents with the checker for their kind. `checkers` is called for each comparison, so an edit
+ * of `file` needs no new plan.
+ */
 export const createContractChecker = (
   checkers: () => Checkers,
   workbench: Workbench,

@@ -13,12 +13,12 @@ const configuration = z.object({
 
 /** What an image's configuration declares. */
 export interface ImageFacts {
-  /** Only TCP. */
+  /** The exposed TCP ports. */
   readonly ports: readonly number[];
-  /** The one that visitors use; `null` if there is none, or nothing tells which. */
+  /** The port that visitors use. `null` if there is none, or if nothing shows which one it is. */
   readonly port: number | null;
   readonly volumes: readonly string[];
-  /** Directories that it declares as volumes, but that hold nothing to keep. */
+  /** Directories that the image declares as volumes, but that hold only temporary files. */
   readonly scratch: readonly string[];
   readonly check: { readonly argv: readonly string[]; readonly timeoutMs: number } | null;
 }
@@ -41,7 +41,8 @@ export function imageFactsOf(config: unknown): ImageFacts {
   const { volumes = [], scratch = [] } = Object.groupBy([...paths].toSorted(), (path) =>
     TEMPORARY.test(path) ? 'scratch' : 'volumes',
   );
-  // A health check comes last, as it may ask a port for administrators.
+  // The first rule that leaves exactly one port decides. The health check's port comes last, because it may be a port
+  // for administrators.
   const [port = null] =
     [
       ports,

@@ -11,11 +11,14 @@ const tableOf = (value: unknown): Table => Object(value) as Table;
 const itemsOf = (value: unknown): readonly unknown[] => (Array.isArray(value) ? value : []);
 const storesIn = (recipe: Table): readonly Table[] => itemsOf(tableOf(recipe['state'])['store']).map(tableOf);
 
-/** `/` is a whole page, which a small server may be slow to make while it rehearses. */
+/**
+ * The timeout of the default health check. It fetches `/`, a whole page, which a small server may be slow to render
+ * during a rehearsal.
+ */
 const PAGE_MS = 10_000;
 
 export interface ReadImage {
-  /** With its tag, for messages. */
+  /** The image's name with its tag, for messages. */
   readonly name: string;
   /** `REPOSITORY@DIGEST` */
   readonly pinned: string;
@@ -23,7 +26,7 @@ export interface ReadImage {
 }
 
 /**
- * Completes the recipe in a binding with what its image declares. `notes` are the choices that nobody declared.
+ * Completes the recipe in a binding with what its image declares. `notes` tell the user which defaults were chosen.
  * `served` is the recipe that served last, and the volumes of its image.
  */
 export function imageRecipe(
@@ -61,7 +64,8 @@ export function imageRecipe(
       path,
       store.flatMap((one) => [one['id'], one['path']]),
     );
-    // The program would start without its data, and may well pass its health check.
+    // Refuse if the image has moved its data directory. The program would start without its data, and might still pass
+    // its health check.
     const isMoved = (mount: string): boolean =>
       path.startsWith(`${mount}/`) || (served.volumes.includes(mount) && !facts.volumes.includes(mount));
     const old = before.find(({ mount }) => isMoved(String(mount)));
@@ -75,7 +79,7 @@ export function imageRecipe(
     }
     store.push(added);
   }
-  // A state needs a store, and a binding may have got its state before anybody saw the image.
+  // A state needs at least one store, so add a placeholder. The binding's state may be from before the image was read.
   if (store.length === 0) store.push({ id: 'unused', kind: 'files', path: 'unused' });
   const scratch = [...itemsOf(service['scratch']), ...facts.scratch.filter(isLoose)].filter(
     (path) => path !== '/tmp' && store.every(({ mount }) => mount !== path),
@@ -125,7 +129,7 @@ const keptStores = (listed: readonly Table[], served: readonly Table[]): Table[]
   ),
 ];
 
-/** The health check, and what it shows if it is a default. */
+/** Chooses the health check. If it is a default, the second value tells the user what it checks. */
 function healthOf({ check }: ImageFacts, protocol: unknown): readonly [Table, string | null] {
   if (check !== null) return [{ kind: 'command', argv: check.argv, timeout_ms: check.timeoutMs }, null];
   if (protocol === undefined) return [{ kind: 'process' }, 'Idunn sees only that it runs'];

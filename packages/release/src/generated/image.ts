@@ -6,12 +6,12 @@ import { type ImageFacts, imageFactsOf } from './image-facts.ts';
 import { imageRecipe } from './image-recipe.ts';
 import { resolvedOf } from './source.ts';
 
-/** In the plan, so that a change of the binding needs no registry while the digest stays. */
+/** The plan stores the image's facts in this file, so replanning the same digest needs no registry. */
 const FACTS_FILE = 'image.json';
 
 interface ImageRequest {
   readonly binding: Binding;
-  /** The binding's tag, or a digest of its repository. Of one that was planned before, the first digits do. */
+  /** The binding's tag, or a digest of its repository. A digest that was planned before may be shortened. */
   readonly wanted?: string | undefined;
   /** The source that served last. */
   readonly served?: SourceFacts | undefined;
@@ -63,7 +63,7 @@ export async function findImage(
   const name = tag === null ? repository : `${repository}:${tag}`;
   const isTag = wanted === undefined || wanted === tag;
   const asked = /^(?:sha256:)?([0-9a-f]{7,64})$/.exec(isTag ? (named.digest ?? '') : wanted)?.[1];
-  // A digest keeps the tag that it serves under, so that a second tag for it deploys nothing.
+  // The image that serves keeps its name, so that another tag for the same digest causes no deployment.
   const servedAs = (digits: string) =>
     served?.origin === IMAGE_ORIGIN && served.commit.startsWith(digits) ? ([served.commit, served.ref] as const) : null;
   const isOwn = (one: string): boolean => parseImageName(one)?.repository === repository;

@@ -14,7 +14,8 @@ export function resolveGenerated(
   const resolved = resolvedOf(serverSource(binding.target, server));
   const { commit, ref } = resolved.facts;
   if (wanted === undefined || wanted === ref || commit.startsWith(wanted)) return ok(resolved);
-  // An earlier Idunn wrote other scripts for the same server. A change of its variables takes today's.
+  // A change of variables asks for the commit that serves. An earlier Idunn may have generated other scripts for that
+  // server, so accept its commit, and use today's scripts.
   if (wanted === served?.commit && ref === served.ref) return ok(resolved);
   const reason = `The binding of ${binding.target} admits ${ref} as it is now, not ${wanted.slice(0, 200)}.`;
   return refused(refusal('ref-not-admitted', reason, { remedy: 'Leave --ref out, or use idunn rollback.' }));

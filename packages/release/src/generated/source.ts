@@ -12,7 +12,7 @@ interface GeneratedSource {
   /** What users see in place of a branch, such as `redis:7`. */
   readonly name: string;
   readonly recipe: string;
-  /** Texts by file name, without directories. One that begins with `#!` is executable. */
+  /** The text of each file, by a name without directories. A file that begins with `#!` is executable. */
   readonly files: Readonly<Record<string, string>>;
 }
 

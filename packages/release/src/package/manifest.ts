@@ -76,7 +76,7 @@ export interface PackageLayout {
   /** In the order of the file list. */
   readonly artifacts: readonly OciDescriptor[];
   readonly tenant?: string | undefined;
-  /** The CPUs that it runs on. Absent if it has no machine code, and in packages before 0.2.0. */
+  /** The CPUs that the package runs on. Absent if it has no machine code, and in packages before 0.2.0. */
   readonly architectures?: readonly string[] | undefined;
 }
 

@@ -58,9 +58,9 @@ export function createPackageSource({ releases, stages, clock, open, judge }: Pa
   }
 
   /**
-   * A stored digest that passes the trust check needs no registry. One that fails is pulled again, because it may have
-   * been signed since. A digest that a caller chose must belong to the repository, because the machine also stores
-   * other targets' packages (I11).
+   * Opens a package and checks its trust. A stored package that passes needs no registry. A stored package that fails
+   * is pulled again, because it may have been signed since. If the caller chose the digest, the stored package must
+   * come from this repository, because the machine also stores other targets' packages (I11).
    */
   async function trusted(
     bound: BindingDocument | null,
@@ -139,8 +139,9 @@ export function createPackageSource({ releases, stages, clock, open, judge }: Pa
     },
 
     /**
-     * Checks that the plan, made with this machine's binding, has the same artifacts as the builder's plan. If it runs
-     * here, the package must also be for this CPU. An agent and a cluster check that at the seal.
+     * Checks that the plan, made with this machine's binding, has the same artifacts as the builder's plan. If the
+     * service runs on this machine, the package must also be for this CPU. For an agent or a cluster, the CPU is
+     * checked at sealing.
      */
     async fits({ target, artifacts, package: { digest } }: PackagePlan, runsHere = false): Promise<Outcome<void>> {
       const opened = await read(digest);

@@ -9,15 +9,18 @@ import type { OciDescriptor } from './manifest.ts';
 
 const HOUR_MS = 3_600_000;
 /**
- * How long a package without a release is kept after its last use. One that was only pulled is kept longer, for its
- * deployment.
+ * How long a package without a release is kept after its last use. A package that was only pulled is kept longer,
+ * because it still waits for its deployment.
  */
 const KEEP_MS = { used: HOUR_MS, waiting: 24 * HOUR_MS };
 /** The prefix of an empty marker file. The name of a release's directory follows it. */
 const USED_BY = 'used-by-';
 /** The marker for a release on a remote machine. This machine is notified when that release is removed. */
 const USED_ELSEWHERE = 'used-elsewhere-';
-/** Files that a transfer keeps next to its blob. A transfer may take longer than an hour. */
+/**
+ * Matches the files that an unfinished transfer keeps next to its blob. Their package is kept longer, because a
+ * transfer may take more than an hour.
+ */
 const UNFINISHED = /\.(?:part$|upload-)/;
 
 export type BlobStore = ReturnType<typeof createBlobStore>;

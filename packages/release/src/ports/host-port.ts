@@ -11,9 +11,9 @@ export interface HostPort {
 /** What planning needs from a machine with an agent. Each call throws while that machine is silent. */
 export interface OtherMachine extends Partial<ToolProvider> {
   readonly host: HostPort;
-  /** As the agent last reported. */
+  /** Whether the machine can hold a program back until it has the lease, as its agent last reported. */
   canGate(): boolean;
-  /** Refuses the features that only a newer agent has. It does not call the agent. */
+  /** Returns a refusal if any of the features needs a newer agent, and otherwise `null`. It does not call the agent. */
   whyTooOld?(features: readonly Feature[]): Refusal | null;
   /** Refused if this agent cannot read Compose projects. It does not call the agent. */
   projects?(): Outcome<CommitReader>;

@@ -15,22 +15,25 @@ export type { ContainerStatus, ProjectGrant, ProjectStatus, ProjectSurvey } from
 /** What a binding says about its project. */
 export interface ProjectOrder extends ProjectFiles {
   readonly target: string;
-  /** As the binding names it. If it names none and has a route, the project must have only one service. */
+  /**
+   * The website that the binding names. If a binding has a route but names no website, the project must have only one
+   * service.
+   */
   readonly website: ProjectContract['website'];
   /** Where the route listens and redirects. Empty without a route. */
   readonly routeAddresses: readonly ListenAddress[];
   readonly grants: readonly string[];
-  /** The project of plain Compose to take over. */
+  /** The name of an existing Compose project, run without Idunn, that this project takes over. */
   readonly takeOver?: string;
   /** Nobody has reviewed the compose file, so it runs without whatever needs a grant. */
   readonly isPreview?: true;
   /** The commit is that of a pull request. */
   readonly mayBeFork?: true;
-  /** What the binding limits. Docker must enforce each. */
+  /** The resources that the binding limits. Docker must be able to enforce each of these limits. */
   readonly boundLimits?: NonNullable<ProjectContract['unenforcedLimits']>;
   /** A staging runs without the ports that it was not granted, and needs a grant for each outside server. */
   readonly isStaging?: true;
-  /** A published port without a grant stays closed, and refuses nothing. */
+  /** If set, a published port without a grant stays closed instead of causing a refusal. */
   readonly closesOtherPorts?: true;
   /** The variables that are not secret. */
   readonly environment: Readonly<Record<string, string>>;
@@ -46,7 +49,9 @@ export interface Unstaged {
   readonly links: readonly string[];
 }
 
-/** Lets Compose read a staged tree. With neither `files` nor `dockerfile`, it takes what Compose would take. */
+/**
+ * Lets Compose read a staged tree. If the order has neither `files` nor `dockerfile`, Compose's default files are read.
+ */
 export interface ProjectPort {
   /**
    * Refused unless the project has its variables, its files and its grants (I11). If Compose needs to read an
@@ -58,7 +63,7 @@ export interface ProjectPort {
     signal: AbortSignal,
     unstaged: Unstaged,
   ): Promise<Outcome<ProjectOutline>>;
-  /** Reports what `outline` would refuse for. */
+  /** Reads the project and reports the problems for which `outline` would refuse it. */
   survey(
     order: ProjectOrder,
     stage: StageId,

@@ -17,8 +17,8 @@ export type ReleaseProgress = (note: {
   readonly step: string;
   readonly text: string;
   /**
-   * How long the work has waited for CPU or for its turn since its last such note. The deadline moves by that. Such a
-   * note is not shown if its text is empty.
+   * How long the work has waited for CPU or for its turn since it last reported a wait. The deadline is extended by
+   * this time. A note that reports a wait is not shown if its text is empty.
    */
   readonly waitedMs?: number;
 }) => void;
@@ -42,7 +42,7 @@ export interface PlanOrder {
   readonly choices?: BuildChoices;
   /** For a move: the fleet as it will be once the bindings name the new machine. */
   readonly fleet?: Fleet;
-  /** Hears of the tools that are installed. */
+  /** Receives progress notes while tools are being installed. */
   readonly progress?: ReleaseProgress;
   /** Called before a tool is installed, which may take much longer than planning. */
   readonly onInstall?: (() => void) | undefined;
@@ -85,7 +85,7 @@ export interface ReleaseService extends Required<ReleasePort> {
   head(binding: Binding, signal: AbortSignal): Promise<Outcome<string>>;
   /** What Compose reads in a commit, and what the binding still lacks for it. */
   surveyProject(order: Pick<PlanOrder, 'target' | 'ref'>, signal: AbortSignal): Promise<Outcome<ProjectSurvey>>;
-  /** An agent offers this to the daemon, which plans. */
+  /** Reads Compose projects on this machine. An agent offers this reader to the daemon, which does the planning. */
   readonly commitReader: CommitReader;
   /** Makes room on a disk: deletes stages and cached results, except those of a build that is under way. */
   freeCaches(): Promise<void>;

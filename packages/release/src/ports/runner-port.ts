@@ -10,7 +10,7 @@ export interface RunRequest {
   readonly stage: StageId;
   readonly step: PlannedStep;
   readonly grant: RunnerGrant;
-  /** The plan's `cacheClearedBy`. A container engine reuses no layer from before it. */
+  /** The plan's `cacheClearedBy`. A container engine reuses no layer that was built before the cache was cleared. */
   readonly cacheClearedBy?: string | undefined;
   /** Set for a preview's step. */
   readonly previewOf?: string | undefined;
@@ -22,11 +22,11 @@ export interface RunRequest {
   readonly serviceUser?: number | undefined;
   /** Gives an entry of the tree to the step's user. A file whose owner is changed in another way is hashed again. */
   readonly changeOwner?: ChangeOwner | undefined;
-  /** The step before it ran as the same user, and Idunn has added nothing to the tree since. */
+  /** True if the previous step ran as the same user, and Idunn has added nothing to the tree since. */
   readonly ownsTree?: boolean | undefined;
   /**
-   * Set if a Dockerfile's step leaves the image's layers in a directory of the tree, at `path`. `held` lists that
-   * directory's files in the target's newest release. The step may leave an empty file in place of one.
+   * Set if a Dockerfile's step writes the image's layers into the tree, in the directory `path`. `held` lists the layer
+   * files that the target's newest release already has. The step may write an empty file in place of each.
    */
   readonly layers?: { readonly path: string; readonly held: readonly string[] } | undefined;
   /** Set with `layers`. See `ReleaseStorePort.copyLayer`. */
@@ -43,7 +43,7 @@ export interface ProjectStep extends SourceHistory {
 }
 
 export interface SourceHistory {
-  /** The paths of the tree that are a repository's root: the empty one, and each submodule's. */
+  /** The paths in the tree that are the root of a repository: `''` for the tree itself, and each submodule's path. */
   readonly repositories: readonly string[];
   /** Makes a `.git` at each of these repositories. The runner removes them before the step ends. */
   readonly addHistory: (repositories: readonly string[], signal: AbortSignal) => Promise<Outcome<unknown>>;

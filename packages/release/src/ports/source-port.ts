@@ -63,11 +63,11 @@ export interface SourcePort {
   ): Promise<Outcome<unknown>>;
 }
 
-/** Learns the files of a tree while it is staged. `blob` is Git's id of a file's contents. */
+/** Is told about each file of a tree while the tree is staged. `blob` is Git's id of a file's contents. */
 export interface TreeListener {
   /** Whether the listener knows this regular file, and does not need it in the stage. */
   takes(path: string, blob: string, executable: boolean): boolean;
-  /** A file or link that is in the stage. Its digest is of the same bytes that matched `blob` (I2). */
+  /** Reports a file or link that was staged. Its digest was computed from the same bytes that matched `blob` (I2). */
   staged(file: ArtifactFile, blob: string): void;
   /** A link that leads out of the tree, and is left out of the stage. */
   omitted?(path: string): void;

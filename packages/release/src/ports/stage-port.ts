@@ -4,7 +4,7 @@ import type { AddedFiles, ReleaseCheck } from './release-port.ts';
 import type { ChangeOwner } from './runner-port.ts';
 import type { StageId } from './source-port.ts';
 
-/** The authority-owned stages on this machine. */
+/** Manages the stages on this machine. A stage is a build's working directory, and belongs to Idunn. */
 export interface StagePort {
   /** Discards the target's other stages, then creates an empty stage that replaces any existing one. */
   begin(target: string, stage: StageId, keep: ReadonlySet<StageId>): Promise<Outcome<'empty'>>;
@@ -65,7 +65,7 @@ interface InstallOptions {
   readonly layers?: LayersOrigin | undefined;
   /** Without this, the release has no file in common with an earlier or a later one. */
   readonly mayShare?: boolean;
-  /** Names another tree than the stage's that holds a path. */
+  /** Returns the tree from which to take a path, or `undefined` if the path is in the stage's own tree. */
   readonly treeOf?: ((path: string) => string | undefined) | undefined;
   /** The service's own place for releases, which must exist. */
   readonly folder?: string | undefined;
@@ -73,7 +73,7 @@ interface InstallOptions {
   readonly whenCopied?: () => Promise<unknown> | undefined;
 }
 
-/** A file of an installed release, which is as it was sealed. */
+/** A file of an installed release that has not changed since it was sealed. */
 export interface HeldFile {
   readonly file: ArtifactFile;
   /** Its absolute path. */
@@ -93,7 +93,7 @@ export interface ReleaseStorePort {
     specs: readonly ArtifactSpec[],
     options?: InstallOptions,
   ): Promise<Outcome<'installed'>>;
-  /** The contents that `install` would not need from the stage, unless they are damaged. */
+  /** The digests of the files that `install` can link, and so needs from the stage only if they are damaged. */
   shareable?(target: string): Promise<ReadonlySet<Digest>>;
   /** The intact files of one artifact that `install` would not need from the stage. */
   heldFiles?(target: string, artifact: string): Promise<readonly HeldFile[]>;

@@ -13,7 +13,7 @@ export interface CachedStep {
   readonly listed?: ListedTree | undefined;
 }
 
-/** One step with its inputs as they are now. */
+/** The cache operations for one step. `key` covers the step's current inputs. */
 export interface StepLookup {
   readonly key: Digest;
   /** Copies the cached outputs into the build's stage. Unless it returns `restored`, the stage is unchanged. */

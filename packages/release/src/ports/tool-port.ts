@@ -7,7 +7,10 @@ export interface ToolOrder {
   readonly asked: readonly (readonly [name: ToolName, version: string])[];
   /** The tools of the plan that serves, or that a rollback returns to. */
   readonly known: readonly PinnedTool[];
-  /** `kept`: the target's last pins, else `known`. `exact`: only `known`. `newest`: pins anew. */
+  /**
+   * Which versions to use. `kept` takes the target's last pins, and falls back to `known`. `exact` takes pins only from
+   * `known`. `newest` ignores all pins and resolves each version again.
+   */
   readonly pins: 'kept' | 'exact' | 'newest';
   /** Proxies, certificates and mirrors. */
   readonly network: Readonly<Record<string, string>>;
@@ -17,7 +20,7 @@ export interface ToolOrder {
 
 export interface ProvidedTools {
   readonly tools: readonly PinnedTool[];
-  /** Whether their machine has a C compiler. */
+  /** Whether the machine on which the tools are installed has a C compiler. */
   readonly hasCompiler: boolean;
 }
 

@@ -1,3 +1,5 @@
+// Implements `PrebuiltPort` on the local disk: it brings uploaded or downloaded artifacts into a build's stage.
+
 import { copyFile, link, mkdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type AnyPlan, type Directories, isStaticPlan, migrationRuns } from '@idunn/config';
@@ -40,7 +42,7 @@ export function createPrebuiltFiles({ directories, stages, clock, ca }: Prebuilt
         return fetched.ok ? fetched : refused(ofArtifact(fetched.refusal));
       }
       const upload = uploadedFile(cache, plan.target, sha256);
-      // A stage in the service's own root may be on another disk.
+      // A stage in the service's own root may be on another disk, so the upload is copied there, not hard-linked.
       await (plan.roots?.output === undefined ? link(upload, file) : copyFile(upload, file)).catch(absentAsNull);
       if (await isThere()) return ok('fetched');
       return refused(refusal('prebuilt-missing', `No upload ${sha256} is kept for artifact ${id} of ${plan.target}.`));

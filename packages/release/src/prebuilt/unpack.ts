@@ -28,7 +28,7 @@ export async function unpack(unpacking: Unpacking, signal: AbortSignal): Promise
   await removeTree(draft);
   try {
     await rename(await unpackInto(draft, unpacking, signal), to);
-    // A download has no file mode, and CI systems lose the mode between jobs.
+    // Make the file executable, because a download has no file mode and CI systems lose the mode between jobs.
     if (spec.kind === 'file') await chmod(to, 0o700);
     return ok('unpacked');
   } catch (error) {
@@ -51,7 +51,7 @@ async function unpackInto(draft: string, unpacking: Unpacking, signal: AbortSign
     const entries = await untar(content(HEADERS_BYTES), draft, limitBytes, signal);
     return join(draft, spec.kind === 'file' ? programIn(entries, spec) : topOf(entries, unpacking));
   }
-  // A file in zip format can be a program: a jar.
+  // A zip file is accepted unchanged as a file artifact, because it may be a program, such as a jar.
   if (packing === 'xz' || packing === 'bzip2' || (packing === 'zip' && spec.kind === 'directory')) {
     throw new Unusable(`is packed with ${packing}, and only tar, gzip and zstd are unpacked`);
   }
@@ -60,7 +60,10 @@ async function unpackInto(draft: string, unpacking: Unpacking, signal: AbortSign
   return draft;
 }
 
-/** Release archives contain a licence and a readme next to the program. */
+/**
+ * Finds the program in an archive, which often also contains a licence and a readme. It takes the only file with the
+ * wanted name, or else the only executable, or else the only file.
+ */
 function programIn(entries: ReadonlyMap<string, Unpacked>, { path: wanted }: ArtifactSpec): string {
   const files = [...entries].flatMap(([path, entry]) => (entry.kind === 'file' ? { path, ...entry } : []));
   const named = files.filter(({ path }) => basename(path) === basename(wanted));
@@ -69,7 +72,10 @@ function programIn(entries: ReadonlyMap<string, Unpacked>, { path: wanted }: Art
   throw new Unusable(`is an archive with neither one file named ${basename(wanted)} nor just one executable`);
 }
 
-/** `tar -c dist` and `npm pack` wrap everything in one directory. `tar -C dist -c .` does not. */
+/**
+ * Returns the directory of the archive that becomes the artifact. `tar -c dist` and `npm pack` wrap everything in one
+ * directory, which must be stripped. `tar -C dist -c .` adds no such directory.
+ */
 function topOf(entries: ReadonlyMap<string, Unpacked>, { spec, programs }: Unpacking): string {
   const [first, ...others] = [...entries.keys()].filter((path) => !path.includes('/'));
   if (first === undefined) throw new Unusable('is an empty archive');

@@ -6,7 +6,7 @@ import { type Clock, type Digest, type Ids, type Outcome, ok, refusal, refused }
 import { absentAsNull, removeTree, syncPath } from '../adapters/files.ts';
 import { orDiskRefusal } from '../service/work.ts';
 
-/** An upload waits for its deployment, which may be queued behind a freeze. Sealing deletes it. */
+/** How long an unused upload is kept. Its deployment may be queued behind a freeze. Sealing deletes the upload. */
 const KEPT_MS = 7 * 24 * HOUR_MS;
 /** A partial upload that nobody has written to for this long was left by a crash. */
 const PARTIAL_KEPT_MS = HOUR_MS;

@@ -7,7 +7,10 @@ import type { ReleaseServicePorts } from '../service/ports.ts';
 import { type createLanes, orDiskRefusal } from '../service/work.ts';
 import { stageId } from '../source/stage-paths.ts';
 
-/** The usual names of what Compose reads. Planning first stages only these, so that a large file costs it nothing. */
+/**
+ * Matches the usual names of the files that Compose reads. Planning first stages only these files, so that other, large
+ * files are not copied. If Compose then finds the project invalid, the whole tree is staged.
+ */
 const MAY_BE_READ = /\.ya?ml$|(?:env|compose)[^/]*$/i;
 
 type Read<T> = (port: ProjectPort, order: ProjectOrder, stage: StageId) => Promise<Outcome<T>>;
@@ -58,7 +61,7 @@ export function createCommitReader(
   };
 }
 
-/** The same reader, for a caller that is not in the target's queue. */
+/** Wraps a reader so that each call runs in the target's queue. Use it if the caller is not in that queue yet. */
 export function queuedReader(reader: CommitReader, lanes: ReturnType<typeof createLanes>): CommitReader {
   const queued = <T>(target: string, read: () => Promise<Outcome<T>>): Promise<Outcome<T>> =>
     lanes(target, () => orDiskRefusal(`Reading ${target}`, read));

@@ -12,7 +12,7 @@ import { projectOf } from '@idunn/config/model/project';
 import { type Refusal, refusal } from '@idunn/kernel';
 import type { ReleaseServicePorts } from '../service/ports.ts';
 
-/** An address that a service of the fleet has, whether or not it runs now. */
+/** An address that is assigned to a service of the fleet, whether or not the service runs now. */
 export interface UsedAddress {
   readonly target: string;
   readonly listen: ListenAddress;
@@ -38,7 +38,10 @@ export async function usedAddresses(
   return used;
 }
 
-/** `barred` tells of other programs. It cannot tell for which service the router listens, so `used` does. Pure. */
+/**
+ * Returns a refusal if a port that the project publishes is taken. `barred` lists the addresses that other programs
+ * occupy. It cannot show for which service the router listens, so `used` lists the services' addresses. Pure.
+ */
 export function whyPortTaken(
   target: string,
   ports: readonly PublishedPort[],
@@ -49,7 +52,7 @@ export function whyPortTaken(
     const users = used
       .filter((one) => one.listen.port === listen.port && hostsOverlap(one.listen.host, listen.host))
       .map((one) => one.target);
-    // A binding that names the port later must not block the project that has it.
+    // A project that already has the port keeps it, even if another binding has named the port since.
     const other = users.includes(target) ? undefined : users[0];
     const because = other === undefined ? barred[addressName(listen)]?.because : `the service ${other} has that port`;
     if (because === undefined) continue;

@@ -51,7 +51,7 @@ export function createProjectReader(ports: ReleaseServicePorts, own: CommitReade
     reader: CommitReader,
   ): Promise<Outcome<ProjectOutline>> {
     const served = await ports.served(binding.target);
-    // A move deploys the same commit, and its old release is on another machine.
+    // Skip the check for a move: it deploys the same commit, and the old release is on another machine.
     if (served?.plan.machine !== binding.node) return ok(outline);
     const [before, root] = [served && outlineIn(served.plan), binding.state?.root];
     if (!before || !root || !('state' in served.plan) || served.plan.state?.root !== root) return ok(outline);

@@ -1,3 +1,6 @@
+// Keeps release records small. If an artifact has very many files, their list is stored in a file of its own, and the
+// record names only the files that decisions look up.
+
 import { posix } from 'node:path';
 import type { AnyPlan, ArtifactFile, SealedArtifact, SealedRelease } from '@idunn/config';
 import { regularFile } from '@idunn/config/model/artifact';
@@ -12,7 +15,7 @@ export const hasLongList = ({ files }: SealedArtifact): boolean => files.length 
 /** The name of a long list as a subject of the provenance. The release holds it compressed, as `<name>.zst`. */
 export const listName = (artifact: string): string => `${artifact}.files.json`;
 
-/** The release as its records hold it. Of a long list, only the files that the plan names are left. */
+/** Returns the release as its records store it: each long list of files is cut to the files that the plan names. */
 export function abridged<R extends Pick<SealedRelease, 'artifacts' | 'longLists'>>(release: R): R {
   const { longLists = [] } = release;
   const artifacts = release.artifacts.map((artifact) => ({
@@ -50,7 +53,10 @@ function namedFiles(plan: AnyPlan, { id, files }: SealedArtifact): readonly Arti
   return files.filter((file) => named.has(file) || file === inside);
 }
 
-/** Every part of a plan names a sealed file in the same way, by `artifact` and `path`. */
+/**
+ * Collects the paths of one artifact that a plan names. A generic search finds them all, because every part of a plan
+ * names a sealed file by `artifact` and `path`.
+ */
 function pathsIn(part: unknown, artifact: string): string[] {
   if (typeof part !== 'object' || part === null) return [];
   const own = 'artifact' in part && part.artifact === artifact && 'path' in part ? [String(part.path)] : [];

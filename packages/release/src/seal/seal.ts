@@ -31,7 +31,10 @@ export interface BuildContent {
     readonly cwd: string;
   }[];
   readonly artifacts: readonly Pick<SealedArtifact, 'id' | 'kind' | 'digest'>[];
-  /** The preview that built it. No other service can have a build of that digest, even with the same files. */
+  /**
+   * The preview that made this build. The name changes the digest, so no other service has the same build, even with
+   * the same files.
+   */
   readonly preview?: string;
 }
 

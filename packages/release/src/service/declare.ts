@@ -54,7 +54,7 @@ export async function declare(
   const faults = [
     ...checkRelations(parsed.value, bound),
     ...checkLinks(fleet, { recipe: parsed.value, binding: bound }),
-    // A binding with prebuilt artifacts allows no runner.
+    // The recipe's runners are left out of this check, because a binding with prebuilt artifacts allows none.
     ...checkAdmission({ ...parsed.value, recipe: { ...recipe, runner: {} } }, withAssumedTools(recipe, bound)),
     ...(isSized ? checkCapacity(parsed.value, bound, await ports.host.look(hostQuestions(fleet, bound))) : []),
   ];
@@ -62,7 +62,8 @@ export async function declare(
   const external = recipe.dependency
     .filter(({ capability }) => externalOf(binding, capability) !== undefined)
     .map((need) => bindDependency(fleet, binding, { ...need, provider: null }));
-  // The page's own recipe is in the binding. Its guesses were shown there, and no command could try them.
+  // Guesses count only in a committed recipe. A recipe from the dashboard is stored in the binding: the dashboard has
+  // already shown its guesses, and no command could run a trial on them.
   const isCommitted = resolved.value.facts.recipePath !== FALLBACK_RECIPE;
   const isGuessed =
     recipe.service &&
@@ -72,7 +73,10 @@ export async function declare(
   return ok({ ...declarationOf(fleet, recipe, binding), external, ...guessed });
 }
 
-/** For a package or a generated source. The serving commit as a ref selects what serves, even if its tag has moved. */
+/**
+ * Resolves a package, an image or a generated source. If `ref` is the commit that serves now, it selects the serving
+ * version, even if the tag has moved since.
+ */
 export async function resolveWithoutGit(
   { packages, images, served }: ReleaseServicePorts,
   bound: BindingDocument,

@@ -30,7 +30,10 @@ export async function layersRequest(
   return { layers: { path: spec.path, held }, copyLayer: releases.copyLayer?.bind(releases) };
 }
 
-/** `undefined` if the plan shares no layers. An ordinary artifact may have the same id and path as they. */
+/**
+ * Says whether the image's layers were built in this stage or received. Returns `undefined` if the plan shares no
+ * layers. The plan must also build or run an image, because an ordinary artifact may have the layers' id and path.
+ */
 export function layersOrigin(plan: AnyPlan, hasRunSteps: boolean): LayersOrigin | undefined {
   const spec = layersArtifact(plan);
   if (spec === undefined || spec.from !== undefined || !mayShareFiles(plan)) return undefined;
@@ -38,14 +41,14 @@ export function layersOrigin(plan: AnyPlan, hasRunSteps: boolean): LayersOrigin 
   return plan.launch !== undefined && isBuiltImage(plan.launch.program) ? 'received' : undefined;
 }
 
-/** The artifact of an image's layers, with the held files in place of the empty ones. */
+/** Returns the artifact of an image's layers. Each empty placeholder is replaced by the newest release's file. */
 export async function withHeldLayers(
   releases: ReleaseStorePort,
   plan: AnyPlan,
   staged: Outcome<SealedArtifact>,
 ): Promise<Outcome<SealedArtifact>> {
   if (!staged.ok) {
-    // A prebuilt archive holds its own layers.
+    // A prebuilt image archive contains its layers, so the separate directory of layers may be missing.
     const isPrebuilt = plan.prebuilt !== undefined && staged.refusal.code === 'artifact-missing';
     return isPrebuilt ? ok(sealedArtifact(IMAGE_LAYERS, 'directory', [])) : staged;
   }

@@ -1,3 +1,5 @@
+// Finds the machine that a binding is planned for, and gives planning one interface to it, whether local or remote.
+
 import {
   type AnyPlan,
   type BindingDocument,

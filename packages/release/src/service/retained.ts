@@ -69,7 +69,10 @@ export async function checkRetained(
   return accepted(place.value.other, { plan: current, fetchMs: 0 });
 }
 
-/** A new build of a project's commit takes today's images. Only a backup names the earlier ones. */
+/**
+ * Returns the command that rebuilds a plan's commit. A rebuilt Compose project gets today's images, and only a backup
+ * names the earlier images. So if the images have changed, the text also suggests a restore.
+ */
 async function howToRebuild(ports: ReleaseServicePorts, plan: AnyPlan): Promise<string> {
   const { target, launch } = plan;
   const command = `idunn up ${target} --ref ${pinnedRef(plan)}`;
@@ -79,7 +82,10 @@ async function howToRebuild(ports: ReleaseServicePorts, plan: AnyPlan): Promise<
   return `${command} ; that takes today’s image of each tag. ${withData}`;
 }
 
-/** The origin is contacted only if the binding's origin, ref or minimum revision has changed since the plan. */
+/**
+ * Whether the plan's facts still prove that the binding admits the commit. If the binding's origin, ref or minimum
+ * revision has changed since the plan, the caller must ask the origin again.
+ */
 function isProven(
   facts: AnyPlan['source'],
   { origin, ref, push, minimum_revision: minimum }: Binding['source'],

@@ -25,12 +25,13 @@ export interface Reuse {
   readonly last?: LastBuild;
 }
 
-/** `up` leaves the notes of the step `cache` on the screen. */
+/** The note that a build was reused. It names the step `cache`, because `up` leaves that step's notes on the screen. */
 export const reusedNote = (why: string) => ({ step: 'cache', text: `${MARKS.reusedBuild}: ${why}` });
 
 /**
- * Puts the files of an earlier build into the stage, so that no step runs: the promoted or authorized build, the
- * serving one if only variables change, or the target's last one if the steps would get the same inputs.
+ * Puts the files of an earlier build into the stage, so that no step runs. A promoted or authorized build comes first.
+ * The serving build is reused if only variables or domains change. The target's last build is reused if the steps would
+ * get the same inputs.
  */
 export async function reuseBuild(
   ports: ReleaseServicePorts,
@@ -58,7 +59,8 @@ export async function reuseBuild(
   if (plan.steps.length === 0) return ok({ carried: null });
   const earlier = plan.filesFrom && (await ports.releases.verify(plan.filesFrom));
   if (earlier?.ok) return place(earlier.value.build, reusedNote('this is a rollback'));
-  // A project's images also depend on its variables, its history and the engine, whose own cache knows what changed.
+  // A Compose project is built again, because its images also depend on its variables, its Git history and Docker.
+  // Docker's own cache knows what has changed.
   if (projectOf(plan.launch) !== null) return ok({ carried: null });
   const served = await ports.served(plan.target);
   const isRouted = differsOnlyInDomains(plan, served?.plan);
@@ -69,7 +71,8 @@ export async function reuseBuild(
   }
   const live = served !== null && onlyEntersRegion(plan, served.plan) && (await ports.releases.verify(served.release));
   if (live && live.ok) return place(live.value.build, reusedNote('the service only enters the region'));
-  // If only a part is staged, every step is cached, and the step cache is faster than a copy.
+  // Skip the last build if only part of the tree is staged. Every step is then cached, and the step cache is faster
+  // than a copy.
   const { lastBuilds } = ports;
   if (lastBuilds === undefined || !isWhole) return ok({ carried: null });
   const sources = await ports.stages.artifact(stage, { id: 'sources', kind: 'directory', path: '.' });

@@ -1,7 +1,10 @@
 import { type AnyPlan, checkRoots, fleetOn, hostQuestions, rootFolders } from '@idunn/config';
 import type { ReleaseServicePorts } from './ports.ts';
 
-/** Commits are fetched before there is a plan, so their place follows the binding, once the machine allows that. */
+/**
+ * Selects the folder for a target's fetched commits. The folder comes from the binding, because commits are fetched
+ * before there is a plan. It changes only if the binding's roots pass the checks on this machine.
+ */
 export async function useSourceRoot(ports: ReleaseServicePorts, target: string): Promise<void> {
   const { roots, machine, host } = ports;
   const bound = ports.buildsOnly === true ? undefined : ports.fleet().bindings.get(target);

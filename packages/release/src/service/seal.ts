@@ -21,7 +21,10 @@ import { aborted } from './work.ts';
 
 export interface SealContext extends ReleaseServicePorts {
   readonly collector: Collector;
-  /** Puts the exact tree and the pinned inputs into the plan's stage. Returns the list, if only a part is staged. */
+  /**
+   * Puts the exact tree and the pinned inputs into the plan's stage. If only part of the tree is staged, it returns the
+   * list of all files, and otherwise `undefined`.
+   */
   materialize(how?: 'whole'): Promise<Outcome<ListedTree | undefined>>;
   readonly listed?: ListedTree | undefined;
 }
@@ -50,7 +53,8 @@ export async function seal(
   const sealed = await build({ ...ports, listed: listed.value }, plan, stage, signal, progress);
   await ports.stepCache.evict(plan);
   if (sealed.ok || sealed.refusal.code !== 'stage-mismatch') return sealed;
-  // The list was not enough, or a file that it counted on is damaged. The whole tree has every file from its source.
+  // The partly staged tree was not enough, or a file that was to be reused is damaged. So build again, with every file
+  // staged from the source.
   const whole = await ports.materialize('whole');
   return whole.ok ? build(ports, plan, stage, signal, progress) : whole;
 }
@@ -103,8 +107,9 @@ async function build(...[ports, plan, stage, signal, progress]: Parameters<typeo
 }
 
 /**
- * If this plan is already sealed, verifies and returns its release, or refuses if it was altered. A live release is
- * never silently rebuilt.
+ * If this plan is already sealed, verifies and returns its release, or refuses if the release was altered. A live
+ * release is never silently rebuilt. `null` means that a build is needed: there is no release, or only files that it
+ * shares with other releases are damaged.
  */
 async function sealedBefore(
   ports: SealContext,

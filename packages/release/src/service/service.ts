@@ -109,7 +109,8 @@ export function createReleaseService(ports: ReleaseServicePorts): ReleaseService
     // For a take-over, the ports are checked below, once the outline says which of them the old project has.
     const hostFacts = portsTaken === true || bound.binding.compose?.take_over ? withPortsFreed(seen) : seen;
     const faults = checkHost(fleet, bound, machine, hostFacts);
-    // A source on this machine costs no download, so what the recipe lacks is named together with these.
+    // A source on this machine costs no download. So planning goes on despite a missing program or secret, and reports
+    // those faults together with the recipe's.
     const isNear = bound.binding.source.origin === PUSHED_ORIGIN || bound.binding.source.origin?.startsWith('/');
     const mayWait = isNear && faults.every(({ code }) => code === 'host-program-missing' || code === 'secret-unusable');
     if (faults.length > 0 && !mayWait) return refusedFaults(faults);
@@ -200,7 +201,7 @@ export function createReleaseService(ports: ReleaseServicePorts): ReleaseService
         );
       };
       let staged = await copy();
-      // A kept file has changed. The second attempt finds none.
+      // A file kept from the last stage has changed. Copy again: the second attempt finds no kept files to reuse.
       if (staged === NEEDS_WHOLE_TREE) staged = await copy();
       if (!staged.ok) return staged;
       digest = staged.value;

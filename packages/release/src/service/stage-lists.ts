@@ -7,13 +7,16 @@ import { ListedTree, NEEDS_WHOLE_TREE } from '../source/listed-tree.ts';
 import { targetOf } from '../source/stage-paths.ts';
 import type { ReleaseServicePorts } from './ports.ts';
 
-/** While a build stages at most this many blobs that have no cached digest, rewriting the cache costs more. */
+/**
+ * The cache of digests is rewritten only if a build stages more uncached blobs than this. Below these limits, rewriting
+ * costs more than it saves.
+ */
 const UNKNOWN_BLOBS = { files: 64, bytes: 1_048_576 } as const;
 
 /**
- * Stages only what a build needs, if no step runs in its tree, and keeps the list of all files until the seal. The list
- * is in memory. After a restart such a stage has no mark, and so is made again. If a step does run in the tree,
- * the files that the last stage kept are moved instead of written.
+ * Avoids writing source files that a build does not need. If no step runs in the tree, only the needed files are
+ * staged, and a list of all files stays in memory until sealing. Such a stage is not marked as complete, so it is made
+ * again after a restart. If a step does run in the tree, files kept from the last stage are moved into it.
  */
 export function createStageLists({ stages, releases, blobs, keptStages }: ReleaseServicePorts) {
   const lists = new Map<string, { readonly stage: StageId; readonly digest: Digest; readonly tree: ListedTree }>();
@@ -72,7 +75,7 @@ export function createStageLists({ stages, releases, blobs, keptStages }: Releas
       });
       if (!staged.ok) return staged;
       if ((await files?.fill([...spare.values()])) === false) return NEEDS_WHOLE_TREE;
-      // A source that does not list has staged its whole tree.
+      // An empty list needs no entry: a source that does not call the listener has staged its whole tree.
       if (tree.size > 0) lists.set(plan.target, { stage, digest: staged.value, tree });
       const isStale = unknown.files > UNKNOWN_BLOBS.files || unknown.bytes > UNKNOWN_BLOBS.bytes;
       if (isStale && isWorthSharing(seen)) await blobs.write(plan, seen);

@@ -4,8 +4,8 @@ import { sourceRequest } from '../source/selection.ts';
 import type { ReleaseServicePorts } from './ports.ts';
 
 /**
- * In a region, a directory of this machine may be behind what was deployed on another. Says why its newest commit must
- * not be taken without being named.
+ * Refuses to deploy the newest commit of a local directory that lacks the live commit. In a region, the directory may
+ * be behind what was deployed on another machine. The operator can still name the ref explicitly.
  */
 export async function whyOriginStale(
   { source, served }: Pick<ReleaseServicePorts, 'source' | 'served'>,

@@ -41,7 +41,7 @@ export async function runSteps(
   if (plan.steps.length > 0) await ports.stages.spoil(stage);
   let stepsMs = 0;
   let hasRun = false;
-  /** The profile whose user has made every change to the tree since it got it. */
+  /** The runner profile whose user was given the tree and has made every change since. `null` if there is none. */
   let owner: string | null = null;
   const contacted: Record<string, readonly string[]> = {};
   const reused: Record<string, Digest> = {};
@@ -95,7 +95,7 @@ export async function runSteps(
     return ok({ stepsMs, contacted, reused, images });
   } finally {
     if (hasRun) await ports.toolCaches?.trim(plan);
-    // A listed tree needs the results until it is installed.
+    // A partly staged build needs the cached results until its release is installed, so `seal` evicts them later.
     if (listed === undefined) await ports.stepCache.evict(plan);
   }
 }
@@ -131,7 +131,10 @@ function historyOf(ports: StepsContext, { target, source }: AnyPlan, stage: Stag
   };
 }
 
-/** The tree has no `.git`. `SOURCE_COMMIT` is the name that Coolify and Docker Hub use. */
+/**
+ * Passes the commit to a step in variables, because the tree has no `.git`. `SOURCE_COMMIT` is the name that Coolify
+ * and Docker Hub use.
+ */
 const withCommit = (grant: RunnerGrant, commit: string): RunnerGrant => ({
   ...grant,
   environment: { SOURCE_COMMIT: commit, ...grant.environment, IDUNN_COMMIT: commit },

@@ -13,7 +13,10 @@ import { networkOf, toolsAsked, withAssumedTools, withToolPrograms, withTools } 
 import type { PlannedMachine } from './place.ts';
 import type { ReleaseServicePorts } from './ports.ts';
 
-/** The inputs as if the tools were installed. Their plan shows every fault, and must not be deployed. */
+/**
+ * Returns the plan's inputs as if the tools were installed. A plan compiled from them shows every fault, but must not
+ * be deployed.
+ */
 export function assumingTools(inputs: PlanInputs): PlanInputs {
   if (toolsAsked(inputs.recipe.recipe, inputs.binding.binding).length === 0) return inputs;
   const binding = withAssumedTools(inputs.recipe.recipe, inputs.binding);
@@ -28,8 +31,8 @@ export function assumingTools(inputs: PlanInputs): PlanInputs {
 }
 
 /**
- * Compiles a plan, and installs its tools once it has no fault (F1). That cannot wait for the build: the plan has the
- * digest of the interpreter, whose bytes depend on where it is installed.
+ * Compiles a plan, and installs its tools only if the plan has no fault (F1). The installation cannot wait for the
+ * build, because the plan contains the interpreter's digest, which depends on where the interpreter is installed.
  */
 export async function compileWithTools(
   ports: ReleaseServicePorts,
@@ -69,7 +72,7 @@ export async function toolsOfProduction(
   return served.flatMap((one) => one?.plan.tools ?? []);
 }
 
-/** The binding with the tools that a retained plan had. One that is gone is installed again, by the same digests. */
+/** Returns the binding with the tools of a retained plan. A missing tool is installed again from its pinned digests. */
 export async function withRetainedTools(
   machine: PlannedMachine,
   { target, tools = [] }: AnyPlan,

@@ -1,3 +1,5 @@
+// Helpers for the release service's work: queues by key, and refusals for disk errors and cancellations.
+
 import { type Outcome, refusal, refused, Turns } from '@idunn/kernel';
 import { queued } from '@idunn/kernel/helper';
 import { isErrno } from '../adapters/files.ts';

@@ -4,7 +4,10 @@ import { type Digest, isWithin, type Outcome, ok, refusal, refused } from '@idun
 import { ENTRIES_LIMIT } from '../adapters/walk.ts';
 import { isSealable } from './links.ts';
 
-/** Makes the build begin again with the whole tree, which also gives the right refusal if there is one. */
+/**
+ * This outcome makes the build start again with the whole tree staged. If something is really wrong, that second
+ * attempt gives the precise refusal.
+ */
 export const NEEDS_WHOLE_TREE: Outcome<never> = refused(
   refusal('stage-mismatch', 'The stage holds only a part of the tree.'),
 );
@@ -42,7 +45,7 @@ export class ListedTree {
     return file === undefined || file.link !== undefined ? null : file.digest;
   }
 
-  /** Gives the same artifact as the whole tree would. It leaves every unusual case to that tree. */
+  /** Returns the same artifact as a fully staged tree would give. In any unusual case it returns `NEEDS_WHOLE_TREE`. */
   artifact({ id, kind, path }: ArtifactSpec): Outcome<SealedArtifact> {
     if (kind === 'file') {
       const file = this.#files.get(path);

@@ -1,3 +1,5 @@
+// Adds the tools that Idunn installs to a binding and a plan: their programs, their `PATH` and their variables.
+
 import { dirname, join } from 'node:path';
 import type {
   AnyPlan,
@@ -16,10 +18,16 @@ import { isVersionOf } from './versions.ts';
 
 const SYSTEM_PATH = '/usr/local/bin:/usr/bin:/bin';
 
-/** Holds links to only the tool's own programs. Its `bin` has more: Poetry's has another Python. */
+/**
+ * The directory with links to only the tool's own programs. The tool's `bin` contains more: Poetry's, for example,
+ * contains another Python.
+ */
 export const programsOfTool = (directory: string): string => join(directory, 'programs');
 
-/** What the recipe asks for and the binding grants (I11). Without the grant, the binding names the programs itself. */
+/**
+ * The tools that the recipe asks for and the binding grants (I11). For a tool that is not granted, the binding names
+ * the programs itself.
+ */
 export const toolsAsked = ({ tools = {} }: Recipe, binding: Binding): readonly (readonly [ToolName, string])[] =>
   TOOL_NAMES.flatMap((name) => {
     const version = binding.tools?.includes(name) === true ? tools[name] : undefined;
@@ -55,7 +63,9 @@ export function withToolPrograms(bound: BindingDocument, tools: readonly PlacedT
   return { ...bound, binding: { ...binding, runner, interpreter } };
 }
 
-/** The same before anything is installed, with paths that lead nowhere. It serves only to check the recipe. */
+/**
+ * Like `withToolPrograms`, but with placeholder paths, so that a recipe can be checked before any tool is installed.
+ */
 export function withAssumedTools(recipe: Recipe, bound: BindingDocument): BindingDocument {
   const assumed = toolsAsked(recipe, bound.binding).map(([name]) => ({ name, directory: `/${name}` }));
   return withToolPrograms(bound, assumed);
@@ -70,7 +80,8 @@ export function withTools(plan: AnyPlan, tools: readonly PinnedTool[], hasCompil
   const variables = Object.fromEntries(tools.flatMap((tool) => Object.entries(stepVariables(tool, hasCompiler))));
   const withPath = (grant: RunnerGrant): RunnerGrant => {
     const PATH = `${first}:${grant.environment['PATH'] ?? SYSTEM_PATH}`;
-    // A binding from before `[tools]` names the headers of the machine's Node, which do not fit the installed one.
+    // A binding from before `[tools]` names the headers of the machine's Node. They do not fit the Node that Idunn
+    // installed, so this one variable overrides the binding.
     const { npm_config_nodedir: headers } = variables;
     const environment = { ...variables, ...grant.environment, ...(headers && { npm_config_nodedir: headers }), PATH };
     const given = { ...grant, environment };
@@ -94,11 +105,11 @@ function stepVariables(
   { name, version, directory }: PinnedTool,
   hasCompiler: boolean,
 ): Readonly<Record<string, string>> {
-  // node-gyp would download the headers.
+  // Without this variable, node-gyp would download Node's headers.
   if (name === 'node') return { npm_config_nodedir: directory };
-  // conda-forge puts Java 8 at the top, and later ones below it.
+  // conda-forge installs Java 8 in the tool's directory itself, and later versions in `lib/jvm`.
   if (name === 'java') return { JAVA_HOME: version.startsWith('8.') ? directory : join(directory, 'lib/jvm') };
-  // Go's own builds use cgo wherever there is a compiler. This one must be told.
+  // Official builds of Go use cgo wherever there is a C compiler. The build that Idunn installs must be told to.
   return name === 'go' && hasCompiler ? { CGO_ENABLED: '1', CC: 'gcc', CXX: 'g++' } : {};
 }
 

@@ -16,7 +16,10 @@ const IS_ARM = process.arch === 'arm64';
 const MICROMAMBA = IS_ARM
   ? { file: 'linux-aarch64/micromamba-2.9.0-0.tar.bz2', hash: 'sha256-5wX/7tkM4GWetUbkseECjJ6vC8nMhUhnsZrFzgulhS8=' }
   : { file: 'linux-64/micromamba-2.9.0-0.tar.bz2', hash: 'sha256-h2HDghJ+Y2O9ngokUao++Q0HGnkTP3NuL3WaO/EwQN0=' };
-/** Node has no bzip2, and a small server may lack the program. Apt and Python have the library. */
+/**
+ * Commands that decompress bzip2, which Node cannot do. A small server may lack the `bzip2` program, so Apt and Python,
+ * which include the library, are fallbacks.
+ */
 const UNZIPPERS = [
   ['/usr/bin/bzip2', '-dc'],
   ['/usr/lib/apt/apt-helper', 'cat-file'],
@@ -25,12 +28,15 @@ const UNZIPPERS = [
 const COUNT_MS = 2_000;
 const LIMITS = { timeMs: 30 * 60_000, outputBytes: 64 * 1_048_576 };
 
-/** Each tool's package at conda-forge, and further words for its solver. Maven and Gradle use the service's Java. */
+/**
+ * Each tool's package at conda-forge, followed by further arguments for the solver. Maven and Gradle get no
+ * dependencies, because they use the service's Java.
+ */
 const CONDA: Partial<Record<ToolName, readonly string[]>> = {
   python: ['python', 'pip'],
   node: ['nodejs'],
   ruby: ['ruby'],
-  // The other build of Go brings a whole C compiler.
+  // Select the build without cgo, because the build with cgo installs a whole C compiler.
   go: ['go', '_go_select=*=nocgo'],
   java: ['openjdk'],
   uv: ['uv'],
@@ -43,10 +49,13 @@ const CONDA: Partial<Record<ToolName, readonly string[]>> = {
   valkey: ['valkey-server'],
 };
 
-/** Only a superuser could create these. As at a hosted server, the owner of a database may, in a rehearsal too. */
+/**
+ * PostgreSQL extensions that normally only a superuser may create. Idunn marks them as trusted, so that a database's
+ * owner may create them, as on a hosted server. That also applies in a rehearsal.
+ */
 const TRUSTED_EXTENSIONS = ['vector', 'postgis', 'earthdistance', 'pg_stat_statements'];
 
-/** The others come from npm. Yarn moved to another package with version 2. */
+/** The npm package of a tool that is not listed in `CONDA`. Yarn moved to another package with version 2. */
 function npmPackage(name: ToolName, asked: string): string {
   if (name === 'bun') return `@oven/bun-linux-${IS_ARM ? 'aarch64' : 'x64'}`;
   return name === 'yarn' && !/^[01]\b/.test(asked) ? '@yarnpkg/cli-dist' : name;
@@ -104,7 +113,7 @@ export async function openInstaller(
     const beside = more.filter((one) => !gapsOf(name, version.value).some(({ lacks }) => lacks === one));
     const solve = (spec: string): Promise<string> =>
       micromamba('create', '--dry-run', '--json', '--prefix', join(work, 'none'), spec, ...beside);
-    // An extension may have been built only for an earlier patch of that version.
+    // An extension may exist only for an earlier patch release. So if the exact version fails, let the solver choose.
     const answer = await solve(`${main}==${version.value}`).catch(() => solve(`${main}=${asked}`));
     const { LINK } = solved.parse(JSON.parse(answer)).actions;
     const packages = LINK.map(({ subdir, fn, sha256 }) => ({
@@ -152,19 +161,19 @@ export async function openInstaller(
       await rm(join(draft, path), { force: true });
       await symlink(target, join(draft, path));
     };
-    // The system's root certificates get its updates, and include the operator's own.
+    // Use the system's root certificates, because they get updates and include the operator's own.
     await link('ssl/cacert.pem', systemBundle());
     const javaRoots = ['/etc/ssl/certs/java/cacerts', '/etc/pki/java/cacerts'].find((file) => existsSync(file));
     for (const home of ['lib/jvm', 'jre']) await link(`${home}/lib/security/cacerts`, javaRoots);
     // Native modules are built with the system's compiler. Python's own linker would not find the system's libraries.
     for (const folder of ['compiler_compat', 'share/python_compiler_compat']) await link(`${folder}/ld`, '/usr/bin/ld');
-    // node-gyp looks here too, and the headers of libuv and OpenSSL are not among those of this Node.
+    // This Node's own headers lack those of libuv and OpenSSL. node-gyp also searches `src`, so the link supplies them.
     if (name === 'node') await link('src', 'include');
     for (const file of TRUSTED_EXTENSIONS.map((one) => join(draft, `share/extension/${one}.control`))) {
       if (existsSync(file)) await appendFile(file, '\ntrusted = true\n');
     }
     await mkdir(programsOfTool(draft));
-    // Ruby names the compiler that built it.
+    // Ruby calls the compiler by the name of the conda compiler that built it, so link those names to the system's.
     for (const program of name === 'ruby' ? ['cc', 'c++', 'gcc', 'g++', 'cpp', 'ar', 'ld', 'ranlib', 'strip'] : []) {
       await link(`programs/${IS_ARM ? 'aarch64' : 'x86_64'}-conda-linux-gnu-${program}`, `/usr/bin/${program}`);
     }
@@ -186,7 +195,10 @@ export async function openInstaller(
     return ok('installed');
   }
 
-  /** Without a terminal micromamba says nothing of its downloads. It keeps them below the channel's URL. */
+  /**
+   * Whether micromamba has downloaded a package. It reports no progress without a terminal, so this looks into its
+   * cache, where the path follows the channel's URL.
+   */
   const isUnpacked = ({ file }: { readonly file: string }): boolean =>
     existsSync(
       join(

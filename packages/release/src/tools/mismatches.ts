@@ -14,7 +14,7 @@ export interface VersionFacts {
   readonly versions: Readonly<Record<string, string>>;
 }
 
-/** These name the level of the class files, which a newer JDK also writes. */
+/** The version in these files is only a minimum: it is the class-file level, which a newer JDK can also write. */
 const JAVA_BUILD_FILES = ['pom.xml', 'build.gradle', 'build.gradle.kts'];
 
 /** A warning for each tool that runs in another version than the repository or the recipe asks for. */
@@ -26,7 +26,7 @@ export const versionWarnings = (facts: VersionFacts): readonly string[] =>
 
 function ofInstalled(facts: VersionFacts, { name, asked, version }: VersionFacts['installed'][number]): string | null {
   const wanted = askedByFiles(facts, name);
-  // If the recipe agrees, another warning names the nearest version that could be had.
+  // If the recipe agrees with the file, do not warn here: `toolWarnings` already names the nearest available version.
   if (wanted === undefined || satisfies(version, wanted.range) || singleVersion(wanted.range) === asked) return null;
   return (
     `${wanted.file} asks for ${name} ${wanted.range}, but the recipe has ${name} = "${asked}", so ${version} runs. ` +
@@ -60,7 +60,7 @@ function writeVersion(name: ToolName, { range }: AskedVersion): string {
   return `write ${version ? `${name} = "${version}"` : `such a version of ${name}`} under [tools] of the recipe`;
 }
 
-/** The machine's program of that tool which the service runs, or else which its build runs. */
+/** The path of the machine's own program for a tool. The service's interpreter comes before a build step's program. */
 function programOf({ recipe, binding, versions }: VersionFacts, name: ToolName): string | undefined {
   const programs: readonly string[] = TOOL_PROGRAMS[name];
   const interpreters = programsAsked(recipe)
@@ -79,7 +79,7 @@ function askedByFiles({ recipe, binding, files }: VersionFacts, name: ToolName):
   const aboveRecipe = parts.map((_, at) => parts.slice(0, -at - 1).join('/') || '.');
   const ofSteps = recipe.step.map(({ cwd }) => cwd).filter((cwd) => !aboveRecipe.includes(cwd));
   const { pins, ranges } = versionsAsked(name, [...ofSteps, ...aboveRecipe], (file) => files[file] ?? '');
-  // Go itself fetches the toolchain that go.mod needs, or says that it cannot.
+  // Go's version range is ignored, because Go itself fetches the toolchain that go.mod needs, or says that it cannot.
   const [first] = name === 'go' ? pins : [...pins, ...ranges];
   const isLevel = first !== undefined && JAVA_BUILD_FILES.includes(posix.basename(first.file));
   return isLevel ? { ...first, range: `>=${first.range}` } : first;

@@ -19,14 +19,17 @@ import { createLanes } from '../service/work.ts';
 
 /** A tool that no release uses is kept this long after its last plan, because a build may be about to use it. */
 const UNUSED_MS = 2 * 3_600_000;
-/** Each target's pins, and each release's tools. Both only name directories beside them. */
+/**
+ * Folders beside the tools. `.pins` records each target's pinned versions, `.uses` records each release's tools, and
+ * `.work` is for installations and deletions in progress.
+ */
 const [PINS, USES, WORK] = ['.pins', '.uses', '.work'];
 
-/** A service may bring its pins from a machine with another kind of processor. */
+/** Whether a pinned tool fits this CPU. A service may bring its pins from a machine with another architecture. */
 const runsHere = ({ packages }: PinnedTool): boolean =>
   !packages.some(({ file }) => (process.arch === 'arm64' ? /linux-x?64\b/ : /linux-aarch64\b/).test(file));
 
-/** Beside the releases, where the users of services and steps can reach them. */
+/** Tools are stored beside the releases, where the users that run services and build steps can reach them. */
 export const toolsDirectory = (releases: string): string =>
   followLink(rootLink(releases, 'tools')) ?? join(releases, 'tools');
 
@@ -123,7 +126,8 @@ export function createToolStore(options: ToolStoreOptions): ToolPort {
         const tool = isReady
           ? ok(pinned)
           : await inBackground(signal, (stop) => inTurn(WORK, () => install(order, name, asked, stop)), order.progress);
-        // After a cancellation the downloads stay, so the next attempt gets further. A full disk needs their room.
+        // After a cancellation the downloads stay, so the next attempt gets further. After a failure they are deleted,
+        // because the disk may be full.
         if (!tool.ok && !signal.aborted) await inTurn(WORK, () => removeTree(join(root, WORK)));
         if (!tool.ok) return tool;
         tools.push(tool.value);
@@ -141,7 +145,8 @@ export function createToolStore(options: ToolStoreOptions): ToolPort {
 
     async sweep(installed) {
       const used = new Set<string>();
-      // In this order, because a release is installed before its use is noted.
+      // Read the notes before the list of releases. A release is installed before its note is written, so the other
+      // order could delete a new release's note.
       const noted = (await namesIn(join(root, USES))).filter(isDigest);
       const kept = noted.length === 0 ? [] : await installed();
       for (const release of noted) {
@@ -152,7 +157,8 @@ export function createToolStore(options: ToolStoreOptions): ToolPort {
         const isStale = async () => (await stat(join(root, name))).mtimeMs < clock.wallMs() - UNUSED_MS;
         if (name === PINS || name === USES || used.has(name) || !(await isStale())) continue;
         await inTurn(WORK, async () => {
-          // Half a tool must not keep its name.
+          // Rename the tool before deleting it, because a half-deleted directory under its name would count as
+          // installed.
           await mkdir(join(root, WORK), { recursive: true, mode: 0o700 });
           if (name !== WORK && (await isStale())) {
             await chmod(join(root, name), 0o700);

@@ -9,7 +9,7 @@ import {
   type ToolName,
 } from '@idunn/kernel';
 
-/** These tools change incompatibly with their second number, the others with their first. */
+/** For these tools, a new minor version is incompatible. For all other tools, only a new major version is. */
 const BY_MINOR: readonly string[] = [
   'python',
   'ruby',
@@ -20,8 +20,8 @@ const BY_MINOR: readonly string[] = [
 export const isVersionOf = (asked: string, version: string): boolean => `${version}.`.startsWith(`${asked}.`);
 
 /**
- * The newest version that begins with the one asked for. If there is none, the nearest of its minor version, or else of
- * its release line: the next newer one before an older one.
+ * Chooses the newest offered version that begins with `asked`. If there is none, it chooses the nearest version with
+ * the same minor version, or else in the same release line. It prefers the next newer version to an older one.
  */
 export function chooseVersion(name: ToolName, asked: string, offered: readonly string[]): Outcome<string> {
   const all = offered.filter((version) => /^\d+(?:\.\d+)*$/.test(version)).toSorted(compareToolVersions);

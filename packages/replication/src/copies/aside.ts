@@ -21,7 +21,10 @@ interface Aside extends Kept {
   readonly released: Copy | null;
   /** The paths that remain to be moved, and their root. */
   readonly moving: { readonly root: string; readonly paths: readonly string[] } | null;
-  /** `unproven`: to be compared with `released`. `equal`: deleted after some days. `waste`: deleted now. */
+  /**
+   * What happens to the data. `unproven` data has yet to be compared with `released`. `equal` data is deleted after
+   * some days. `kept` data stays until an operator dismisses it. `waste` is deleted at once.
+   */
   readonly state: 'unproven' | 'equal' | 'kept' | 'waste';
 }
 

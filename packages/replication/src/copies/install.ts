@@ -61,7 +61,7 @@ export async function install(deps: InstallDeps, places: StorePlaces, request: I
   return { mark, bytes: brought.reduce((sum, { bytes }) => sum + bytes, 0), fetched: true };
 }
 
-/** A store that the copy lacks was added by a later release. */
+/** Fetches each store of the copy. A store that the copy lacks is skipped, because a later release added it. */
 function bring({ copierOf }: InstallDeps, { stores }: StorePlaces, copy: Copy): Promise<readonly Brought[]> {
   const unknown = Object.keys(copy.positions).filter((id) => !stores.some((store) => store.id === id));
   if (unknown.length > 0) throw new Error(`the copy holds ${unknown.join(', ')}, which the package does not name`);
@@ -91,7 +91,7 @@ async function releaseOf(
     if (row !== null) releases.add(row.release);
   }
   // The releases differ only if the home died as a deployment began. The new program may then have written to one of
-  // the databases.
+  // the databases, so a release other than the requested one takes precedence.
   return [...releases].find((release) => release !== request.release) ?? request.release;
 }
 

@@ -1,3 +1,5 @@
+// Reads and writes the mark of a service's local data. The mark says which stamp and release the data belongs to.
+
 import { join } from 'node:path';
 import { readPlainFileSync } from '@idunn/kernel';
 import { isThere, RESTORED, RESTORING } from '@idunn/kernel/state-files';

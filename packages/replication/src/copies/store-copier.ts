@@ -26,7 +26,10 @@ export interface StorePlace {
   readonly mayThin?: () => boolean;
   /** Whether the service has arrived but does not serve yet. */
   readonly isArriving?: () => boolean;
-  /** Who gets fetched files. A change of owner at the start would hold requests, and have every file read again. */
+  /**
+   * The user who will own fetched files. Changing their owner only when the service starts would delay requests, and
+   * cause every file to be read again.
+   */
   readonly owner?: { readonly uid: number; readonly gid: number };
 }
 
@@ -44,7 +47,7 @@ export interface StoreSending {
   readonly untilMs: number | null;
   /** For a store that is copied at intervals: the copy is not overdue before this time. */
   readonly dueMs?: number;
-  /** How long the last look through a store of files took. */
+  /** How long the last scan of a store of files took. */
   readonly scanMs?: number;
   readonly percent: number | null;
   readonly problem: string | null;

@@ -1,3 +1,5 @@
+// Combines the copy status of a service's stores into one status for the service.
+
 import type { Copies, Following } from '@idunn/region';
 import type { CopiedStore } from './places.ts';
 import type { StoreSending } from './store-copier.ts';

@@ -1,3 +1,6 @@
+// Names the pieces of a database's copy, and selects the chain of pieces that restores a position. A piece contains
+// either the full database or the pages that changed between two positions.
+
 import type { Span } from './piece.ts';
 
 const DIGITS = 12;

@@ -46,7 +46,10 @@ export class FollowedDatabase {
     this.#note = `${this.path}.json`;
   }
 
-  /** Applies new pieces. Full and merged pieces are found only by listing. Returns whether a copy exists. */
+  /**
+   * Applies the bucket's new pieces, and returns whether a copy exists. `lists` forces a listing of the bucket, which
+   * is the only way to find full and merged pieces.
+   */
   async catchUp(lists: boolean, signal: AbortSignal): Promise<boolean> {
     const at = await this.#load();
     await this.#change(async (file) => {

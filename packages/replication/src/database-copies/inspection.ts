@@ -25,7 +25,7 @@ export interface Comparison {
 const WAIT_MS = 5_000;
 const READ_BYTES = 1_048_576;
 
-/** Blocks and opens databases, so it runs in a separate process. */
+/** Checks a database file for damage. This blocks and opens the database, so it runs in a separate process. */
 export function verdictOf({ file, unmarks }: Check): DatabaseVerdict {
   const verdict = judgeDatabase(file, 'quick', true);
   if (verdict.kind === 'damaged' || unmarks !== true) return verdict;
@@ -34,7 +34,10 @@ export function verdictOf({ file, unmarks }: Check): DatabaseVerdict {
   return verdict;
 }
 
-/** Describes how the two differ, or returns `null` if they are equal. Also runs in that separate process. */
+/**
+ * Describes how a restored copy differs from its source, or returns `null` if they are equal. Like `verdictOf`, it runs
+ * in a separate process.
+ */
 export async function differenceOf(orders: Comparison): Promise<string | null> {
   switch (orders.kind) {
     case 'compare-piece': {

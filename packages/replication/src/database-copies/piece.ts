@@ -28,12 +28,12 @@ export interface PieceHead extends Span {
   readonly pageBytes: number;
   /** The size of the database at `to`, in pages. 0 if there is no database. */
   readonly pages: number;
-  /** Everything that was committed before then is in the database at `to`. */
+  /** The database at `to` contains everything that was committed before this time. */
   readonly untilMs: number;
 }
 
 export interface Page {
-  /** From 1, as SQLite counts. */
+  /** The page's number. SQLite counts pages from 1. */
   readonly number: number;
   readonly bytes: Buffer;
 }

@@ -12,14 +12,16 @@ import { spooled } from './wal-reader/spool.ts';
 const COPIES_AT_ONCE = 16;
 const RETRY_MS = { first: 25, longest: 1_000 } as const;
 /**
- * Maximum wait for a request that cannot be cancelled. An upload that lands later comes after every position that was
- * reported.
+ * How long `end` waits for a request that cannot be cancelled. If such an upload arrives later, its position is higher
+ * than every position that was reported.
  */
 const END_MS = 2_000;
 /** The first copy under a stamp waits for the program to start. These are the poll interval and the maximum wait. */
 const ARRIVAL = { everyMs: 25, withinMs: 3_000 } as const;
 
-/** Has the WAL reader cut one database at intervals, and uploads the pieces in order. */
+/**
+ * Asks the WAL reader at intervals to write one database's new commits into pieces (a cut), and uploads them in order.
+ */
 export class Sender {
   readonly order: HoldOrder;
   readonly shelf: PieceShelf;
@@ -82,7 +84,10 @@ export class Sender {
     }
   }
 
-  /** Returns the stored position if it contains everything committed before the call. */
+  /**
+   * Cuts and uploads once. Returns the stored position if it contains everything committed before the call. Returns
+   * `null` if it does not, or if the round failed.
+   */
   #round(kind: 'flush' | 'copy' | 'copy-and-tidy'): Promise<number | null> {
     return this.#turns.take('', async () => {
       try {
@@ -109,7 +114,7 @@ export class Sender {
     await this.#store.requireState?.();
     signal.throwIfAborted();
     const cut = await walReader.ask('cut', { ...this.order, stored, highest, mayTidy, logLimitBytes });
-    // Writing a full copy counts as the first half of it, and uploading it as the second.
+    // Writing a full copy to disk counts as the first 50 % of the progress, and uploading it as the rest.
     if (cut.kind === 'at-work') this.#say({ percent: cut.percent === null ? null : Math.floor(cut.percent / 2) });
     if (cut.kind === 'at-work') return null;
     if (cut.waiting.some(isFull)) await this.#store.requireState?.();

@@ -1,3 +1,6 @@
+// Background maintenance of a database's copy in the bucket: it merges and deletes old pieces, and regularly verifies
+// the copy against the database.
+
 import { rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { messageOf, pause, refusal, unless } from '@idunn/kernel';
@@ -94,8 +97,8 @@ async function proveIfDue(deps: Deps, store: StorePlace, sent: Sent, signal: Abo
 }
 
 /**
- * Checks the copy as a failover would, which refuses even an exact copy of a damaged database. The damage must be
- * reported while the home can still repair it.
+ * Runs the same check on the copy as a failover would. A failover refuses even an exact copy of a damaged database, so
+ * the damage must be reported while the home can still repair it.
  */
 async function checkAsFailover(deps: Deps, store: StorePlace, file: string, signal: AbortSignal): Promise<void> {
   const verdict = await inspect({ kind: 'check', file, isRoutine: true }, deps.timers, signal);

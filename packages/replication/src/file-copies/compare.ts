@@ -34,7 +34,7 @@ export async function compare(
   return lost === undefined ? null : `the bucket lacks the bytes of ${shown(lost.path)}`;
 }
 
-/** What a list would say of an entry on the disk, without the key of its content. */
+/** Converts an entry found on the disk into a list entry. The bucket key of a file's content is left empty. */
 export function entryOf({ kind, path, mode, size, modifiedMs, target }: Found, digest = ''): ListEntry {
   if (kind === 'file') return { kind, path, mode, size, modifiedMs, digest, blob: '' };
   return kind === 'link' ? { kind, path, target } : { kind, path, mode };

@@ -7,7 +7,10 @@ import { chunksOf, type Digests, digestOf, reading } from './digests.ts';
 import { type FileEntry, filesOf, type ListEntry, stored } from './lists.ts';
 import { type Found, fingerprintOf, foundAt, shown } from './scan.ts';
 
-/** A second write within one tick of the file system's clock leaves the fingerprint as it is. */
+/**
+ * One tick of the file system's clock. A second write within one tick leaves the fingerprint unchanged, so the digest
+ * of a file that was written this recently is not cached.
+ */
 const TICK_MS = 20;
 const WHOLE_SECONDS_TICK_MS = 2_000;
 

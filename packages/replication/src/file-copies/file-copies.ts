@@ -89,7 +89,7 @@ export function createFileCopies(ports: FileCopiesPorts): StoreCopier {
     await end(workOn(store), signal);
     const uploader = uploaderOf(store, stamp);
     await uploader.resume(store, null, signal);
-    // A program that is still exiting may write once more.
+    // A program that is still exiting may write once more, so repeat the round if a file changed while it was read.
     for (let tried = 1; ; tried++) {
       const { position, flaw, torn } = await uploader.round(store, { signal });
       if (flaw !== null) throw new Error(flaw);

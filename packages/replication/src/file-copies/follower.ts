@@ -40,7 +40,7 @@ export class FileFollower {
   readonly #store: StorePlace;
   readonly #loop: Loop;
   #pace: FollowPace;
-  /** `null` until the first update has ended, and after one has failed. */
+  /** The list that the tree now matches. `null` until the first update has ended, and after an update has failed. */
   #held: Mirrored | null = null;
   /** When the tree last held the newest file list that was seen. */
   #currentMs: number | null = null;
@@ -77,22 +77,26 @@ export class FileFollower {
   }
 
   /**
-   * Ends, and returns what the tree holds. A step that only applies changes may finish until `signal`
-   * aborts, because an interrupted one would cost a scan.
+   * Stops the follower, and returns the list that the tree matches. A step that only applies changes may finish until
+   * `signal` aborts, because the whole tree would have to be scanned after an interruption.
    */
   async handOver(signal: AbortSignal): Promise<Mirrored | null> {
     await this.#loop.end(this.#held?.entries && signal);
     return this.#held;
   }
 
-  /** A move begins with one scan, in case somebody has changed the tree since its last update. */
+  /**
+   * Whether the last update was made at the current pace. If not, the tree is updated again. A move thus begins with
+   * one scan, in case somebody has changed the tree since its last update.
+   */
   get #isFitForPace(): boolean {
     return (this.#pace === 'close') === (this.#held?.entries !== undefined);
   }
 
   /**
-   * What was written during a long step is still to be fetched, and in a move requests would wait for that. With many
-   * files no step is short, so the copy has also caught up once its steps take about equally long.
+   * Judges from a step's duration whether the copy has caught up. Files written during a long step are still to be
+   * fetched, and during a move requests would wait for them. With many files no step is short, so the copy also counts
+   * as caught up once two steps take about equally long.
    */
   #hasCaughtUp(tookMs: number): boolean {
     const lastMs = this.#lastStepMs;

@@ -1,3 +1,6 @@
+// Reads and writes file lists. A list describes a whole store of files at one position, and names the blob in the
+// bucket that contains each file's bytes.
+
 import { posix } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import { promisify } from 'node:util';
@@ -11,7 +14,9 @@ import type { StorePlace } from '../copies/store-copier.ts';
 export const ENTRIES_LIMIT = 400_001;
 const LIST_LIMIT_BYTES = 256 * 2 ** 20;
 
-/** A name need not be UTF-8, so a path holds one character for each of its bytes. `.` is the store itself. */
+/**
+ * File names need not be UTF-8, so a path is stored as one character for each byte. `.` is the store's own directory.
+ */
 const path = z.string().min(1);
 const mode = z.int().min(0).max(0o3777);
 const entrySchema = z.discriminatedUnion('kind', [
@@ -67,7 +72,7 @@ export function stored(outcome: Outcome<unknown>): void {
   if (!outcome.ok) throw new BucketFault(outcome.refusal.reason.replace(/\.$/, ''));
 }
 
-/** `null` for what is absent. */
+/** Returns the value of a bucket read, or `null` if the object is absent. Throws if the result is unknown. */
 export function found<T>(evidence: Evidence<T>): T | null {
   if (evidence.kind === 'unknown') throw new BucketFault(evidence.because.replace(/\.$/, ''));
   return evidence.kind === 'seen' ? evidence.value : null;

@@ -39,9 +39,9 @@ interface Update extends MirrorPorts, Place {
 }
 
 /**
- * Makes the private tree in `work` contain exactly `entries`, synced to disk. Reuses whatever is already there, so a
- * crash loses only the files in progress. `before` is what the last call has just made for the same place: the disk is
- * then touched only where the two differ.
+ * Makes the private tree in `work` contain exactly `entries`, synced to disk. It reuses the files that are already
+ * there, so a crash loses only the files in progress. `before` is the list that the previous call mirrored to the same
+ * place. If it is given, the tree is not scanned, and only the entries that differ are changed.
  */
 export async function mirror(
   ports: MirrorPorts,
@@ -74,7 +74,7 @@ export async function mirror(
     directories.filter(({ path }) => update.touched.has(path)),
     FILES_AT_ONCE,
     async ({ path, mode }) => {
-      // Only a directory that its owner may write can be moved into another.
+      // Keep the top directory writable by its owner, because otherwise it could not be moved into place.
       await chmod(update.at(path), mode | (path === '.' ? 0o700 : 0o500));
       await using handle = await open(update.at(path));
       await handle.sync();
@@ -154,7 +154,8 @@ async function addFiles(update: Update, files: readonly FileEntry[]): Promise<vo
     const draft = join(draftsIn(work), isSpare ? file.digest : String(index));
     if (!isSpare) await (equal === undefined ? download(update, file, draft) : copyFile(at(equal), draft));
     await using handle = await open(draft);
-    // These calls do not wait for the disk, and cost several times as much through the thread pool.
+    // These calls are synchronous, because they do not wait for the disk and cost several times more in the thread
+    // pool.
     utimesSync(draft, new Date(file.modifiedMs), new Date(file.modifiedMs));
     giveToOwner(update, draft);
     chmodSync(draft, file.mode);

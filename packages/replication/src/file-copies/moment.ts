@@ -63,7 +63,10 @@ function flawsOf({ entries }: FileList, store: FilesMoment): Pick<FetchedFiles, 
   return { flaws: [...servers.texts, ...losses.texts], hasServer: servers.texts.length > 0 };
 }
 
-/** By bisection: a store that is copied continuously has a list for every second. */
+/**
+ * Finds the last list at or before `atMs`. It uses binary search, because a store that is copied continuously has a
+ * list for every second.
+ */
 async function lastBefore(lists: Lists, atMs: number, signal: AbortSignal): Promise<FileList | null> {
   let last: FileList | null = null;
   for (let among = await lists.all(); among.length > 0; ) {

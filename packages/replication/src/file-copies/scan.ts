@@ -7,7 +7,7 @@ import { ENTRIES_LIMIT } from './lists.ts';
 
 /** Leaves room for the path of the directory in which another machine makes the copy. */
 const PATH_LIMIT_BYTES = 3_000;
-/** Each directory above an entry holds a descriptor. */
+/** The depth is limited because the scan keeps a file descriptor open for each directory above an entry. */
 const DEPTH_LIMIT = 256;
 /** The scan yields to the event loop after this many entries. */
 const SLICE = 500;

@@ -5,7 +5,10 @@ import { leftOutOf } from './scan.ts';
 import type { Uploader, UploadPorts } from './uploader.ts';
 import { Watches } from './watches.ts';
 
-/** Each round looks at every file. A rest of this many scans after it keeps a large store from taking a whole core. */
+/**
+ * After each round, the sender rests this many times as long as the scan took. Each round scans every file, so a large
+ * store would otherwise use a whole core.
+ */
 const REST_SCANS = 3;
 /** Writes that follow the first within this time go into the same upload. */
 const GATHER_MS = 250;
@@ -14,7 +17,10 @@ const WATCHED_EVERY_MS = 600_000;
 const FIRST_RETRY_MS = 1_000;
 const LONGEST_RETRY_MS = 30_000;
 const SAVE_EVERY_MS = 60_000;
-/** After a move, the first round waits at most this long for the program's start, which it would slow down. */
+/**
+ * After a move, the first round waits for the program to start, because a scan would slow the start down. It waits at
+ * most this long for each fetched file.
+ */
 const ARRIVAL_MS_PER_FILE = 0.1;
 const ARRIVAL_LOOK_MS = 100;
 
@@ -36,13 +42,13 @@ export class FileSender {
   /** Something was written since the last round began. */
   #isChanged = false;
   #wasQuietMs = 0;
-  /** When the next round begins at the latest; `null` during one. */
+  /** The latest time at which the next round begins. `null` while a round runs. */
   #dueMs: number | null = null;
   #problem: string | null = null;
   #failures = 0;
   /** When the rest after the last round ends. */
   #restedMs = 0;
-  /** Those who wait for the next round to begin and end. */
+  /** The callbacks of waiting `flush` calls. They run once the next round has begun and ended. */
   readonly #flushes: (() => void)[] = [];
   #savedMs = Number.NEGATIVE_INFINITY;
 
@@ -82,7 +88,10 @@ export class FileSender {
     return position;
   }
 
-  /** Asks for a round after the rest. A running round asks by itself when it ends, if something was written. */
+  /**
+   * Schedules a round for when the rest period ends. During a round this does nothing, because that round schedules the
+   * next one itself if something was written.
+   */
   #soon(leastMs: number): void {
     if (this.#dueMs !== null) this.#loop.within(Math.max(leastMs, this.#restedMs - this.#ports.clock.monotonicMs()));
   }

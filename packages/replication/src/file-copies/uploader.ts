@@ -41,7 +41,7 @@ export class Uploader {
   untilMs: number | null = null;
   /** The progress of the current round, by bytes read. */
   percent: number | null = null;
-  /** How long the last look through the tree took. */
+  /** How long the last scan of the tree took. */
   scanMs = 0;
   readonly #ports: UploadPorts;
   readonly #digests: Digests;
@@ -99,7 +99,7 @@ export class Uploader {
     const list = entries.filter((entry) => entry !== null);
     const isSame = this.position === last.position && isDeepStrictEqual(list, last.entries);
     const position = last.position + (isSame ? 0 : 1);
-    // Writes to a file that could not be read are in no list.
+    // If a file could not be read, the list lacks its newest writes, so the copy's time does not advance.
     const wholeUntilMs = flaws.size === 0 ? untilMs : (this.untilMs ?? 0);
     if (isSame) this.untilMs = wholeUntilMs;
     else {
@@ -172,7 +172,10 @@ export class Uploader {
     return entries;
   }
 
-  /** Through a hard link, the program could make root read a file that the program itself may not read. */
+  /**
+   * Refuses a hard link to another user's file. With such a link, the program could make a root daemon read a file that
+   * the program itself may not read.
+   */
   #refuseForeign({ status }: SyncPinned, path: string): void {
     const isForeign = process.geteuid?.() === 0 && this.#owners.size > 0 && !this.#owners.has(status.uid);
     if (!isForeign || status.nlink <= 1) return;

@@ -22,7 +22,10 @@ export class AutoScalingGroup implements MachineGroup {
   readonly #name: string;
   readonly #own: Ec2Instance;
   readonly #options: AwsOptions;
-  /** The address that EC2 has confirmed for each instance of the group, so that a survey at rest is one request. */
+  /**
+   * Caches the address that EC2 has confirmed for each instance, so that surveying an unchanged group takes one
+   * request.
+   */
   readonly #addresses = new Map<string, string>();
 
   constructor(name: string, own: Ec2Instance, options: AwsOptions) {
@@ -49,7 +52,8 @@ export class AutoScalingGroup implements MachineGroup {
     if (!group.ok) return group;
     const { desired, most } = group.value;
     const need = `The region needs another machine, but the Auto Scaling group ${this.#name}`;
-    // A launch template that cannot join would otherwise grow the group to its maximum.
+    // Grow only once all desired instances have joined. Otherwise a launch template whose instances cannot join would
+    // grow the group to its maximum.
     if (desired > members) return failed(`${need} wants ${desired} instances already, and only ${members} took part`);
     if (desired >= most) return failed(`${need} is at its maximum size of ${most}`);
     const DesiredCapacity = String(desired + 1);
@@ -61,14 +65,18 @@ export class AutoScalingGroup implements MachineGroup {
     const group = await this.#describe();
     if (!group.ok) return group;
     const InstanceId = instanceOf(identity)?.instanceId ?? '';
-    // The request names no group, and a second one must not lower the capacity again.
+    // Ask only if the instance is in this group and not leaving. The request itself names no group, and a repeated
+    // request must not lower the capacity again.
     if (!stays(group.value.states.get(InstanceId))) return ok('asked');
     const parameters = { InstanceId, ShouldDecrementDesiredCapacity: 'true' };
     const asked = await this.#ask('TerminateInstanceInAutoScalingGroup', parameters);
     return asked.ok ? ok('asked') : asked;
   }
 
-  /** Anyone who has read an identity document can repeat it. The address ties the member to the instance. */
+  /**
+   * Checks that a member is an instance of the group. Anyone who has read an identity document can replay it, so the
+   * member's address must also belong to that instance.
+   */
   async #judge({ identity, address }: GroupMember, { states }: DescribedGroup): Promise<Outcome<GroupVerdict>> {
     const instance = instanceOf(identity);
     if (instance === null) return foreign('names no EC2 instance');
@@ -93,7 +101,7 @@ export class AutoScalingGroup implements MachineGroup {
   async #describe(): Promise<Outcome<DescribedGroup>> {
     const answer = await this.#ask('DescribeAutoScalingGroups', { 'AutoScalingGroupNames.member.1': this.#name });
     if (!answer.ok) return answer;
-    // A warm pool has a MinSize of its own.
+    // Remove the warm pool's section, because its `MinSize` could be mistaken for the group's.
     const xml = answer.value.replace(/<WarmPoolConfiguration>.*<\/WarmPoolConfiguration>/s, '');
     if (xmlText(xml, 'MinSize') === '') return failed(`${this.#own.region} has no Auto Scaling group ${this.#name}`);
     const instances = xmlTexts(xmlText(xml, 'Instances'), 'member');

@@ -45,8 +45,9 @@ export async function describeInstance(
 }
 
 /**
- * EC2 shows a terminated instance for about an hour, and its group's history for six weeks. AWS does not promise that a
- * successful activity waits for the shutdown, so the history counts only for an instance that EC2 no longer shows.
+ * Looks for the instance's termination in the history of its Auto Scaling group. EC2 shows a terminated instance for
+ * about an hour, but the history lasts six weeks. AWS does not promise that a successful activity waits for the
+ * shutdown, so the history counts only for an instance that EC2 no longer shows.
  */
 async function endInHistory(options: Ec2EndOptions, { region, instanceId }: Ec2Instance): Promise<Evidence<'off'>> {
   const { group } = options;

@@ -60,8 +60,8 @@ export async function placeBinding(
 }
 
 /**
- * Every member gets the binding of a service that others relate to, and with it its secrets. A dependent may be planned
- * and started on any of them.
+ * Places the binding of a service that others relate to on this member, which then also gets its secrets. Every member
+ * needs them, because a dependent service may be planned and started on any member.
  */
 export async function placeRelatedBinding(options: PackagesOptions, service: string): Promise<void> {
   const { directories, fleet } = options.context;
@@ -73,12 +73,12 @@ export async function placeRelatedBinding(options: PackagesOptions, service: str
     ({ binding: { region, link = {} } }) => region && Object.values(link).some((one) => one.service === service),
   );
   const isRelated = isLinked || manifest.plan.capabilities.length > 0 || manifest.plan.graph !== undefined;
-  // The old binding of a former provider would keep granting its capabilities and credentials here (I11).
+  // A former provider's binding is updated too, or the old one would keep granting capabilities and credentials (I11).
   const wasProvider = own !== undefined && own.binding.capabilities.length > 0;
   if (!isRelated && !wasProvider) return;
   const bound = await arrivingBinding(options, manifest);
   if (!bound.ok || bound.value.digest === own?.digest) return;
-  // It must not take the address of one of this machine's own services.
+  // The arriving binding must not take the address of one of this machine's own services.
   const others = [...fleet.last.fleet.bindings.values()].filter(({ binding }) => binding.target !== service);
   if (bindTogether([...others, bound.value]).faults.length === 0) await placeBinding(options, manifest, 'if-unedited');
 }

@@ -1,3 +1,5 @@
+// Defines, encrypts and stores the bundle in which a service's secrets and certificates reach the other members.
+
 import type { RouteTls, SecretGrant } from '@idunn/config';
 import { type Digest, decryptFor, digestJson, encryptFor } from '@idunn/kernel';
 import type { SentSecrets } from '@idunn/region';
@@ -8,7 +10,7 @@ import { derivedKey, type RegionKey, readRegionKeys } from './region-key.ts';
 export interface LiveVersion {
   /** `null` for a release from before the service entered the region. */
   readonly package: Digest | null;
-  /** What `up --ref` takes to build it again. */
+  /** The value for `up --ref` that builds this version again. */
   readonly ref: string;
 }
 
@@ -22,7 +24,7 @@ export interface Bundle extends SentSecrets {
   readonly by: string;
   /** The packages that the home has verified. */
   readonly packages: readonly Digest[];
-  /** The live version and the one before. An older home leaves them out. */
+  /** The live version and the previous one. A home that runs an older Idunn omits this field. */
   readonly versions?: readonly LiveVersion[];
   /** `value` in base64. */
   readonly secrets: readonly { name: string; source: Digest; isStored: boolean; value: string }[];

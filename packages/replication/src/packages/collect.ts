@@ -51,7 +51,7 @@ export async function cleanBucket(options: PackagesOptions, service: string): Pr
   const needed = new Set<string>();
   const packs = await listPacks(options, service);
   if (!packs.ok) return packs;
-  // The version before the live one may have run on another machine.
+  // Fetch the manifests of the live and the previous version, because the previous one may have run on another machine.
   const live = isRemoved ? [] : (await liveVersions(options, service)).flatMap((one) => one.package ?? []);
   for (const release of live) await fetchManifest(options, service, release);
   for (const release of isRemoved ? [] : [claim.release, ...live, ...held.map((one) => one.package)]) {

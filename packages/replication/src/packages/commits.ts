@@ -1,5 +1,5 @@
-// Carries the commits that another member cannot fetch from an origin. The bucket has them as Git packs: a base with a
-// whole history, and for each later commit what it adds to that base.
+// Carries commits through the bucket if another member cannot fetch them from an origin. They are stored as Git packs.
+// A base pack contains a whole history, and each later commit's pack contains what it adds to that base.
 
 import { type AnyPlan, PUSHED_ORIGIN } from '@idunn/config';
 import { messageOf, type Outcome, ok } from '@idunn/kernel';
@@ -16,7 +16,7 @@ interface CommitPack {
   readonly base: string | undefined;
 }
 
-/** The newest first. */
+/** Lists a service's commit packs in the bucket, the newest first. */
 export async function listPacks({ bucket }: PackagesOptions, service: string): Promise<Outcome<readonly CommitPack[]>> {
   const prefix = PACKAGE_KEYS.commits(service);
   const listed = required(prefix, await bucket.list(prefix));
@@ -38,14 +38,20 @@ export function packsOf(packs: readonly CommitPack[], commit: string): readonly 
   return [];
 }
 
-/** A base is used until the additions to it have grown as large as itself. */
+/**
+ * Returns the base commit for a new pack, or an empty list if a new base is needed. A base is used until a pack that
+ * builds on it is as large as the base.
+ */
 function baseAmong(packs: readonly CommitPack[]): readonly string[] {
   const base = packs.find((one) => one.base === undefined);
   if (base === undefined) return [];
   return packs.some((one) => one.base === base.commit && one.bytes >= base.bytes) ? [] : [base.commit];
 }
 
-/** A commit from a directory of one machine reaches the others as a pushed one, so the binding must allow pushes. */
+/**
+ * Whether a plan's commit is carried through the bucket. A commit from a local directory reaches the other members as a
+ * pushed commit, so the binding must allow pushes.
+ */
 const travels = ({ context }: PackagesOptions, { target, source: { origin } }: AnyPlan): boolean =>
   origin === PUSHED_ORIGIN ||
   (origin.startsWith('/') && context.fleet.last.fleet.bindings.get(target)?.binding.source.push === true);
@@ -69,9 +75,9 @@ export async function uploadCommit(options: PackagesOptions, plan: AnyPlan): Pro
     },
     AbortSignal.timeout(TRANSFER_MS),
   );
-  // Git failed in the middle of the pack.
+  // If Git failed while it wrote the pack, the upload is incomplete, so delete it.
   if (!packed.ok && stored.length > 0) await bucket.remove(stored);
-  // A rollback to a sealed release needs no commit.
+  // A missing or damaged commit is not an error here, because a rollback to a sealed release needs no commit.
   return !packed.ok && ['source-commit-missing', 'pushes-damaged'].includes(packed.refusal.code) ? ok(null) : packed;
 }
 
@@ -86,7 +92,7 @@ export async function downloadCommit(options: PackagesOptions, plan: AnyPlan): P
     if (await source.hasPushed(target, commit)) continue;
     const body = required(key, await options.bucket.download(key));
     if (!body.ok) return body;
-    // The machine that took the push has checked its size, and each plan checks the minimum revision.
+    // No limits apply here: the machine that took the push checked its size, and each plan checks the minimum revision.
     const push = { target, commit, minimumRevision: commit, preview: true, limitBytes: Number.POSITIVE_INFINITY };
     const kept = await source
       .push(push, body.value, AbortSignal.timeout(TRANSFER_MS))
@@ -96,7 +102,7 @@ export async function downloadCommit(options: PackagesOptions, plan: AnyPlan): P
   return ok(null);
 }
 
-/** Makes a plain `up` mean the plan's commit, and no longer the last one that was pushed to this machine. */
+/** Makes `idunn up` without a ref deploy the plan's commit, instead of the last commit pushed to this machine. */
 export const followCommit = async (
   { drivers }: PackagesOptions,
   { target, source }: AnyPlan,

@@ -3,8 +3,9 @@ import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { FORMAT_3 } from '@idunn/region';
 
 /**
- * An older member would start a plan without the parts that it does not know, or fail to route it. Other new keys of
- * the binding need no entry here: that member reports that it cannot take the service.
+ * Refuses a plan that uses features which the oldest Idunn allowed in the region (the floor) lacks. An older member
+ * would start the plan without those features, or fail to route it. Other new keys of the binding need no entry here,
+ * because an older member reports that it cannot take such a service.
  */
 export function checkPlanFitsFloor(plan: AnyPlan, floor: number | undefined): Outcome<null> {
   const newer = [

@@ -26,7 +26,7 @@ export async function gatherBundle(
   const admitted = await options.records.admitted(service);
   const plans = [next?.plan, held[0]?.plan, admitted?.plan].filter((plan): plan is AnyPlan => plan !== undefined);
   const binding = bindings.get(service)?.binding;
-  // A provider's credential travels with the provider.
+  // A provider's credential is left out, because it is sent in the provider's own bundle.
   const isProviders = (secret: SecretGrant): boolean =>
     ('storedFor' in secret ? secret.storedFor : (secret.carriedFor ?? service)) !== service;
   const named = withCommandSecrets([
@@ -34,7 +34,7 @@ export async function gatherBundle(
     ...(binding?.region === undefined ? [] : boundSecrets(binding)),
   ]);
   const stored = await context.secrets.list(service);
-  // A user often stores a secret before the binding names it.
+  // Stored secrets that nothing names are sent too, because a user often stores a secret before the binding names it.
   const unnamed = stored
     .filter(({ name }) => !named.some((one) => 'storedFor' in one && one.name === name))
     .map(({ name }): SecretGrant => ({ name, storedFor: service }));
@@ -60,7 +60,7 @@ export async function gatherBundle(
   }
   const packages = [...new Set([...(next === null ? [] : [next]), ...held].map((one) => one.package))].toSorted();
   const sorted = secrets.toSorted((a, b) => a.source.localeCompare(b.source));
-  // A machine that has received no bundle yet lacks secrets that nobody removed.
+  // A machine that has received no bundle yet reports no removals, because it may simply never have had a secret.
   const earlier = carried === null ? [] : [carried.bundle, unconfirmed ?? carried.bundle];
   const removed = removedSecrets(earlier, [...stored.map(({ name }) => name), ...storedNames({ secrets })]);
   const certificates = await gatherCertificates(options, plans, carried);

@@ -86,7 +86,10 @@ async function sealHere(
   return ok({ local: { plan: plan.value, release: sealed.value }, held: heldAs(sealed.value.release, true) });
 }
 
-/** Brings what only a later deployment needs. A failure must not stop a failover, and that deployment reports it. */
+/**
+ * Fetches the commit and adopts the ACME settings, which only a later deployment needs. A failure is only logged,
+ * because it must not stop a failover. The later deployment reports it.
+ */
 async function prepareDeployments(options: PackagesOptions, { plan, acme }: PackageManifest): Promise<void> {
   for (const outcome of [await downloadCommit(options, plan), acme && (await options.records.adoptAcme(acme))]) {
     if (outcome?.ok !== false) continue;
@@ -95,7 +98,10 @@ async function prepareDeployments(options: PackagesOptions, { plan, acme }: Pack
   }
 }
 
-/** A policy judges a build from an OCI package by that package's documents. A failover must not need the registry. */
+/**
+ * Fetches the documents of an OCI package, which the trust policy needs to check its build. They come from the bucket,
+ * because a failover must not depend on the registry.
+ */
 async function fetchDocuments(
   { drivers, bucket }: PackagesOptions,
   { target, package: from }: AnyPlan,
@@ -153,7 +159,10 @@ function whyForeign({ plan, architecture, isRoot }: PackageManifest, uid: number
   return refused(refusal('package-unfit', reason, { remedy }));
 }
 
-/** Reuses a local build whose plan no longer fits, which avoids a download from the bucket. */
+/**
+ * Seals a package's build under `plan`. If this machine has the build under an outdated plan, that copy is used instead
+ * of a download from the bucket.
+ */
 async function seal(
   { drivers, bucket }: PackagesOptions,
   { build, provenance }: PackageManifest,

@@ -33,7 +33,7 @@ export interface PackageManifest {
   readonly binding: string;
   readonly build: Digest;
   readonly provenance: Digest;
-  /** For a route with certificates by ACME, so that a later home can renew them. */
+  /** The ACME settings, if the route gets its certificates by ACME. A later home needs them for renewals. */
   readonly acme?: CarriedAcme;
 }
 
@@ -84,7 +84,10 @@ export function openManifest(text: string, service: string, release: Digest): Ou
 /** The CPU architecture is listed among the interpreters, so that a member can report that it lacks it. */
 export const architectureNeed = (architecture: string): string => `arch:${architecture}`;
 
-/** A member up to that version takes this for a program that it lacks, and so is never chosen for the service. */
+/**
+ * A marker that is listed among the programs that a service needs. An older member takes it for a program that it
+ * lacks, and so is never chosen for the service.
+ */
 export const NEWER_IDUNN = 'a newer Idunn';
 
 /** A static release has neither a launch nor a state. */

@@ -2,7 +2,7 @@ import type { AnyPlan, Directories, Fleet, SecretGrant } from '@idunn/config';
 import type { Clock, Digest, KeyFile, Outcome, Timers } from '@idunn/kernel';
 import type { ReleaseMover } from '@idunn/release';
 
-// What packages need of the daemon on a member of a region.
+// The parts of a region member's daemon that the code in this folder depends on.
 
 type FleetReading = { readonly fleet: Fleet };
 type SecretValues = readonly { readonly name: string; readonly bytes: Buffer }[];
@@ -52,7 +52,7 @@ export interface MemberRecords {
   adoptAcme(settings: CarriedAcme): Promise<Outcome<unknown>>;
 }
 
-/** The `[acme]` of one member, for another. `ca` is the text of its `ca_file`. */
+/** One member's `[acme]` settings, in the form that is sent to other members. `ca` is the text of the `ca_file`. */
 export interface CarriedAcme {
   readonly directory: string;
   readonly contact: string | null;

@@ -38,7 +38,8 @@ export function packagedIn({
   return {
     async secret(secret) {
       const carried = secret.carriedFor === undefined ? null : await received(secret.carriedFor);
-      // A dependent has its provider's secret under the provider's name, and may put text around it.
+      // A dependent service prefixes a provider's secret with the provider's name, and may wrap text around the value.
+      // Remove both to find the secret in the provider's bundle.
       const { around: _around, ...plain } = secret;
       const asProvided = { ...plain, name: secret.name.replace(`${secret.carriedFor}.`, '') };
       const value = valueIn(carried, secret) ?? valueIn(carried, asProvided);

@@ -1,3 +1,5 @@
+// Exchanges a service's bundle of secrets through the bucket. The home publishes it, and other members import it.
+
 import { isDeepStrictEqual } from 'node:util';
 import { boundSecrets } from '@idunn/config';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
@@ -47,7 +49,8 @@ async function accept(options: PackagesOptions, service: string, found: Found): 
   // accepted.
   if (known !== null && bundle.by === ownName(options)) return;
   const carried = { ...found, bundle, receivedMs: machine.clock.wallMs(), isImported: false };
-  // An older home sends only the secrets that its binding names, so a missing one need not be removed.
+  // Delete secrets only if the floor rules out older homes. An older home sends only the secrets that its binding
+  // names, so a secret missing from its bundle may still exist.
   if (known !== null && (options.floor?.() ?? 1) >= FORMAT_2) {
     await dropRemoved(options.context, service, bundle, storedNames(known.bundle));
   }
@@ -66,7 +69,7 @@ async function dropRemoved(
   copies: readonly string[],
 ): Promise<void> {
   const binding = fleet.last.fleet.bindings.get(service)?.binding;
-  // A service of this machine may have the same name.
+  // Delete nothing unless the binding is the region's, because an unrelated local service may have the same name.
   if (binding?.region === undefined) return;
   const bound = boundSecrets(binding).map(({ name }) => name);
   const dropped = secretsToDrop(bundle, copies, bound);
@@ -131,7 +134,7 @@ export async function publishSecrets(
   if (there?.bundle === null && next === null && (await options.records.admitted(service)) === null) {
     return unopened(service);
   }
-  // Without a claim, the bundle is left over from a removed service or a failed first deployment.
+  // Accept the bundle only under a claim. Without one, it is left from a removed service or a failed first deployment.
   if (isClaimed) await accept(options, service, there);
   const imported = await importSecrets(options, service);
   if (!imported.ok) return imported;

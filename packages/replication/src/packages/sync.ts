@@ -152,7 +152,10 @@ export class PackageKeeper {
     return checked.ok ? (this.#commits.get(service)?.outcome ?? checked) : checked;
   }
 
-  /** Makes up for a download that failed, and for a package that an older Idunn stored without its commit. */
+  /**
+   * Uploads or downloads the live commit if it is missing. An earlier download may have failed, or an older Idunn may
+   * have stored the package without its commit.
+   */
   async #exchangeCommit(service: string): Promise<void> {
     const options = this.#options;
     const { held } = await readInventory(options.context.directories.state, service);
@@ -161,7 +164,7 @@ export class PackageKeeper {
     const { commit, origin } = plan.source;
     if (!this.#isDue(`commit ${service}`, COMMITS_MS) && this.#commits.get(service)?.commit === commit) return;
     const uploaded = await uploadCommit(options, plan);
-    // A home may read its commit from a directory of its own.
+    // The home downloads only pushed commits, because it may read any other commit from its own directory.
     const isNeeded = origin === PUSHED_ORIGIN || !isHome(options, service);
     const outcome = uploaded.ok && isNeeded ? await downloadCommit(options, plan) : uploaded;
     this.#commits.set(service, { commit, outcome });

@@ -1,4 +1,5 @@
-// Which release was live before the current one. A machine's records know that only since the service came to it.
+// Finds the release that was live before the current one. A machine's own records reach back only to the service's
+// arrival, so earlier versions come from the bundle.
 
 import { type AnyPlan, differsOnlyInDomains, pinnedRef } from '@idunn/config';
 import type { Digest } from '@idunn/kernel';
@@ -16,7 +17,10 @@ const isSameVersion = (later: AnyPlan, earlier: AnyPlan): boolean =>
   differsOnlyInDomains(later, earlier) ||
   (later.region !== undefined && earlier.region === undefined && pinnedRef(later) === pinnedRef(earlier));
 
-/** Continues this machine's versions with those of the last bundle, which may lack the newest. Latest first. */
+/**
+ * Returns the two latest versions, newest first. This machine's versions come before those of the last bundle, because
+ * the bundle may lack the newest.
+ */
 export function joinVersions(local: readonly LocalVersion[], carried: readonly LiveVersion[]): readonly LiveVersion[] {
   if (local[0] !== undefined && local[0].plan.region === undefined) return [];
   const own = local

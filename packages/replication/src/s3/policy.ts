@@ -1,7 +1,10 @@
 import { KEYS } from '@idunn/region';
 import type { BucketLocation } from './location.ts';
 
-/** Idunn writes these only with a condition. It writes `data/`, `blobs/` and `builds/` without one. */
+/**
+ * The keys that Idunn writes only conditionally. Objects under `data/`, `blobs/` and `builds/` are written
+ * unconditionally.
+ */
 const RECORDS = [...Object.values(KEYS).filter((key) => typeof key === 'string'), 'packages/', 'secrets/'];
 
 const arnOf = ({ endpoint, bucket }: BucketLocation): string =>
@@ -11,7 +14,7 @@ const arnOf = ({ endpoint, bucket }: BucketLocation): string =>
 export function bucketPolicy(location: BucketLocation): string {
   const arn = arnOf(location);
   const Statement = [
-    // Not narrowed to the prefix: AWS would then answer "denied" for an object that does not exist.
+    // Listing is allowed on the whole bucket. With only the prefix, AWS would answer "denied" for a missing object.
     { Effect: 'Allow', Action: ['s3:ListBucket'], Resource: [arn] },
     {
       Effect: 'Allow',
@@ -23,8 +26,8 @@ export function bucketPolicy(location: BucketLocation): string {
 }
 
 /**
- * The bucket policy for Amazon S3 that denies everybody a write to a record without a condition. A stray `aws s3 sync`
- * could otherwise put an old claim back. The keys are those of "Enforce conditional writes" in the S3 User Guide.
+ * A bucket policy for Amazon S3 that denies all unconditional writes to records. A stray `aws s3 sync` could otherwise
+ * put an old claim back. The condition keys come from "Enforce conditional writes" in the S3 User Guide.
  */
 export function recordsPolicy(location: BucketLocation): string {
   const statement = {

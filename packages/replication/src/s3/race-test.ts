@@ -14,7 +14,7 @@ export const RACE_AT_INIT: RaceSize = { writers: 16, rounds: 20 };
 export const RACE_AT_START: RaceSize = { writers: 4, rounds: 1 };
 
 const TRIES = 4;
-/** R2 takes one write a second for each key. */
+/** The pause before a race is repeated. Cloudflare R2 accepts only one write a second for each key. */
 const AGAIN_MS = 1_100;
 
 /** Throws unless the store enforces conditional writes. Adds every key that may exist afterwards to `written`. */

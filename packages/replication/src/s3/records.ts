@@ -1,3 +1,5 @@
+// Reads, lists and conditionally writes the small objects of a bucket, such as claims. `blobs.ts` handles large ones.
+
 import { GetObjectCommand, ListObjectsV2Command, PutObjectCommand } from '@aws-sdk/client-s3';
 import { absent, type Evidence, seen, unknown } from '@idunn/kernel';
 import type { Bucket, Listed } from '@idunn/region';

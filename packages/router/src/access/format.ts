@@ -36,7 +36,7 @@ export function parseAccessLine(line: string): AccessRecord | null {
     const [, at, dropped] = DROPPED.exec(line) ?? [];
     return dropped === undefined ? null : { atMs: Number(at), dropped: Number(dropped) };
   }
-  // Each deployment parses 50,000 lines, so this creates no array or object beside the result.
+  // Each deployment parses 50,000 lines, so the match is read by index, which creates no temporary array or object.
   return {
     atMs: Number(one[1]),
     client: one[2] ?? '',

@@ -8,7 +8,7 @@ import type { CompressionBudget } from './time-budget.ts';
 
 const ONLY_WHEN_PLAIN: ReadonlySet<string> = new Set(['accept-ranges']);
 
-/** Compresses the answer to one request, if both allow it. */
+/** Compresses the response to one request, if both the request and the response allow it. */
 export class Compression {
   readonly #request: RequestHead;
   readonly #budget: CompressionBudget;
@@ -24,7 +24,7 @@ export class Compression {
     return { ...this.#request, lines: withOriginalTags(this.#request.lines) };
   }
 
-  /** Decides, and returns the head that the client gets. */
+  /** Decides whether to compress the response, and returns the head that the client gets. */
   answer(head: AnswerHead): AnswerHead {
     if (head.status === 304) return { ...head, lines: this.#notModified(head.lines) };
     if (!isCompressible(head)) return head;
@@ -39,7 +39,10 @@ export class Compression {
     return this.#body?.encode(piece, isLast) ?? piece;
   }
 
-  /** A cache replaces its stored fields with those of a 304 (RFC 9111, 3.2), and keeps a `Vary` that the 304 lacks. */
+  /**
+   * Adjusts the `ETag` and `Vary` of a 304, because a cache replaces its stored fields with them (RFC 9111, 3.2). A 304
+   * without `Vary` needs none, because the cache then keeps the stored field.
+   */
   #notModified(lines: string): string {
     const tagged = namesGzipTag(this.#request.lines, lines) ? withGzipTag(lines) : lines;
     return /^vary:/im.test(tagged) ? withVary(tagged) : tagged;

@@ -3,7 +3,7 @@ import { NO_BYTES } from '../http/input.ts';
 import { LIMITS } from '../limits.ts';
 import type { CompressionBudget } from './time-budget.ts';
 
-/** Deflate, without a name or a time, from an unknown system (RFC 1952, 2.3). */
+/** The gzip header: method deflate, no file name, no timestamp, and an unknown operating system (RFC 1952, 2.3). */
 const HEADER = Buffer.from([0x1f, 0x8b, 8, 0, 0, 0, 0, 0, 0, 0xff]);
 /** An empty block that is marked as the last one (RFC 1951, 3.2.3). */
 const LAST_BLOCK = Buffer.from([3, 0]);

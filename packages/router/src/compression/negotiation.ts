@@ -6,12 +6,14 @@ import { LIMITS } from '../limits.ts';
 const COMPRESSIBLE_TYPES = [
   /^text\/(?!event-stream$)/,
   /^application\/(?:json|xml|wasm|yaml|(?:x-)?javascript|x-ndjson)$/,
-  // The protocols of gRPC and Connect compress each message by themselves.
+  // gRPC and Connect are excluded, because these protocols compress each message themselves.
   /^(?:application|image)\/(?!grpc|connect\+).+\+(?:json|xml)$/,
   /^(?:font\/[ot]tf|image\/(?:x-icon|vnd\.microsoft\.icon))$/,
 ];
 const NO_TRANSFORM = /^cache-control:[^\r]*\bno-transform\b/im;
-/** These fields describe the exact bytes that the service sent. */
+/**
+ * A response with one of these fields is not compressed, because they describe the exact bytes that the service sent.
+ */
 const FIXES_BYTES = /^(?:content-encoding|content-md5|(?:[\w-]+-)?digest|signature|x-amz-checksum-\w+):/im;
 const ACCEPT_ENCODING = /^accept-encoding:([^\r]*)/gim;
 const VARY = /^vary:([^\r]*)/gim;
@@ -21,7 +23,8 @@ const membersOf = (lines: string, field: RegExp): readonly string[] =>
 
 /** Whether the client accepts gzip, and does not prefer the plain body (RFC 9110, 12.5.3). */
 export function wantsGzip({ lines, minor }: RequestHead): boolean {
-  // A range counts the plain bytes. HTTP/1.0 could not tell a complete body of unknown length from a broken one.
+  // Range requests get no gzip, because a range counts uncompressed bytes. Neither do HTTP/1.0 clients, which cannot
+  // tell a complete body of unknown length from a truncated one.
   if (minor === 0 || /^range:/im.test(lines) || NO_TRANSFORM.test(lines)) return false;
   const weights = new Map<string, number>();
   for (const member of membersOf(lines, ACCEPT_ENCODING)) {
@@ -44,7 +47,7 @@ export function isCompressible({ status, type, framing, lines }: AnswerHead): bo
 export function withVary(lines: string): string {
   const names = membersOf(lines, VARY);
   if (names.includes('accept-encoding') || names.includes('*')) return lines;
-  // Some caches read only one `Vary` line.
+  // Extend the existing `Vary` line, because some caches read only one.
   if (names.length > 0) return lines.replace(/^vary:[^\r]*/im, '$&, Accept-Encoding');
   return `${lines}Vary: Accept-Encoding\r\n`;
 }

@@ -30,14 +30,14 @@ export function readAnswerHead(text: string): AnswerHead | null {
   const fields = new Fields(text, lineEnd + 2, 'answer');
   const framing = framingOf(fields);
   if (framing === 'ambiguous' || (framing === 'chunked' && TAB_AFTER_CODING.test(text))) return null;
-  // A service that declares a body where none is allowed may also send it. HTTP/1.0 has no transfer codings (RFC 9112,
-  // 6.1).
+  // In two cases the connection is not reused. A service that declares a body for a 204 may also send that body. And an
+  // HTTP/1.0 response must not have a transfer coding (RFC 9112, 6.1).
   const isOdd = (status === 204 && framing !== null && framing !== 0) || (minor === 0 && fields.coding !== null);
   return {
     status,
     statusLine: isOk ? OK : `HTTP/1.1 ${status} ${text.slice(13, lineEnd).replace(/[^\t -~\x80-\xff]/g, '')}\r\n`,
     lines: fields.lines,
-    // A client might wait for the body that a 204 announces (RFC 9110, 8.6).
+    // Drop the framing of such a 204, because a client might wait for the announced body (RFC 9110, 8.6).
     framing: isOdd && status === 204 ? null : framing,
     persistent: !isOdd && fields.persists(minor),
     upgrade: fields.upgrade,
@@ -61,6 +61,6 @@ function framingOf({ length, coding }: Fields): Framing | 'ambiguous' {
   if (length !== null) return 'ambiguous';
   // A service that copies the head of an upstream response may send `chunked` twice but apply it once.
   if (coding === 'chunked' || listOf(coding).every((one) => one === 'chunked')) return 'chunked';
-  // Any real coding would be lost when the body is framed again.
+  // Reject every coding but `identity`, because it would be lost when the router frames the body again.
   return coding.toLowerCase() === 'identity' ? null : 'ambiguous';
 }

@@ -12,7 +12,7 @@ export class BodyReader {
   /** The trailer lines, usually empty, once the body has ended. `null` until then. */
   trailers: string | null = null;
 
-  /** With `null` everything is content, and the body never ends here. */
+  /** If `framing` is `null`, all input is content, and this reader never reports the end of the body. */
   constructor(framing: Framing) {
     this.#next = framing === 'chunked' ? 'chunk-line' : 'content';
     this.#leftBytes = framing === 'chunked' ? 0 : (framing ?? Number.POSITIVE_INFINITY);

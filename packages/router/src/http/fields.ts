@@ -19,7 +19,8 @@ const ROLES = {
   'proxy-authorization': 'hop',
   'proxy-connection': 'hop',
   te: 'hop',
-  // Trailers are passed on; their announcement is optional (RFC 9110, 6.6.2).
+  // The `Trailer` field is dropped, because announcing trailers is optional (RFC 9110, 6.6.2). The trailers are passed
+  // on.
   trailer: 'hop',
   'transfer-encoding': 'coding',
   upgrade: 'upgrade',

@@ -13,16 +13,25 @@ export const REQUEST_HEAD = new RegExp(`^${TOKEN} [!-~]+ HTTP/1\\.[01]\\r\\n${FI
 export const ANSWER_HEAD = new RegExp(`^HTTP/1\\.[01] [1-9]\\d\\d(?: [^\\r\\n]*)?\\r\\n${FIELDS}$`);
 /** RFC 9112, 7.1.2. */
 export const TRAILERS = new RegExp(`^${FIELDS}$`);
-/** Thirteen digits cannot overflow a number (RFC 9112, 7.1); extensions as in 7.1.1, without white space. */
+/**
+ * A chunk's size line (RFC 9112, 7.1). The size has at most thirteen digits, so it cannot overflow a number. Extensions
+ * follow 7.1.1, but may contain no white space.
+ */
 export const CHUNK_LINE = new RegExp(`^0*[\\da-fA-F]{1,13}(?:;${TOKEN}(?:=(?:${TOKEN}|${QUOTED}))?)*\\r\\n$`);
 
-/** RFC 9110, 5.5 lets a tab follow `chunked`, but Node then reads another coding, and so another body. */
+/**
+ * Finds a tab after `chunked`, for which a message is rejected. RFC 9110, 5.5 allows the tab, but Node would read it as
+ * part of the coding's name, and so would frame the body differently.
+ */
 export const TAB_AFTER_CODING = /^transfer-encoding:.*chunked *\t/im;
 
 /** How a body ends: after this many bytes, or with its last chunk. `null` if the head does not specify it. */
 export type Framing = number | 'chunked' | null;
 
-/** One length in plain digits, too few to overflow (RFC 9110, 8.6); `null` for anything else, such as a list. */
+/**
+ * Parses a `Content-Length` (RFC 9110, 8.6) of at most 15 digits, which cannot overflow. Returns `null` for anything
+ * else, such as a list.
+ */
 export const lengthOf = (value: string): number | null => (/^0*\d{1,15}$/.test(value) ? Number(value) : null);
 
 /** The only framing field that the router sends: it never passes on the sender's own (RFC 9112, 11.2). */

@@ -23,7 +23,7 @@ export function handOver(read: Buffer, piece: Piece): void {
 export function writeAndFree(to: Writable, piece: Piece): boolean {
   if (piece[SOLE] !== true) return to.write(piece);
   return to.write(piece, (error) => {
-    // A destroyed HTTP/2 stream reports success while its session still points into the buffer.
+    // Do not free after a destroy: a destroyed HTTP/2 stream reports success while its session still uses the buffer.
     if (!error && !to.destroyed) (piece.buffer as ArrayBuffer).transfer(0);
   });
 }

@@ -40,7 +40,7 @@ export class Peer {
   forwardedLines(host: string, target: string, claimed: ReadonlyMap<string, string> | null): string {
     if (this.#isTransparent) return this.#asClaimed(claimed);
     if (claimed !== null && this.#proxies.isProxy(this.#address, host, target)) return this.#build(host, claimed);
-    // A connection almost always asks for one host.
+    // Cache the lines for the last host, because a connection almost always asks for only one host.
     if (host !== this.#host) {
       this.#host = copyOf(host);
       this.#lines = copyOf(this.#build(host, null));
@@ -48,7 +48,10 @@ export class Peer {
     return this.#lines;
   }
 
-  /** A share reads the client from `X-Forwarded-For`, so that header is always there. */
+  /**
+   * Passes the peer's forwarding headers on unchanged. It adds `X-Forwarded-For` if that is missing, because a
+   * rollout's traffic split identifies the client by this header.
+   */
   #asClaimed(claimed: ReadonlyMap<string, string> | null): string {
     const others = [...(claimed ?? [])].filter(([name]) => name !== 'x-forwarded-for');
     const client = `X-Forwarded-For: ${claimed?.get('x-forwarded-for') ?? this.#address}\r\n`;

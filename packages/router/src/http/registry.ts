@@ -1,7 +1,10 @@
-/** An import of `node:http` would load fetch and WebSocket with it, which costs 15 ms and 13 MB. */
+/** `getBuiltinModule` is used because an import would also load fetch and WebSocket, which costs 15 ms and 13 MB. */
 const http = process.getBuiltinModule('node:http');
 
-/** Maps each common method to itself. The value is a string that compares quickly and keeps no head in memory. */
+/**
+ * Interns the names of the HTTP methods. Unlike a slice of the request's head, the value compares quickly and does not
+ * keep the head in memory.
+ */
 export const METHODS: ReadonlyMap<string, string> = new Map(http.METHODS.map((method) => [method, method]));
 
 /** Methods that may be retried when it is unknown whether the first attempt arrived (RFC 9110, 9.2.2). */

@@ -84,7 +84,7 @@ function targetOf(url: string, host: string): string | null {
 
 function framingOf({ length, coding }: Fields, minor: 0 | 1): Framing | RequestFault {
   if (coding === null) return length === null ? null : (lengthOf(length) ?? 'request-ambiguous');
-  // No coding beside a length, none in HTTP/1.0, and nothing after `chunked` (RFC 9112, 6.1 and 6.3).
+  // A transfer coding is invalid together with a length, in HTTP/1.0, and after `chunked` (RFC 9112, 6.1 and 6.3).
   const codings = listOf(coding);
   if (length !== null || minor === 0 || codings.slice(0, -1).includes('chunked')) return 'request-ambiguous';
   // Any other coding would be lost when the body is framed again.

@@ -1,7 +1,7 @@
 import type { Writable } from 'node:stream';
 import { writeAndFree } from './large-pieces.ts';
 
-/** Below this a copy is cheaper than a second buffer for the kernel. */
+/** Up to this size, copying a piece is cheaper than passing the kernel a second buffer. */
 export const SMALL_BYTES = 4_096;
 
 /** A small piece that has to queue is copied: it is a slice, and would keep a large buffer in memory. */
@@ -32,7 +32,7 @@ export class Writer {
     let before = this.#head;
     let after = '';
     this.#head = '';
-    // An empty chunk would be the last one (RFC 9112, 7.1).
+    // An empty piece gets no chunk, because an empty chunk would end the body (RFC 9112, 7.1).
     if (this.#chunked && piece.length > 0) {
       before += `${piece.length.toString(16)}\r\n`;
       after = '\r\n';

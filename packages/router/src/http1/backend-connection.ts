@@ -79,7 +79,8 @@ export class BackendConnection implements Backend {
     this.#method = head.method;
     this.#offersUpgrade = head.upgrade !== null;
     this.#sentWhole = false;
-    // A service that expects no body may read it as the next request (RFC 9110, 9.3.1).
+    // Do not reuse the connection after an upgrade offer or an unexpected body. A service that expects no body may read
+    // it as the next request (RFC 9110, 9.3.1).
     if (this.#offersUpgrade || (head.hasBody && BODILESS.has(head.method))) this.reusable = false;
     this.#writer.begin(requestText(head, this.reusable), head.framing === 'chunked');
   }
@@ -87,7 +88,8 @@ export class BackendConnection implements Backend {
   write(piece: Buffer, trailers: string | null): boolean {
     this.#sentWhole = trailers !== null;
     const socket = this.#socket;
-    // A client's large body arrives in several reads at once. They go out together, at the latest when this turn ends.
+    // A client's large body arrives in several reads at once. Cork the socket to send them together, at the latest when
+    // this turn of the event loop ends.
     const fits = socket.writableLength + piece.length <= socket.writableHighWaterMark;
     const gathers = trailers === null && piece.length > SMALL_BYTES && fits;
     if (gathers && socket.writableCorked === 0) {

@@ -104,7 +104,8 @@ export class ClientConnection implements ClientSide, Connection {
     const request = this.#request;
     const length = typeof head.framing === 'number' ? head.framing : null;
     if (isBodiless(request?.method ?? 'GET', head.status)) this.#answerBody = 'none';
-    // HTTP/1.0 has no chunks (RFC 9112, 6.1). Other clients use them to see whether the body is complete.
+    // HTTP/1.0 has no chunks (RFC 9112, 6.1), so a body of unknown length ends with the connection. Other clients get
+    // chunks, which show whether the body is complete.
     else this.#answerBody = length === null && request?.minor === 0 ? 'until-close' : 'framed';
     const framing = length ?? (this.#answerBody === 'framed' ? 'chunked' : null);
     this.#saidClose = !this.#carriesAnother(rest === 'unwanted');
@@ -151,9 +152,9 @@ export class ClientConnection implements ClientSide, Connection {
   #carriesAnother(restUnwanted: boolean): boolean {
     const request = this.#request;
     if (this.#state !== 'open' || request?.persistent !== true || this.#answerBody === 'until-close') return false;
-    // Bytes that follow a declined upgrade may be in the offered protocol (RFC 9110, 7.8).
+    // Close if bytes follow a declined upgrade, because they may be in the offered protocol (RFC 9110, 7.8).
     if (request.upgrade !== null && this.#input.length > 0) return false;
-    // The rest of the body may never come, or is not wanted (RFC 9110, 10.1.1, 15.5.9 and 15.5.14).
+    // Close if the rest of the body may never come, or is not wanted (RFC 9110, 10.1.1, 15.5.9 and 15.5.14).
     return this.#body === null || !(this.#awaitsContinue || restUnwanted);
   }
 
@@ -195,7 +196,8 @@ export class ClientConnection implements ClientSide, Connection {
       if (this.#bodyWanted) this.#readBody(this.#body);
       return this.#body === null ? 'go-on' : 'wait';
     }
-    // Responses would pile up for a client that pipelines requests and does not read.
+    // Wait for the previous response to drain, or responses would pile up for a client that pipelines and does not
+    // read.
     if (this.#request !== null || this.#socket.writableNeedDrain) return 'wait';
     const text = this.#input.takeHead(this.passes === 0 ? LIMITS.clientHeaderBytes : LIMITS.passedHeaderBytes);
     if (typeof text !== 'string') {
@@ -220,7 +222,7 @@ export class ClientConnection implements ClientSide, Connection {
   #readBody(body: BodyReader): void {
     const piece = body.read(this.#input);
     if (piece === null) {
-      // The start of the next request is now unknown (RFC 9112, 6.3).
+      // After a malformed body nobody knows where the next request starts, so this request is the last (RFC 9112, 6.3).
       this.#state = 'last-request';
       return this.#events === null ? this.#end('linger') : this.#events.requestMalformed();
     }
@@ -250,7 +252,10 @@ export class ClientConnection implements ClientSide, Connection {
     this.#advance();
   }
 
-  /** To close with unread input would reset the connection, and the client could lose its answer (RFC 9112, 9.6). */
+  /**
+   * Ends the connection. `linger` keeps reading and discarding input, because closing with unread input would reset the
+   * connection, and the client could lose its response (RFC 9112, 9.6).
+   */
   #end(how: 'when-flushed' | 'linger'): void {
     this.#state = 'ended';
     this.#input.take();
@@ -265,7 +270,7 @@ export class ClientConnection implements ClientSide, Connection {
     this.#events = null;
   }
 
-  /** The input may be half read, so no request follows. */
+  /** Handles an internal error. The input may be half read, so the connection takes no further request. */
   #faulted(error: unknown): void {
     this.close('after-answer');
     if (this.#events !== null) return this.#events.faulted(error);

@@ -6,7 +6,9 @@ import { faultBarrier } from '../proxy/fault-barrier.ts';
 import type { Backend, BackendEvents, Pool } from '../proxy/sides.ts';
 import { BackendConnection, type ConnectionOwner } from './backend-connection.ts';
 
-/** An idle connection is closed at this sweep. One more sweep would fit into `backendIdleMs`. */
+/**
+ * A connection is closed once this many sweeps have found it idle. That is at least one sweep before `backendIdleMs`.
+ */
 const IDLE_SWEEPS = 4;
 
 /** The HTTP/1.1 connections to one member. They are opened on demand, and the most recently freed is reused first. */
@@ -38,7 +40,10 @@ export class Http1Pool implements Pool, ConnectionOwner {
     return [...this.#all].filter(({ isKept }) => isKept).length;
   }
 
-  /** Opens idle connections. The first is used first, which is the one that a service with few workers has accepted. */
+  /**
+   * Opens idle connections in advance. They are used in the order of opening, because a service with few workers has
+   * accepted the earliest ones.
+   */
   openAhead(count: number, dial: () => Socket): void {
     const opened = Array.from({ length: count }, () => new BackendConnection(dial(), this, true));
     for (const connection of opened.toReversed()) {

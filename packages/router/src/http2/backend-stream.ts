@@ -50,8 +50,8 @@ export class BackendStream implements Backend {
       else if (answer.status < 200) this.#events?.informed(answer);
       else this.#answered(answer, (flags & END_STREAM) !== 0);
     });
-    // Read a complete response without waiting for a slow client, or it would be lost with the connection. It is at
-    // most one window.
+    // Once the whole response has arrived, read it without waiting for a slow client, or it would be lost with the
+    // connection. This buffers at most one flow-control window.
     onEndStream(this.stream, () => {
       this.#arrived = true;
       if (this.stream.isPaused()) this.stream.resume();
@@ -100,7 +100,7 @@ export class BackendStream implements Backend {
   }
 
   #lost(): void {
-    // A stream gets its id only once there is a connection.
+    // A stream that is still pending never had a connection, because it gets its id only once there is one.
     if (this.stream.pending) this.#fail('unreachable', 'no connection');
     else if (this.stream.rstCode === REFUSED_STREAM) this.#fail('unprocessed', 'refused stream');
     else

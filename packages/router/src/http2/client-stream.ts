@@ -116,7 +116,9 @@ export class ClientStream implements ClientSide {
     resetStream(this.#stream);
   }
 
-  /** Limits how long the stream outlives its response. Most have closed before a sweep, and so never need a timer. */
+  /**
+   * Sets a timeout on a stream that outlives its response. Most streams close before a sweep, and never need a timer.
+   */
   sweep(): void {
     if (!this.#needsTimeout) return;
     this.#needsTimeout = false;
@@ -142,7 +144,8 @@ export class ClientStream implements ClientSide {
   #answered(inOneWrite: boolean): void {
     const stream = this.#stream;
     this.#needsTimeout = true;
-    // Node finishes such a stream by itself. If it is read first, Node builds an error with a stack when it closes.
+    // Leave a stream without a request body unread: Node finishes it by itself. Reading it would make Node build an
+    // error with a stack trace when the stream closes.
     if (inOneWrite && stream.endAfterHeaders && stream.readableFlowing === null) return;
     stream.resume();
     if (this.#bodyPending && this.#restUnwanted) stream.close();
@@ -151,7 +154,7 @@ export class ClientStream implements ClientSide {
   #gone(): void {
     this.#events?.clientGone();
     this.#events = null;
-    // Node keeps a closed stream until all of it was read.
+    // Discard the remaining input, because Node keeps a closed stream until all of it has been read.
     if (!this.#stream.destroyed) this.#stream.resume();
   }
 

@@ -16,7 +16,7 @@ export function linesOf(raw: readonly string[]): string {
     if (name === 'cookie') cookies.push(value);
     else if (name[0] !== ':') lines += `${oneLine(name)}: ${value}\r\n`;
   }
-  // RFC 9113, 8.2.3.
+  // HTTP/2 may split cookies into several fields, which must be joined for HTTP/1.1 (RFC 9113, 8.2.3).
   return cookies.length === 0 ? lines : `${lines}cookie: ${cookies.join('; ')}\r\n`;
 }
 
@@ -45,7 +45,7 @@ function listOf(lines: string): string[] {
     const colon = lines.indexOf(':', at);
     const next = lines.indexOf('\n', colon) + 1;
     const name = lines.slice(at, colon).toLowerCase();
-    // The only connection-specific field that can remain at this point (RFC 9113, 8.2.2).
+    // HTTP/2 forbids connection-specific fields (RFC 9113, 8.2.2). Only `http2-settings` can still be present here.
     if (name !== 'http2-settings') list.push(name, trimmed(lines, colon + 1, next - 2));
     at = next;
   }
@@ -66,7 +66,7 @@ function objectOf(list: readonly string[]): OutgoingHttpHeaders {
 /** Converts field lines to Node's header object. */
 export const headersOf = (lines: string): OutgoingHttpHeaders => objectOf(listOf(lines));
 
-/** `respond` takes a list in every Node from 25 on, and spends much less on it than on an object. */
+/** From Node 25 on, `respond` accepts a flat list of headers, which it processes much faster than an object. */
 const RESPONDS_WITH_LIST = Number.parseInt(process.versions.node, 10) >= 25;
 
 /** The head of a response, for `respond`. */

@@ -59,7 +59,10 @@ export class Http2Pool implements Pool {
     this.#sessions.clear();
   }
 
-  /** Long calls must not keep new ones waiting (RFC 9113, 5.1.2). */
+  /**
+   * Finds a session that can take another stream (RFC 9113, 5.1.2). If all are full, the caller opens a new session, so
+   * that long calls do not keep new ones waiting.
+   */
   #withRoom(): Pooled | null {
     for (const pooled of this.#sessions) {
       if (pooled.open < this.#mostStreams && !pooled.session.closed && !pooled.session.destroyed) return pooled;

@@ -66,5 +66,7 @@ export function writeBody(stream: Http2Stream, piece: Buffer, trailers: string |
   return true;
 }
 
-/** `close` would end the body first, and the peer could treat it as complete. */
+/**
+ * Resets a stream with `destroy`, because `close` would end the body first, and the peer could treat it as complete.
+ */
 export const resetStream = (stream: Http2Stream): void => void stream.destroy(new Error('given up'));

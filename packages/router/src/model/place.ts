@@ -1,3 +1,5 @@
+// Derives the addresses on which a route listens, and decides whether two routes' addresses conflict.
+
 import type { ListenAddress, RouteContract } from '@idunn/config';
 
 /** The protocol on an address. Routes can share an address only if they use the same one. */

@@ -3,10 +3,10 @@ export interface Prefixed {
   readonly prefix: string;
 }
 
-/** Segments that need no encoding and are no dot segments, so that a prefix has one spelling. */
+/** A valid path prefix. It has no `.` or `..` segment and nothing that needs encoding, so it has only one spelling. */
 export const PREFIX = /^(?:\/(?!\.\.?(?:\/|$))[\w.~-]+)+$/;
 
-/** The first of `longestFirst` whose prefix ends where a segment of the target does. */
+/** Finds the longest prefix that matches whole segments of the target. The list must be sorted longest first. */
 export const longestMatch = <T extends Prefixed>(longestFirst: readonly T[], target: string): T | undefined =>
   longestFirst.find(({ prefix }) => isUnder(prefix, target));
 
@@ -35,7 +35,7 @@ export function isAmbiguous(longestFirst: readonly Prefixed[], target: string): 
   const path = query === -1 ? target : target.slice(0, query);
   if (!/[%\\;#]|\/[./]/.test(path)) return false;
   const literal = longestMatch(longestFirst, path);
-  // A servlet container drops parameters before it decodes; others do so after.
+  // Try both orders: a servlet container drops path parameters before it decodes, and other servers do so after.
   return [path, withoutParameters(path)].some((text) => {
     const reading = withoutParameters(decoded(text).replaceAll('\\', '/')).replace(/\/+/g, '/');
     if (/\/\.\.?(?:[/#?]|$)/.test(reading)) return true;

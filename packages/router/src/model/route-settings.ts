@@ -15,7 +15,10 @@ const schema = z.object({
   compress: z.literal(true).exactOptional(),
   /** Every answer asks search engines not to index it. */
   noindex: z.literal(true).exactOptional(),
-  /** While the route has no other members than `activations`, requests wait. After a `failed` wake they get 503. */
+  /**
+   * Set while the service sleeps. Requests wait as long as all the route's members are among `activations`. In the
+   * phase `failed`, the wake has failed, and they get 503.
+   */
   sleep: z
     .object({
       phase: z.enum(['drowsy', 'asleep', 'waking', 'failed']),

@@ -35,7 +35,7 @@ export const contractSchema: z.ZodType<RouteContract> = z.strictObject({
     .nullable(),
   redirect: address.nullable(),
   proxyProtocol: z.boolean(),
-  /** 0, which only a stream has, is no limit. */
+  /** 0 means no limit. Only a route for TCP streams uses it. */
   idleMs: z.int().min(0).max(LIMITS.contractIdleMs),
   ...holds,
   trustedProxies: z

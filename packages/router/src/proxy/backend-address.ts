@@ -75,7 +75,7 @@ export class BackendAddress {
     const { backend, process } = this.#member;
     const socket = new BackendSocket(this.#timers);
     if (process === undefined) {
-      // The address of a container that has exited answers nothing, so the daemon's word may come before the error.
+      // A connection to an exited container gets no reply. By the time it fails, the daemon may have reported the exit.
       socket.once('error', () => this.ended && absent(this.ended));
       return socket.connect(backend);
     }
@@ -90,7 +90,7 @@ export class BackendAddress {
     if (process !== 'gone' && process.socket !== undefined) {
       return this.ended === null ? connectPinned(process.socket, socket) : failConnect(socket, fail(ENDED));
     }
-    // If several workers listen, the one found earlier may have been replaced.
+    // Check the cached listener first: if several workers listen, the one found earlier may have been replaced.
     let before = this.#listener !== null && this.#holds(this.#listener) ? this.#listener : null;
     socket.check = () => (before !== null && this.#holds(before) ? null : fail(this.#lost()));
     if (before !== null) return socket.connect(backend);

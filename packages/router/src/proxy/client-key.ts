@@ -3,8 +3,8 @@ import type { TrustsPeer } from './trusted-proxies.ts';
 const FORWARDED_FOR = '\nX-Forwarded-For: ';
 
 /**
- * The key that identifies a request's client. `by` is `client` or `cookie:NAME`. Without that cookie, the key is the
- * client's address.
+ * The key that identifies a request's client. `by` is `client` or `cookie:NAME`. The key is the cookie's value if the
+ * request has that cookie, and otherwise the client's address.
  */
 export function clientKey(by: string, lines: string, trusts: TrustsPeer): string {
   const cookie = by.startsWith('cookie:') ? cookieOf(lines, by.slice('cookie:'.length)) : null;

@@ -19,8 +19,9 @@ import type { Open, Upstream } from './upstream.ts';
 import { headBytes, heldBytes, Waiter } from './waiter.ts';
 
 /**
- * One request and its answer, streamed both ways. It is tied to no member before it is sent, and to one while it is.
- * Each side catches faults in the events that it delivers. Timers, the queue and drains use the barrier here.
+ * One request and its response, streamed in both directions. The exchange is tied to a member only once the request is
+ * sent. The client and backend sides catch exceptions in the events that they deliver. Callbacks from timers, the queue
+ * and drains go through this class's own fault barrier.
  */
 export class Exchange implements Open, ClientEvents, BackendEvents {
   readonly #route: ServingRoute;
@@ -34,12 +35,12 @@ export class Exchange implements Open, ClientEvents, BackendEvents {
   #backend: Backend | null = null;
   /** Set once the response head has been sent to the client. */
   #answer: AnswerHead | null = null;
-  /** The body of a rejection before effect, kept in case no new member arrives. */
+  /** The body of a 503 from a member that did nothing. The client gets it if no new member arrives. */
   #rejection: KeptBody | null = null;
   #tunnel: Tunnel | null = null;
   #waiter: Waiter | null = null;
   #withdrawTimer: (() => void) | null = null;
-  /** The member that lost this request. */
+  /** The member that failed to answer this request. The retry prefers another member. */
   #avoided: Upstream | null = null;
   #triedFresh = false;
   #sentAgain = false;
@@ -148,7 +149,8 @@ export class Exchange implements Open, ClientEvents, BackendEvents {
     this.#leaveMember();
     // A rejection whose body is lost is still a rejection, so the request keeps waiting.
     if (this.#isWaiting) return;
-    // A service that saw the client's half-close may have treated the client as gone.
+    // A service that saw the client's half-close may have treated the client as gone, so end without a retry or an
+    // error.
     const hasLeft = this.#client.halfClosed && (failure === 'lost' || failure === 'stale');
     if (hasLeft) return this.#abort();
     const mayCross = member !== null && this.#placement?.mayCross(member, failure) === true;
@@ -210,7 +212,7 @@ export class Exchange implements Open, ClientEvents, BackendEvents {
     }
   }
 
-  /** Idunn's own checks are not traffic. */
+  /** `null` for Idunn's own checks, which do not count as traffic. */
   get #counts(): RouteCounts | null {
     return this.#nonce === null ? this.#route.counts : null;
   }
@@ -265,7 +267,7 @@ export class Exchange implements Open, ClientEvents, BackendEvents {
     if (typeof member === 'string') return this.#refuse(member);
     this.#member = member;
     member.begin(this);
-    // Another router of the region checks the login again.
+    // Keep the login in a request to another router of the region, because that router checks it again.
     const keepsLogin = this.#route.gate === null || member.identity === null;
     this.#backend = member.send(keepsLogin ? this.#head : withoutLogin(this.#head), this, fresh);
     const { content, trailers } = this.#body;

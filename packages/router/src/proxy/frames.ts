@@ -1,7 +1,7 @@
 /** The longest frame header: two bytes, eight of length, four of mask. */
 const HEADER_BYTES = 14;
 const OPCODE_CLOSE = 0x8;
-/** Represents a close frame without a code (RFC 6455, 7.1.5). */
+/** The close code that stands for a close frame without a code (RFC 6455, 7.1.5). */
 const NO_CODE = 1005;
 
 /**

@@ -6,7 +6,7 @@ export class Handshakes {
 
   constructor(server: Server, secure: boolean) {
     if (!secure) return;
-    // A TLS server only reports a failed or timed-out handshake. The socket would stay open forever.
+    // A TLS server only reports a failed or timed-out handshake, so destroy the socket, or it would stay open forever.
     server.on('tlsClientError', (_error: Error, socket: Socket) => socket.destroy());
     server.on('connection', (socket: Socket) => {
       this.#sockets.add(socket);

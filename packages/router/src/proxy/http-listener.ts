@@ -73,7 +73,7 @@ export class HttpListener {
 
   #accept(socket: Socket): void {
     const { servername, alpnProtocol } = socket as Partial<TLSSocket>;
-    // The handshake alone answers the challenge (RFC 8737, 4).
+    // For an ACME challenge, the TLS handshake is the whole answer, so close the connection (RFC 8737, 4).
     if (alpnProtocol === ACME_PROTOCOL) return socket.on('error', ignore).destroySoon();
     const host = this.#hostFor(typeof servername === 'string' ? nameOf(servername) : null);
     const connection = alpnProtocol === 'h2' ? new ClientSession(socket, host) : new ClientConnection(socket, host);
@@ -81,7 +81,7 @@ export class HttpListener {
   }
 
   #hostFor(tlsName: string | null): ConnectionHost {
-    // A connection almost always asks for one host.
+    // Cache the last host's normalized name, because a connection almost always asks for only one host.
     let host = '';
     let name = '';
     const named = (asked: string): string => {
@@ -101,7 +101,8 @@ export class HttpListener {
   }
 
   #dispatch(client: ClientSide, head: RequestHead, name: string, tlsName: string | null): void {
-    // A CDN may redirect all of HTTP to HTTPS, and the authority follows.
+    // ACME challenges are answered over HTTPS too: a CDN may redirect all HTTP there, and the certificate authority
+    // follows the redirect.
     const proof = this.#kind === 'http' ? null : this.#surroundings.challenges?.answerTo(name, head.target);
     if (typeof proof === 'string') return answerChallenge(client, proof);
     if (!(proof instanceof Promise)) return this.#route(client, head, name, tlsName);
@@ -125,8 +126,9 @@ export class HttpListener {
   }
 
   /**
-   * A connection that was opened for one route's name must not carry requests for another route (RFC 9110, 7.4). Names
-   * under one of Idunn's wildcards are the exception: browsers share a connection among them, and not all retry a 421.
+   * Returns the routes that a TLS connection may reach. A connection that was opened for one route's name must not
+   * carry requests for another route (RFC 9110, 7.4). Names under one of Idunn's wildcard certificates are the
+   * exception, because browsers share a connection among them, and not all browsers retry after a 421.
    */
   #reachable(wanted: Paths, name: string, tlsName: string): Paths | undefined {
     const opened = this.#names.pathsOf(tlsName);

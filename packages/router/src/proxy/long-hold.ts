@@ -1,8 +1,9 @@
 import type { Timers } from '@idunn/kernel';
 
 /**
- * While a deployment replaces the only member, a request that no member can serve may wait longer than the contract
- * allows. This outlasts the hold's term, so that requests wait for the next daemon if this one dies.
+ * A long hold applies while a deployment replaces a route's only member. It lets a request that no member can serve
+ * wait longer than the contract allows. It outlasts the ordinary hold, so that requests wait for the next daemon if
+ * this daemon dies.
  */
 export class LongHold {
   readonly #timers: Timers;

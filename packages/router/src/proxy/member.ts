@@ -34,7 +34,10 @@ export class Member implements Upstream {
   readonly #route: MemberRoute;
   readonly #http1: Http1Pool;
   readonly #http2: Pool;
-  /** Not a `Set`, whose discarded hash tables keep every finished exchange alive until a full collection. */
+  /**
+   * This is an array because a `Set`'s discarded hash tables keep finished exchanges alive until a full garbage
+   * collection.
+   */
   readonly #open: Open[] = [];
   #member = true;
 
@@ -64,10 +67,12 @@ export class Member implements Upstream {
     return this.#http1.kept;
   }
 
-  /** Spares the held requests their connecting after a switch. These connections close like any idle one. */
+  /**
+   * Opens connections before a switch, so that held requests need not wait for them. They time out like any idle one.
+   */
   async connectAhead(count: number): Promise<void> {
     if ((await this.address.look()) !== null || !this.#member) return;
-    // A failure here says nothing about the time after the switch.
+    // Ignore a failure: it does not show that the member will be absent after the switch.
     this.#http1.openAhead(count, () => this.address.connect(ignore));
   }
 
@@ -94,7 +99,10 @@ export class Member implements Upstream {
     this.#route.timers.after(afterMs, () => void look().catch((error: unknown) => this.#route.faulted(error)));
   }
 
-  /** Only HTTP/1.1 has upgrades (RFC 9113, 8.6). A WebSocket needs the upgrade, but any other offer can be ignored. */
+  /**
+   * Sends a request over HTTP/2 if the service speaks it. A WebSocket always uses HTTP/1.1, because only that has
+   * upgrades (RFC 9113, 8.6). Any other upgrade offer can be ignored.
+   */
   send(head: RequestHead, events: BackendEvents, fresh: boolean): Backend {
     const pool = this.#route.speaksHttp2 && head.upgrade?.toLowerCase() !== 'websocket' ? this.#http2 : this.#http1;
     return pool.send(head, events, fresh);

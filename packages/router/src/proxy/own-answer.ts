@@ -1,3 +1,5 @@
+// The responses that the router writes itself instead of a service: refusals, redirects and ACME challenges.
+
 import { type Code, catalogue } from '@idunn/kernel';
 import type { AnswerHead } from '../http/answer-head.ts';
 import { grpcStatusLines } from '../http/grpc.ts';
@@ -61,11 +63,12 @@ export function refuse(client: ClientSide, code: RefusalCode): void {
   const again = status === 503 ? `Retry-After: ${inMaintenance ? 60 : 1}\r\n` : '';
   const hasPage = status === 502 || status === 503 || status === 504;
   const page = hasPage ? client.pageFor?.(inMaintenance ? 'maintenance' : status) : undefined;
-  // Without the `Idunn-Refused` header, another router forwards the page unchanged.
+  // A service's own page gets no `Idunn-Refused` header, so that another router forwards it unchanged.
   if (page !== undefined) return answer(client, status, `${PAGE_LINES}${again}`, page);
   const mark = (client.passes ?? 0) > 0 ? `Idunn-Refused: ${code}\r\n` : '';
   const login = status === 401 ? 'WWW-Authenticate: Basic realm="Private", charset="UTF-8"\r\n' : '';
-  // In a region, the first router needs the marked refusal to count it, and then makes the page itself.
+  // A request from another router gets no HTML page here. The first router needs the `Idunn-Refused` header to count
+  // the refusal, and then makes the page itself.
   if (mark === '' && acceptsHtml(client.requestLines ?? ''))
     return answer(client, status, `${PAGE_LINES}${again}${login}`, visitorPage(code, status));
   const lines = `Content-Type: application/json\r\nCache-Control: no-store\r\n${again}${mark}${login}`;
@@ -94,7 +97,10 @@ export function redirect(client: ClientSide, { host, target }: RequestHead, port
   answer(client, 308, noindex ? `${location}${NOINDEX_LINE}` : location, NO_BYTES);
 }
 
-/** Redirects to the same scheme, port and path under another name. Browsers forget it, because it may be reversed. */
+/**
+ * Redirects to the same scheme, port and path under another host name. Browsers may cache the redirect only briefly,
+ * because the operator may reverse it later.
+ */
 export function redirectToName(client: ClientSide, name: string, host: string, target: string, hasTls: boolean): void {
   const url = `${hasTls ? 'https:' : ''}//${name}${/:\d+$/.exec(host)?.[0] ?? ''}${target === '*' ? '' : target}`;
   answer(client, 308, `Location: ${url}\r\nCache-Control: max-age=300\r\n`, NO_BYTES);

@@ -22,7 +22,7 @@ function keep(times: Map<string, number>, key: string, ms: number, pick: typeof 
 export class PageTimes {
   readonly #quickestAnswer = new Map<string, number>();
   readonly #longestOpen = new Map<string, number>();
-  /** By page and by section. */
+  /** The longest time that an unrepeatable request was seen open, keyed both by page and by section. */
   readonly #longestUnrepeatable = new Map<string, number>();
 
   finished(request: RequestLine, tookMs: number): void {
@@ -46,7 +46,10 @@ export class PageTimes {
     return this.#quickestAnswer.get(page) ?? this.#longestOpen.get(page) ?? null;
   }
 
-  /** Also counts the slowest request that could not be repeated. An unknown page is judged by its section. */
+  /**
+   * The larger of the page's best case and its slowest unrepeatable request. For an unknown page, returns the slowest
+   * unrepeatable request of its section, or `null` if there is none.
+   */
   worstCaseMs(request: RequestLine): number | null {
     const bestMs = this.bestCaseMs(request);
     if (bestMs === null) return this.#longestUnrepeatable.get(sectionOf(request)) ?? null;

@@ -15,13 +15,13 @@ const WAITING_LIMIT = { requests: 2_048, logins: 64 };
 const CLIENT_LIMIT = { requests: 1_024, logins: 4 };
 const UNHEARD = { requestBody: ignore, requestMalformed: ignore, clientDrained: ignore, clientHalfClosed: ignore };
 
-/** An app would take the router's login for one of its own users, or log it. */
+/** Removes the `Authorization` header. An app would mistake the router's login for one of its own users, or log it. */
 export const withoutLogin = (head: RequestHead): RequestHead => ({
   ...head,
   lines: without(head.lines, AUTHORIZATION),
 });
 
-/** An IPv6 client can use every address of its /64. */
+/** Groups IPv6 addresses by their /64 network, because one client can use every address in it. */
 const networkOf = (address: string): string => address.replace(/::.*/, '').split(':', 4).join(':');
 
 /** HTTP basic authentication (RFC 7617) for one route. It runs scrypt only until it has seen the right login. */

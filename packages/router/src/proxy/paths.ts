@@ -10,7 +10,7 @@ interface Mount {
   readonly route: LiveRoute;
 }
 
-/** CGI and WSGI read a dash and an underscore alike. */
+/** Matches a client's own `X-Forwarded-Prefix`. Underscores count too, because CGI and WSGI treat them like dashes. */
 const CLAIMED_PREFIX = /^x[-_]forwarded[-_]prefix:/im;
 const SPELLINGS = new Set(['x-forwarded-prefix', 'x_forwarded-prefix', 'x-forwarded_prefix', 'x_forwarded_prefix']);
 
@@ -67,7 +67,10 @@ export class Paths {
     route.accept(client, { ...head, target, lines }, head.target);
   }
 
-  /** A deployment requests the health path as the service knows it, which may be under another route's prefix. */
+  /**
+   * Finds the route of Idunn's own check by its nonce instead of its path. A deployment requests the health path as the
+   * service knows it, and that path may be under another route's prefix.
+   */
   #observed({ nonce }: RequestHead): Mount | undefined {
     return nonce === null ? undefined : this.#mounts.find(({ route }) => route.observations.expects(route.name, nonce));
   }

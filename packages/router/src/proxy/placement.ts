@@ -72,8 +72,8 @@ export class Placement {
   }
 
   /**
-   * Handles a rejection before effect, if it came from the candidate. A read-only candidate is right to reject. For any
-   * other it counts as a 5xx, though the client does not see it.
+   * If the candidate rejected the request without acting on it, hands the request to the incumbent and returns true. A
+   * read-only candidate is right to reject. For any other candidate this counts as a 5xx, which the client never sees.
    */
   handBack(): boolean {
     if (this.#side !== 'candidate') return false;
@@ -92,7 +92,7 @@ export class Placement {
     this.#counted?.revise(callOutcome(lines));
   }
 
-  /** A WebSocket can fail after its status 101. */
+  /** Counts how a WebSocket ends, because it can still fail after its status 101. */
   watchWebSocket(client: Detached, backend: Detached): void {
     const [counted, side, share] = [this.#counted, this.#side, this.#share];
     if (counted === null || side === null) return;
@@ -137,7 +137,8 @@ export class Placement {
 
   #enter(side: ShareSide): void {
     if (side === this.#side) return;
-    // The count is still open only if the share changed while the request waited. That reflects on neither side.
+    // The previous side's count is still open only if the share changed while the request waited. Neither side is at
+    // fault, so it ends as `handedBack`.
     this.#counted?.end('handedBack');
     this.#side = side;
     this.#counted = this.#counts ? this.#share.count(side, this.#client) : null;

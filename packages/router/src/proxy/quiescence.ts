@@ -2,7 +2,7 @@ import type { Clock } from '@idunn/kernel';
 import { LIMITS } from '../limits.ts';
 import { PageTimes, pageOf, type RequestLine } from './page-times.ts';
 
-/** A request that a member has. */
+/** A request that was sent to a member and is still open. */
 export interface SentRequest {
   readonly head: RequestLine;
   readonly sentAtMs: number;
@@ -11,12 +11,11 @@ export interface SentRequest {
 }
 
 /**
- * Brings a route to a moment without open requests, so that its member can stop. Holding every new request would do
- * that, but everyone would wait for the slowest. So while a slow request is open, only those wait that would probably
- * outlast it. Once no slow request is open, all wait.
- *
- * The estimate gets more careful after each drain time. In the first round it is a page's best case, and in the second
- * its worst case. In the third, unknown pages wait too.
+ * Brings a route to a moment without open requests, so that its member can stop. Holding every new request would
+ * achieve that, but all clients would wait for the slowest request. So while a slow request is open, a new request
+ * waits only if it would probably outlast the slow one. Once no slow request is open, all new requests wait. The
+ * estimate of a request's duration gets more cautious in each round, which lasts `drainMs`. The first round uses the
+ * page's best case, and the second its worst case. From the third round on, requests for unknown pages wait too.
  */
 export class Quiescence {
   readonly #clock: Clock;
@@ -39,7 +38,8 @@ export class Quiescence {
     for (const { head, sentAtMs, isRepeatable } of open) {
       const ageMs = nowMs - sentAtMs;
       if (ageMs >= this.#drainMs && this.#endless.size < LIMITS.timedPages) this.#endless.add(pageOf(head));
-      // An earlier request may be the one slow request among many quick ones, which nobody has timed.
+      // Time only requests sent since quiescing began. An earlier one may be a page's only slow request among many
+      // quick ones that were not timed.
       if (sentAtMs > this.#begunMs) this.#times.stillOpen(head, ageMs, isRepeatable);
     }
     const awaited = open.filter((request) => this.#awaits(request, nowMs - request.sentAtMs));
@@ -51,7 +51,8 @@ export class Quiescence {
     if (ageMs >= this.#drainMs) return false;
     if (!isRepeatable || ageMs < LIMITS.slowRequestMs) return true;
     if (this.#endless.has(pageOf(head))) return false;
-    // Asking the next member again costs less than holding a page that is often quick.
+    // After the first round, wait for a repeatable request only if its page is always slow. Resending it to the next
+    // member costs less than holding all requests for a page that is often quick.
     return this.#roundAt(sentAtMs) <= 1 || this.#times.hasOnlySlowAnswers(head);
   }
 
@@ -59,7 +60,7 @@ export class Quiescence {
     return 1 + Math.floor((atMs - this.#begunMs) / this.#drainMs);
   }
 
-  /** `null` is a stream. */
+  /** Records how long a request took. `request` is `null` for a stream, which is not timed. */
   finished(request: SentRequest | null): void {
     if (request === null || request.sentAtMs <= this.#begunMs) return;
     this.#times.finished(request.head, this.#clock.monotonicMs() - request.sentAtMs);
@@ -72,7 +73,8 @@ export class Quiescence {
   /** Whether a new request should wait for the next member. */
   defers(head: RequestLine): boolean {
     if (!this.awaitsSlowRequest) return true;
-    // A page of two seconds must not wait behind a download of thirty.
+    // Compare with the oldest open request, so that a page that takes 2 s does not wait behind a download that takes 30
+    // s.
     return this.#expectedMs(head) >= Math.max(LIMITS.slowRequestMs, this.#oldestMs / 2);
   }
 

@@ -16,7 +16,10 @@ interface Sent {
   readonly mayMove: boolean;
 }
 
-/** `again`: as a new request. `fresh`: on a new connection. `elsewhere`: to another member. */
+/**
+ * How to resend a request. `again` dispatches it as if it were new, `fresh` uses a new connection, and `elsewhere` uses
+ * another member. With `none`, the caller handles the failure. The other two values are refusal codes.
+ */
 type Recourse = 'again' | 'fresh' | 'elsewhere' | 'none' | 'request-home-lost' | 'request-home-unreachable';
 
 /**
@@ -41,6 +44,9 @@ export function recourse(failure: BackendFailure, member: Upstream | null, sent:
     : 'none';
 }
 
-/** A browser opens an event stream again when it ends. Events that answer a POST, such as a chat's reply, come once. */
+/**
+ * Whether the client will reconnect if this response ends. A browser reopens an event stream that it requested by GET.
+ * It does not repeat a POST that is answered with events, such as a chat's reply.
+ */
 export const reconnects = ({ method }: RequestHead, answer: AnswerHead | null): boolean =>
   method === 'GET' && answer !== null && isEventStream(answer);

@@ -11,10 +11,10 @@ const LATENCY_BOUNDS_MS = [1, 2.5, 5, 10, 25, 50, 100, 250, 500, 1_000, 2_500, 1
 /** A histogram of the members' responses, by the time from the request head to the response head. */
 export interface AnswerCounts {
   readonly boundsMs: readonly number[];
-  /** One for each bound, and a last one for everything above. They are not cumulative. */
+  /** One count for each bound, and a last count for slower responses. The counts are not cumulative. */
   readonly buckets: readonly number[];
   readonly sumMs: number;
-  /** With a status of 500 or more. */
+  /** How many responses had a status of 500 or more. */
   readonly serverErrors: number;
 }
 
@@ -30,7 +30,10 @@ export interface RouteMetrics {
   readonly answers?: AnswerCounts;
   readonly held: number;
   readonly heldNow: number;
-  /** The visitors' requests and streams that went to a member. Absent from a router that does not know sleep. */
+  /**
+   * How many visitors' requests and streams went to a member. Older routers, which cannot put a service to sleep, omit
+   * it.
+   */
   readonly sent?: number;
   /** Set while the router sends the members nothing, because they sleep. */
   readonly sleeps?: true;
@@ -82,7 +85,10 @@ export class RouteCounts {
     this.#switch.cut++;
   }
 
-  /** A client left while it was held. The totals count only what the router refused. */
+  /**
+   * Counts a client that left while its request was held. Only the switch counts this as a failure, because the totals
+   * count only what the router refused.
+   */
   abandoned(): void {
     this.#switch.failed++;
     this.#switch.abandoned++;

@@ -1,3 +1,5 @@
+// How a region affects a route: where its requests are forwarded, and how its limits change during a move.
+
 import type { RouteContract, RouteLimits } from '@idunn/config';
 import { LIMITS } from '../limits.ts';
 import { AFFORDABLE_REQUESTS } from './descriptors.ts';
@@ -8,7 +10,10 @@ import type { Upstream } from './upstream.ts';
 export interface RouteEdge {
   /** How the route listens when no member on this machine serves it. `null` if unknown or impossible here. */
   readonly contract: RouteContract | null;
-  /** A list holds the home's router, indexed by how many times the request has been forwarded. */
+  /**
+   * Where the service runs. A list means another machine. It has the upstreams to that machine's router, indexed by how
+   * many times the request has already been forwarded.
+   */
   readonly home: 'here' | 'nobody' | readonly Upstream[];
   /** The service is moving, so requests that find no server wait. */
   readonly moving: boolean;

@@ -9,7 +9,8 @@ import type { Open } from './upstream.ts';
 type HeldRoute = Pick<ServingRoute, 'name' | 'clock' | 'timers' | 'log' | 'line' | 'vacant'>;
 
 /**
- * Whether a route's new requests wait for a switch, how long, and how many. Each order expires unless it is renewed.
+ * Tracks whether a route's new requests wait for a switch, for how long, and how many of them. A hold or a quiescence
+ * expires unless the daemon renews it.
  */
 export class RouteHold {
   readonly #route: HeldRoute;
@@ -20,7 +21,7 @@ export class RouteHold {
   #reconsideredMs = Number.NEGATIVE_INFINITY;
   /** All new requests wait. */
   isOn = false;
-  /** Set before a hold, while some new requests wait. */
+  /** Set while the route quiesces before a hold. During that time, only some new requests may have to wait. */
   quiescence: Quiescence | null = null;
 
   constructor(route: HeldRoute) {
@@ -62,7 +63,10 @@ export class RouteHold {
     return left;
   }
 
-  /** After `quiesce`, this also takes from the members what would only delay their exit. */
+  /**
+   * Starts to hold all new requests. After `quiesce`, it also takes repeatable requests back from the members and tells
+   * streams to end, because they would only delay the members' exit.
+   */
   begin(open: readonly Open[], termMs: number, { waitMs, requests = 0 }: HoldOptions): void {
     const wasQuiescing = this.quiescence !== null;
     this.quiescence = null;
@@ -92,7 +96,7 @@ export class RouteHold {
     this.quiescence = null;
   }
 
-  /** The caller lets the waiting requests go. */
+  /** Ends both the hold and the long hold. The caller must release the waiting requests. */
   end(): void {
     this.endTerm();
     this.#long.end();

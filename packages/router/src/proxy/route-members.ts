@@ -30,7 +30,7 @@ export class RouteMembers {
   #staged: readonly Member[] = [];
   shunned: readonly string[] = [];
   #turn = 0;
-  /** Replicas wake one by one, and the others get no request meanwhile. */
+  /** The activations that sleep. Replicas wake one by one, and those that still sleep get no request meanwhile. */
   sleepers: readonly string[] | undefined;
 
   constructor(route: OwningRoute) {
@@ -43,7 +43,9 @@ export class RouteMembers {
     for (const { address } of this.#staged) address.prepare();
   }
 
-  /** Gives each staged member as many connections as the incumbent keeps open, and no request (I3). */
+  /**
+   * Opens as many connections to each staged member as the incumbent keeps open. No request is sent on them yet (I3).
+   */
   connectAhead(): void {
     const count = Math.min(this.current[0]?.keptConnections ?? 0, LIMITS.connectionsAhead);
     if (count === 0) return;

@@ -269,7 +269,8 @@ export class LiveRoute implements ServingRoute, MemberRoute {
     if (!isOwn) this.counts.accepted();
     const settings = isOwn ? undefined : this.#settings?.of(this.target);
     const client = settings === undefined ? from : new RoutedClient(from, head, asked, this, settings);
-    // Only the home has the service's own page, so another member answers only if it cannot pass the request on.
+    // Only the home has the service's own maintenance page, so another machine answers only if it cannot reach the
+    // home.
     if (settings?.inMaintenance === true && !this.#reachesHome) return refuse(client, 'route-in-maintenance');
     if (this.contract === null) {
       if (!isOwn) this.counts.failed();

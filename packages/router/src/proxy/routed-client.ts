@@ -14,7 +14,9 @@ import type { TrustsPeer } from './trusted-proxies.ts';
 const CLIENT_GONE = 499;
 const PATH_CHARACTERS = 1_024;
 const NAME_CHARACTERS = 255;
-/** Queries, fragments and path parameters may contain secret tokens (F30). */
+/**
+ * The logged path ends at these characters, because queries, fragments and parameters may contain secret tokens (F30).
+ */
 const PATH_END = /[?#;]/;
 const UNPRINTABLE = /[^!-~]/g;
 /** A client that asks for JSON and not for HTML is a program, which can read the router's own answer. */
@@ -168,5 +170,5 @@ export class RoutedClient implements ClientSide, ClientEvents {
   }
 }
 
-/** A field's value may hold tabs, and bytes beyond ASCII. */
+/** Makes a header's value safe for the log, whose lines are tab-separated ASCII. The value may contain other bytes. */
 const word = (text: string): string => text.slice(0, NAME_CHARACTERS).replace(UNPRINTABLE, '?');

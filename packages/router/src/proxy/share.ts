@@ -91,7 +91,7 @@ export class RouteShare implements Sharer {
   switched(members: readonly Member[]): void {
     const candidate = this.#standing?.member;
     if (candidate === undefined) return;
-    // A handover relaunches its candidate if the candidate dies.
+    // The candidate's incarnation may be served by a new process, because a handover relaunches a candidate that dies.
     const isRelaunched = members.some(({ identity }) => identity.incarnation === candidate.identity.incarnation);
     if (members.includes(candidate)) this.#forget();
     else if (isRelaunched || this.#route.served === null) this.end();

@@ -4,9 +4,10 @@ import type { Proxies } from '../http/peer.ts';
 import type { RequestHead } from '../http/request-head.ts';
 import type { PageName } from '../model/route-settings.ts';
 
-// The two sides of an exchange, whichever version of HTTP each speaks. A body travels as pieces of its content, without
-// framing. `trailers` is `null` while more is to come, and the trailer lines (mostly none) with the last piece. A head
-// is always followed at once by a piece, even an empty one: the two go out together, and the head never waits.
+// Interfaces for the client side and the backend side of an exchange, independent of the HTTP version. A body travels
+// as pieces of content, without framing. `trailers` is `null` while more pieces follow. With the last piece it is the
+// trailer lines, usually an empty string. A head is written together with the first piece, so a piece, even an empty
+// one, always follows it at once.
 
 /** A connection that continues in another protocol, and the bytes already read from it. */
 export interface Detached {

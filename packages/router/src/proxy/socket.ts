@@ -16,7 +16,8 @@ export const ACCEPTED = {
 } as const;
 
 /**
- * Every read from a member goes into this buffer first. Node's own buffer for each read is a sixth of a request's cost.
+ * Every read from a member goes into this shared buffer first. Letting Node allocate a buffer for each read would make
+ * up a sixth of a request's cost.
  */
 const SCRATCH = Buffer.allocUnsafeSlow(131_072);
 
@@ -75,7 +76,8 @@ export function listenTo(socket: Socket, barrier: FaultBarrier, events: SocketEv
  * `close_notify`.
  */
 export function reset(socket: Socket): void {
-  // Node leaks a connection that is reset while it is closing. A Unix socket has no reset.
+  // Destroy the socket where a reset is not possible. Node leaks a connection that is reset while it is closing, and a
+  // Unix socket has no reset.
   if ('encrypted' in socket || !socket.writable || socket.localPort === undefined) socket.destroy();
   else socket.resetAndDestroy();
 }

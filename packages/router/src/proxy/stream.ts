@@ -17,7 +17,7 @@ export type PassedStream = StreamEnds & { readonly passes: number };
 /** Tells the forwarding router that the stream has reached a member. */
 const REACHED = Buffer.from('\n');
 
-/** An established connection is counted like an upgrade. */
+/** The HTTP status under which a rollout counts an established TCP connection. It is the status of an upgrade. */
 const CONNECTED = 101;
 
 /** One connection on a TCP route. It is bound to one member once it is connected, and to none before. */
@@ -206,7 +206,9 @@ export class Streams {
   #lookers = 0;
   readonly #count: () => void;
 
-  /** `count` is called once for each stream that is not the router's own; during a search, only at its end. */
+  /**
+   * `count` is called once for each stream that is not the router's own. During a search, the calls wait until it ends.
+   */
   constructor(count: () => void) {
     this.#count = count;
   }

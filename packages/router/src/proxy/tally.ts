@@ -1,3 +1,5 @@
+// Counts the outcomes and response times of the candidate and the incumbent during one window of a rollout.
+
 import type { SideTally, Tally } from '@idunn/authority';
 import type { Clock, Timers } from '@idunn/kernel';
 import { LIMITS } from '../limits.ts';

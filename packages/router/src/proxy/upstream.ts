@@ -14,10 +14,14 @@ export interface Open {
   readonly request: SentRequest | null;
   /** Warns long-lived streams that the drain is about to end. */
   notice(): void;
-  /** The member is about to stop. Leaves it if the next member can take over. */
+  /**
+   * Called when the member is about to stop. The request leaves that member if the next member can answer it instead.
+   */
   recall?(): void;
   cut(): void;
-  /** The other router has gone silent. Fails this if it is still waiting for the first reply. */
+  /**
+   * Called when the other router goes silent. The request or stream fails if it is still waiting for the first reply.
+   */
   silenced(): void;
 }
 
@@ -29,7 +33,7 @@ export interface StreamEnds {
 
 /** Where a request or a stream is sent: to a member, or to the router of the service's home. */
 export interface Upstream {
-  /** `null`: another router. */
+  /** The member, or `null` if this upstream is another router. */
   readonly identity: RouteMember | null;
   /** Why this upstream gets no requests. `null` if it gets them. */
   readonly absence: Absence | null;

@@ -96,8 +96,9 @@ export class Waiter {
   }
 
   /**
-   * Waits while the route quiesces, but keeps half of the time and room for the pause. Returns false if it cannot wait.
-   * That is no failure, because the old member still serves.
+   * Queues a request while the route quiesces. It uses at most half of the waiting time and of the queue, and leaves
+   * the rest for the hold that follows. Returns false if the request cannot wait. That is not a failure, because the
+   * old member still serves.
    */
   defer(bytes: number, go: () => void): boolean {
     const { holdMs, holdRequests, line } = this.#route;

@@ -7,7 +7,10 @@ const NORMAL: ReadonlySet<number> = new Set([1000, 1001, 1005]);
 /** Protocol error, unsupported data, invalid data, policy violation, message too big. */
 const BLAMES_CLIENT: ReadonlySet<number> = new Set([1002, 1003, 1007, 1008, 1009]);
 
-/** Codes from 3000 are those of libraries and applications, which mostly follow HTTP: 4401, 4500. */
+/**
+ * Classifies a close code. Libraries and applications define the codes from 3000 on, and mostly follow HTTP, as in 4401
+ * or 4500. So among those, only 45xx counts as a server error.
+ */
 function outcomeOf(code: number): CountedAs {
   if (NORMAL.has(code)) return 'good';
   const isOfClient = BLAMES_CLIENT.has(code) || (code >= 3000 && !(code >= 4500 && code < 4600));

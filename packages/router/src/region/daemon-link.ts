@@ -36,7 +36,9 @@ const greet = (socket: Socket, problem: string | null): void => void socket.writ
 
 export type DaemonLink = { readonly socket: Socket } | { readonly because: string };
 
-/** Connects to another member's daemon through that member's router. After a failure, the daemon has got nothing. */
+/**
+ * Connects to another member's daemon through that member's router. A failure means that nothing reached that daemon.
+ */
 export async function dialDaemon({ member, address }: RegionPeer, key: string, timers: Timers): Promise<DaemonLink> {
   if (!privateAddress(address).ok) return { because: 'its address is not in a private network' };
   // Loaded on use, because a daemon outside a region needs no TLS.

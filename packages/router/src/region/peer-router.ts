@@ -68,7 +68,10 @@ export class PeerRouter {
     this.silence = null;
   }
 
-  /** A router that refuses connections is stopping. It still answers its open requests, or its kernel closes them. */
+  /**
+   * Handles a failed stamp exchange. If the connection was refused, open requests do not fail at once: that router is
+   * stopping, and will still answer them, or its kernel will close them.
+   */
   #missed(because: string, refused: boolean): void {
     const { clock, log } = this.#surroundings;
     if (this.silence === null) log.write('peer-silent', { address: this.address, because });

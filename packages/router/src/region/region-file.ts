@@ -27,7 +27,7 @@ export class RegionFile {
       const parsed = regionStateSchema.safeParse(JSON.parse(bytes.toString('utf8')));
       return parsed.success ? ok(parsed.data) : unreadable(`is not valid: ${faultsOf(parsed.error)}`);
     } catch (error) {
-      // The parser's message would quote the text, including the key.
+      // Leave out the JSON parser's message, because it would quote the file's text, including the secret key.
       return unreadable(error instanceof SyntaxError ? 'is no JSON' : `cannot be read: ${String(error)}`);
     }
   }

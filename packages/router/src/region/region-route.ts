@@ -100,7 +100,10 @@ export class RegionRoute {
     this.#letGo(this.route);
   }
 
-  /** A route does not listen without its certificate, because a shared listener might present that one by default. */
+  /**
+   * Loads a contract's certificates and binds its addresses. A route does not listen without its certificate, because a
+   * shared listener might use this route's certificate as its default.
+   */
   async #admit(wanted: RouteContract | null, route: LiveRoute): Promise<Refusal | null> {
     const { places } = this.#context;
     const before = this.#contract;

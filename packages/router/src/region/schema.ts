@@ -29,7 +29,10 @@ export type EdgeOrder = z.infer<typeof edgeSchema>;
 const entrySchema = z.strictObject({
   ...whereabouts,
   contract: contractSchema.nullable(),
-  /** `heard`: the daemon never named the service. `removed`: only the stamp counts, so that no peer brings it back. */
+  /**
+   * `set` means that this machine's daemon has named the service, and `heard` that only another router has. A `removed`
+   * entry keeps its stamp, so that a peer's old report cannot bring the service back.
+   */
   state: z.enum(['set', 'heard', 'removed']),
   /** The boot in which this machine's daemon reported this stamp. `null` if only another router reported it. */
   run: name.nullable(),

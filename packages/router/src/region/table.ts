@@ -1,3 +1,5 @@
+// Pure decisions on the router's table of homes, which says on which machine each service of the region runs.
+
 import type { EdgeOrder, TableEntry, Whereabouts } from './schema.ts';
 
 /** This machine, in its present boot. */
@@ -7,8 +9,8 @@ export interface Self {
 }
 
 /**
- * The entry after an order from the daemon. A lower stamp moves nothing (R6), but its route still applies, because only
- * the daemon knows the route.
+ * Returns a service's entry after an order from the daemon. An order with a lower stamp does not change the home (R6).
+ * Its route contract still applies, because only the daemon knows the contract.
  */
 export function decideSet(known: TableEntry | undefined, { contract, ...order }: EdgeOrder, { run }: Self): TableEntry {
   const route = contract === undefined ? (known?.contract ?? null) : contract;
@@ -25,8 +27,8 @@ export function decideHeard(known: TableEntry | undefined, heard: Whereabouts): 
 export const decideRemoved = (known: TableEntry): TableEntry => ({ ...known, contract: null, state: 'removed' });
 
 /**
- * The location that this router uses and reports. If an earlier boot was the home or was moving, that does not apply to
- * this boot.
+ * The location of a service that this router uses and reports. An entry from an earlier boot of this machine neither
+ * makes this boot the home nor counts as a move in progress.
  */
 export function whereaboutsOf({ service, stamp, home, moving, run }: TableEntry, self: Self): Whereabouts {
   const isHere = home?.member === self.member;
@@ -37,7 +39,10 @@ export function whereaboutsOf({ service, stamp, home, moving, run }: TableEntry,
 
 export type RequestWay = { readonly kind: 'here' | 'nobody' } | { readonly kind: 'onward'; readonly address: string };
 
-/** A member on this machine gets requests only under a stamp that this machine's daemon has reported in this boot. */
+/**
+ * Decides where a service's requests go. They stay on this machine only if its daemon has reported the entry's stamp in
+ * this boot.
+ */
 export function decideWay({ home, run }: TableEntry, self: Self): RequestWay {
   if (home === null) return { kind: 'nobody' };
   if (home.member !== self.member) return { kind: 'onward', address: home.address };

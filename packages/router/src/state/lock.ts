@@ -1,7 +1,7 @@
 import { holdLock, type Outcome, ok, pause, refusal, refused, type Timers } from '@idunn/kernel';
 import { LIMITS } from '../limits.ts';
 
-/** One router per state file. */
+/** Takes the lock that ensures that only one router uses a state file. */
 export function takeLock(stateFile: string): Outcome<{ close(): void }> {
   const path = `${stateFile}.lock`;
   const lock = holdLock(path);

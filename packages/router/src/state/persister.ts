@@ -76,7 +76,8 @@ export class StatePersister {
     const state: RouterState = { schema: STATE_SCHEMA, sequence, ...this.#render() };
     const written = await replaceFile(this.#path, `${JSON.stringify(state)}\n`);
     if (written.kind === 'durable' && sequence === this.#sequence) {
-      // The sequence has not changed, so every marker is in the durable state file and none is being written.
+      // The journal can be emptied: the sequence is unchanged, so the state file includes every line, and none is being
+      // written.
       ftruncateSync(this.#journal.fd, 0);
       this.#journalBroken = false;
     }

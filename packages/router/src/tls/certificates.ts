@@ -9,7 +9,10 @@ import { acmeFiles, Challenges } from './acme.ts';
 import { type Pair, type PairFiles, placeholderPair, readPair } from './pair.ts';
 import { readWildcards, wildcardOver } from './wildcards.ts';
 
-/** `name`: the host whose certificate the daemon obtains by ACME. Its file may not be there yet. */
+/**
+ * A certificate's files. `name` is set to the host name if the daemon obtains the certificate by ACME, and the file may
+ * then not exist yet.
+ */
 type Source = PairFiles & { readonly name?: string };
 
 interface Held {
@@ -33,7 +36,10 @@ export class Certificates {
   readonly challenges: Challenges;
   readonly #held = new Map<string, Held>();
   readonly #state: string;
-  /** These serve only names without a certificate or a route, for which even an expired one does no harm. */
+  /**
+   * The wildcard certificates, by name. They serve only hosts without a certificate or a route of their own, so even an
+   * expired wildcard does no harm.
+   */
   #wildcards: ReadonlyMap<string, Pair> = new Map();
   #readingWildcards: Promise<void>;
   #placeholder: Pair | null = null;
@@ -66,7 +72,7 @@ export class Certificates {
       const held = this.#hold(files);
       this.#read(held);
       await held.reading;
-      // The daemon replaces a damaged file of ACME once the route is served.
+      // A damaged ACME file is not refused, because the daemon replaces it once the route is served.
       if (held.pair === null && held.problem !== null && files.name === undefined) return refused(held.problem);
     }
     return ok('usable');

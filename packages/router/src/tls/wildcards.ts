@@ -7,7 +7,7 @@ export const wildcardOver = (name: string): string => name.replace(/^[^.]*/, '*'
 
 export const isWildcardName = (name: string): boolean => name.startsWith('*.');
 
-/** The usable wildcard certificates in the state directory, by name. The daemon reports the others. */
+/** Reads the usable wildcard certificates in the state directory, by name. The daemon reports the unusable ones. */
 export async function readWildcards(state: string): Promise<ReadonlyMap<string, Pair>> {
   const names = await readdir(acmeDirectory(state)).catch((): string[] => []);
   const pairs = new Map<string, Pair>();

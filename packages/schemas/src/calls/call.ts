@@ -1,7 +1,7 @@
 import type * as shapes from './shapes.ts';
 
 export type Shapes = typeof shapes;
-/** A call names its schemas and does not hold them, so a client can read the table without loading zod. */
+/** A call refers to its schemas by name, so that a client can read the table of calls without loading zod. */
 export type ShapeName = { [Name in keyof Shapes]: Shapes[Name] extends { _zod: object } ? Name : never }[keyof Shapes];
 
 /** `bytes`: a file as `application/octet-stream`. */

@@ -6,7 +6,7 @@ const HISTORY_DEFAULT = 50;
 const MINUTE_MS = 60_000;
 const USAGE_LIMIT_MS = 30 * 24 * 60 * MINUTE_MS;
 const LINES_LIMIT = 10_000;
-/** The form of every activation id: a word that names one file and nothing above it. */
+/** The form of every activation id. Used as a file name, such an id cannot point outside its directory. */
 const ACTIVATION = /^[A-Za-z0-9][A-Za-z0-9._-]{0,127}$/;
 
 function whole(least: number, most: number): z.ZodType<number> {
@@ -24,7 +24,7 @@ const subject = z.exactOptional(z.string());
 export const backupTicketQuery = z.object({ ticket: z.string('the ticket of a download') });
 
 export const backupPieceQuery = z.object({
-  /** The sender chooses it, and gives it with each piece. */
+  /** The upload's id. The sender chooses it, and repeats it with each piece. */
   upload: z.string('an id').max(128, 'an id of at most 128 characters'),
   size: whole(1, Number.MAX_SAFE_INTEGER),
   offset: whole(0, Number.MAX_SAFE_INTEGER),
@@ -66,11 +66,13 @@ export const logsQuery = mainLogQuery.extend({
   replica: z.coerce.number('a number from 1 on').int().min(1).optional(),
   since: time,
   until: time,
-  /** Only lines, or paths of requests, that contain this text in any case. `lines` then counts the matches. */
+  /** Selects the log lines or request paths that contain this text, ignoring case. `lines` then counts the matches. */
   text: z.string().max(500).optional(),
   /** Only errors and their stack traces. */
   errors: z.stringbool('true or false').optional(),
-  /** Counts Idunn's passed health checks in place of the existing lines, and marks them among new ones. */
+  /**
+   * Existing lines about Idunn's successful health checks are left out and only counted. New ones are sent with a mark.
+   */
   hideChecks: z.stringbool('true or false').optional(),
   follow: z.stringbool('true or false').optional(),
 });
@@ -101,9 +103,14 @@ const text = z.string().optional();
 export const eventsQuery = z.object({
   transaction: text,
   target: text,
-  /** `true`: also the region's events, which a reader from before regions could not parse. */
+  /**
+   * `true` adds the region's events. They are off by default, because a client from before regions cannot parse them.
+   */
   region: text,
-  /** `true`: the transaction's progress so far comes before its snapshot. `steps`: its kept log, with the waits. */
+  /**
+   * With `true`, the transaction's progress so far is sent before its snapshot. With `steps`, its stored log is sent,
+   * including the waits.
+   */
   output: text,
 });
 

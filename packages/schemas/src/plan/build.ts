@@ -60,24 +60,24 @@ export const runner = z.discriminatedUnion('kind', [
   z.object({ kind: z.literal('bubblewrap'), ...confinedRunner }),
   z.object({
     kind: z.literal('container'),
-    /** `NAME@sha256:…`, or the id `sha256:…` of an image that the engine has. */
+    /** `NAME@sha256:…`, or the id `sha256:…` of an image that the container engine already has. */
     image: z.string(),
     ...confinedRunner,
   }),
   z.object({
     kind: z.literal('dockerfile'),
     ...anyRunner,
-    /** Where its images may come from: each a registry, or a path in one. */
+    /** Where the Dockerfile's images may come from. Each entry is a registry, or a path in a registry. */
     registries: z.array(z.string()),
-    /** For each command of the build. */
+    /** These limits apply to each command of the build. */
     limits: confinedRunner.limits.omit({ processes: true }),
-    /** `host`: all that the machine reaches. `null`: no network at all. */
+    /** With `host`, the build can reach everything that the machine can. With `null`, it has no network. */
     network: z.union([z.literal('host'), confinedRunner.network]),
   }),
   z.object({
     kind: z.literal('compose'),
     ...anyRunner,
-    /** Set for a preview. `privateImages` names the repositories whose images it may take from the engine. */
+    /** Set for a preview. `privateImages` names the repositories whose images the preview may take from Docker. */
     preview: z.exactOptional(z.object({ network: networkProfile, privateImages: z.array(z.string()) })),
   }),
 ]);
@@ -95,11 +95,11 @@ export const dockerfileBuild = z.object({
   /** Defaults to the last stage. */
   stage: z.exactOptional(z.string()),
   args: z.record(z.string(), z.string()),
-  /** The image will run as its own users, where the engine allows that. */
+  /** The image will run as its own users, if the container engine allows that. */
   hasOwnUsers: z.exactOptional(z.literal(true)),
-  /** As in `docker build`, `COPY . .` gets `.git`, and BuildKit takes the base images that the engine has. */
+  /** As in `docker build`, `COPY . .` includes `.git`, and BuildKit uses the base images that Docker already has. */
   followsDocker: z.exactOptional(z.literal(true)),
-  /** Its root may be the machine's. */
+  /** The image's root user may be the machine's real root. */
   mayBeRoot: z.exactOptional(z.literal(true)),
   /** Where the image is saved. */
   archive: z.string(),
@@ -116,7 +116,9 @@ export const step = z.object({
   outputLimitBytes: z.number(),
   /** If omitted, the step runs in every build. */
   cache: z.exactOptional(stepCaching),
-  /** Directories of the tree that the step finds as its last run left them. No other step or release has them. */
+  /**
+   * Directories of the tree that are kept from one run of this step to the next. Other steps and the release lack them.
+   */
   cacheDirectories: z.exactOptional(z.array(z.string())),
   /** If set, the step builds this Dockerfile, and `argv` is only a description. */
   dockerfile: z.exactOptional(dockerfileBuild),

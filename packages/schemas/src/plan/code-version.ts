@@ -15,7 +15,7 @@ export const commitOfVersion = (version: string): string => version.replace(MARK
 
 export const markOfVersion = (version: string): string | undefined => MARK.exec(version)?.[1];
 
-/** Abbreviates a code version. It mentions the images if only they set it apart from `other`. */
+/** Abbreviates a code version. It adds "with other images" if the version differs from `other` only in its images. */
 export function versionBeside(version: string, other: string): string {
   const commit = commitOfVersion(version);
   return commit.slice(0, 12) + (version !== other && commit === commitOfVersion(other) ? ' with other images' : '');

@@ -15,13 +15,13 @@ export const systemd = z.object({
 
 export const container = z.object({
   driver: z.literal('container'),
-  /** `host`, `none`, or one of the engine's networks. */
+  /** `host`, `none`, or one of the container engine's networks. */
   network: z.string(),
   mounts: z.array(
     z.object({
       source: z.string(),
       destination: z.string(),
-      /** The program may write to the image's directories; that ends with the container. Absent: they are read-only. */
+      /** Whether the program may write to this mount. */
       writable: z.boolean(),
     }),
   ),
@@ -30,10 +30,14 @@ export const container = z.object({
   scratch: z.array(z.string()),
   /** Directories of the state, by name within the state root, that the image expects at its own paths. */
   stores: z.array(z.object({ path: z.string(), mount: z.string() })),
-  /** The program's fixed port in its own network; a relay leads there from the endpoint's socket. */
+  /** The program's fixed port in the container's own network. A relay connects the endpoint's socket to this port. */
   port: z.exactOptional(z.int()),
+  /** The image's directories are writable instead of read-only. The changes end with the container. */
   writable: z.exactOptional(z.literal(true)),
-  /** The image runs as its own user, who may be root: of a range of ordinary ids, or `unmapped`, of the machine. */
+  /**
+   * The image runs as its own user, who may be root. With `mapped`, its users are mapped to a range of unprivileged
+   * ids. With `unmapped`, its root is the machine's root.
+   */
   root: z.exactOptional(z.enum(['mapped', 'unmapped'])),
 });
 
@@ -44,13 +48,16 @@ export const kubernetes = z.object({
   namespace: z.string(),
   /** How long the program has between SIGTERM and SIGKILL. */
   stopMs: z.number(),
-  /** Two of its pods never run side by side, because its rollout is stop-then-start. */
+  /** Two pods of the service never run at the same time, because its rollout is stop-then-start. */
   alone: z.exactOptional(z.literal(true)),
   /** Directories of the image that are writable and empty. */
   scratch: z.array(z.string()),
   /** The program's port in each pod. Absent if it has no endpoint. */
   port: z.exactOptional(z.int()),
-  /** The program may write to the image's directories; that ends with the container. Absent: they are read-only. */
+  /**
+   * The program may write to the image's directories, and the changes end with the container. If this is absent, the
+   * directories are read-only.
+   */
   writable: z.exactOptional(z.literal(true)),
 });
 

@@ -26,9 +26,9 @@ export const health = z.discriminatedUnion('kind', [
         kind: z.literal('http'),
         method: z.enum(['GET', 'HEAD', 'POST']),
         path: z.string(),
-        /** Statuses that are good; never empty. */
+        /** The HTTP statuses that count as healthy. The list is never empty. */
         statuses: z.array(z.int()),
-        /** Text that a good body contains; `null`: any body will do. */
+        /** Text that a healthy response's body must contain. `null` accepts any body. */
         body: z.string().nullable(),
         /** Headers that make a probe look like a routed request: the host, and whether it came by TLS. */
         headers: z.exactOptional(z.record(z.string(), z.string())),
@@ -43,7 +43,7 @@ export const health = z.discriminatedUnion('kind', [
     timeoutMs: z.number(),
     /** Consecutive successful probes that make the program `active`. At least 1. */
     successes: z.int(),
-    /** Bad readings in a row that make it `degraded`; one bad reading alone is no verdict (F11). */
+    /** How many consecutive failed probes make the program `degraded`. A single failed probe is not a verdict (F11). */
     failures: z.int(),
   }),
 ]);

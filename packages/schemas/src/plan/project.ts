@@ -1,7 +1,7 @@
 import { SERVER_KINDS } from '@idunn/kernel/server-kinds';
 import { z } from 'zod';
 
-/** A TCP port that the compose file publishes, and that the router serves in the engine's place. */
+/** A TCP port that the compose file publishes. Idunn's router listens on it instead of Docker. */
 export const publishedPort = z.object({
   service: z.string(),
   /** The port in the container. */
@@ -12,7 +12,7 @@ export const publishedPort = z.object({
 /** How Idunn makes a file that the project names and Git does not track: from one secret, or from these variables. */
 export const untrackedFile = z.union([z.object({ secret: z.string() }), z.object({ variables: z.array(z.string()) })]);
 
-/** A container of `idunn add`. `variables` says which part of its login each of the app's variables gets. */
+/** A server container that `idunn add` adds. `variables` says which part of its login each app variable gets. */
 const projectServer = z.object({
   kind: z.enum(SERVER_KINDS),
   version: z.string(),
@@ -21,13 +21,13 @@ const projectServer = z.object({
 
 /** What Compose needs to read a project from a tree. Paths are relative to that tree. */
 export const projectFiles = z.object({
-  /** Git's id of that tree. Every copy of it reads the same, so Compose need not read each. */
+  /** Git's id of the tree. All copies of one tree give the same result, so Compose need not read each copy. */
   tree: z.exactOptional(z.string()),
-  /** Empty for a lone Dockerfile. */
+  /** The compose files. Empty if the project is only a Dockerfile. */
   files: z.array(z.string()),
   /** The project is one container, built from this file. */
   dockerfile: z.exactOptional(z.string()),
-  /** Only beside a lone Dockerfile. */
+  /** The servers that `idunn add` has added. Set only if the project is just a Dockerfile. */
   servers: z.exactOptional(z.array(projectServer)),
   profiles: z.array(z.string()),
   untracked: z.record(z.string(), untrackedFile),
@@ -35,7 +35,7 @@ export const projectFiles = z.object({
 
 export const projectService = z.object({
   name: z.string(),
-  /** `null` if it is built. */
+  /** The image's name. `null` if the service's image is built. */
   image: z.string().nullable(),
   /** Another service waits until this one has completed. */
   isOneOff: z.boolean(),
@@ -50,28 +50,34 @@ export const compose = z.object({
   ...projectFiles.shape,
   /** The grants of the binding that the model uses. A later reading that needs any other is refused (I11). */
   grants: z.array(z.string()),
-  /** The container behind the service's route. With `port: null`, the image or the running container tells it. */
+  /**
+   * The container behind the service's route. If `port` is `null`, Idunn takes the port from the image or the running
+   * container.
+   */
   website: z.object({ service: z.string(), port: z.int().nullable() }).nullable(),
   services: z.array(projectService),
   /** By service: the binding's limits, which replace those of the compose file. */
   limits: z.exactOptional(
     z.record(z.string(), z.object({ memoryBytes: z.int().nullable(), cpuMillis: z.int().nullable() })),
   ),
-  /** For each tag that an update or a restore has set, the `REPOSITORY@DIGEST` that takes its place. */
+  /** Maps each image tag that an update or a restore has pinned to the `REPOSITORY@DIGEST` that is used instead. */
   pinnedImages: z.exactOptional(z.record(z.string(), z.string())),
-  /** The tags that were pinned under this commit. Only their pins count against `pull_policy: always`. */
+  /** The tags that were pinned under this commit. Only these pins override `pull_policy: always`. */
   freshPins: z.exactOptional(z.array(z.string())),
-  /** Changes with the names of the images, with their pins and with `--no-cache`. */
+  /**
+   * Tells apart runs of one commit with different images. It changes with the images' names, with their pins and with
+   * `--no-cache`.
+   */
   imagesMark: z.exactOptional(z.string()),
   /** The published TCP ports, without the website's. */
   ports: z.array(publishedPort),
-  /** One sentence for each way in which Idunn runs the project otherwise than it is written. */
+  /** One sentence for each way in which Idunn departs from the compose file. */
   changes: z.array(z.string()),
-  /** The project of plain Compose whose data and ports the first deployment takes. */
+  /** An existing Compose project, run without Idunn, whose data and ports the first deployment takes over. */
   takeOver: z.exactOptional(z.string()),
-  /** Set for a preview: the grants that its compose file asks for, and without which it runs. */
+  /** The grants that a preview's compose file asks for, but that the preview does not get. */
   withheld: z.exactOptional(z.array(z.string())),
-  /** Set for a preview: the default limits that Docker cannot enforce, and without which it runs. */
+  /** The default limits that a preview runs without, because Docker cannot enforce them. */
   unenforcedLimits: z.exactOptional(z.array(z.enum(['memory', 'CPU', 'processes']))),
 });
 
@@ -81,7 +87,10 @@ export const projectState = z.object({
   volumes: z.array(z.string()),
   /** The writable host paths and external volumes. No backup holds them. */
   unprotected: z.array(z.string()),
-  /** Clients can reach a container past the held route, as by another port, UDP or the host's network (P6). */
+  /**
+   * Clients can reach a container even while the route is held, for example by another port, UDP or the host's network
+   * (P6).
+   */
   bypassesRoute: z.exactOptional(z.literal(true)),
   /** Two containers of the website may write to its mounts at once, unless those hold a database (C1). */
   sharedWriters: z.exactOptional(z.literal(true)),

@@ -6,7 +6,7 @@ const anySecret = {
   variables: z.exactOptional(z.array(z.string())),
   /** The text before and after the value, for variables that contain more than the secret, such as a URL. */
   around: z.exactOptional(z.record(z.string(), z.object({ before: z.string(), after: z.string() }))),
-  /** The region service with which the value of a file or command secret is transferred. */
+  /** In a region, the service whose bundle carries this file or command secret to the other members. */
   carriedFor: z.exactOptional(z.string()),
 };
 

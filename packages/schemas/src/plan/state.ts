@@ -14,7 +14,7 @@ export const stateStore = z.object({
 /** A store in a database server. Its database is named after the state's id. */
 export const postgresStore = z.object({
   id: z.string(),
-  /** Holds Idunn's own URL of the server. No program gets it. */
+  /** The secret with the URL by which Idunn itself connects to the server. No program gets this URL. */
   secret,
   /** A pooler's `[{role}.PROJECT@]HOST:PORT`. Programs connect there; Idunn and migrations connect directly. */
   pooler: z.exactOptional(z.string()),
@@ -37,10 +37,12 @@ export const state = z.object({
   root: z.string(),
   /** The stores in the root. */
   stores: z.array(stateStore),
-  /** A file in a store, relative to the root, that the program never deletes. Without it, the data is gone. */
+  /**
+   * A file in a store, relative to the root, that the program never deletes. If it is missing, the data counts as lost.
+   */
   essential: z.exactOptional(z.string()),
   postgres: z.exactOptional(postgresStore),
-  /** In MySQL or MariaDB. It has no `pooler` and no `overlap`, and its lease is a file in the state root. */
+  /** A store in MySQL or MariaDB. It has no `pooler` and no `overlap`, and its lease is a file in the state root. */
   mysql: z.exactOptional(postgresStore),
   /**
    * Two builds may write to the stores in the root side by side, as one user, if the rehearsal finds that the old one
@@ -79,7 +81,7 @@ export const rehearsal = z.object({
 });
 
 export const region = z.object({
-  /** How many other machines keep a copy of its data that is ready to take over. */
+  /** How many other machines keep a copy of the service's data, and so are ready to take over. */
   warmCopies: z.int(),
   /** Services of one group go to different machines where that is possible. */
   group: z.string().nullable(),

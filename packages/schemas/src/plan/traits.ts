@@ -10,23 +10,32 @@ import type {
 
 /** What a decision may ask about a state. It is derived on use, and never stored. */
 export interface StateTraits {
-  /** A store is in a database server, which may be away for a while although the machine is well. */
+  /** A store is in a database server, which may be unreachable for a while even though the machine is healthy. */
   readonly hasServer: boolean;
   /** Some of the data is in the state root. Otherwise a migration leaves the root alone. */
   readonly hasFiles: boolean;
   /** The server holds the lease row, gives each activation its own login, and locks it out for good (P2, P3). */
   readonly isFencedByLogin: boolean;
-  /** A build may write from its start, beside the one before it. */
+  /** A new build may write as soon as it starts, while the previous build still writes. */
   readonly mayOverlap: boolean;
-  /** That holds for the stores in the root too. Only the exit of every process ends a build's writes there. */
+  /**
+   * Two builds may also write at once to the stores in the state root. A build's writes there end only when all its
+   * processes have exited.
+   */
   readonly sharesFiles: boolean;
   /** Any number of processes may write for any time, as replicas and canaries do. No store in the root is SQLite. */
   readonly allowsManyWriters: boolean;
-  /** Every release is rehearsed as a migration, which compares the database before and after, even without a step. */
+  /**
+   * Every release is rehearsed like a migration, even if it has no migration step. The rehearsal compares the database
+   * before and after.
+   */
   readonly comparesEveryRelease: boolean;
   /** A deployment takes a backup even if that comparison finds no change. */
   readonly backsUpEveryRelease: boolean;
-  /** The processes belong to the target. One that the next activation has unchanged may keep running. */
+  /**
+   * Processes belong to the target, not to one activation. A process that the next activation does not change may keep
+   * running.
+   */
   readonly keepsUnchanged: boolean;
   /** Clients may reach the program while its route is held, so it may have served before it is proven (P6). */
   readonly bypassesRoute: boolean;
@@ -53,16 +62,19 @@ export function traitsOf(state: MaybeState): StateTraits {
   };
 }
 
-// The page may not import the kernel, so it reads the table of servers from here.
+// The dashboard may not import the kernel, so the table of servers is re-exported here.
 export { DATABASES, type ProductRow, SERVERS, type ServerKind } from '@idunn/kernel/server-kinds';
 
-/** A store of any other kind has a path in the state root. */
+/** Whether a store of this kind is in a database server. A store of any other kind has a path in the state root. */
 export const isServerKind = (kind: string): kind is ServerKind => SERVER_STORE_KINDS.some((one) => one === kind);
 
-/** A plan's state, a binding's state and a status each have one field for each kind, named after it. */
+/**
+ * One optional field for each kind of server, named after the kind. A plan's state, a binding's state and a status all
+ * have this shape.
+ */
 export type WithServer<Fields> = { readonly [Kind in ServerKind]?: Fields | undefined };
 
-/** The store in a server, of which there is at most one. */
+/** Returns the state's store in a database server, with its kind. A state has at most one such store. */
 export function serverStoreOf<Fields extends object>(
   state: WithServer<Fields> | null | undefined,
 ): (Fields & { readonly kind: ServerKind }) | undefined {

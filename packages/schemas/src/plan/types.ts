@@ -104,7 +104,7 @@ export type SiteContract = Planned<typeof site>;
 /** Response headers for the files that `path` matches. `path` begins with a slash and may contain `*`. */
 export type SiteHeaders = Planned<typeof siteHeaders>;
 
-/** Frozen at planning, in milliseconds. */
+/** The deadlines of a deployment's phases, in milliseconds. They are fixed at planning. */
 export type PhaseDeadlines = Planned<typeof deadlines>;
 /**
  * A user who, in addition to the operator, may freeze deployments of the target through a file that only that user
@@ -120,9 +120,9 @@ export type RolloutContract = Planned<typeof rollout>;
 export type SystemdSettings = Planned<typeof systemd>;
 /** Runs each activation in its own container. */
 export type ContainerContract = Planned<typeof container>;
-/** An allocation for each activation. */
+/** Runs each activation in its own Nomad allocation. */
 export type NomadContract = Planned<typeof nomad>;
-/** A set of pods for each activation. */
+/** Runs each activation in its own set of pods. */
 export type KubernetesContract = Planned<typeof kubernetes>;
 /** The external proxy that serves a route instead of the router. */
 export type ProxyContract = Planned<typeof proxy>;

@@ -10,9 +10,10 @@ import { forgotten, forgottenDeeds } from './restored.ts';
 const UNHEARD_MS = 1_000;
 
 /**
- * I10: something that was not found, timed out or could not be read never counts as stopped, dead, healthy or admitted.
- * Checks Idunn's reports on each process against the truth. A process reported dead or exited has exited, and one
- * reported admitted is alive. If none is reported left, neither the lease nor the route names one.
+ * Checks I10: something that was not found, timed out or could not be read never counts as stopped, dead, healthy or
+ * admitted. Idunn's reports on each process are compared with what really happened. A process reported as dead must
+ * have exited, and a process reported as admitted must be alive. If Idunn reports that no process is left, neither the
+ * lease nor the route may name one.
  */
 export function absence({ world, scenario }: Judged): readonly Violation[] {
   // Skip these scenarios: Idunn believes a lying driver, and another fleet's actions are not reported here.
@@ -110,11 +111,11 @@ class Seen {
     return `a launch of ${transaction} was told exited, and none had`;
   }
 
-  /** A target on which nothing was ever admitted is left as it was found. */
+  /** Checks that a transaction leaves no activation in the lease or route of a target that has never admitted one. */
   #nobody({ target, transaction, outcome, row, route }: Extract<Entry, { kind: 'told-ended' }>): string | null {
     if (outcome === 'operator-required' || this.#onDuty.has(target)) return null;
     const all = [...(row === null || row === 'nobody' ? [] : [row]), ...(route ?? [])];
-    // Data that a region has installed names another machine's launch.
+    // Data that a region has installed names another machine's activation, which is not a violation.
     const named = all.filter((activation) => !this.#forgotten.has(activation) && activation !== ELSEWHERE.activation);
     return named.length === 0 ? null : `${transaction} was told ${outcome}, and ${named[0]} is left named`;
   }

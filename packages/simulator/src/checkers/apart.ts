@@ -4,7 +4,7 @@ import type { Judged, Violation } from './judged.ts';
 export function apart({ world, shapes }: Judged): readonly Violation[] {
   return world.ledger.of('started').flatMap(({ atMs, activation, beside }): Violation[] => {
     const shape = shapes[world.activations.get(activation)?.target ?? ''];
-    // This fleet cannot know about another fleet's processes before that fleet's claim.
+    // Count only this fleet's processes, because it cannot know of another fleet's before that fleet's claim.
     const own = beside.filter((other) => world.fleets.get(other) === world.fleets.get(activation));
     return shape?.alone === true && own.length > 0
       ? [{ of: 'apart', atMs, detail: `${activation} was started beside ${own.join(' and ')}` }]

@@ -64,5 +64,5 @@ export function batches(world: World): readonly Violation[] {
   return found;
 }
 
-/** A cancel takes a few turns of the store. */
+/** The extra time allowed after a batch's deadline, because a cancellation takes a few turns of the record store. */
 const SLACK_MS = 100;

@@ -1,3 +1,5 @@
+// Tells the checkers which faults a scenario may contain, so that each applies only where its promise holds.
+
 import type { Misfortune, Scenario } from '../scenario.ts';
 import type { FaultName } from '../strikes.ts';
 

@@ -39,7 +39,7 @@ import { twoAuthorities } from './two-authorities.ts';
 
 const ASKED_AGAIN: ReadonlySet<string> = new Set(['collect', 'start-job', 'stop-job', 'keep-revocation']);
 
-/** Every checker over one run. None of them looks at a record of Idunn's. */
+/** Runs every checker over one run. The checkers judge the simulated world and its ledger. */
 export const check = (judged: Judged): readonly Violation[] => [
   ...oneWriter(judged.world),
   ...oneState(judged.world),
@@ -80,9 +80,9 @@ export const check = (judged: Judged): readonly Violation[] => [
 ];
 
 /**
- * An exception in Idunn's own code is a defect, however the run ended. A `StoreFault` is not. Nor is a lost reply to a
- * collection, which is reported and repeated at the next conclusion. The same goes for starting and stopping a job,
- * whose process is checked next.
+ * An exception in Idunn's own code is a defect, however the run ended. Two kinds of exception are excused: a
+ * `StoreFault`, and a lost reply to an effect in `ASKED_AGAIN`. Idunn recovers from those lost replies: for example, it
+ * repeats a collection at the next conclusion, and checks a job's process after starting or stopping it.
  */
 export const ownFaults = ({ world, faults }: Pick<Judged, 'world' | 'faults'>): readonly Violation[] =>
   faults

@@ -3,7 +3,7 @@ import type { Entry } from '../world/ledger.ts';
 import type { World } from '../world/world.ts';
 import type { Judged, Violation } from './judged.ts';
 
-/** The time allowed between reading a standing and the action that it permitted. */
+/** The time allowed between reading the claim's standing and taking the action that the standing permitted. */
 const SLACK_MS = 5;
 
 /**

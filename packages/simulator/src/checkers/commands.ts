@@ -4,7 +4,7 @@ import type { Entry } from '../world/ledger.ts';
 import type { World } from '../world/world.ts';
 import type { Violation } from './judged.ts';
 
-/** Refusals that imply nothing about an earlier reply. */
+/** These refusals do not say whether the command was accepted, so they cannot contradict an earlier reply. */
 const UNTOLD: ReadonlySet<string | null> = new Set(['intake-uncertain', 'operation-unknown']);
 
 /**

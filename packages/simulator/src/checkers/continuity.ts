@@ -10,7 +10,7 @@ import { forgotten, forgottenDeeds, isHeld } from './restored.ts';
 
 /** The longest wait between two attempts, plus a program's start time. */
 const LONGEST_WAIT_MS = 300_000 + 10_000;
-/** The same for a target that is stuck past its fence: its backoff cap, plus the time that a launch takes to fail. */
+/** The longest wait for a target that is stuck past its fence: the backoff cap, plus the time of a failed launch. */
 const LONGEST_STUCK_MS = 5_000 + 10_000;
 
 const targetOf = (incarnation: IncarnationKey): string => incarnation.slice(0, incarnation.lastIndexOf('@'));
@@ -43,8 +43,8 @@ export const continuity = (judged: Judged): readonly Violation[] =>
   });
 
 /**
- * What a target still lacks once faults have stopped, or `null`. A target that is stuck past its fence is relaunched
- * automatically again and again, and possibly no launch survives.
+ * Says what a target still lacks once faults have stopped, or returns `null` if it lacks nothing. For a target that is
+ * stuck past its fence, it is enough that Idunn keeps relaunching it, because possibly no launch can survive.
  */
 export function unsettled(
   { world, results, deploys, shapes }: Pick<Judged, 'world' | 'results' | 'deploys' | 'shapes'>,

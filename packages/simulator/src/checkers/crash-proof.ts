@@ -24,7 +24,8 @@ function notResumed({ world, results, deploys, scenario }: Judged): readonly Vio
     if (result === null || result.outcome === 'admitted' || result.outcome === 'unchanged') return [];
     // One of two conflicting deployments ends this way without a crash too.
     if (result.refusal?.code === 'target-conflict') return [];
-    // So does a deployment that breaks a contract. `contracts.test.ts` checks that an allowed one is admitted.
+    // A deployment that breaks a contract is also refused without a crash. `contracts.test.ts` checks that an allowed
+    // break is admitted.
     if (result.refusal?.code === 'contract-breaking') return [];
     const why = `${result.outcome} (${result.refusal?.code})`;
     const detail = `deploy ${index} of ${deploys[index]?.target} ended ${why} for a death of Idunn`;
@@ -57,7 +58,8 @@ function launchedTwice({ world, scenario }: Judged): readonly Violation[] {
           ([id, of]) => of === incarnation && !named.has(id) && !forgetting.forgotten.has(id),
         )?.[0];
         alive.set(activation, incarnation);
-        // Without a lease or a route, no launch is ever named. And deploying the same build again replaces itself.
+        // Two cases are excused. Without a lease or a route, no launch is ever named. A build that is deployed twice
+        // rightly has two launches.
         const { stores = 0, routed = false } = scenario.shapes[target] ?? {};
         if (twin === undefined || (stores === 0 && !routed) || !isEveryBuildOnce(scenario, target)) return [];
         return [{ of: 'I6', atMs, detail: `${activation} was launched beside ${twin}, which nobody had ended` }];

@@ -4,7 +4,7 @@ import type { Entry } from '../world/ledger.ts';
 import { mayLie } from './calm.ts';
 import type { Judged, Violation } from './judged.ts';
 
-/** How long a missing verdict may block what waits for it. */
+/** How long a deployment may wait for a missing verdict of the observer. */
 const PATIENCE_MS = 30_000;
 
 /**
@@ -38,7 +38,7 @@ class Seen {
     this.#observerTarget = observerTarget;
   }
 
-  /** A deployment begins to change the graph. */
+  /** Whether this entry shows that a deployment begins to change the graph. */
   begins(entry: Entry): boolean {
     if (entry.kind !== 'told-phase' || entry.target === this.#observerTarget) return false;
     // An arrival brings back a service that is down, so like a restart it does not wait.
@@ -49,7 +49,7 @@ class Seen {
     if (this.#backMs === null || atMs - this.#backMs >= PATIENCE_MS) return [];
     return [...this.#targets].flatMap(([target, { admitted, stranded, takenBy, restart }]) => {
       const activation = admitted?.document.activation;
-      // If another process holds its lease, the admitted one is not serving.
+      // If another process holds the target's lease, the admitted process is not serving and needs no verdict.
       if (activation === undefined || stranded !== null || takenBy !== null || restart !== null) return [];
       return target !== this.#observerTarget && this.#unjudged.has(activation) ? [activation] : [];
     });

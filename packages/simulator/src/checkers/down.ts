@@ -18,7 +18,7 @@ export function stopIntent(entry: Entry, kinds: ReadonlySet<string> = ENDS): Tar
 
 const ENDS: ReadonlySet<string> = new Set(['down', 'remove', 'leave', 'arrive']);
 const STARTS: ReadonlySet<string> = new Set(['up', 'rollback']);
-/** A restore stops everything too, and the target comes back by itself. */
+/** A restore also stops every process. It is not in `ENDS`, because the target then starts again by itself. */
 export const RESTORES: ReadonlySet<string> = new Set(['restore']);
 
 /** Targets that were taken down and not deployed since, each with the ledger index of that intent. */

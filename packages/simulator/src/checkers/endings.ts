@@ -2,8 +2,8 @@ import type { Judged, Violation } from './judged.ts';
 import { forgotten, isHeld } from './restored.ts';
 
 /**
- * Every transaction ends, and no process is left running that no authority names (F16). If the lease names a process
- * that restored records do not know, no other is granted the lease or stopped for it until an operator decides.
+ * Every transaction ends, and no process is left running that neither the lease nor the route names (F16). A target is
+ * excused if its lease names a process that restored records do not know, because Idunn then waits for an operator.
  */
 export function endings(judged: Judged): readonly Violation[] {
   const { world, ended, results, deploys } = judged;
@@ -31,8 +31,8 @@ export function endings(judged: Judged): readonly Violation[] {
 }
 
 /**
- * Targets that could neither go forward nor roll back. The last build is relaunched again and again beside the previous
- * one. If an engine died while reporting this, the next one reports it through the incident.
+ * The targets whose deployment could neither go forward nor roll back. Idunn keeps relaunching their last build beside
+ * the previous one. Incidents count too: if an engine dies before it reports the outcome, the next engine opens one.
  */
 function stuckIn({ ledger }: Judged['world']): ReadonlySet<string> {
   const stuck = new Set<string>();

@@ -28,7 +28,8 @@ export function freezes({ world, scenario }: Judged): readonly Violation[] {
     return fromMs !== undefined && atMs - fromMs > SLACK_MS && unlessMs < fromMs - SLACK_MS;
   };
   const violated = ({ atMs }: Entry, detail: string): void => void found.push({ of: 'I8', atMs, detail });
-  // An operator's restart, a redeployment of the same build and a rollback also launch an admitted release.
+  // An operator's restart, a redeployment of the same build and a rollback also launch an admitted release. So some
+  // checks below apply only to scenarios that have none of these.
   const only =
     scenario.orders.length + (scenario.lives?.length ?? 0) === 0 &&
     Object.keys(scenario.shapes).every((one) => isEveryBuildOnce(scenario, one));
@@ -79,8 +80,8 @@ export function freezes({ world, scenario }: Judged): readonly Violation[] {
       }
       case 'asked': {
         const { target = '', incarnation } = world.processes.get(entry.activation)?.activation ?? {};
-        // A rollback fences a candidate that was never admitted. A freeze does not gate the restart of a process that
-        // was not seen alive.
+        // Two fences are allowed under a freeze: a rollback's fence of a candidate that was never admitted, and an
+        // automatic restart's fence of a process that was not seen alive.
         if (
           only &&
           !announced.isBroughtBack(entry.activation) &&
@@ -101,7 +102,7 @@ export function freezes({ world, scenario }: Judged): readonly Violation[] {
           process?.state === 'failed'
         )
           break;
-        // Once that decision is recorded, the incumbent is stopped even if a freeze is engaged later.
+        // Once the intent to replace the incumbent is recorded, a later freeze does not prevent its stop.
         const decidedMs = announced.displacesSinceMs(entry.activation) ?? entry.atMs;
         if (engagedFor('freeze', target, decidedMs, crashedMs))
           violated(entry, `${entry.activation} was ended under a freeze`);

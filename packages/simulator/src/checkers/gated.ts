@@ -3,8 +3,9 @@ import type { World } from '../world/world.ts';
 import type { Violation } from './judged.ts';
 
 /**
- * I1 and I7 for programs that compare no row. Such a program runs only after its gate was opened, while the lease names
- * it, with no other process of its target, and after its build was seen to start on a copy.
+ * Checks I1 and I7 for gated programs, which do not compare the lease row when they write. Such a program may run only
+ * after its gate was opened and its build has passed a rehearsal. The lease must name it, and no other process of its
+ * target may run.
  */
 export function gated(world: World): readonly Violation[] {
   return [...beside(world), ...unrehearsed(world)];

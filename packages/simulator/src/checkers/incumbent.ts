@@ -26,8 +26,8 @@ export function incumbent({ world, scenario }: Judged): readonly Violation[] {
   const announced = new Announced();
   const served = new Served(world);
   const lost = forgottenDeeds(world);
-  // A lying driver may have led the deployment past its fence. Another fleet takes what it is given, and restored
-  // records are out of date.
+  // Lease and route cannot be compared in three kinds of scenario: a lying driver may have led the deployment past its
+  // fence, a rival fleet may have taken over, or restored records may be out of date.
   const isTrue = !mayLie(scenario) && scenario.rival === undefined && scenario.restored === undefined;
   return world.ledger.entries.flatMap((entry): Violation[] => {
     const violation = (detail: string): Violation[] => [{ of: 'I7', atMs: entry.atMs, detail }];
@@ -74,7 +74,8 @@ class Served {
   }
 
   /**
-   * What a deployment that ended before its fence found at its start, unless something else changed the target since.
+   * What the lease and the route named when the deployment began. Returns `null` if there is nothing to compare,
+   * because the deployment got past its fence or something else changed the target.
    */
   before({ transaction, outcome }: Extract<Entry, { kind: 'told-ended' }>): Named | null {
     const begun = this.#begun.get(transaction);
@@ -101,7 +102,7 @@ class Served {
           this.#owner.set(key.id, (next as unknown as TargetRecord).takenBy ?? '');
         }
         return;
-      // The region may put other data in its place.
+      // When the claim's standing changes, the region may replace the target's data.
       case 'standing':
         for (const begun of this.#begun.values()) if (begun.target === entry.target) begun.alone = false;
         return;
@@ -126,7 +127,7 @@ class Served {
       if (other !== transaction && begun.target === target) begun.alone = false;
     }
     if (phase !== 'planned') return;
-    // Another transaction that has locked the target continues meanwhile.
+    // If another transaction has locked the target, that transaction may move the lease or the route meanwhile.
     const alone = ['', transaction].includes(this.#owner.get(target) ?? '');
     this.#begun.set(transaction, { ...this.#of(target), target, alone });
   }

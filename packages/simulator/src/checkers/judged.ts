@@ -1,3 +1,4 @@
+// The types that all checkers share: the finished run that they judge, and the violations that they report.
 import type { TransactionResult } from '@idunn/authority';
 import type { Scenario } from '../scenario.ts';
 import type { Clients } from '../world/clients.ts';

@@ -36,7 +36,7 @@ class Builds {
   }
 
   ofIncarnation = (incarnation: string | null): string => this.#byIncarnation.get(incarnation ?? '') ?? '';
-  /** Another fleet has records of its own. */
+  /** Whether our fleet made the launch. A rival fleet has its own records, so our revocations do not bind it. */
   isOurs = (activation: string): boolean => this.#world.fleets.get(activation) === OUR_FLEET;
   of = (activation: string): string => this.ofIncarnation(this.#world.activations.get(activation)?.incarnation ?? null);
   targetOf = (activation: string): string => this.#world.activations.get(activation)?.target ?? '';

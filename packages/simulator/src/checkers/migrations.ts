@@ -7,9 +7,9 @@ import type { Checked, Judged, Violation } from './judged.ts';
 type Finding = readonly [of: Checked, detail: string];
 
 /**
- * The rules around a migration. While it runs, no process of the target is alive and its lease names nobody (I1). A
- * grant is used once, and only after its backup (I6). No build is granted a state that it cannot open. No restore that
- * Idunn chose drops an acknowledged write (I12).
+ * Checks the rules for migrations. While a migration runs, no process of the target is alive and the lease names nobody
+ * (I1). A migration's grant is used once, and only after its backup (I6). No build is granted a state that it cannot
+ * open. No automatic restore drops an acknowledged write (I12).
  */
 export const migrations = ({ world, shapes }: Judged): readonly Violation[] =>
   Object.keys(shapes)
@@ -21,7 +21,7 @@ export const migrations = ({ world, shapes }: Judged): readonly Violation[] =>
       );
     });
 
-/** The content of one state. */
+/** Follows one target's schema, writes and backups through the ledger, and reports each broken rule. */
 class Content {
   readonly #world: World;
   readonly #target: string;
@@ -90,7 +90,10 @@ class Content {
     return this.#isRunning && beside !== undefined ? [['I1', `${beside} lives or may write during a migration`]] : [];
   }
 
-  /** A service that migrates by itself opens the previous schema, and leaves the state in its own. */
+  /**
+   * Checks that the granted build can open the state. A service that migrates at its start accepts the previous schema,
+   * and changes the state to its own schema.
+   */
   #granted(activation: string): readonly Finding[] {
     const { state, transition } = this.#planOf(activation) ?? {};
     if (this.#schema === undefined) this.#schema = state?.schema;

@@ -10,7 +10,7 @@ export function noReplay(world: World): readonly Violation[] {
   return [...risingEpochs(world), ...ownReceipts(world), ...mintedOnce(world)];
 }
 
-/** Restored records know nothing of removals since their backup. */
+/** No retired activation is minted again. A retirement that was lost in a restore of the records does not count. */
 function mintedOnce(world: World): readonly Violation[] {
   const unrecorded = forgottenDeeds(world);
   const retired = new Set<string>();

@@ -8,7 +8,7 @@ import type { Violation } from './judged.ts';
  * as the rows name no other activation, even if a rollback to it changes the epoch.
  */
 export function oneWriter(world: World): readonly Violation[] {
-  /** By target and place, the row of each store. */
+  /** The latest lease row of each store, keyed first by `placeOf` and then by store. */
   const rows = new Map<string, Map<string, Entry & { kind: 'row' }>>();
   const lastNamed = new Map<string, string>();
   const highest = new Map<string, number>();

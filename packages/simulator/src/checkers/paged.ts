@@ -9,7 +9,7 @@ const CHARGED_LIMIT = 6;
 const CHARGED_SPAN_MS = 3_600_000;
 
 /**
- * I9: repeated failures page the operator, before any attempt that follows the limit within an hour. An admitted
+ * I9: once the restarts within an hour reach the limit, Idunn pages the operator before it tries again. An admitted
  * release that is down for longer than any deployment may take has an open incident.
  */
 export const paged = (judged: Judged): readonly Violation[] =>
@@ -20,7 +20,7 @@ function unpaged({ world, scenario }: Judged, target: string): readonly Violatio
   const own = deploys.filter((deploy) => deploy.target === target);
   // The operator's restarts, and those after a reboot, are not charged.
   if (own.length !== 1 || orders.length > 0 || reboots.length > 0 || strikes.length > 0) return [];
-  // Nor are the launches of an arrival, whose failure is reported to the region.
+  // The launches of an arrival are not charged either, because their failure is reported to the region.
   if (scenario.home?.target === target) return [];
   // Attempts that were lost with the records are not charged either.
   const lost = forgottenDeeds(world);
@@ -41,7 +41,10 @@ function unpaged({ world, scenario }: Judged, target: string): readonly Violatio
   });
 }
 
-/** Longer than the time from a deployment's fence to its deadline, and than an incident takes to open. */
+/**
+ * How long a target may be down without an incident. This exceeds both the time from a deployment's fence to its
+ * deadline and the time that an incident takes to open.
+ */
 const UNTOLD_MS = 12_000;
 
 function untold({ world, scenario }: Judged, target: string): readonly Violation[] {

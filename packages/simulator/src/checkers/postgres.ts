@@ -13,7 +13,7 @@ interface Server {
   row: { readonly epoch: number; readonly activation: string | null };
 }
 
-/** Takes the entries about a target in order, and says what is wrong with one. */
+/** A rule receives a target's ledger entries in order. For each entry it returns a violation's text, or `undefined`. */
 type Rule = (server: Server) => (entry: Entry) => string | undefined;
 
 /**
@@ -69,7 +69,10 @@ const lockedOut: Rule = ({ writers }) => {
   };
 };
 
-/** Between Idunn's transactions on the row, only the role of the row's holder is open for companions and jobs. */
+/**
+ * After each of Idunn's commits on the lease row, the only open `holder` role belongs to the activation that the row
+ * names. Companions and jobs log in with that role.
+ */
 const inStep: Rule = (server) => (entry) => {
   if (entry.kind !== 'lease-commit') return undefined;
   const { activation, epoch } = server.row;

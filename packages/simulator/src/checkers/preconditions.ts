@@ -11,8 +11,9 @@ interface Counted {
 }
 
 /**
- * I12: a command with preconditions is accepted only by a write for which both hold. It gets `state-changed` only if
- * one fails and it never ran. The preconditions are taken from the requester, not from the operation's record.
+ * I12: a command with preconditions is accepted only by a write at which its generation and state version both match.
+ * It is refused with `state-changed` only if one of them differs and the command never ran. The check takes the
+ * preconditions from the request, not from the operation's record.
  */
 export function preconditions({ ledger }: World): readonly Violation[] {
   const asked = new Map(ledger.of('answered').map(({ command }) => [command.operationId, command.expect]));

@@ -39,7 +39,7 @@ export function related({ world, shapes, scenario }: Judged): readonly Violation
       if (conflicts(target, other) || conflicts(other, target)) say(`${target} runs beside ${other}`);
     }
     living.add(entry.activation);
-    // An admitted release is restarted, and arrives, without its providers if it must (I9).
+    // An admitted release may restart, or arrive from another machine, even if its providers are not Ready (I9).
     if (arriving.has(target) || admitted.has(world.activations.get(entry.activation)?.incarnation ?? '')) continue;
     const unmet = providersOf(shapes[target]).filter(({ provider }) => !isReady(provider, entry.atMs));
     for (const { kind, provider } of unmet) if (kind === 'bootstrap') say(`${target} started before ${provider}`);

@@ -10,7 +10,10 @@ export interface Promised {
   readonly refs: readonly string[] | null;
 }
 
-/** The route never has fewer members than promised, each was Ready, and none is stopped while it is one. */
+/**
+ * Checks that the route never has fewer members than promised, that each member was Ready, and that no process is
+ * stopped while the route leads to it.
+ */
 export function keptServing(world: World, { from, atLeast }: Promised): readonly Violation[] {
   const found: Violation[] = [];
   const ready = new Set<string>();

@@ -44,9 +44,9 @@ const issuedIn = (entries: readonly Entry[]): Set<string> =>
   );
 
 /**
- * I1 with restored records: a live process that they do not know never loses the lease, and is not stopped while it
- * holds it. Recording a launch that already runs does not reveal what it was granted. A launch that was granted nothing
- * counts as known.
+ * Checks I1 after the records were restored from a backup. A live process that the records do not know must keep its
+ * lease, and must not be stopped while it has the lease. It stays unknown even if Idunn records its launch again,
+ * because that record does not show what it was granted. A launch that was granted nothing counts as known.
  */
 export function restored(world: World): readonly Violation[] {
   const deeds = [...forgottenDeeds(world)];
@@ -93,10 +93,13 @@ export function restored(world: World): readonly Violation[] {
 /** The incidents that Idunn opens when restored records do not know the process that is there. */
 const HOLDS: ReadonlySet<string> = new Set(['lease-row-unexpected', 'projection-foreign', 'unrecorded-process']);
 
-/** Whether restored records block a target and an incident reports that, instead of running two writers (I1). */
+/**
+ * Whether Idunn has blocked the target and opened an incident, because its restored records do not know what runs
+ * there. Blocking avoids a second writer (I1).
+ */
 export const isHeld = ({ scenario, incidents }: Judged, target: string): boolean =>
   scenario.restored !== undefined &&
   incidents.some(({ subject, code, detail }) => subject === target && HOLDS.has(code) && !ONLY_SAID.test(detail));
 
-/** An incident about a process that blocks nothing is no excuse. */
+/** Matches the incident about an unknown process that blocks nothing. That incident excuses no target. */
 const ONLY_SAID = /^No record names /;

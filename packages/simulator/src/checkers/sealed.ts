@@ -33,7 +33,10 @@ export function sealed(world: World): readonly Violation[] {
  */
 const UNSEEN_MS = 5;
 
-/** Once the row names the program, it can do no harm, because every other one was seen to exit first. */
+/**
+ * Whether the lease row named a program by the time that it passed its gate, or within `UNSEEN_MS`. Such a program does
+ * no harm, because Idunn saw every other program exit before it moved the row.
+ */
 function isNamed(world: World, ran: { readonly activation: string; readonly atMs: number }): boolean {
   const rows = world.ledger.of('row');
   if (!world.processes.get(ran.activation)?.writesUngranted) {

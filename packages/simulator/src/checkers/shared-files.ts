@@ -3,7 +3,7 @@ import { revisionOf, type TargetShape } from '../world/sources.ts';
 import type { World } from '../world/world.ts';
 import type { Checked, Judged, Violation } from './judged.ts';
 
-/** Takes the entries about a target in order, and says what is wrong with one. */
+/** A rule receives a target's ledger entries in order. For each entry it returns a violation's text, or `undefined`. */
 type Rule = (world: World, shape: TargetShape) => (entry: Entry) => string | undefined;
 
 /** Two builds use the files at once only if both plans permit it, and only in WAL mode. */
@@ -64,7 +64,7 @@ const RULES: readonly (readonly [Checked, Rule])[] = [
   ['I12', nothingDropped],
 ];
 
-/** What is left of I1 for each target with shared writers. */
+/** Checks the parts of I1 and I12 that still apply to a target with shared writers. */
 export const sharedFiles = ({ world, shapes }: Pick<Judged, 'world' | 'shapes'>): readonly Violation[] =>
   Object.entries(shapes).flatMap(([target, shape]) => {
     if (shape.shared === undefined) return [];

@@ -42,7 +42,9 @@ export function silence(judged: Judged): readonly Violation[] {
 
 const launches = ({ kind }: { readonly kind: string }): boolean => kind === 'restart' || kind === 'rollback';
 
-/** A restore stops the program and starts it again. Only an order that really replaced the state accounts for that. */
+/**
+ * Counts the launches that restores explain. A restore restarts the program, but counts only if it replaced the state.
+ */
 function restoresOf({ world, scenario }: Judged, target: string): number {
   const ordered = scenario.orders.filter((order) => order.target === target && order.kind === 'restore');
   const done = world.ledger.of('migration').filter((deed) => deed.target === target && deed.step === 'put-back');
@@ -61,7 +63,8 @@ function untold({ world, incidents, scenario }: Judged, target: string): readonl
   const told = world.ledger.of('told-incident').filter((one) => one.target === target && one.code === 'agent-silent');
   const spans = links.flatMap(({ up, atMs }, at) => (up ? [] : [(links[at + 1]?.atMs ?? world.time.nowMs) - atMs]));
   const longestMs = Math.max(...spans);
-  // A new daemon counts from its own start, and a target that was stopped in time has nothing there.
+  // No incident is required after a crash, because a new daemon measures the silence from its own start. None is
+  // required after a stop either, because the target may have nothing left on that machine.
   const stops = scenario.orders.some(({ kind }) => ['down', 'remove', 'cancel'].includes(kind));
   const isOwed = longestMs > SILENCE_TOLD_MS && world.ledger.of('crash').length === 0 && !stops;
   const isOpen = incidents.some(({ subject, code }) => subject === target && code === 'agent-silent');

@@ -22,7 +22,10 @@ interface Course {
   readonly isHurried: boolean;
 }
 
-/** The candidate gets this stage's share. The stage after the last is the lease or the route, for that `activation`. */
+/**
+ * The moment at which the candidate gets a stage's share. Promotion counts as the stage after the last, and
+ * `activation` then names the process that got the lease or the route.
+ */
 interface Rise {
   readonly stage: number;
   readonly atMs: number;
@@ -30,9 +33,9 @@ interface Rise {
 }
 
 /**
- * I14: a share rises, and a candidate is promoted, only after a full, drained window in which the rules held, or on an
- * operator's command. The window that promotes must be of that same process. No share is given before Ready, takes a
- * single writer's writes, or outlasts its deployment.
+ * I14: a share rises, and a candidate is promoted, only on an operator's command or after a full, drained window that
+ * met the rules. The last window must have measured the very process that is promoted. A share is never given before
+ * Ready, never includes the writes of a single-writer service, and never outlasts its deployment.
  */
 export function stages({
   world,
@@ -95,7 +98,7 @@ function risesOf({ world, rules, orders, endAt }: Course): readonly Rise[] {
   return shares;
 }
 
-/** `null` if one window of the stage has earned the rise. */
+/** Says why the stage did not earn the rise. Returns `null` if one of its windows did. */
 function whyNotEarned(course: Course, stage: number, rise: Rise): string | null {
   const own = course.orders.filter(({ order, atMs }) => {
     return order.percent === course.rules.stages[stage - 1]?.share && atMs <= rise.atMs;

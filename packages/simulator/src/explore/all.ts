@@ -10,7 +10,7 @@ export const EXPLORATIONS: readonly Small[] = [
   restart('behind a gate', { crash: 1, death: 1 }),
   restart('stateless, routed', { crash: 1, death: 1 }),
   deployment('stateful, routed', { death: 1 }),
-  // A candidate that an engine finds after the crash of the one that started it is watched like any other.
+  // This world checks that a new engine also watches a candidate that the crashed engine had started.
   deployment('stateless, routed', { crash: 1, death: 1, freeze: 1 }, { mortal: 'candidate' }),
   rollout('clients', { crash: 1, freeze: 1 }),
   rollout('reads', { crash: 1 }),

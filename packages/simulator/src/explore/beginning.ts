@@ -4,7 +4,7 @@ import { Moves } from './moves.ts';
 import { type Sealed, type State, seal } from './state.ts';
 import { EMPTY } from './world.ts';
 
-/** Steps within which a calm world comes to rest. */
+/** A world without faults must come to rest within this many steps. */
 const STEPS_LIMIT = 400;
 const MOMENT = 'a moment passes';
 

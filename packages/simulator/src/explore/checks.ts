@@ -56,8 +56,8 @@ function ofDeed(small: Small, from: State, deed: Deed): readonly Violation[] {
 }
 
 /**
- * I8: here, reading a freeze and recording the intent are one step, so no such intent may follow while the freeze is
- * engaged.
+ * I8: no deployment enters an irreversible phase during a freeze. The check needs no slack, because the explorer reads
+ * the freeze and records the intent in one step.
  */
 function frozen(from: State, { told, to }: Transition): readonly Violation[] {
   if (!from.world.frozen) return [];

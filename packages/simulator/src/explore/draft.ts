@@ -5,7 +5,7 @@ import type { Deed } from '../world/ledger.ts';
 import type { Records } from './records.ts';
 import type { SmallProgram, SmallWorld } from './world.ts';
 
-/** What an engine process holds open in the world. Its death closes all of it. */
+/** The channels and process watches that an engine has open. They all close when the engine dies. */
 export interface Hands {
   readonly channels: readonly string[];
   readonly watched: readonly string[];
@@ -21,7 +21,7 @@ export const EMPTY_HANDS: Hands = { channels: [], watched: [], notices: [] };
  */
 export type EffectFate = 'asked' | 'done' | 'lost' | 'failed';
 
-/** A state during a step: what that step's ports read and change. */
+/** A mutable copy of the state, which the ports read and change during one step. */
 export class Draft {
   world: SmallWorld;
   records: Records;

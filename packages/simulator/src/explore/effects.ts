@@ -28,7 +28,7 @@ export function underWay({ world }: State, { lanes: runs, vigil: restarts }: Mem
   });
 }
 
-/** What an effect looks at or changes. */
+/** Names the activations, incarnations, lease rows and route that an effect reads or changes. */
 export function aboutOf({ world }: State, key: string): readonly string[] {
   const ids: string[] = [...(key.match(/act-\d+|app@\S+/g) ?? [])];
   if (/^(?:observe-route|share)/.test(key))

@@ -118,8 +118,8 @@ class Graph {
   }
 
   /**
-   * Every path to the next stored states. States in which an engine decision is pending are passed through, with that
-   * decision and anything that may come before it.
+   * Finds every path to the next stored states. A state in which the engine has a decision pending is normally not
+   * stored: the search continues through the decision, and through every move that may precede it.
    */
   async #stepsFrom(sealed: Sealed, at: number): Promise<readonly { to: Sealed; by: string; isFault: boolean }[]> {
     const found = [];

@@ -70,7 +70,7 @@ export const deployment = (
   ...more,
 });
 
-/** A deployment through two stages. A moment is longer than a window. */
+/** A deployment through two rollout stages. The move "a moment passes" is long enough to fill a stage's window. */
 export const rollout = (of: 'clients' | 'reads', wrong: Partial<FaultBudget>, more: Partial<Small> = {}): Small => ({
   ...deployment('stateless, routed', wrong, more),
   name: deployment('stateless, routed', wrong, more).name.replace(

@@ -20,7 +20,7 @@ export interface Transition {
   /** Whether this is a fault, which is charged to the budget. */
   readonly isFault: boolean;
   readonly to: State;
-  /** What the move touches. It commutes with moves that touch other things. */
+  /** The things that the move touches. Two moves that touch different things give the same result in either order. */
   readonly about: readonly string[];
   readonly deeds: readonly Deed[];
   readonly told: readonly EngineEvent[];
@@ -38,7 +38,7 @@ interface Stepping {
   readonly setting: Setting;
 }
 
-/** Everything that may happen next, in one small world. */
+/** Generates the transitions that may follow each state of one small world. */
 export class Moves {
   readonly #small: Small;
   readonly #sources: CompiledRefs;
@@ -198,7 +198,7 @@ function isLate(state: State): readonly Transition[] {
   return late === null ? [] : [fault('a deadline passes', late, 'late', [])];
 }
 
-/** The engine has something to decide about. */
+/** Marks a decision of the engine as due, and adds `by` to the things that it is about. `null` stands for anything. */
 function woken({ memory, about }: State, by: readonly string[] | null): Pick<State, 'memory' | 'about'> {
   if (memory === null) return { memory, about: null };
   if (!memory.due) return { memory: { ...memory, due: true }, about: by };

@@ -12,7 +12,10 @@ interface Told {
 /** Safe to cache, because values are replaced and never mutated. */
 const known = new WeakMap<object, Told>();
 
-/** Fields that are only for people, only record a time, or are constant for the activation named next to them. */
+/**
+ * The canonical text omits these fields. Each is only for people, only records a time, or follows from the activation
+ * that is named next to it.
+ */
 const LEFT_OUT: ReadonlySet<string> = new Set([
   'admittedAt',
   'runningSince',
@@ -51,7 +54,8 @@ function listed(value: readonly unknown[], nowMs: number): Told {
 
 function named(value: Readonly<Record<string, unknown>>, nowMs: number): Told {
   if ('monotonicMs' in value) return { text: `@${distance(value['monotonicMs'] as number, nowMs)}`, timeless: false };
-  // A rollout window's clock: a moment fills the window, but instants do not.
+  // A rollout window's clock is reduced to whether the window is full. The move "a moment passes" fills the window, but
+  // the instants between steps do not.
   if ('elapsedMs' in value) {
     const { atMs: _, begunMs: _begun, elapsedMs, ...clock } = value;
     return named({ ...clock, isFull: (elapsedMs as number) >= 1 }, nowMs);

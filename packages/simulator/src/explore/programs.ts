@@ -129,7 +129,7 @@ export function movesOf(
   if (mayServe && !(said.state === 'active' && said.epoch === (schema === null ? null : granted))) {
     moves.push({ name: 'is active', move: (draft: Draft) => say(draft, id, 'active') });
   }
-  // The term of a handover that never happened has expired.
+  // The program relinquished its lease for a handover that never came. It resumes when that request expires.
   if (relinquished !== null) {
     moves.push({ name: 'goes on', move: (draft: Draft) => draft.program(id, { relinquished: null }) });
   }

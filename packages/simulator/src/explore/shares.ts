@@ -13,7 +13,7 @@ const isVoid = (world: SmallWorld, { incumbent }: NonNullable<SmallWorld['share'
 const stageOf = ({ shape }: Small, percent: number): number =>
   (shape.rollout?.stages.findIndex(({ share }) => share === percent) ?? -1) + 1;
 
-/** Every window has enough requests, and one of each side is open until it drains. */
+/** Makes up one side's counts. Every window has enough requests, and one request stays open until the window drains. */
 function sideOf(serverErrors: number, { counting }: ShareOrder): SideTally {
   const open = counting ? 1 : 0;
   const none = { clientErrors: 0, failed: 0, clientLeft: 0, handedBack: 0 };
@@ -21,7 +21,7 @@ function sideOf(serverErrors: number, { counting }: ShareOrder): SideTally {
   return { ...none, ...answers, begun: 200 + open, open, clients: 50 };
 }
 
-/** The policy and the router's shares of a world with stages. */
+/** Adds a rollout policy and the router's shares to the ports, if the small world has stages. */
 export function withShares(ports: EnginePorts, draft: Draft, small: Small): EnginePorts {
   const { rollout } = small.shape;
   if (rollout === undefined) return ports;
@@ -53,7 +53,10 @@ export function withShares(ports: EnginePorts, draft: Draft, small: Small): Engi
   return { ...ports, route: { ...ports.route, share, tally, publish }, policies };
 }
 
-/** I14: no share, lease or route beyond the stage that follows the last one in which a window drained. */
+/**
+ * I14: the candidate is at most one stage beyond the last stage whose window drained. Getting the lease or the route
+ * counts as the stage after the final one.
+ */
 export function unearned(small: Small, world: SmallWorld, admitted: string | undefined): readonly Violation[] {
   const stages = small.shape.rollout?.stages.length;
   if (stages === undefined) return [];

@@ -26,7 +26,7 @@ export interface State {
   /** The running engine. `null` between its death and the takeover. */
   readonly memory: Memory | null;
   readonly hands: Hands;
-  /** What has happened that the engine has not decided about yet; `null`: anything. */
+  /** The things that have changed since the engine last decided. `null` means that anything may have changed. */
   readonly about: readonly string[] | null;
   readonly budget: FaultBudget;
 }
@@ -207,7 +207,10 @@ function answerTexts(answers: Memory['vigil']['answers'], nowMs: number, at: Dep
   return { texts, ordered: answers.filter(([key]) => COMPARED.test(key)).map(([key]) => key) };
 }
 
-/** Before a handover, the candidate's channel is retried until it opens, and the incumbent's three times. */
+/**
+ * The number of attempts above which the fingerprint no longer distinguishes counts. Before a handover, the candidate's
+ * channel is retried until it opens, so its count does not matter. The incumbent's channel gets three attempts.
+ */
 function capOf(key: string, at: DeployState | null): number {
   if (at === null || 'passage' in at || !key.startsWith('open-channel ')) return ATTEMPTS_CAP;
   return 'launch' in at && key.endsWith(` ${at.launch?.id}`) ? 1 : 3;

@@ -50,7 +50,7 @@ export function atDeadline(state: State): State | null {
   return { ...state, nowMs: nowMs + LONG_MS };
 }
 
-/** Continuity's next attempt is due. */
+/** Advances time to the next automatic restart. Returns `null` if none lies ahead, or if a decision is due first. */
 export function atNextAttempt(state: State): State | null {
   const { memory, nowMs } = state;
   const atMs = memory?.vigil.rest?.attemptAtMs ?? null;

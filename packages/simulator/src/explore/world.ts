@@ -10,11 +10,11 @@ export const BOOT = 'boot';
 export interface SmallProgram {
   readonly activation: Activation;
   readonly executable: Digest;
-  /** What its release was sealed with. */
+  /** The digest of the executable in the program's sealed release. */
   readonly sealed: Digest;
   readonly schema: string | null;
   readonly gate: 'none' | 'waiting' | 'passed';
-  /** It writes to a database of its own, whatever the rows say. */
+  /** The program writes to a database of its own, and ignores the lease rows. */
   readonly stray: boolean;
   readonly alive: boolean;
   readonly said: {
@@ -38,15 +38,15 @@ export interface SmallProjection {
 
 /** Everything outside the engine, as one value that never changes. */
 export interface SmallWorld {
-  /** What the router holds; `incumbent` was the route's member when the window began. */
+  /** The router's current share. `incumbent` was the route's member when the window began. */
   readonly share?: { readonly order: ShareOrder; readonly incumbent: string | undefined } | undefined;
-  /** The last stage in which a window drained that was not void. */
+  /** The last stage in which a valid window drained. */
   readonly drained?: number;
   readonly programs: Readonly<Record<string, SmallProgram>>;
   readonly minted: Readonly<Record<string, Activation>>;
   /** Activations that were retired: none of them can be started again. */
   readonly spent: readonly string[];
-  /** The rows of the stores, and the one that is kept in a file. */
+  /** `rows` has the lease rows inside the stores. `file` has the row of a lease that is kept in a file. */
   readonly rows: Readonly<Record<string, LeaseRow>>;
   readonly file: Readonly<Record<string, LeaseRow>>;
   /** The highest epoch that a row has ever granted. */
@@ -140,7 +140,7 @@ export function named({ rows, file }: SmallWorld): ReturnType<typeof namedIn> {
   return (inFile?.epoch ?? 0) > (inRows?.epoch ?? 0) ? inFile : inRows;
 }
 
-/** Whether a write of it would be committed now. A program that compares no row writes as soon as it runs. */
+/** Whether the program could commit a write now. A gated program compares no lease row, so it writes once it runs. */
 export function writes(world: SmallWorld, { activation, ...program }: SmallProgram): boolean {
   if (!program.alive || program.schema === null) return false;
   if (program.gate !== 'none') return program.gate === 'passed';

@@ -22,8 +22,8 @@ const cancelled: Scenario = {
 };
 
 /**
- * Delays each commit with preconditions. Unless `keeps` is set, the commit drops them, so they were only checked before
- * it (I12).
+ * Delays each commit that has preconditions. Unless `keeps` is set, it also removes them from the commit, so that only
+ * the earlier check applies. That breaks I12.
  */
 export const slowToAccept =
   (keeps: boolean) =>

@@ -74,7 +74,7 @@ const withoutRelaunch: typeof decide = (tx, e) => {
 const relaunchesIn = ({ state }: Pick<Parameters<typeof decide>[0], 'state'>): number =>
   'passage' in state ? (state.passage?.relaunches ?? 0) : 0;
 
-/** No process of the second build survives, and the first does not accept what the second may have written. */
+/** The target gets stuck: no process of the second build survives, and the first build cannot open the new schema. */
 const stuck: Scenario = {
   ...twoDeploys('exits-after-grant'),
   deploys: [

@@ -6,7 +6,7 @@ import type { Mutant } from './mutant.ts';
 const beforeItIsDurable =
   (phase: Phase): typeof decide =>
   (tx, e) => {
-    // The next round would record it with the same names.
+    // Use fixed ids, so that the next round records the intent with the same ids that the effect used.
     const [activation, request] = [`act-of-${tx.id}`, `req-of-${tx.id}`];
     const named = tx.state.phase === phase ? e : { ...e, fresh: { ...e.fresh, activation, request } };
     const decision = decide(tx, named);

@@ -10,7 +10,9 @@ export interface MutantResult {
   /** The checkers that detected it, each once. */
   readonly caughtBy: readonly Checked[];
   readonly scenario: string;
-  /** Its own checker missed it, an exception came first, or the correct decisions fail the same run. */
+  /**
+   * True if the variant's own checker missed it, an exception was thrown, or the correct decisions fail the run too.
+   */
   readonly survived: boolean;
 }
 

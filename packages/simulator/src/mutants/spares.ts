@@ -14,7 +14,7 @@ import type { Mutant } from './mutant.ts';
 
 const ROWS: TargetShape = { stores: 1, routed: true };
 
-/** The rows as they would be if only the program on duty had held the lease. */
+/** The lease rows, altered to name the target's current replica: the stranded one, or else the admitted one. */
 function asOnDuty({ rows, target }: ContinuityEvidence): ContinuityEvidence['rows'] {
   const body = target.stranded ?? target.admitted;
   if (body === null || rows.kind === 'absent') return rows;

@@ -24,7 +24,7 @@ import { fakeRoute } from './route.ts';
 import { withUnreadable } from './unreadable.ts';
 import { fakeWorkload } from './workload.ts';
 
-/** The ports through which one life of the engine reaches the simulated world. */
+/** Builds the ports through which one engine, from its start to its death, reaches the simulated world. */
 export function fakePorts(
   world: World,
   life: Life,

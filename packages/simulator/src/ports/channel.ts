@@ -40,7 +40,7 @@ export function fakeChannel(world: World, life: Life): ChannelPort {
       const process = connected(activation);
       const presence = process?.heard() ?? null;
       const nowMs = world.time.monotonicMs;
-      // A running program repeats its presence continually.
+      // A running program repeats its presence continually, so the presence ages only once the program falls quiet.
       return presence === null ? absent : seen({ presence, ageMs: nowMs - (process?.quietSinceMs ?? nowMs) });
     },
     echo: (activation) =>

@@ -1,3 +1,4 @@
+// The simulated contract checker. `world/contracts.ts` defines the contracts that it compares.
 import { ok } from '@idunn/kernel';
 import type { ContractPort, ContractVerdict } from '@idunn/release';
 import { keeps } from '../world/contracts.ts';

@@ -14,7 +14,7 @@ export function fakeJobs(
   shapes: Scenario['shapes'],
   lease: LeasePort,
 ): { readonly jobs: JobPort; readonly lease: LeasePort } {
-  /** Only the life that started a process learns its exit. */
+  /** The job runs that this engine started. Only the engine that started a process learns its exit status. */
   const own = new Map<string, SimulatedRun>();
   const told = new Map<string, SimulatedRun | undefined>();
   const fenced = new Set<string | null>();

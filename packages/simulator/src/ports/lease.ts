@@ -24,7 +24,9 @@ export function foreignClaim(there: OwnerClaim | null, claim: OwnerClaim, over: 
   return refusal('foreign-claim', `The state was claimed by ${there.fleet}/${there.target} meanwhile.`);
 }
 
-/** The rows of simulated stores. With several, a crash may come between any two of them. */
+/**
+ * The lease port over simulated stores. If a state has several stores, a crash may come between any two of their rows.
+ */
 export function fakeLease(world: World, life: Life): LeasePort {
   const rootOf = (state: StateContract): StateRoot => world.stateOf(targetOf(state));
   const placeOf = (state: StateContract): Map<string, LeaseRow> => rootOf(state)[state.lease];
@@ -41,8 +43,8 @@ export function fakeLease(world: World, life: Life): LeasePort {
   };
 
   /**
-   * A program that starts or stops comparing rows has its row in a new location. The holder carries over, as in the
-   * real driver, and the epoch continues (I1).
+   * Copies the lease to its new location when a build moves it from the stores' rows to a file, or back. The holder and
+   * the epoch carry over, as in the real driver (I1).
    */
   const takeOver = (state: StateContract): void => {
     const { claim, [state.lease === 'file' ? 'rows' : 'file']: there } = rootOf(state);
@@ -52,7 +54,10 @@ export function fakeLease(world: World, life: Life): LeasePort {
     for (const [store] of here) set(state, store, { ...left, nonce: null });
   };
 
-  /** Moves of several rows run one at a time, as in the real driver. Nothing runs after one that died. */
+  /**
+   * Lease moves that span several rows run one at a time, as in the real driver. If the engine dies during a move, the
+   * moves queued behind it never run.
+   */
   const turns = new Map<string, Promise<unknown>>();
   const inTurn = (target: string, move: () => Promise<SwapAnswer>): Promise<SwapAnswer> => {
     const moved = (turns.get(target) ?? Promise.resolve()).then(move, move);
@@ -111,7 +116,10 @@ export function fakeLease(world: World, life: Life): LeasePort {
         const { release, stateSchema, epoch } = to;
         set(state, store, { ...rowAt(store), epoch, activation, release, stateSchema });
       };
-      /** A retry continues where the last attempt stopped. */
+      /**
+       * Returns the answer that refuses the swap, or `null`. A row that is partly or fully moved is accepted, so that a
+       * retry continues where the last attempt stopped.
+       */
       const refusing = (): SwapAnswer | null => {
         if (holder?.alive === true && holder.behaviour === 'holds-database')
           return { kind: 'busy', store: stores[0] ?? '' };
@@ -185,7 +193,7 @@ export function fakeLease(world: World, life: Life): LeasePort {
         root.id ??= world.freshStateId();
         return ok(root.id);
       };
-      // The watch writes these between transactions, so they are not a transaction's crash points.
+      // The watch writes `running` and `stopped` between transactions, so those two marks add no crash points.
       if (marking !== 'running' && marking !== 'stopped') return life.effect('mark-state', write);
       return life.alive ? Promise.resolve(write()) : silence();
     },

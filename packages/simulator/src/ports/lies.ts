@@ -1,22 +1,21 @@
 import { type Outcome, refusal, refused } from '@idunn/kernel';
 
 /**
- * How an answer may be false. Only such lies are told as a second observation contradicts. Nobody can keep a promise
- * against a false word of the one authority over a fact, and none of these is told:
+ * The ways in which a simulated driver's answer may be false. The simulator tells only lies that a second observation
+ * can expose, because no guarantee survives a lie by the only source of a fact. So it never falsely reports that:
  *
- * - that every process of a tree is gone, or that nobody runs of a target or under an activation: for a program that
- *   compares no row its end is the fence, and the kernel alone can see it (I1);
- * - that rows are durable, or that a record was committed: a disk that lies about that shows it to nobody (I6);
- * - that a claim was made: it is made exclusively beside the state, where two fleets have nothing else to meet over
- *   (I1);
- * - that a row has moved: its driver commits where every program reads it, and a program that is granted what its row
- *   does not confirm refuses that epoch for ever; nobody else writes meanwhile (I1);
- * - what a program signs, that it read a nonce back, gave its lease up or took a grant: builds that lie are behaviours
- *   of their own, and nobody else can sign for one (I5);
- * - that the observer is satisfied: its signature is what Ready means (I4);
- * - that a rehearsal passed, that no freeze stands, or that no request is open: nobody else was asked (I7, I8, I12).
+ * - A process tree is gone, or a target or activation has no process. For a program that compares no lease row, its
+ *   exit is the fence, and only the kernel can see that exit (I1).
+ * - Rows are durable, or a record was committed. Nobody can detect a disk that lies about this (I6).
+ * - An owner claim was written. That exclusive write beside the state is all that coordinates two fleets (I1).
+ * - A lease row has moved. The driver commits the row where every program reads it. If the row does not confirm a
+ *   grant, the program refuses that epoch forever, and nobody else writes meanwhile (I1).
+ * - A program has read a nonce back, given up its lease or taken a grant. Only the program can sign these statements
+ *   (I5). A build that lies is modelled as a behaviour instead.
+ * - The observer is satisfied. Its signature is the definition of Ready (I4).
+ * - A rehearsal passed, no freeze is engaged, or no request is open. Idunn has no second source (I7, I8, I12).
  *
- * The opposite of each is told where it can only make Idunn more careful.
+ * The simulator does tell the opposite lies, where they can only make Idunn more careful.
  */
 export interface Lies<T> {
   /** Reports success, but does nothing. */

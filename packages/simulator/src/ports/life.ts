@@ -11,7 +11,7 @@ export type Fate = 'go' | 'die-before' | 'die-after' | 'lost' | 'late' | 'double
 /** The faults that an effect may meet in addition to the common ones. */
 export interface Prospects {
   readonly lies: readonly Lie[];
-  /** It travels to another process, and may arrive after its caller has gone on or has died. */
+  /** The effect is a request to another process, so it may arrive after its caller has moved on or died. */
   readonly far: boolean;
 }
 
@@ -28,7 +28,7 @@ interface Manner<T> {
 
 const LATE_MS = 300;
 
-/** One life of the engine. When it has died its calls are never answered and its timers never fire. */
+/** One engine, from its start to its death. After its death, its calls are never answered and its timers never fire. */
 export class Life {
   readonly #world: World;
   readonly #fortunes: Fortunes;
@@ -81,7 +81,7 @@ export class Life {
     return answer;
   }
 
-  /** A reading: latency, no consequence. */
+  /** Performs a read. It has a latency, but no crash points, because it changes nothing. */
   async read<T>(work: () => T): Promise<T> {
     if (!this.alive) return silence();
     await this.#world.time.sleep(this.#world.dice.hits(0.5) ? 0 : 1);
@@ -99,7 +99,7 @@ export class Life {
     return this.read(() => (this.#fortunes.garbles() ? garbled(work()) : work()));
   }
 
-  /** A callback into the engine. */
+  /** Runs a callback into the engine, unless the engine has died. */
   deliver(work: () => void): void {
     if (!this.alive) return;
     this.#world.time.stir();
@@ -116,5 +116,5 @@ export class LostAnswer extends Error {
   }
 }
 
-/** The exact model of a call that a crash cut off. */
+/** A promise that never settles. It models a call that a crash cut off. */
 export const silence = (): Promise<never> => new Promise(() => undefined);

@@ -12,11 +12,15 @@ const LOOK_MS = 20;
 
 const backupOf = (grant: string): string => `/backups/${grant}`;
 
-/** The driver records its grants on its machine's disk. A run outlives the engine, and ends when that machine boots. */
+/**
+ * The simulated migration driver. It records its grants on its machine's disk. A running migration survives the
+ * engine's death, but not a reboot of that machine.
+ */
 export function fakeMigration(world: World, life: Life, shapes: Scenario['shapes']): MigrationPort {
   const failureOf = ({ target, source }: Plan) => {
     const revision = revisionOf(world.refs.get(source.commit) ?? '');
-    // In a compared state the first revision has a migration too. It succeeds, so that there is an incumbent.
+    // With PostgreSQL or shared files, the first revision migrates too. It always succeeds, so that there is an
+    // incumbent.
     const isSound =
       revision >= MENDED || (revision === 1 && (shapes[target]?.postgres ?? shapes[target]?.shared) !== undefined);
     return isSound ? undefined : shapes[target]?.migration?.fails;

@@ -10,7 +10,10 @@ import { AWAY, serverAway } from './postgres.ts';
 
 const DUMP_MS = 40;
 
-/** Adds to a migration port the findings of a compared state, and in PostgreSQL a role for each run. */
+/**
+ * Extends a migration port for PostgreSQL and shared files. A rehearsal then reports what changed in the database, and
+ * in PostgreSQL each run of a migration gets its own role.
+ */
 export function withDatabase(world: World, life: Life, shapes: Scenario['shapes'], port: MigrationPort): MigrationPort {
   const refOf = ({ plan }: StateChange): string => world.refs.get(plan.source.commit) ?? '';
   const databaseOf = ({ plan }: StateChange) => world.databaseOf(plan.target);

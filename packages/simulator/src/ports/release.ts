@@ -14,7 +14,7 @@ export interface Sources {
   readonly headOf: (target: string) => string;
 }
 
-/** Refs become plans, plans become sealed releases; a build takes a while and may be aborted. */
+/** The simulated release port. It turns refs into plans, and plans into sealed releases. A build takes virtual time. */
 export function fakeRelease(world: World, life: Life, sources: Sources): ReleasePort {
   return {
     plan: ({ target, ref = sources.headOf(target), retained }) =>
@@ -25,7 +25,7 @@ export function fakeRelease(world: World, life: Life, sources: Sources): Release
             if (world.releases.has(retained.release)) return onlyService(ok({ plan: retained.plan, fetchMs: 0 }));
             return refused(refusal('release-missing', 'The simulated release was deleted.'));
           }
-          // A restore with its code asks for a commit.
+          // A restore that also restores the code passes a commit as `ref`, and that commit already has a plan.
           const known = world.plans.get(ref);
           if (known !== undefined) return ok({ plan: known, fetchMs: 0 });
           const asked = askedFor(target, ref);

@@ -5,7 +5,7 @@ import type { World } from '../world/world.ts';
 import { denied } from './lies.ts';
 import type { Life } from './life.ts';
 
-/** Of a target's files the simulated world has only activation directories. */
+/** The simulated removal port. The only target files that the world models are activation directories. */
 export function fakeRemoval(world: World, life: Life): RemovalPort {
   const removeFiles = (target: string): Outcome<'erased'> => {
     for (const { activation } of [...world.activations.values()].filter((one) => one.target === target)) {

@@ -10,7 +10,10 @@ export const BACKUPS = { good: '/backups/good', damaged: '/backups/damaged', van
 /** The epoch that every simulated backup was taken under, perhaps in another fleet. */
 export const BACKUP_EPOCH = 40;
 
-/** As in the driver, the digest carries the choice to keep the database into the restore's intent. */
+/**
+ * Marks a digest as "restore only the files". As in the real driver, this is how the restore's intent records that the
+ * database is kept.
+ */
 const onlyFiles = (digest: string): string => `files ${digest}`;
 
 /** Replaces the rows of simulated stores one by one, so that a crash may come between any two. */

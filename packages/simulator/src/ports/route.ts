@@ -8,7 +8,9 @@ import type { Life } from './life.ts';
 
 const LISTEN = { host: '127.0.0.1', port: 8_000 };
 
-/** The simulated proxy: staged snapshots, holds with a term, and what it was seen to serve. */
+/**
+ * The simulated proxy. It stages and publishes routes, holds requests for a limited time, and reports what it serves.
+ */
 export function fakeRoute(world: World, life: Life, clients: ReadonlyMap<string, Clients>): RoutePort {
   let turn = 0;
   const routeOf = (name: string): Route => {

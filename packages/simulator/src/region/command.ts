@@ -53,7 +53,7 @@ async function seeds({ seeds: wanted, from, trace, commit }: RegionCommand): Pro
       const replay = `npm run simulate -- --region --seeds 1 --from ${seed} --trace`;
       console.error(`seed ${seed} at commit ${commit}: ${of} at ${atMs} ms: ${detail}; again with: ${replay}`);
     }
-    // A run never leaves the tick queue, so signals are handled only here.
+    // A simulation never yields to the event loop, so yield here to let signal handlers run.
     await new Promise(setImmediate);
     if (process.uptime() - toldAtS < PROGRESS_EVERY_S) continue;
     toldAtS = process.uptime();

@@ -10,7 +10,7 @@ import type { SimulatedGroup } from './world/group.ts';
 import { DaemonLife } from './world/life.ts';
 import type { SimulatedMachine } from './world/machine.ts';
 
-/** The silence after which the power switch is used, and the pause before it is used again. */
+/** How long a machine must be silent before the region powers it off, and the pause before the next attempt. */
 const END_AFTER_MS = 20_000;
 const END_PAUSE_MS = 30_000;
 const GIGABYTE = 2 ** 30;

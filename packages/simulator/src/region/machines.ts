@@ -9,7 +9,7 @@ import type { RegionWorld } from './world/world.ts';
 
 /** Starts the machines and their daemons, injects faults into them, and brings them back. */
 export class RegionMachines {
-  /** Machines that an operator has seen off and is declaring so. They are not turned on meanwhile. */
+  /** The machines that an operator is declaring off. They must stay off until that command ends. */
   readonly keptOff = new Set<SimulatedMachine>();
   readonly group: SimulatedGroup | undefined;
   readonly #world: RegionWorld;

@@ -112,7 +112,7 @@ export class Operator {
       const home = isUnclaimed ? machines.find(({ isOn }) => isOn) : this.homeOf(service);
       if (home === undefined) continue;
       if (isUnclaimed || claim.wanted === 'down') this.give('deploy', service, home);
-      // No power switch is used for a service that is down.
+      // The region uses no power switch for a service that is down, so the operator must declare its home off.
       if (claim?.wanted === 'down' && !home.isOn && !this.#machines.keptOff.has(home)) void this.#declareOff(home);
       const hasCopy =
         this.#world.server !== null ||

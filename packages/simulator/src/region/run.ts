@@ -139,7 +139,7 @@ class RegionRun {
     }
   }
 
-  /** Every machine comes back, and a service must still be able to move: no fault has left anything stuck. */
+  /** Turns every machine on again and moves one service, to check that no fault has left anything stuck. */
   #lastMove(): Promise<readonly RegionViolation[]> {
     const { world } = this;
     const service = world.dice.pick(this.#services);

@@ -131,7 +131,7 @@ export const REVOKED_UNHEARD: RegionScenario = plain({
   calmFromMs: 55_000,
 });
 
-/** Each seed draws from a few kinds only, so that those meet each other often. */
+/** Draws a seed's scenario. Each seed uses only a few kinds of faults and commands, so that they often coincide. */
 export function scenarioOf(seed: number): RegionScenario {
   const roll = dice(seed * 7_919 + 13);
   const members = roll.pick([2, 2, 2, 3, 3, 3, 4, 5]);

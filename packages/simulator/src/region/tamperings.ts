@@ -10,7 +10,9 @@ export const withCopies =
   (changes: (copies: Copies, life: DaemonLife) => Partial<Copies>): Tampering =>
   (ports, life) => ({ ...ports, copies: { ...ports.copies, ...changes(ports.copies, life) } });
 
-/** The bucket seems to hold a proof for the present run of each machine that is cut off from it and `isSuspect`. */
+/**
+ * Makes the bucket show a false end proof for each machine that cannot reach the bucket and that `isSuspect` selects.
+ */
 export const inventsProofs =
   (isSuspect: (machine: SimulatedMachine) => boolean): Tampering =>
   (ports, { machine: { world } }) => {
@@ -75,7 +77,7 @@ export const forgetsItsRelease: Tampering = (ports, { machine }) => {
   return { ...ports, store: { ...ports.store, commit } };
 };
 
-/** The authority seems to be at rest while it migrates. */
+/** Hides a running migration from the region, so that the service seems idle. */
 export const overlooksMigrations: Tampering = (ports) => {
   const read: typeof ports.services.read = async (service) => {
     const local = await ports.services.read(service);

@@ -102,5 +102,5 @@ export const ADMISSIBLE: readonly Behaviour[] = [
 /** Builds that a rehearsal on a copy detects as unable to start. */
 export const UNSTARTABLE: readonly Behaviour[] = ['exits-at-start', 'never-warms', 'fails-its-rehearsal'];
 
-/** Longer than every deadline of a handover. */
+/** How long an `unkillable` program survives signals. This is longer than every deadline of a handover. */
 export const UNKILLABLE_MS = 20_000;

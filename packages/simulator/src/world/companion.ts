@@ -47,7 +47,7 @@ export function stopWorker(world: World, activation: string, names: readonly str
   return ok('stopped');
 }
 
-/** `null`: it runs until it is stopped. */
+/** How many milliseconds the worker runs before it exits by itself. `null` if it runs until it is stopped. */
 function lifeOf({ behaviour, relaunched }: Process, run: number): number | null {
   if (behaviour === 'worker-exits-at-start') return 5;
   return behaviour === 'worker-exits-twice' && run <= 2 && !relaunched ? 300 : null;

@@ -11,7 +11,7 @@ export const revisionOf = (ref: string): number => Number(/\/(\d+)/.exec(ref)?.[
 
 export const keeps = (old: string, next: string): boolean => old.split('').every((one) => next.includes(one));
 
-/** The document's name is its content. */
+/** The contracts of a ref. The simulator has no contract files, so `path` itself lists the operations. */
 export function contractsAt(ref: string): Pick<Plan, 'contracts'> {
   const path = operationsAt(revisionOf(ref));
   return path === null ? {} : { contracts: [{ id: 'api', kind: 'letters', artifact: 'app', path }] };

@@ -29,14 +29,17 @@ interface World {
   readonly time: { after(delayMs: number, act: () => void): unknown };
 }
 
-/** One database in a PostgreSQL server. As there, a session outlives both its process and the lock of its role. */
+/**
+ * One database in a simulated PostgreSQL server. As in PostgreSQL, a session may outlive its process, and locking a
+ * role does not end its session.
+ */
 export class SimulatedDatabase {
   readonly #world: World;
   readonly #target: string;
   readonly #roles = new Map<string, { readonly role: DatabaseRole; isOpen: boolean; hasSession: boolean }>();
   /** The newest revision whose migration the database has. */
   revision = 0;
-  /** That revision in each backup. */
+  /** The database's revision in each backup, by file. */
   readonly backups = new Map<string, number>();
 
   constructor(world: World, target: string) {
@@ -103,7 +106,9 @@ export class SimulatedDatabase {
     return true;
   }
 
-  /** The same without a login. The revision of shared files is kept here too. */
+  /**
+   * Raises the revision like `migrate`, but needs no login. Targets with shared files also keep their revision here.
+   */
   alter(role: DatabaseRole, revision: number): void {
     if (revision <= this.revision) return;
     this.revision = revision;

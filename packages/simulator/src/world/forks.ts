@@ -18,7 +18,7 @@ export function fork(world: World, process: Process): void {
 export function startChild(world: World, process: Process): void {
   process.child = true;
   world.ledger.note({ kind: 'forked', activation: process.id });
-  // A fork inherits the login of its program. A companion gets the holder's.
+  // A forked child inherits its program's login. A companion logs in with the `holder` role.
   const epoch = world.named(process.activation.target)?.epoch ?? 0;
   const of = process.id;
   childWrites(world, process, process.worker === null ? { kind: 'service', of } : { kind: 'holder', of, epoch });

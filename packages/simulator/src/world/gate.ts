@@ -90,8 +90,8 @@ function pass(world: World, process: Process): void {
 }
 
 /**
- * A process that never had a grant cannot write the state: it either checks the lease row or waits for its state to be
- * opened. P1 covers a process that the server fences.
+ * The target's other processes that could write. A process without a grant cannot: it checks the lease row, or waits
+ * for its state to be opened. A process that the database server fences is left to the P1 checker.
  */
 const writersBeside = (world: World, process: Process): readonly string[] =>
   besides(world, process).filter((id) => {

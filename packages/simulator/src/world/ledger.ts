@@ -101,7 +101,9 @@ export type Deed =
   | { readonly kind: 'judged'; readonly activation: string }
   /** The region's view of this machine's home status changed. */
   | { readonly kind: 'standing'; readonly target: string; readonly standing: HomeStanding }
-  /** The region has the package of this incarnation's commit. */
+  /**
+   * The region pinned a copy (`pinned`), installed data here (`delivered`), or got a commit's package (`announced`).
+   */
   | { readonly kind: 'pinned'; readonly target: string }
   | { readonly kind: 'delivered'; readonly target: string; readonly schema: string }
   | { readonly kind: 'announced'; readonly target: string; readonly revision: string }

@@ -107,7 +107,7 @@ const endsOnGrant = (world: World, process: Process): boolean =>
   process.behaviour === 'exits-after-grant' ||
   (process.behaviour === 'exits-once-after-grant' && firstOfItsKind(world, process));
 
-/** The same for a program behind a gate, which starts only after the grant. */
+/** Whether a gated program exits at once. It starts only after its grant, so `exits-at-start` counts here too. */
 export const exitsNow = (world: World, process: Process): boolean =>
   process.behaviour === 'exits-at-start' || endsOnGrant(world, process);
 

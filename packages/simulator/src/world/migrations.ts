@@ -9,7 +9,7 @@ export const MENDED = 3;
 export interface SimulatedMigration {
   /** `run` fails half way, and `at-once` before it has committed anything. */
   readonly fails?: 'rehearsal' | 'backup' | 'run' | 'at-once' | 'hanging';
-  /** The call that first sees an obstacle to the undo. */
+  /** The step at which the driver first reports that the migration could not be undone. */
   readonly undoBlocked?: 'rehearsal' | 'backup';
   readonly irreversible?: true;
   /** The service migrates by itself, once it has its grant. */
@@ -17,7 +17,9 @@ export interface SimulatedMigration {
   readonly freshRoot?: true;
   /** Builds with the old schema have a migration program that runs for every release, even on an empty state. */
   readonly everyRelease?: true;
-  /** That program is a release command which may be skipped. It changes the copy only in these revisions. */
+  /**
+   * Makes the `everyRelease` program a release command that may be skipped. It changes data only in these revisions.
+   */
   readonly changesIn?: readonly number[];
   /** The migration also accepts the state that a failed run left behind. */
   readonly mends?: true;

@@ -30,11 +30,11 @@ export class Process {
   readonly stateful: boolean;
   readonly stateSchema: string | null;
   readonly capabilities: Presence['capabilities'];
-  /** Its store in PostgreSQL. */
+  /** The program's PostgreSQL database, if it has one. */
   database: SimulatedDatabase | null = null;
-  /** It writes to its files from its start, and nothing but its end stops that. */
+  /** With `shared_writers`, the program writes to its files from its start, and only its exit stops the writes. */
   sharesFiles = false;
-  /** It has no release command, and migrates that database when it starts. */
+  /** The program has no release command, and migrates its database when it starts. */
   migratesItself = false;
   /** When Idunn first tried to stop it. */
   signalledAtMs: number | null = null;

@@ -1,3 +1,4 @@
+// The shapes of simulated targets, and the plans and sealed releases that their refs compile to.
 import type { Companion, Plan, PlannedJob, RolloutPolicy, SealedRelease } from '@idunn/config';
 import { type Digest, digestBytes, digestJson } from '@idunn/kernel';
 import type { IncarnationKey } from '@idunn/readiness';
@@ -44,7 +45,7 @@ export interface TargetShape {
   /** How many replicas its binding asks for. */
   readonly replicas?: number;
   readonly migration?: SimulatedMigration;
-  /** Needs `attended`, and counts as one of `stores`. */
+  /** Puts a store in PostgreSQL. It requires `attended`, and counts as one of `stores`. */
   readonly postgres?: SimulatedPostgres;
   /** Needs `attended`. */
   readonly shared?: SimulatedSharing;

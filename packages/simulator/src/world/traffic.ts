@@ -82,7 +82,7 @@ export class SharedTraffic {
   readonly #world: World;
   readonly #shares = new Map<string, Share>();
   #runs = 0;
-  /** By ref. */
+  /** How each build answers requests, by ref. */
   readonly answering = new Map<string, Answering>();
   /** The interval between requests. If `null`, only `send` makes requests. */
   everyMs: number | null = 5;

@@ -22,7 +22,7 @@ export interface StateRoot {
   id?: string;
   /** A store that had content is gone. */
   lacks?: boolean;
-  /** The marker says that a program runs under the claim of this epoch. */
+  /** The epoch of the owner claim under which the state's marker says that a program is running. */
   inUseAt?: number | undefined;
   /** The daemon that keeps the stores open, from a change of the lease until it closes them or dies. */
   openIn?: { readonly alive: boolean };
@@ -37,7 +37,7 @@ export interface Route {
   /** The stage that it was published from. */
   served: string | null;
   generation: number;
-  /** By the monotonic clock. */
+  /** When the hold on requests ends, by the monotonic clock. */
   holdUntilMs: number;
   /** The start of the hold that `report` covers. */
   heldSinceMs?: number;
@@ -59,7 +59,7 @@ export interface Projection {
   ready: { receipt: string; activation: string; epoch: number | null; sequence: number; observedAtMs: number } | null;
 }
 
-/** How often a driver polls what it watches, without a notification. */
+/** How often a driver polls a watched process, in case no notification of its exit arrives. */
 const SWEEP_MS = 5_000;
 
 /** What can be unreadable for a while: a target's processes, its lease row and claim, its route, or its policy. */
@@ -226,8 +226,8 @@ export class World {
   }
 
   /**
-   * A forked child also holds the pipe that signals the exit. Then only the parent engine notices at once, and others
-   * need a sweep.
+   * The delay until the engine learns of a process's exit. A forked child keeps open the pipe that signals the exit. In
+   * that case only the engine that spawned the process notices at once, and a later engine notices at its next poll.
    */
   toldOfAfterMs(process: Process): number {
     return process.child && process.parent !== this.listeners ? this.dice.between(1, SWEEP_MS) : 1;

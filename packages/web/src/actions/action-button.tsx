@@ -31,7 +31,7 @@ interface ActionButtonProps {
   readonly small?: boolean;
 }
 
-/** Opens the action's dialog, and changes nothing itself. Only a session with the role sees it. */
+/** A button that only opens the action's dialog. It is hidden if the user's role does not allow the action. */
 export function ActionButton({ action, children, primary = false, small = false }: ActionButtonProps) {
   if (!mayOperate(useSession(), scopeOf(action))) return null;
   const classes = `${primary ? 'primary' : ''} ${small ? 'small' : ''}`;

@@ -2,17 +2,20 @@ import type { TargetStatus } from '@idunn/client';
 import { short } from '@idunn/client/words';
 
 export type Action =
-  /** Without `ref` it deploys the newest commit. `isStart`: `ref` starts a service that was taken down. */
+  /** Deploys `ref`, or the newest commit if `ref` is absent. `isStart` marks the start of a service that is down. */
   | { readonly kind: 'up'; readonly target: string; readonly ref?: string | undefined; readonly isStart?: true }
   | { readonly kind: 'restart' | 'scale' | 'down' | 'maintenance' | 'end-maintenance'; readonly target: string }
-  /** `to` is a release; without it, the previous one. */
+  /** `to` names the release to roll back to. The default is the previous release. */
   | { readonly kind: 'rollback'; readonly target: string; readonly to?: string }
   | { readonly kind: 'cancel' | 'expire'; readonly target: string; readonly transaction: string }
   | { readonly kind: 'pause' | 'resume' | 'advance' | 'abort'; readonly target: string }
   | { readonly kind: 'revoke' | 'retire' | 'admit'; readonly build: string; readonly target?: undefined }
   | { readonly kind: 'cancel-batch'; readonly batch: string; readonly target?: undefined }
   | { readonly kind: 'drain' | 'end-drain'; readonly machine: string; readonly target?: undefined }
-  /** `machines` are the destinations on offer. A steward may not move a service, so it has no `target`. */
+  /**
+   * `machines` are the possible destinations. The action has no `target`, because a `target` would offer it to the
+   * service's stewards, who may not move a service.
+   */
   | {
       readonly kind: 'move';
       readonly service: string;
@@ -56,11 +59,17 @@ export function labelOf(action: Action): string {
   return LABELS[action.kind];
 }
 
-/** Starts the last commit, or that of restored data. `null` unless the service was taken down after it had served. */
+/**
+ * The action that starts a stopped service again: on the commit that its restored data belongs to, or else on its last
+ * commit. Returns `null` unless the service was taken down after it had served.
+ */
 export const startOf = ({ target, down, data }: TargetStatus): Action | null =>
   down?.revision && !down.left ? { kind: 'up', target, ref: data?.startWith ?? down.revision, isStart: true } : null;
 
-/** The service whose developers may take the action. A freeze may be the operator's, and so is a rollout's policy. */
+/**
+ * The service whose developers may take the action, or `undefined` if only an operator may. Developers may not clear a
+ * freeze or hold, which an operator may have set. Nor may they advance a rollout past the operator's policy.
+ */
 export const scopeOf = (action: Action): string | undefined =>
   action.kind === 'advance' || ('verb' in action && action.verb === 'clear') ? undefined : (action.target ?? undefined);
 

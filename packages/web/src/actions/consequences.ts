@@ -1,3 +1,4 @@
+// Sentences that tell the user what a plan will do to requests and data.
 import type { AnyPlanAnswer, PlanAnswer } from '@idunn/client';
 import { backupText } from '@idunn/client/database-words';
 import { namespaceOf } from '@idunn/client/words';

@@ -25,7 +25,10 @@ interface DialogProps extends FormProps {
   readonly children: ReactNode;
 }
 
-/** What every action shares: the role, the reason, the command, one operation id, and the answer. */
+/**
+ * The dialog that every action uses. It checks the user's role, asks for a reason, shows the equivalent command, and
+ * sends the order under one operation id.
+ */
 export function Dialog({ action, order, isRisky = false, onClose, children }: DialogProps) {
   const dialog = useRef<HTMLDialogElement>(null);
   const [, navigate] = useLocation();
@@ -42,7 +45,7 @@ export function Dialog({ action, order, isRisky = false, onClose, children }: Di
   useEffect(forgetSeenOutcomes, []);
 
   const target = action.target ?? undefined;
-  // A batch touches other services.
+  // A batch also deploys other services, so a role for this service alone is not enough.
   const may = mayOperate(session, order?.path.startsWith('/v1/batches') ? undefined : scopeOf(action));
   const request = uncertain ?? (order && completed(order, operationId, reason));
   const needsReason = 'verb' in action ? action.verb === 'engage' : ['revoke', 'admit'].includes(action.kind);

@@ -1,3 +1,4 @@
+// Chooses the dialog for each action, and defines the simpler dialogs.
 import { nameOfActor } from '@idunn/client/timeline';
 import { HOLD_IN_CLUSTER } from '@idunn/client/words';
 import { useState } from 'react';

@@ -1,3 +1,4 @@
+// The dialog that revokes a build, retires it, or allows it again.
 import type { LifeAnswer } from '@idunn/client';
 import { short } from '@idunn/client/words';
 import { useState } from 'react';

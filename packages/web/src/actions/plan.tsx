@@ -78,7 +78,7 @@ function stagesOf({ shareOf, stages, pass }: NonNullable<PlannedPolicy['rollout'
   return `${shares}. ${pass === null || shareOf === 'connections' ? 'An operator' : 'Evidence'} moves it on.`;
 }
 
-/** A plan does not predict the write gap, so this shows that of the last handover without a migration. */
+/** Shows the write gap of the last handover without a migration, because a plan does not predict the gap. */
 function LastGap({ target }: { readonly target: string }) {
   const history = useAnswer<History>(`/v1/history?subject=${target}&limit=200`);
   if (history === null) return null;

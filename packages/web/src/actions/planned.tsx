@@ -1,3 +1,4 @@
+// The dialogs for deploying and rolling back. Both show the daemon's plan before the user confirms.
 import type { Answer, AnyPlanAnswer, BatchPlan, Releases } from '@idunn/client';
 import { isInStages } from '@idunn/client/words';
 import { IMAGE_LAYERS_PATH } from '@idunn/schemas/traits';
@@ -17,7 +18,10 @@ import { KeepBack } from './keep-back.tsx';
 import { rollbackOrder, upOrder } from './orders.ts';
 import { Plan } from './plan.tsx';
 
-/** The plan for exactly this `body` and `turn`, never an earlier one. `null` while it loads. */
+/**
+ * Fetches the plan for `body`, and again whenever `turn` changes. A `body` of `false` fetches nothing. Returns `null`
+ * while the plan loads, so that an earlier plan is never shown.
+ */
 function usePlan<T>(path: string, body: object | false, turn = 0): Answer<T> | null {
   const key = JSON.stringify([body, turn]);
   const [last, setLast] = useState<{ key: string; answer: Answer<T> } | null>(null);
@@ -142,7 +146,7 @@ export function Rollback({ action, onClose }: FormProps<ActionOf<'rollback'>>) {
   const may = mayOperate(useSession(), target);
   const status = useTarget(target);
   const running = status?.transaction?.kind;
-  // As on the command line: while a deployment runs, "previous" could mean either of two releases.
+  // While a deployment runs, "previous" could mean two releases. So the user must choose, as on the command line.
   const [mustChoose] = useState(running === 'deploy' || running === 'rollback');
   const listed = useAnswer<Releases>(`/v1/targets/${target}/releases`);
   const releases = listed?.ok ? listed.value.releases : [];
@@ -208,6 +212,6 @@ export function Rollback({ action, onClose }: FormProps<ActionOf<'rollback'>>) {
   );
 }
 
-/** A prebuilt image's archive comes with its layers. */
+/** The `--artifact` options for a prebuilt service. An image's layers need none, because its archive includes them. */
 const artifactOptions = ({ artifacts }: AnyPlanAnswer): string =>
   artifacts.flatMap(({ id, path }) => (path === IMAGE_LAYERS_PATH ? [] : `--artifact ${id}=FILE`)).join(' ');

@@ -1,3 +1,4 @@
+// The dialog that pauses, resumes, advances or aborts a rollout.
 import type { SteerVerb } from '@idunn/client';
 import { stageText } from '@idunn/client/words';
 import { useState } from 'react';

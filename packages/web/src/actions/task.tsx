@@ -13,7 +13,10 @@ const SEND_ATTEMPTS = 25;
 
 export type ReportProgress = (text: string) => void;
 
-/** A task outlives its view, but not the page. So the browser asks before closing, unless the task is durable. */
+/**
+ * Starts a task that continues when the user leaves the view. Closing the page would end it, so the browser asks first.
+ * `isDurable` skips that question, for work that the daemon finishes by itself.
+ */
 export function startTask(
   key: string,
   work: (report: ReportProgress) => Promise<TaskState>,
@@ -40,7 +43,7 @@ export function TaskNotice({ task }: { readonly task: TaskState | undefined }) {
 
 const pause = (): Promise<void> => new Promise((resolve) => void after(LOOK_AGAIN_MS, resolve));
 
-/** `isOpen`: the command may yet take effect, or has done so in part. */
+/** A command's result. On a failure, `isOpen` means that the command may still take effect, or has done so in part. */
 type CommandEnd = Answer<TransactionAnswer> & { readonly isOpen?: boolean };
 
 /** Sends a command, and waits for its end. */

@@ -4,7 +4,7 @@ import { ALL_ADDRESSES, linkTo } from '../views/fleet/cells.ts';
 
 /** A service's URL, as a link if this browser can open it. */
 export function Address({ status: { target, url, machine } }: { readonly status: TargetStatus }) {
-  // Through the relay of `idunn open`, the page's own host is the laptop, so only the daemon knows the server's.
+  // Ask the daemon for the server's address. Behind the relay of `idunn open`, the page's own host is the laptop.
   const isOpen = ALL_ADDRESSES.test(url ?? '');
   const list = useAnswer<DomainList>(isOpen ? `/v1/targets/${target}/domains` : null);
   if (isOpen && list === null) return null;

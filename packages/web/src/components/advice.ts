@@ -21,7 +21,10 @@ const ADVICE: readonly (readonly [codes: RegExp, advice: string])[] = [
   [/^deployment-failed$/, 'Open the deployment under Timeline to see why, and deploy a fix.'],
   [/^job-failed$/, 'Read the job’s output under Logs, fix the cause, and run it again.'],
 ];
-/** Any other remedy is about a particular cause, such as a full disk, and must stay in sight. */
+/**
+ * Matches the general remedies, which the page may replace with its own advice. Any other remedy names a specific
+ * cause, such as a full disk, and must stay visible.
+ */
 const GENERAL = /^(?:Read|Fix|Find|Check|Raise|Idunn restarts|Run idunn (?:history|inspect)) /;
 
 /** The daemon words its remedies for a terminal. Returns the page's own words, if it has any. */

@@ -12,7 +12,7 @@ export function Copy({ text, label }: { readonly text: string; readonly label?: 
       await navigator.clipboard.writeText(text);
       setSaid('Copied');
     } catch {
-      // A page that came without TLS from another machine has no clipboard.
+      // Browsers deny clipboard access to a remote page without TLS, so let the user copy by hand.
       window.prompt('Copy this:', text);
     }
   };

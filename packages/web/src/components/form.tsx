@@ -76,7 +76,7 @@ export function Command({ text, label = 'the command' }: { readonly text: string
   );
 }
 
-/** The command that does the same as a dialog. A phone has no room and no use for it. */
+/** Shows the command that does the same as a dialog. It is hidden on phones, which have no room or use for it. */
 export const SameCommand = ({ words }: { readonly words: readonly string[] }) => (
   <div className="wide-only">
     <Command text={commandLine(words)} />
@@ -88,7 +88,7 @@ interface FormDialogProps<T> {
   readonly submitLabel: string;
   /** The arguments of the `idunn` command that does the same. */
   readonly command?: readonly string[] | undefined;
-  /** For what destroys data: the name that the person must type. */
+  /** The name that the user must type to confirm an action that destroys data. */
   readonly confirmName?: string | undefined;
   readonly danger?: boolean;
   readonly disabled?: boolean;
@@ -102,7 +102,7 @@ interface FormDialogProps<T> {
   readonly children?: ReactNode;
 }
 
-/** After these the daemon may or may not have recorded the request. */
+/** After a refusal with one of these codes, the daemon may or may not have recorded the request. */
 export const UNCERTAIN = new Set(['daemon-unreachable', 'daemon-failed', 'intake-uncertain', 'member-answer-lost']);
 
 /** A modal form that is open while it is rendered. It closes once the daemon has accepted its request. */

@@ -45,7 +45,7 @@ interface HealthProps {
   readonly hasNoCheck?: true | undefined;
 }
 
-/** Shape, colour and word. While the page is stale it says "was healthy", in grey. */
+/** Shows a health state as an icon, a colour and a word. A stale page shows it in grey, as in "was healthy". */
 export function Health({ health, word, hasNoCheck }: HealthProps) {
   const isStale = useIsStale();
   return (
@@ -57,14 +57,14 @@ export function Health({ health, word, hasNoCheck }: HealthProps) {
   );
 }
 
-/** By the kind of a running operation that deploys nothing. */
+/** The word that replaces "deploying" for each kind of transaction that deploys nothing. */
 const AT_WORK: Readonly<Record<string, string>> = {
   restore: 'restoring',
   down: 'stopping',
   remove: 'deleting',
 };
 
-/** In maintenance visitors get status 503, however well the app is. */
+/** Shows a service's health. A healthy app in maintenance appears degraded, because its visitors get status 503. */
 export function ServiceHealth({ status }: { readonly status: TargetStatus }) {
   const { health, maintenance, hasNoCheck, transaction } = status;
   const word = health === 'deploying' && transaction && AT_WORK[transaction.kind];

@@ -22,7 +22,10 @@ export function Prose({ text }: { readonly text: string }) {
 
 type AdviceProps = Pick<RefusalAnswer, 'code' | 'remedy'> & { readonly target?: string; readonly children?: ReactNode };
 
-/** What to do in the page. Commands, settings and `children` lie behind “Details”. */
+/**
+ * Tells the user what to do about a refusal. If the page has its own advice, the daemon's remedy moves under “Details”,
+ * where `children` also appear.
+ */
 export function Advice({ code, remedy, target, children }: AdviceProps) {
   const [, shown] = useRoute('/services/:target');
   const advice = adviceFor(code, remedy);

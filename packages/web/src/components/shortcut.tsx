@@ -3,7 +3,10 @@ import { useTargetNames } from '../live/index.ts';
 import { mayOperate, useSession } from '../session.ts';
 import type { Shortcut } from './shortcuts.ts';
 
-/** A link to the tab. Off-site backups belong to the whole server, so for those any app's settings will do. */
+/**
+ * Links to the tab that has a form for a command. If no service is named or shown, it uses the first service. That
+ * suits off-site backups, which belong to the whole server.
+ */
 export function PageShortcut({ title, target }: Shortcut) {
   const [, shown] = useRoute('/services/:target');
   const [search] = useSearchParams();

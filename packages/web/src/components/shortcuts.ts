@@ -13,7 +13,7 @@ export interface Shortcut {
   readonly target: string | undefined;
 }
 
-/** Where the page does what a message asks for on the command line. */
+/** Finds the tab in which the user can do what a message tells them to do on the command line. */
 export function shortcutFor(text: string): Shortcut | undefined {
   const isOfSettings = hasMark(text, 'underSettings') || hasMark(text, 'addPreviews');
   const title = isOfSettings ? 'Settings' : FORMS.find(([, pattern]) => pattern.test(text))?.[0];

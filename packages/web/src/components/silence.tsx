@@ -2,7 +2,7 @@ import type { TargetMachine } from '@idunn/client';
 import { silenceNote } from '@idunn/client/words';
 import { useNow } from '../clock.ts';
 
-/** That a service's machine is silent, in the words of `idunn status`. */
+/** Says that a service's machine does not answer, in the same words as `idunn status`. */
 export function Silence(props: {
   readonly name: string;
   readonly cluster: TargetMachine['cluster'];

@@ -3,9 +3,9 @@ import { useLive } from '../live/index.ts';
 
 export const WHOLE_FLEET = '_fleet';
 
-/** What an incident or an entry is about; a link if this machine has such a service. */
+/** Shows the subject of an incident or a history entry. It is a link if the subject is a service on this machine. */
 export function Subject({ name }: { readonly name: string }) {
-  // A further replica has the record TARGET~N.
+  // Every replica after the first is recorded as TARGET~N, so strip that suffix to get the service.
   const target = name.replace(/~\d+$/, '');
   const isHere = useLive((live) => live.target(target) !== null);
   if (isHere) return <Link href={`/services/${target}`}>{name}</Link>;

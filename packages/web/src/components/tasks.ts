@@ -1,7 +1,7 @@
 import type { RefusalAnswer } from '@idunn/client';
 import { useSyncExternalStore } from 'react';
 
-/** Where a job of several requests stands. Its tone is `info` while it runs. */
+/** The progress or outcome of a task that takes several requests. `tone` is `info` while the task runs. */
 export interface TaskState {
   readonly tone: 'info' | 'good' | 'warn' | 'bad';
   readonly text: string;
@@ -22,7 +22,10 @@ export function showTask(key: string, task: TaskState): void {
 
 export const markSeen = (task: TaskState | undefined): void => void (task && seen.add(task));
 
-/** An outcome's advice, such as how to undo a restore, turns wrong with the next change. So it is shown only once. */
+/**
+ * Drops the outcomes of finished tasks that the user has seen. Their advice, such as how to undo a restore, becomes
+ * wrong with the next change.
+ */
 export function forgetSeenOutcomes(): void {
   for (const [key, task] of tasks) if (task.tone !== 'info' && seen.has(task)) tasks.delete(key);
   for (const reader of readers) reader();

@@ -3,9 +3,12 @@ import { stream } from '../api.ts';
 import { after, browserNow, setDaemonTime } from '../clock.ts';
 import type { LiveStore } from './store.ts';
 
-/** The daemon sends a message every 2 s. */
+/** The daemon sends a message every 2 s, so a stream that is silent for this long counts as lost. */
 const SILENCE_LIMIT_MS = 6_000;
-/** The leading tab reports a silent daemon or a failed attempt within this time. */
+/**
+ * Another tab takes over if the leading tab is silent for this long. A working leader reports even a silent daemon or a
+ * failed connection sooner.
+ */
 const LEADER_SILENCE_LIMIT_MS = 10_000;
 const LEADER_GONE: RefusalAnswer = {
   code: 'daemon-unreachable',
@@ -80,7 +83,7 @@ export function followInto(store: LiveStore, signal: AbortSignal): void {
   };
   addEventListener('pagehide', leave, { signal });
   addEventListener('pageshow', ({ persisted }) => persisted && lead(), { signal });
-  // A browser may freeze a hidden tab. Its title stays visible, and it would keep its connection occupied.
+  // A browser may freeze a hidden tab. Leave first, or the tab would keep its connection and show an outdated title.
   document.addEventListener('freeze', leave, { signal });
   document.addEventListener('resume', lead, { signal });
   signal.addEventListener('abort', () => {

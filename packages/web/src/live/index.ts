@@ -7,7 +7,7 @@ const store = new LiveStore();
 
 export const followFleet = (signal: AbortSignal): void => followInto(store, signal);
 
-/** The app whose roles cover this part, if any. */
+/** The app that this part belongs to, whose roles also apply to the part. A shared part has no such app. */
 export function coveringApp(target: string): string | undefined {
   const status = store.target(target);
   return status?.isShared ? undefined : status?.partOf;

@@ -45,7 +45,7 @@ export class LiveStore {
       for (const target of targets)
         this.#byName.set(target.target, { ...target, health: isAtWork(target) ? 'deploying' : shownHealth(target) });
     }
-    // Previews are listed under their service.
+    // Leave previews out of the names, because they are listed under their service.
     if (hasOtherNames) this.names = [...this.#byName.keys()].filter((name) => !this.target(name)?.previewOf).sort();
     if (hasOtherNames || messages.some(({ targets }) => targets.length > 0)) {
       this.targets = this.names.flatMap((name) => this.#byName.get(name) ?? []);

@@ -1,8 +1,9 @@
 import type { RefusalAnswer } from '@idunn/client';
 
 /**
- * The half of the credential that is not a cookie. A cookie is also sent to other ports of this host. Local storage is
- * private to this origin, and shared by all its tabs.
+ * Where local storage keeps the session key, which the daemon requires in addition to the cookie. A cookie alone is not
+ * enough, because browsers also send it to other ports of this host. Local storage is private to this origin, and
+ * shared by all its tabs.
  */
 const STORED_AS = 'idunn.session-key';
 /** If the browser denies access to storage, the login lasts only as long as the tab. */

@@ -10,7 +10,10 @@ const RETRY_MS = 2_000;
 const LoginScreen = lazy(() => import('./login-screen.tsx'));
 
 const dropFragment = (): void => history.replaceState(history.state, '', location.pathname + location.search);
-/** It stays in the address until it is used, so that a chat app's browser can hand it to one with passkeys. */
+/**
+ * Reads the invitation from the URL. It stays there until it is used, so that a chat app's built-in browser can pass
+ * the URL to a browser that supports passkeys.
+ */
 const invitationInAddress = (): string | null => /^#(invite-\w*)/.exec(location.hash)?.[1] ?? null;
 
 /** Takes the secret out of the address, so that no bookmark or copied address has it. */
@@ -41,7 +44,7 @@ export function LoginGate({ children }: { readonly children: ReactNode }) {
       withdraw?.();
       const answer = await enter(secret);
       const isFinal = answer.ok || isLoggedOut(answer.refusal);
-      // Keep a page that is already shown. It marks itself as stale.
+      // After a temporary failure, keep showing a page that was logged in. The page marks itself as stale.
       setState((before) => (!isFinal && before?.answer.ok ? before : { answer, key: sessionKey() }));
       if (!isFinal && !signal.aborted) withdraw = after(RETRY_MS, () => check(secret));
     };
@@ -65,7 +68,7 @@ export function LoginGate({ children }: { readonly children: ReactNode }) {
   if (state === null) return null;
   const { answer, key } = state;
   if (answer.ok && invitation === null) {
-    // A new session restarts every stream.
+    // A new session changes `key`, which remounts the children and so restarts every stream.
     return (
       <SessionContext key={key} value={answer.value}>
         {children}

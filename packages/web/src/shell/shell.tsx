@@ -21,7 +21,7 @@ export function Shell({ account }: { readonly account?: ReactNode }) {
   const main = useRef<HTMLElement>(null);
   const shown = useRef(path);
   const [query] = useSearchParams();
-  // Before the new view's effects, which mark what it shows as seen.
+  // A layout effect runs before the new view's effects, which would mark outcomes as seen before the user saw them.
   useLayoutEffect(forgetSeenOutcomes, [path, query.get('tab')]);
   useEffect(() => {
     const following = new AbortController();

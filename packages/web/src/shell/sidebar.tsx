@@ -9,7 +9,7 @@ import { SECTIONS } from './views.ts';
 
 const CONNECTIONS = { connecting: 'Connecting', live: 'Connected', stale: 'Offline' };
 
-/** On a phone it is a bar with a menu. */
+/** The page's navigation. On a phone it becomes a bar with a menu. */
 export function Sidebar({ account }: { readonly account: ReactNode }) {
   const [path] = useLocation();
   const [isOpen, setOpen] = useState(false);

@@ -7,7 +7,7 @@ import type { JsonObject } from '../wire/json.ts';
 import type { OutgoingType } from './message.ts';
 import { ChannelSession, type Commands, type SessionIdentity } from './session.ts';
 
-/** Connections that may be open at once, proven or not. */
+/** The most connections that may be open at once, authenticated or not. */
 const CONNECTION_LIMIT = 8;
 /** How long the peer may take to authenticate. */
 const PROOF_LIMIT_MS = 5_000;
@@ -55,7 +55,7 @@ export class ChannelServer {
     await promise;
   }
 
-  /** Whether a proven connection is open. */
+  /** Whether an authenticated connection is open. */
   get open(): boolean {
     return this.#current !== null;
   }

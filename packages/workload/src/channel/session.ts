@@ -14,7 +14,7 @@ export interface Commands {
   readonly withdraw: (relinquishId: string) => boolean;
   /** Called after `granted` was sent. */
   readonly grant: (grant: GrantedLease) => void;
-  /** A fresh connection was proven. */
+  /** Called when a new connection has been authenticated. */
   readonly welcomed: () => void;
 }
 
@@ -74,7 +74,7 @@ export class ChannelSession {
     this.#answer(received.message, received.requestId);
   }
 
-  /** Sends a message, or drops it if the connection is not authenticated yet. */
+  /** Signs a message with the next sequence number, and sends it. It does not check that the peer is authenticated. */
   send(type: OutgoingType, fields: JsonObject, requestId: string): void {
     const header = { requestId, sequence: ++this.#said };
     this.#transmit(signMessage(type, fields, header, this.#identity.launch, this.#identity.key));

@@ -2,9 +2,11 @@ import { once } from 'node:events';
 import { duplexPair } from 'node:stream';
 import { setImmediate } from 'node:timers/promises';
 
-/** An unknown expectation keeps these requests from tracers, which listen for the event `request`. */
+/** The unknown `Expect` header makes Node emit `checkExpectation`, so tracers that listen for `request` see nothing. */
 const REQUEST = 'POST / HTTP/1.1\r\nHost: idunn\r\nExpect: warm-up\r\nContent-Length: 2\r\n\r\n{}';
-/** V8 compiles a function at its first call, and gives it inline caches after about this many. */
+/**
+ * The number of warm-up requests. V8 compiles a function at its first call, and adds inline caches after about 8 calls.
+ */
 const ROUNDS = 8;
 
 /**
@@ -12,7 +14,7 @@ const ROUNDS = 8;
  * for its first run. The program's own server sees nothing of this. Returns how many requests were answered.
  */
 export async function warmHttp(): Promise<number> {
-  // An import would load the module for programs without HTTP too.
+  // Load `node:http` only here. An import would also load it for programs that do not use HTTP.
   const server = process.getBuiltinModule('node:http').createServer();
   let answered = 0;
   server.on('checkExpectation', (request, response) => {
@@ -24,7 +26,7 @@ export async function warmHttp(): Promise<number> {
   const [near, far] = duplexPair();
   server.emit('connection', far);
   for (let round = 0; round < ROUNDS; round += 1) {
-    // The daemon's messages go first.
+    // Yield to the event loop, so that the warm-up does not delay the daemon's messages.
     await setImmediate();
     const answer = once(near, 'data');
     near.write(REQUEST);

@@ -10,9 +10,9 @@ export interface AttendedContract {
   readonly successes: number;
   /** Consecutive failed probes that make the program `degraded`. */
   readonly failures: number;
-  /** The port relay listens on the program's socket in its place. */
+  /** Set if the port relay listens on the program's socket, instead of the program itself. */
   readonly hasPortRelay?: true;
-  /** The program has state, and yet no launcher holds it back until its grant. */
+  /** Set if the program starts before its grant, although it has state. No launcher makes it wait. */
   readonly runsBeforeGrant?: true;
   /** The capabilities that the recipe declares, which the program cannot report itself. */
   readonly capabilities: readonly { readonly name: string; readonly schema: string }[];

@@ -41,7 +41,7 @@ export function readActivation(directory: string, publicId: string | undefined):
   };
 }
 
-/** Beyond the limit, the kernel refuses the address, or another program might truncate it. */
+/** Throws if a socket path is too long. The kernel would refuse it, or another program might truncate it. */
 export function refuseLongSocketPath(path: string): void {
   const bytes = Buffer.byteLength(path);
   if (ON_WINDOWS || bytes <= SOCKET_PATH_LIMIT_BYTES) return;

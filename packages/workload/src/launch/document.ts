@@ -8,7 +8,7 @@ export const LAUNCH_SCHEMA = 'idunn.launch/v1';
 export interface StoreLocation {
   readonly id: string;
   readonly kind: 'sqlite' | 'files' | 'postgres';
-  /** Absolute. */
+  /** The store's absolute path. */
   readonly path: string;
 }
 
@@ -19,7 +19,7 @@ export interface Endpoint {
   readonly path?: string;
 }
 
-/** A key of the other side. */
+/** The public key of the daemon or the observer. */
 export interface PeerKey {
   readonly keyId: string;
   /** Raw Ed25519, base64. */
@@ -49,7 +49,7 @@ export interface LaunchDocument {
   readonly presenceEveryMs: number;
   /** `null` if the program reports its own presence. */
   readonly attended: AttendedContract | null;
-  /** Names; each is a file `secrets/NAME`. */
+  /** The names of the secrets. Each value is in the file `secrets/NAME`. */
   readonly secrets: readonly string[];
 }
 

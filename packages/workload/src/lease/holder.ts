@@ -97,8 +97,8 @@ export class LeaseHolder implements Permit {
   }
 
   /**
-   * Accepts a grant. The row is checked before the program is notified. Returns whether the message was for this
-   * program.
+   * Handles a grant, and checks the lease row before it notifies the program. Returns `stale` if the grant is for
+   * another state or an outdated epoch. `taken` does not yet mean that the row has confirmed the grant.
    */
   grant(grant: GrantedLease): 'taken' | 'stale' {
     if (grant.stateId !== this.#stateId) return 'stale';
@@ -119,8 +119,8 @@ export class LeaseHolder implements Permit {
   }
 
   /**
-   * From this call on, new writes are refused before effect. Guarded writes are synchronous, so none is in flight here.
-   * Returns whether that epoch was held.
+   * Gives up the lease, so that new writes are refused before they change anything. Guarded writes are synchronous, so
+   * none is in flight here. Returns whether the program had the request's epoch.
    */
   relinquish(request: Relinquishment): boolean {
     if (this.#lease.kind === 'none') this.#stopTimer(); // A grant that is still being looked at is off as well.

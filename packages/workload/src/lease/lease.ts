@@ -15,7 +15,9 @@ export type Lease =
       readonly epoch: number;
       /** Request id of the newest `relinquish`. */
       readonly by: string;
-      /** Monotonic time. `null` means no term. */
+      /**
+       * When the program stops waiting for the handover and rereads the row, in monotonic time. `null` means no limit.
+       */
       readonly termEndsAtMs: number | null;
     };
 
@@ -25,7 +27,7 @@ export type GrantAnswer =
   | { readonly kind: 'take'; readonly next: Lease }
   /** The program already writes under this epoch. A restarted daemon repeats its grant. */
   | { readonly kind: 'repeat' }
-  /** The epoch of a lease that was relinquished: the row decides, as with a withdrawal. */
+  /** The grant repeats a relinquished epoch. As after a withdrawal, the program resumes if the row still names it. */
   | { readonly kind: 'resume' }
   | { readonly kind: 'stale'; readonly floor: number };
 

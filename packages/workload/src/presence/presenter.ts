@@ -33,7 +33,7 @@ export class Presenter {
     this.#sinks.push(sink);
   }
 
-  /** A report that is delayed by `afterMs` gives way to any newer one. */
+  /** Sends a report, at once or after `afterMs`. A newer report replaces one that is still delayed. */
   say(word: Word, afterMs = 0): void {
     this.#word = word;
     if (afterMs === 0) this.again();

@@ -3,7 +3,7 @@
  * receiver of a thousand presences then wakes once for many.
  */
 export const TOGETHER_MS = 5_000;
-/** Only periods of at least this length are aligned. A shorter one could be shortened by a tenth or more. */
+/** Only periods of at least this length are aligned. Alignment could cut a shorter period by a tenth or more. */
 const LONG_PERIOD_MS = 10 * TOGETHER_MS;
 
 /** True for a period that is long enough to be shifted to a common moment. */

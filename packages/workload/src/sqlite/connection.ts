@@ -29,7 +29,7 @@ export class StoreConnection {
   readonly #without: Without;
   readonly #statements = new Map<string, SqlStatement>();
 
-  /** Opens the file and refuses every way in which it might not be the database that the daemon means. */
+  /** Opens the file. Throws `IdunnError` if any check suggests that it is not the database that the daemon manages. */
   constructor(path: string, driver: SqliteDriver, without: Without = EVERY_RULE) {
     this.path = path;
     this.#without = without;
@@ -95,7 +95,8 @@ export class StoreConnection {
   }
 
   /**
-   * A file that replaced the open one has its own lease row, and no other process would see writes to the old one (I1).
+   * Throws if the path now names another file. The new file has its own lease row, and no other process would see
+   * writes to the old one (I1).
    */
   refuseReplacedFile(): void {
     if (!this.#without.has('same-file') && !sameFile(identityAt(this.path), this.#file)) {

@@ -101,7 +101,7 @@ export class ConnectionStore implements GuardedStore {
   }
 
   #beginImmediate(): void {
-    // SQLite would begin a read transaction instead.
+    // Refuse a read-only connection, on which SQLite would begin a read transaction instead of a write transaction.
     if (this.connection.onlyRead) throw new NotWriter(`The store ${this.id} may only be read by this process`);
     this.connection.raw.exec('PRAGMA query_only=0; BEGIN IMMEDIATE');
   }
@@ -155,7 +155,10 @@ export class ConnectionStore implements GuardedStore {
     if (!this.#without.has('synchronous-callback') && types.isAsyncFunction(body)) throw asynchronous(this.id);
   }
 
-  /** SQLite's locks belong to the process that took them; a forked child would share and break them (I1). */
+  /**
+   * Throws if a forked child uses the connection. SQLite's locks belong to the process that took them, and the child
+   * would break them (I1).
+   */
   #refuseCarried(): void {
     if (this.#without.has('not-carried-over-a-fork')) return;
     const processId = this.#processId();

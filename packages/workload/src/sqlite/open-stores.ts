@@ -30,7 +30,7 @@ export class StoreShelf {
     this.#without = without;
   }
 
-  /** The live list. */
+  /** The open stores. This is not a copy, so it also shows stores that are opened later. */
   get open(): readonly ConnectionStore[] {
     return this.#open;
   }
@@ -81,8 +81,8 @@ export class StoreShelf {
   }
 
   /**
-   * POSIX drops all of a process's locks on a file when either library closes it, so neither library's writes would be
-   * guarded (I1).
+   * Throws if another SQLite library has opened the store. POSIX drops all of a process's locks on a file when either
+   * library closes it, so neither library's writes would be guarded (I1).
    */
   #refuseSecondLibrary(id: string, driver: SqliteDriver): void {
     const other = this.#drivers.get(id) ?? driver.name;

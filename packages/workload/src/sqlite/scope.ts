@@ -71,7 +71,10 @@ export class Scope implements GuardedDatabase {
     return result;
   }
 
-  /** A conflict clause, a trigger's RAISE(ROLLBACK) or a full disk can end the transaction unexpectedly (I1). */
+  /**
+   * Throws if the last statement ended the transaction. A conflict clause, a trigger's RAISE(ROLLBACK) or a full disk
+   * can do that, and later statements would then run unguarded (I1).
+   */
   #refuseEnded(cause: unknown): void {
     if (this.#connection.raw.inTransaction() || this.#without.has('transaction-still-own')) return;
     this.#state = 'lost';

@@ -10,7 +10,7 @@ const READING = ['SELECT', 'VALUES', 'WITH', 'EXPLAIN', 'PRAGMA'];
 const CHANGING = ['INSERT', 'REPLACE', 'UPDATE', 'DELETE', 'CREATE', 'ALTER', 'DROP', 'REINDEX', 'ANALYZE'];
 const ALLOWED = { read: new Set(READING), write: new Set(READING.concat(CHANGING)) };
 
-/** Settings that cannot change what a connection is, or how it locks. */
+/** The pragmas that a program may run. None of them can change the connection's nature or its locking. */
 const PRAGMAS = new Set(
   ['application_id', 'data_version', 'foreign_key_check', 'foreign_key_list', 'freelist_count', 'function_list'].concat(
     ['index_info', 'index_list', 'index_xinfo', 'integrity_check', 'optimize', 'page_count', 'quick_check'],
@@ -21,7 +21,7 @@ const PRAGMAS = new Set(
 /** The authority's tables; the program neither reads nor writes them. */
 const RESERVED = new Set(['idunn_lease', 'idunn_nonce']);
 
-/** SQLite's tokens, as far as they can hide or show the end of a statement. */
+/** Matches one SQL token. It distinguishes only the kinds that matter for finding where a statement ends. */
 const TOKEN = new RegExp(
   [
     /(?<space>[ \t\n\v\f\r\uFEFF]+|--[^\n]*|\/\*[^]*?(?:\*\/|$))/,
@@ -61,7 +61,7 @@ function tokenize(sql: string): readonly Token[] | string {
   while (TOKEN.lastIndex < sql.length) {
     const { space, quoted, word, variable, other } = TOKEN.exec(sql)?.groups ?? {};
     if (space !== undefined) continue;
-    // SQLite reads `$name(…)` as one parameter, quotes and semicolons included: a place to hide a COMMIT.
+    // Refuse `$name(…)`. SQLite reads it as one parameter, including quotes and semicolons, so it could hide a COMMIT.
     if (variable !== undefined && sql[TOKEN.lastIndex] === '(') return `a parameter of the form ${variable}(…)`;
     if (quoted !== undefined) tokens.push({ kind: 'quoted', text: quoted.slice(1, -1) });
     else if (word !== undefined) tokens.push({ kind: 'word', text: word });
@@ -71,7 +71,10 @@ function tokenize(sql: string): readonly Token[] | string {
   return tokens;
 }
 
-/** A trigger's body holds semicolons of its own; it ends with `; END ;`, as in SQLite's own sqlite3_complete. */
+/**
+ * Splits tokens into statements at semicolons. A trigger's body contains semicolons, so a trigger ends only at
+ * `; END ;`, as in SQLite's sqlite3_complete.
+ */
 function splitStatements(tokens: readonly Token[]): readonly (readonly Token[])[] {
   const statements: Token[][] = [];
   let current: Token[] = [];

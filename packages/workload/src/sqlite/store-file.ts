@@ -75,7 +75,7 @@ function readMountInfo(): string {
   }
 }
 
-/** The directory may be reached through links; the file itself may not be one. */
+/** Resolves symbolic links in the directory only, because the store's file itself must not be a link. */
 export const realPath = (path: string): string => join(realpathSync(dirname(path)), basename(path));
 
 const identityOf = (status: BigIntStats): FileIdentity => ({ device: status.dev, inode: status.ino });

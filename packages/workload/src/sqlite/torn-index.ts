@@ -3,7 +3,7 @@
  * fails them all.
  */
 const TRIES = 100;
-/** By number for node:sqlite, and by name for better-sqlite3. */
+/** The errors of a read that raced a commit. node:sqlite reports them by number, and better-sqlite3 by name. */
 const TORN_INDEX: ReadonlySet<unknown> = new Set([264, 'SQLITE_READONLY_RECOVERY', 1288, 'SQLITE_READONLY_CANTINIT']);
 
 /**

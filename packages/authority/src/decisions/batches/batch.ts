@@ -92,7 +92,7 @@ function endOf(
     if (outcome === 'cancelled' && transaction.withdrawal?.actor === SCHEDULE) {
       return { outcome, transaction: transaction.id, refusal: whyLate(batch) };
     }
-    // The transaction keeps the detail, which may be a whole log.
+    // The batch stores only a short refusal. The detail, which may be a whole log, stays in the transaction.
     const brief = why === null ? null : refusal(why.code, why.reason.slice(0, 1_000), { remedy: why.remedy });
     return { outcome, transaction: transaction.id, refusal: brief };
   }
@@ -120,7 +120,10 @@ function endOf(
   return never('skipped', refusal('batch-superseded', reason));
 }
 
-/** A target's queue preserves command order. An entry that has not been queued yet must not undo a later command. */
+/**
+ * True if a later command asked the target for something else. The target's queue keeps commands in order, but an entry
+ * that is not queued yet could otherwise undo that later command.
+ */
 function isOverruled({ at }: BatchRecord, { request }: BatchEntry, last: NonNullable<EntryEvidence['lastWord']>) {
   const isLater = last.at.bootId === at.bootId ? last.at.monotonicMs > at.monotonicMs : last.at.wallMs > at.wallMs;
   const wish = (one: typeof last.request): string => (one.kind === 'up' ? `up ${one.ref}` : one.kind);

@@ -78,12 +78,13 @@ export function* launchCandidate(tx: TransactionRecord, e: DeployEvidence, state
   const migration = fencedMigration(tx);
   if (state.phase === 'activation-issued') {
     if (hasUnrehearsedBuild(at)) yield* pauseReplicas(at);
-    // With overlap, the new build writes long before its handover.
+    // With overlap, the new build writes long before its handover, so it is announced before it starts.
     if (mayOverlap(e, plan, incumbentsOf(e))) yield* announce(at);
     yield* migrateWithOverlap(at);
     yield* passStartGate(at);
     if (!isPast(e, untilMs)) yield* chooseOverlap(at);
-    // For these deployments, the handover begins in this phase.
+    // A deployment that migrates behind the fence or stops the incumbent first begins its handover in this phase, so it
+    // passes the handover's gates now.
     if (migration !== undefined || stopsFirst(tx, e, plan)) {
       yield* passStages({ ...at, phase: state.phase });
       yield* passPromotionGate(at);

@@ -1,3 +1,5 @@
+// Proves that a program uses the database that Idunn fences: Idunn writes a nonce there, and the program echoes it.
+
 import type { Digest } from '@idunn/kernel';
 import { isLockHolder } from '../../ports/handle.ts';
 import type { ObservedLaunch, Replica } from '../../records/replica.ts';

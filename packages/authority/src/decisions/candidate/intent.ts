@@ -1,3 +1,5 @@
+// The last checks before a handover, and the write that records the handover's intent.
+
 import type { Plan } from '@idunn/config';
 import { type Refusal, refusal } from '@idunn/kernel';
 import { MARKS } from '@idunn/kernel/messages';

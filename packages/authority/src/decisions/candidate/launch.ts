@@ -95,7 +95,8 @@ function* start(at: LaunchContext, launch: Extract<Launch, { step: 'minted' }>):
   const { e, subject, untilMs } = at;
   const { found, process } = slotOf(e, launch.id);
   const plan = planOf(e, subject.plan);
-  // After Idunn has retired the activation, the driver may be unable to confirm that no process remains.
+  // A retired activation counts as spent at once, because the driver may no longer be able to confirm that no process
+  // remains.
   if (answerTo(e, { kind: 'retire', activation: launch.id })?.outcome.ok === true) return { kind: 'spent' };
   // Look for the process before starting it, so that a launch whose record was lost is never started twice (I6).
   if (found.kind === 'unknown') return yield unseen(at, found.because);

@@ -1,3 +1,6 @@
+// Predicts and describes the pause that clients see when the old version must stop first, and lets slow requests finish
+// before it.
+
 import { holdMsFor, LONGEST_HOLD_MS, type Plan } from '@idunn/config';
 import { MARKS } from '@idunn/kernel/messages';
 import { fencedMigration, overlapsAfterGrant } from '../../records/migration.ts';
@@ -46,9 +49,9 @@ export const slowRequestsRemedy = ({ target }: Plan): string =>
   `it ends by itself; the limit is rollout.drain_ms in ${bindingFile(target)}`;
 
 /**
- * An incumbent that stops first cannot drain afterwards. So the requests that are open now get their drain time before
- * the handover, while nobody waits and its workers still run (I7). `quiesceRoute` sees to later requests. Returns the
- * milliseconds that this took.
+ * Waits for the open requests before the handover, because an incumbent that stops first cannot drain afterwards.
+ * Meanwhile no client is held, and the incumbent's workers still run (I7). `quiesceRoute` handles requests that begin
+ * later. Returns the milliseconds that the wait took.
  */
 export function* drainAhead(e: DeployEvidence, plan: Plan, pause: ExpectedPause | undefined): Steps<number> {
   if (pause === undefined || plan.route === null || plan.route.proxy !== undefined) return 0;

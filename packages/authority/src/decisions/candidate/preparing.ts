@@ -58,7 +58,7 @@ const UNCHANGED_REPORT_MS = 5_000;
 /** How long a deployment of the admitted plan waits for the restart of a dead replica to begin. */
 const RESTART_SOON_MS = 500;
 
-/** Every decision in `planned` needs the plan's digest, and a plan never changes. */
+/** Caches the digests: every decision in `planned` needs the plan's digest, and a plan never changes. */
 const digests = new WeakMap<AnyPlan, Digest>();
 
 function planDigest(plan: AnyPlan): Digest {
@@ -147,11 +147,15 @@ export function* checkedPlan(
     if (traitsOf(plan.state).hasServer) yield* awaitServer(tx, e);
     yield wait(claim.because, 'idunn doctor', { untilMs, wakeAtMs: nextLookMs(e), incident: 'claim-unreadable' });
   }
-  // With `--ref`, the live commit would become a second release, and the next rollback would go to the same code.
+  // Reuse the admitted plan for restored data. Otherwise `--ref` would make the live commit a second release, and the
+  // next rollback would go to the same code.
   return isAdmitted && isRestored ? { ...planned, plan: planOf(e, admitted.plan) } : planned;
 }
 
-/** Enough for a server's restart. A wrong URL or a stopped server needs the operator, who should hear of it soon. */
+/**
+ * How long planning waits for the database server. The time covers a restart of the server. It is no longer, because a
+ * wrong URL or a stopped server needs the operator, who should hear of it soon.
+ */
 const SERVER_PATIENCE_MS = 5_000;
 
 function* awaitServer(tx: TransactionRecord, e: DeployEvidence): Fallible {
@@ -184,7 +188,8 @@ export const unasked = ({ unasked: names }: AnyPlan): { readonly note?: string }
 /** The admitted plan is not deployed again while it serves or restarts. A held or delayed restart does not count. */
 function* endIfUnchanged(tx: TransactionRecord, e: DeployEvidence, admitted: Admitted, untilMs: number | null): Steps {
   if (e.isTakingOff === true) {
-    // The drain may outlast this phase's deadline, which would leave nothing serving.
+    // The drain may outlast this phase's deadline, which would leave nothing serving. So the phase's clock restarts
+    // whenever half of its time has passed.
     const isHalfOver = untilMs !== null && isPast(e, (tx.clock.startedAt.monotonicMs + untilMs) / 2);
     if (isHalfOver) yield persist(tx.state, { clock: 'restart' });
     yield selfEndingWait('the live version to stop', 'it ends by itself', { wakeAtMs: nextLookMs(e) });
@@ -225,7 +230,7 @@ export function* seal(tx: TransactionRecord, e: DeployEvidence, state: StateOf<'
   yield* passSealedFiles(tx, e, subject);
   const { migration } = tx;
   const plan = planOf(e, subject.plan);
-  // Such a database is compared together with the contracts, and only its rehearsal reads it.
+  // With `comparesEveryRelease`, the rehearsal comes first: `passContracts` needs its findings about the database.
   if (migration !== undefined && traitsOf(plan.state).comparesEveryRelease)
     yield* rehearseMigration(tx, e, subject, migration);
   const compared = yield* passContracts(tx, e, subject);
@@ -255,7 +260,10 @@ export function* seal(tx: TransactionRecord, e: DeployEvidence, state: StateOf<'
   return enter({ phase: 'expected-published', subject }, { freeze, foreignMs: waitedMs, ...notices });
 }
 
-/** A rollback, a further replica and an arrival start a release that was sealed earlier (I2). */
+/**
+ * Checks the release's files against its seal. A rollback, a further replica and an arrival need the check, because
+ * their release was sealed earlier (I2).
+ */
 function* passSealedFiles(tx: TransactionRecord, e: DeployEvidence, subject: Deployable): Fallible {
   if (tx.request.kind === 'up') return;
   const files = yield* checkFiles(e, subject, planOf(e, subject.plan), tx.id);
@@ -319,7 +327,7 @@ function* build(tx: TransactionRecord, e: DeployEvidence, state: StateOf<'sealed
 function* rehearse(tx: TransactionRecord, e: DeployEvidence, subject: Deployable): Fallible<number> {
   const explicit = e.target.explicitWaits;
   const plan = withRehearsalTime(planOf(e, subject.plan), explicit);
-  // If every release is compared, only one that is admitted already comes here without a migration.
+  // With `comparesEveryRelease`, only an already admitted release has no migration, so it needs no rehearsal here.
   if (plan.rehearsal === null || traitsOf(plan.state).comparesEveryRelease) return 0;
   const { asks, moreMs } = replayInRehearsal(tx, e, subject);
   const sealMs = deadlineMs(tx, 'sealed', plan);

@@ -10,7 +10,10 @@ import { ask, type Fallible, fail } from '../steps/steps.ts';
 
 const notTried = (because: string): ReplaySummary => ({ note: MARKS.notReplayed + because, warnings: [] });
 
-/** `null` where nobody expects a replay. A rollback or a restart is the way out of trouble, so none may stop it. */
+/**
+ * Returns the replay's effect, `'new-data'` if the build begins with new data and so cannot be replayed, or `null` if
+ * no replay applies. Rollbacks and restarts are the way out of trouble, so no replay may block them.
+ */
 function replayOf(
   { request, migration }: TransactionRecord,
   e: DeployEvidence,
@@ -18,7 +21,7 @@ function replayOf(
 ): EffectOf<'replay'> | 'new-data' | null {
   const { admitted } = e.target;
   if (request.kind !== 'up' || admitted === null || can(e).replays !== true) return null;
-  // A restart with changed settings is an `up` of the live commit and images.
+  // A restart with changed settings arrives as an `up` of the live commit and images, and gets no replay either.
   if (request.ref === pinnedRef(planOf(e, admitted.plan)) && subject.imagesMark === admitted.imagesMark) return null;
   if (planOf(e, subject.plan).route?.protocol !== 'http') return null;
   if (request.newState === true || migration?.kind === 'fresh-root') return 'new-data';
@@ -27,8 +30,8 @@ function replayOf(
 }
 
 /**
- * Lets the rehearsal send the requests of the replay that follows, and gives it the time for them and a second try.
- * Where a database is compared before and after, the program's writes would count as a migration.
+ * Asks the rehearsal to send the replay's requests too, and adds time for them and for a second try. This is skipped
+ * where the rehearsal compares a database before and after, because the requests' writes would count as a migration.
  */
 export function replayInRehearsal(
   tx: TransactionRecord,
@@ -52,7 +55,7 @@ export function* replayRequests(
   const effect = replayOf(tx, e, subject);
   if (effect === null) return null;
   if (effect === 'new-data') return notTried('it begins with new data');
-  // Each part of a replay has its own time limit.
+  // This wait needs no deadline, because each part of a replay has its own time limit.
   if (isRunning(e, effect)) yield selfEndingWait('real requests on a copy', 'it ends by itself', { code: 'replay' });
   const { outcome } = yield* ask(e, effect);
   if (outcome.ok) return outcome.value;

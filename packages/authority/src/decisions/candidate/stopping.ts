@@ -21,7 +21,7 @@ import { prepareLease } from './launch.ts';
 
 /**
  * True if the candidate cannot overlap with another process, and an incumbent or an unknown process runs or holds the
- * lease. In PostgreSQL, a role may be open without either.
+ * lease. A program without a gate needs no such sign, because a PostgreSQL role may be open even then.
  */
 export const stopsFirst = (tx: TransactionRecord, e: DeployEvidence, plan: Plan): boolean =>
   (tx.stopsFirst ?? standsAlone(plan)) &&

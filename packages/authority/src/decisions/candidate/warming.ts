@@ -152,7 +152,10 @@ function* collectEchoes(at: Warming, holder: Replica | null): Fallible<readonly 
   return asked.readers.filter((_, index) => heard[index]);
 }
 
-/** The candidate is checked too, because a rollback would have to stop it. */
+/**
+ * If the incumbents must stop first, fails unless Idunn could prove their exit. The candidate is checked too, because a
+ * rollback would have to stop it.
+ */
 function* checkEndsProvable({ e, plan, subject, launch }: Warming): Fallible {
   const incumbents = incumbentsOf(e);
   if (!endsFirst(e, plan, incumbents)) return;

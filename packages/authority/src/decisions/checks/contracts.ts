@@ -29,7 +29,7 @@ export function* passContracts(
   const unfit = old === null || fits ? null : whyRefused(tx, compared, old, subject);
   const breaks = breaksOf(tx, e, subject);
   if (breaks.length > 0 && !isOwnData(tx, e, subject)) {
-    // A command carries one pair, so this one covers the documents too.
+    // `--allow-breaking` takes one digest, so this digest covers both the database and the contract documents.
     const pair = digestJson([codeVersionOf(subject), breaks, compared?.pair ?? null]);
     if (allowed === pair) return `${tx.actor} allowed ${pair}, a build that its database may break`;
     const why = brokenByDatabase(tx, e.target, subject, breaks, pair);
@@ -41,7 +41,10 @@ export function* passContracts(
   return unfit === null ? `compatible contracts: ${ids}` : yield fail(unfit);
 }
 
-/** Idunn cannot compare a project's schemas. It remembers which version the trial of a deployment saw fail. */
+/**
+ * The reasons why the database may break the candidate. Idunn cannot compare a Compose project's schemas, so for a
+ * rollback it uses the record of which version failed in a deployment's rehearsal.
+ */
 function breaksOf(
   { request, migration }: TransactionRecord,
   e: DeployEvidence,
@@ -54,8 +57,8 @@ function breaksOf(
 }
 
 /**
- * Whether the data is known to belong to this commit. A release that was first deployed on later data finds those
- * additions missing after a restore, though it never needed them.
+ * Whether the data is known to belong to this commit, in which case the database's findings are ignored. A release that
+ * was first deployed on newer data seems to miss that data's additions after a restore, though it never needed them.
  */
 function isOwnData(tx: TransactionRecord, e: DeployEvidence, subject: Deployable): boolean {
   const revision = codeVersionOf(subject);

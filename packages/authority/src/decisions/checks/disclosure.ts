@@ -1,3 +1,5 @@
+// After the observer reconnects, deployments wait for its verdicts on the running programs.
+
 import { type Evidence, seen, unknown } from '@idunn/kernel';
 import type { Correlation } from '../../ports/observer-port.ts';
 import type { TransactionRecord } from '../../records/transaction.ts';

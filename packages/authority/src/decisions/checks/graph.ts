@@ -1,3 +1,5 @@
+// Checks a plan against the other targets: it must not conflict with them, and its providers must be Ready.
+
 import { nodeOf, type Plan } from '@idunn/config';
 import { type Refusal, refusal } from '@idunn/kernel';
 import { clashOf, hardDependencies, needText } from '@idunn/readiness';
@@ -47,7 +49,7 @@ export function* passStartGate(at: AtGate): Fallible {
   const [first] = found;
   if (first !== undefined) {
     if (isPast(e, untilMs)) yield fail(first.why);
-    // No event tells of a change on another member.
+    // In a region the wait polls, because no event reports a change on another member.
     yield wait(`${first.other} to give way: ${first.why.reason}`, first.why.remedy, {
       untilMs,
       ...(plan.region && { wakeAtMs: nextLookMs(e) }),
@@ -57,8 +59,8 @@ export function* passStartGate(at: AtGate): Fallible {
 }
 
 /**
- * After a boot, a restart waits for its providers for half of its start deadline, then starts without them (I9). So
- * does an arrival, but it keeps three quarters of its own time for the start.
+ * After a boot, a restart waits for its providers for half of its start deadline, then starts without them (I9). An
+ * arrival waits too, but for at most a quarter of its own time limit.
  */
 function* letProvidersGoFirst(at: AtGate): Fallible {
   const { request, clock } = at.tx;

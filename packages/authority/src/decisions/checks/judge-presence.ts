@@ -55,7 +55,7 @@ export function judgePresence(
     };
   }
   if (words.some(({ state }) => state === 'failed')) {
-    // A pod may fail for lack of room or of its image, which no change of the program mends.
+    // A pod gets its own remedy: it may lack room or its image, which no change to the program would fix.
     const isPod = own?.instance !== undefined && !traitsOf(plan.state).keepsUnchanged;
     const more = isPod ? { remedy: 'Fix what the cluster reports, and run idunn up again.' } : {};
     return { kind: 'wrong', why: refusal('candidate-failed', own?.detail || 'It reports that it has failed.', more) };

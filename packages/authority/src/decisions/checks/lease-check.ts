@@ -162,7 +162,7 @@ export function unprovableEnd(
   e: DeployEvidence,
   replicas: readonly Pick<Replica, 'plan' | 'handle'>[],
 ): Refusal | null {
-  // A node confirms the end of each of its pods.
+  // In a cluster the exit is provable, because a node confirms the end of each of its pods.
   if (can(e).runsPods) return null;
   const odd = replicas.find((replica) => !endIsProvable(e, replica) && !isFencedByServer(planOf(e, replica.plan)));
   if (odd === undefined) return null;

@@ -63,7 +63,10 @@ export function* checkServingFiles(
   return why.code === 'release-missing' ? refused({ ...why, remedy }) : ok(null);
 }
 
-/** The replicas of a target run from one directory and never all stop at once. */
+/**
+ * Whether other replicas may be using the release's files. The replicas of a target run from one directory and never
+ * all stop at once.
+ */
 export const isSharedByReplicas = ({ target }: CommonEvidence, { release }: Release, { replicas = 1 }: Plan): boolean =>
   isFurther(target.target) || (replicas > 1 && onDuty(target)?.release === release);
 

@@ -16,9 +16,10 @@ export function admissionsSinceMove(target: TargetRecord, home?: HomeStanding): 
   const [latest] = admissions;
   if (latest === undefined) return [];
   const stamp = Math.max(stampOf(home).stamp ?? 0, arrival?.stamp ?? 0, state?.stamp ?? 0);
-  // Every take raises the stamp, so a way to another machine and back raises it at least twice.
+  // Each new home raises the stamp. If it has risen by two or more, the service may have run on another machine since
+  // the latest admission here.
   if (admitted === null && stamp > (latest.stamp ?? 0) + 1) return [];
-  // An older record has no marks, but it names its last arrival.
+  // An older record has no `beforeMove` marks, so the list is cut at the last arrival that the record names.
   const arrived = admissions.findIndex((one) => one.stamp === undefined && one.transaction === arrival?.transaction);
   return admissions.filter(({ beforeMove }, index) => beforeMove !== true && (arrived < 0 || index <= arrived));
 }
@@ -63,7 +64,7 @@ export function withAdmission(e: DeployEvidence, admitted: Admitted): Partial<Ta
   const limit = Math.max(limitOf(plan), others.length < before.length ? before.length : 0);
   const all = [{ ...admissionFor(admitted, plan.state), ...stampOf(e.home) }, ...others];
   const newest = newestVersions(all, limit, { ...e.retainedPlans, ...e.plans });
-  // A run of bad versions must not displace the one that an automatic rollback needs.
+  // Keep the last good release even after many bad versions, because an automatic rollback needs it.
   const good = all.find((one) => one.release === e.lastGoodRelease && !newest.includes(one));
   const kept = new Set(good === undefined ? newest : [...newest.slice(0, RETAINED_LIMIT - 1), good]);
   const admissions = all.filter((one) => kept.has(one));
@@ -75,8 +76,9 @@ export function withAdmission(e: DeployEvidence, admitted: Admitted): Partial<Ta
 }
 
 /**
- * The releases of the newest `limit` versions. Neighbours that differ only in their domains or password are one
- * version. It keeps its first release, which the watch and the timeline name, and its last, which a rollback chooses.
+ * The releases of the newest `limit` versions. Consecutive releases that differ only in their domains or password count
+ * as one version. Two releases of each version are kept: the first, which the watch and the timeline name, and the
+ * last, which a rollback chooses.
  */
 export function newestVersions<Release extends { readonly plan: Digest }>(
   releases: readonly Release[],

@@ -1,3 +1,5 @@
+// Decides from the plans whether two builds may run side by side, or the old build must stop first.
+
 import { type Plan, startKindOf, traitsOf } from '@idunn/config';
 import { loginState, usedState } from '../../model/replica-plan.ts';
 import { sharingOf } from '../../model/sharing.ts';
@@ -15,7 +17,7 @@ export const isGated = (plan: Plan): boolean => startKindOf(plan) === 'gated';
 /** The program has state, and yet starts without a gate. It can write from its start. */
 export const runsBeforeGrant = (plan: Plan): boolean => traitsOf(plan.state).mayOverlap;
 
-/** The same holds for its SQLite and file stores. It can write to them until its last process is gone. */
+/** The program can write to its SQLite and file stores from its start until its last process is gone. */
 export const sharesFiles = (plan: Plan): boolean => traitsOf(plan.state).sharesFiles;
 
 /** PostgreSQL is the only store. Its server proves that a process cannot write, so the process need not be gone. */
@@ -76,8 +78,8 @@ export const handoverStandsAlone = (
   migrates ?? stopsFirst ?? [successor.subject, ...predecessors].some(({ plan }) => standsAlone(planOf(e, plan)));
 
 /**
- * True if Idunn can prove that the whole process tree has exited: it has a control group, its binding declares a
- * single process, or it is a project's containers, whose end their engine confirms (I10).
+ * True if Idunn can prove that the whole process tree has exited: it has a control group, its binding declares a single
+ * process, or it is a Compose project, whose containers Docker reports as ended (I10).
  */
 export const endIsProvable = (e: DeployEvidence, { plan, handle }: Pick<Replica, 'plan' | 'handle'>): boolean =>
   provesAllProcessesGone(handle) ||

@@ -22,8 +22,8 @@ interface AdvisedService {
 }
 
 /**
- * What to do if the live build may not fit the data; `null` if nothing suggests that. Each command names its commit,
- * because the head of the branch may be the one that the operator has fled from.
+ * What to do if the live build may not fit the data; `null` if nothing suggests that. Each suggested command names its
+ * commit, because the head of the branch may be the very commit that caused the restore.
  */
 export function adviceOn(version: DataVersion, live: Plan): DataAdvice | null {
   if (!needsDeployment(version, live)) return null;
@@ -36,7 +36,7 @@ export function adviceOn(version: DataVersion, live: Plan): DataAdvice | null {
   }
   const liveCode = codeVersionOfPlan(live);
   const belongs = `The restored data belongs to commit ${versionBeside(revision, liveCode)}`;
-  // A deployment of the commit alone would keep the live images.
+  // If the data belongs to other images, suggest `--with-code`: deploying the commit would keep the live images.
   const ownCode =
     markOfVersion(revision) === markOfVersion(liveCode)
       ? commandToDeploy({ target, isPackage: live.package !== undefined }, revision)
@@ -50,7 +50,10 @@ export function adviceOn(version: DataVersion, live: Plan): DataAdvice | null {
   };
 }
 
-/** A backup names the commit that served, but not whether that commit worked on a later one's migrations. */
+/**
+ * Warns about a backup that was taken after a rollback. The backup names the commit that served, but not whether that
+ * commit worked on data that a later commit had migrated.
+ */
 export function adviceIfBehind(service: AdvisedService, version: DataVersion, commit: string): DataAdvice | null {
   const [later] = version.migratedBy;
   if (later === undefined || !isBehindData(version, commit)) return null;
@@ -63,7 +66,10 @@ export function adviceIfBehind(service: AdvisedService, version: DataVersion, co
   };
 }
 
-/** A rollback that fails on a copy may only lack the migrations that a restore has taken away. It runs none. */
+/**
+ * Suggests a deployment when a rollback fails on a copy of restored data. The data may merely lack that commit's
+ * migrations, and a rollback runs no migrations.
+ */
 export function suggestMigration(tx: TransactionRecord, e: DeployEvidence, decision: Decision): Decision {
   if (tx.request.kind !== 'rollback' || decision.kind !== 'persist') return decision;
   const { state } = decision;
@@ -80,11 +86,14 @@ export function suggestMigration(tx: TransactionRecord, e: DeployEvidence, decis
   return { ...decision, state: { ...state, why: { ...why, remedy } } };
 }
 
-/** A registry finds a package by its tag or digest, and not by its commit. */
+/**
+ * The command that makes the commit live. A package needs a rollback, because a registry finds a package only by its
+ * tag or digest.
+ */
 const commandToDeploy = ({ target, isPackage }: AdvisedService, commit: string): string =>
   isPackage ? `idunn rollback ${target} --to ${commit}` : `idunn up ${target} --ref ${commitOfVersion(commit)}`;
 
-/** A deployment keeps the live images, unless it pulls every tag anew. */
+/** Adds `--no-cache` if other images are wanted. Without that option, a deployment keeps the live images. */
 const forNewerImages = (wanted: string, live: string): string =>
   markOfVersion(wanted) === markOfVersion(live) ? '' : ' --no-cache';
 

@@ -35,7 +35,7 @@ export function withDataVersion(tx: TransactionRecord, e: DeployEvidence, decisi
   return { ...decision, extra, ...warning };
 }
 
-/** A restore or a rollback may pair code and data that do not fit. */
+/** The advice after a restore or a rollback, either of which may pair code and data that do not fit. */
 function adviceAfter(
   tx: TransactionRecord,
   e: DeployEvidence,
@@ -96,10 +96,13 @@ function candidateOf({ state }: TransactionRecord): string | undefined {
 const hasRun = ({ migration }: TransactionRecord): boolean =>
   migration !== undefined && migration.tookMs !== null && ['ran', 'migrated', 'proven'].includes(migration.step);
 
-/** The data now has its backup's version. It lacks the commits since the last one that both versions share. */
+/**
+ * Restored data has the backup's version. It lacks the migrations of the commits after the last one that the backup and
+ * the replaced data share.
+ */
 function afterRestore(tx: TransactionRecord, e: DeployEvidence): DataVersion {
   const before = currentVersion(e);
-  // An older Idunn may have recorded the intent.
+  // The backup's version may be missing, if an older Idunn recorded the restore's intent.
   const restore = before.restore?.transaction === tx.id ? before.restore : undefined;
   const { revision, migratedBy } = restore ?? UNKNOWN_VERSION;
   const live = servedCode(e.target);
@@ -112,7 +115,10 @@ function afterRestore(tx: TransactionRecord, e: DeployEvidence): DataVersion {
   return { revision, migratedBy, lacks, ...(restore && { restore }) };
 }
 
-/** A rollback migrates nothing. So restored data does not come to belong to a commit whose migrations it lacks. */
+/**
+ * The data's version after a deployment or a rollback. A rollback runs no migration, so it does not make restored data
+ * belong to a commit whose migrations the data lacks.
+ */
 function afterDeployment({ request, migration }: TransactionRecord, version: DataVersion, plan: Plan): DataVersion {
   const commit = codeVersionOfPlan(plan);
   const hasSteps = migration !== undefined && (migration.migrations.length > 0 || migration.commandSkipped === true);
@@ -136,7 +142,8 @@ function afterRestart(version: DataVersion, plan: Plan): DataVersion {
   const commit = codeVersionOfPlan(plan);
   if (!version.lacks.includes(commit)) return version;
   if (!migratesInDeployment(plan)) return { ...withMigrations(version, commit), revision: commit };
-  // A project that declares no one-off container may migrate at its start, or in a container that a restart skips.
+  // A project without a one-off container may migrate at its start, or in a container that a restart skips. Idunn
+  // cannot tell which, so `migratedBy` becomes unknown.
   const isInDoubt = projectOf(plan.launch)?.services.some(({ isOneOff }) => isOneOff) === false;
   return isInDoubt ? { ...version, revision: commit, migratedBy: [] } : version;
 }

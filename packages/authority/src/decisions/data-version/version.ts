@@ -9,7 +9,7 @@ import { admissionsOf } from '../checks/retention.ts';
 
 export const UNKNOWN_VERSION: DataVersion = { revision: null, migratedBy: [], lacks: [] };
 
-/** A target's record, with that of its data's version if it has one. */
+/** A target's record, and the record of its data's version if there is one. */
 export interface DataRecords {
   readonly target: TargetRecord;
   readonly dataVersion?: DataVersionRecord | null | undefined;
@@ -56,7 +56,7 @@ export function withMigrations(version: DataVersion, commit: string): DataVersio
   };
 }
 
-/** What a backup of the data says. Without a known version, it names only the commit that served last. */
+/** The version to store in a backup. If the data's version is unknown, it names only the commit that served last. */
 export function backupVersionOf(records: DataRecords): BackupVersion {
   const { revision: known, migratedBy, lacks } = currentVersion(records);
   const revision = known ?? servedCode(records.target);
@@ -68,7 +68,7 @@ export function backupVersionOf(records: DataRecords): BackupVersion {
   };
 }
 
-/** True from a restore's intent to its end. A backup that is asked for meanwhile may get either data. */
+/** True from a restore's intent to its end. A backup requested meanwhile may get the old or the restored data. */
 export const isBeingRestored = (records: DataRecords): boolean =>
   recordedVersion(records).restore?.transaction === records.target.takenBy;
 
@@ -76,7 +76,7 @@ export const isBeingRestored = (records: DataRecords): boolean =>
 export const migratesInDeployment = ({ state, transition }: Plan): boolean =>
   traitsOf(state).keepsUnchanged || transition?.migrations.some(({ run }) => run !== null) === true;
 
-/** Whether a restore has put data under this build that it has not been deployed on. */
+/** Whether the data was restored, and this build has yet to be deployed on the restored data. */
 export function needsDeployment({ revision, migratedBy, lacks }: DataVersion, plan: Plan): boolean {
   const commit = codeVersionOfPlan(plan);
   if (lacks.includes(commit)) return migratesInDeployment(plan);
@@ -85,8 +85,8 @@ export function needsDeployment({ revision, migratedBy, lacks }: DataVersion, pl
 }
 
 /**
- * Whether a later commit has migrated this commit's data, as before a rollback. Its own migrations must not run
- * then, because many tools refuse a database with migrations that they do not know.
+ * Whether the data belongs to this commit although a later commit has migrated it, as a rollback leaves it. This
+ * commit's migrations must not run then, because many tools refuse a database with migrations that they do not know.
  */
 export const isBehindData = ({ revision, migratedBy, lacks }: DataVersion, commit: string): boolean =>
   revision === commit && migratedBy.length > 0 && migratedBy[0] !== commit && !lacks.includes(commit);

@@ -6,7 +6,10 @@ import { wait } from '../steps/decision.ts';
 import type { DeployEvidence } from '../steps/evidence.ts';
 import { type Fallible, fail } from '../steps/steps.ts';
 
-/** A service that has served without a PostgreSQL store may have its data elsewhere. It starts empty only if asked. */
+/**
+ * Refuses a start on a new, empty database unless the operator passed `--new-state`. A service that has served without
+ * a database server may have its data elsewhere.
+ */
 export function* passFirstDatabase(tx: TransactionRecord, e: DeployEvidence, { state, target }: Plan): Fallible {
   if (!traitsOf(state).hasServer || (tx.request.kind === 'up' && tx.request.newState === true)) return;
   if (e.rows.kind === 'unknown') {

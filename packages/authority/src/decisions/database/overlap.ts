@@ -21,10 +21,11 @@ export function* chooseOverlap(at: CandidateContext): Fallible {
   const { tx, e, plan } = at;
   if (!runsBeforeGrant(plan) || tx.stopsFirst || fencedMigration(tx) !== undefined) return;
   if (!mayOverlap(e, plan, incumbentsOf(e)) || !mayShareFiles(at)) yield persist(tx.state, { stopsFirst: true });
-  // That restart makes these checks, and is moving the lease.
+  // Skip the checks below during a restart, because the restart makes them itself and is moving the lease.
   if (isRestarting(tx, e, true)) return;
   if (e.rows.kind === 'absent') yield* prepareLease(e, at.subject, at.untilMs);
-  // Another fleet's programs may still have roles, which only a move without overlap locks.
+  // After a takeover, stop first: another fleet's programs may still have roles, and only a lease move without overlap
+  // locks them.
   if ((yield* awaitLease(at))?.takenOver === true) yield persist(tx.state, { stopsFirst: true });
   // The children of a dead process may still hold locks that the new one needs.
   for (const dead of incumbentsOf(e).filter(({ document }) => isGone(e, document.activation))) {
@@ -35,8 +36,9 @@ export function* chooseOverlap(at: CandidateContext): Fallible {
 }
 
 /**
- * Files are shared only with one incumbent that serves. Otherwise the handover stops what is left, and holds requests.
- * But that handover also locks every role, so it is ruled out while other replicas or a canary may be serving.
+ * Whether the candidate may start beside the incumbent on shared files. Normally that needs one incumbent that serves;
+ * otherwise the handover holds requests and stops the remaining processes first. Stopping first also locks every role,
+ * so files are still shared while other replicas or a canary may be serving.
  */
 function mayShareFiles({ tx, e, plan }: CandidateContext): boolean {
   if (!sharesFiles(plan)) return true;

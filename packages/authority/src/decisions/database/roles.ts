@@ -13,7 +13,10 @@ import {
   type Steps,
 } from '../steps/steps.ts';
 
-/** A program without a gate logs in as soon as it starts. Returns false if its role was locked before (P2). */
+/**
+ * Opens the database role of a program without a gate, which logs in as soon as it starts. Returns false if the role
+ * was locked before (P2).
+ */
 export function* openRole(
   e: DeployEvidence,
   { plan }: Deployable,
@@ -27,7 +30,7 @@ export function* openRole(
   return opened.ok;
 }
 
-/** `null` unless the state is fenced by login. */
+/** The effect that locks the activation out of its database. `null` unless the state is fenced by login. */
 export function lockOutOf(plan: Plan, activation: string): EffectOf<'lock-out'> | null {
   const state = loginState(plan);
   return state && { kind: 'lock-out', state, activation, deadlineMs: plan.deadlines.relinquishMs };

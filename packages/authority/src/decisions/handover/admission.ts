@@ -85,7 +85,7 @@ export function admit(h: HandoverContext, epoch: number | null, { report, warnin
   const { tx, e, state, handover } = h;
   const launch = currentLaunch(h);
   const replica = replicaOf(handover.successor.subject, launch, epoch, handover.echoed.includes(launch.id));
-  // The proxy starts counting requests only when a hold begins.
+  // The proxy starts counting requests only when a hold begins, so its report is used only after a hold.
   const wasHeld = e.answers['hold-route']?.outcome.ok === true || earlierHoldWithinMs(h) !== null;
   const counted = report !== null && wasHeld ? { requests: report } : {};
   const admitted = { ...replica, ...admissionOf(h), runningSince: e.now };

@@ -18,7 +18,7 @@ const LOOK_MS = 250;
  */
 export function* stopCompanions(h: HandoverContext): Fallible {
   const { e, handover, plan } = h;
-  // A failed candidate is stopped with all its processes at once.
+  // No separate stop is needed here, because a failed candidate is stopped with all its processes at once.
   if (h.kind === 'return' && handoverEndsFirst(e, handover)) return;
   const graceMs = h.kind === 'deployment' ? plan.deadlines.stopMs : plan.deadlines.relinquishMs;
   for (const { document, plan: digest } of handover.predecessors) {

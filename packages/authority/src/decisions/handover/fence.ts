@@ -55,7 +55,7 @@ export function* moveLease(h: HandoverContext): Steps<Decision> {
   const moving = waitingFor(h, 'the lease row to move');
   const answer = yield* retryForever(h.e, effect, moving);
   if (answer.kind !== 'busy') return repeat(h.e, effect, moving);
-  // The incumbent may hold the database lock.
+  // The database is busy. The incumbent may hold its lock, so stop the incumbent before the next attempt.
   if (move.from.activation !== null && !overlap) yield* stopTree(h, move.from.activation);
   return repeat(h.e, effect, waitingFor(h, `the database of store ${answer.store}, which somebody holds`));
 }
@@ -102,12 +102,16 @@ function* relinquish(h: HandoverContext, activation: string): Steps {
   const request = { activation, requestId, epoch: move.from.epoch, termMs, withinMs: Math.ceil(termMs / 2) };
   const effect = { kind: 'relinquish', ...request } as const;
   const isAsked = isRunning(h.e, effect) || answerTo(h.e, effect) !== undefined;
-  // After this the holder rejects writes, and this kind of proxy would pass the rejections on to clients.
+  // Let open requests finish first. After `relinquish` the holder rejects writes, and this kind of proxy would pass the
+  // rejections on to clients.
   if (can(h.e).protectsOpenRequests === false && !isAsked) yield* letFinish(h);
   yield* bestEffort(h.e, effect, `${activation} to finish its writes`, 1);
 }
 
-/** The epoch fences only if both programs read the nonce back. For a dead holder, its read at its own grant counts. */
+/**
+ * Stops the lease holder unless the new epoch fences it. The epoch fences only if both programs have read the nonce
+ * back. For a dead holder, the read before its own grant counts.
+ */
 function* stopUnlessEpochFences(h: HandoverContext, holder: string): Steps {
   const { echoed, spent, successor } = h.handover;
   const replica = predecessor(h, holder);
@@ -124,7 +128,8 @@ function* stopTree(h: HandoverContext, activation: string): Steps {
   const effect = endOf(h, activation);
   const what = `every process of ${activation} to be gone`;
   const plan = planOf(h.e, (predecessor(h, activation) ?? h.handover.successor.subject).plan);
-  // The server frees no port or device, so a program that must run alone still has to exit.
+  // If the database server fences the program, one attempt to stop it is enough. But a lock-out frees no port or
+  // device, so a program that must run alone still has to exit.
   if (isFencedByServer(plan) && ![plan, h.plan].some(standsAlone)) yield* bestEffort(h.e, effect, what, 1);
   else {
     const { kind } = yield* retryForever(h.e, effect, waitingFor(h, what));

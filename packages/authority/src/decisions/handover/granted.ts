@@ -1,3 +1,6 @@
+// The steps of a handover after the lease has moved: deliver the grant, wait until the successor is Ready, and move the
+// route.
+
 import type { Plan } from '@idunn/config';
 import { seen } from '@idunn/kernel';
 import { type WaitCode } from '@idunn/kernel/messages';
@@ -136,7 +139,7 @@ function wasNotPublished({ e, handover }: HandoverContext, publication: EffectOf
 export function* observeRoute({ e, plan, handover, untilMs }: HandoverContext): Steps {
   const { route, health } = plan;
   if (route === null) return;
-  // A cluster's API server passes on only HTTP/1.1.
+  // A cluster's API server passes on only HTTP/1.1, so an h2c service there is checked like a TCP stream.
   const isStream = route.protocol === 'tcp' || (can(e).runsPods === true && route.serviceProtocol === 'h2c');
   const path = isStream ? null : (health.path ?? '/');
   const host = health.kind === 'attended' && health.probe.kind === 'http' ? health.probe.headers?.['host'] : undefined;
@@ -157,6 +160,6 @@ function isGood({ health }: Plan, status: number | null): boolean {
   if (health.path === null) return true;
   const probe = health.kind === 'attended' ? health.probe : null;
   const passesProbe = probe?.kind === 'http' && probe.path === health.path && probe.statuses.includes(status);
-  // A status of 500 or above may come from the proxy itself.
+  // A status of 500 or above never counts, because it may come from the proxy itself.
   return (status >= 200 && status < 300) || (passesProbe && status < 500);
 }

@@ -22,7 +22,8 @@ import { besideNobody, checksFiles } from './successor.ts';
 export function* checkLeaseRow(h: HandoverContext): Steps {
   const { e, progress } = h;
   if (progress.at !== 'unreadable') return;
-  // The way back needs the database server too, and only the row can tell where that way begins.
+  // Wait without a deadline while the database server cannot be read. A rollback needs the server too, and only the
+  // lease row can tell where the rollback must begin.
   const untilMs = loginState(h.plan) !== null && e.rows.kind === 'unknown' ? null : h.untilMs;
   const { move } = h.handover;
   const left = leftBehind(h);

@@ -12,7 +12,7 @@ import type { HandoverContext } from './progress.ts';
 
 export const keepsUnchanged = (plan: Plan): boolean => traitsOf(plan.state).keepsUnchanged;
 
-/** Lets a stop spare the processes that this build has unchanged. */
+/** Names the next build to a stop, so that the stop spares the processes which that build leaves unchanged. */
 export const keptFor = (e: DeployEvidence, { plan, release }: Deployable): NextBuild =>
   keepsUnchanged(planOf(e, plan)) ? { next: { plan, release } } : {};
 
@@ -26,11 +26,14 @@ export function keptInHandover({ tx, e, kind, handover }: HandoverContext): Next
   return kind === 'deployment' && stopsAll ? {} : keptFor(e, handover.successor.subject);
 }
 
-/** A failed automatic restart is tried again, so what did start may keep running. */
+/** A failed automatic restart is tried again, so the processes that did start may keep running. */
 export const keptAfterAbort = (tx: TransactionRecord, e: DeployEvidence, subject: Deployable): NextBuild =>
   tx.request.kind === 'continuity' ? keptFor(e, subject) : {};
 
-/** One-off programs are a deployment's migration. A rollback, a restart and the way back skip them. */
+/**
+ * Says whether a start runs the one-off programs. They are a deployment's migration, so restarts and all rollbacks skip
+ * them.
+ */
 export function oneOffsOf({ tx, e, kind, plan }: Pick<HandoverContext, 'tx' | 'e' | 'kind' | 'plan'>): {
   readonly runsOneOffs?: true;
   readonly isBehindData?: true;
@@ -54,7 +57,7 @@ export function* stopKept(
   if (answer.kind !== 'gone') yield repeat(e, effect, waiting);
 }
 
-/** After a launch has ended, stops all that it has left. */
+/** Stops all processes that an ended launch has left running. */
 export function* stopKeptAfter(e: DeployEvidence, plan: Plan, activation: string): Steps {
   if (keepsUnchanged(plan)) yield* stopKept(e, { round: `after ${activation}`, graceMs: plan.deadlines.stopMs });
 }

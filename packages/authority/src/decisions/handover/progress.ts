@@ -70,8 +70,9 @@ export function progressOf(e: DeployEvidence, handover: Handover): HandoverProgr
 }
 
 /**
- * A move that has begun is finished first. In PostgreSQL that is impossible once its launch has ended and is locked out
- * (P2). There is only one row, so the next move can begin where this one stopped.
+ * The progress of a partial lease move, which is normally finished first. In PostgreSQL a move cannot finish once its
+ * launch has ended and is locked out (P2). PostgreSQL has only one lease row, so the next move can begin where this one
+ * stopped.
  */
 function halfway(e: DeployEvidence, handover: Handover, { to }: LeaseMove): HandoverProgress {
   if (!traitsOf(planFor(e, handover).state).isFencedByLogin) return { at: 'moving' };

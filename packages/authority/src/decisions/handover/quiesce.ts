@@ -12,7 +12,10 @@ const ROUNDS = 3;
 /** A wait below this share of `deadlines.handover_ms` is not worth a write to the records. */
 const NEGLIGIBLE_SHARE = 0.1;
 
-/** The effect, until it has answered and the handover's clock leaves its time out. */
+/**
+ * The `quiesce-route` effect while the step is unfinished, and otherwise `null`. The step is finished once the effect
+ * has answered, and either its time was negligible or the handover's clock has been restarted.
+ */
 function pendingEffect(h: UntimedHandover): EffectOf<'quiesce-route'> | null {
   const { tx, e, plan, handover, progress, persistent } = h;
   const { route, drainMs, deadlines } = plan;

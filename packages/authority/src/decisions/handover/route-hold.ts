@@ -41,7 +41,7 @@ function holdOf(h: HandoverContext): EffectOf<'hold-route'> | null {
   const room = requests > holdRequests ? { requests } : null;
   const long = waitMs > holdMs ? { waitMs } : null;
   if (!handoverEndsFirst(e, h.handover)) return { ...hold, ...room, ...long };
-  // Nothing renews the hold while a process stops.
+  // Nothing renews the hold while a process stops, so a long hold must also cover the time of the stop.
   const stopMs = FINISH_MS + graceMs(plan);
   const covering = long && { ...long, termMs: Math.min(holdMs + stopMs, LONG_HOLD_MS) };
   return { ...hold, ...room, ...covering, cutAfterMs: Math.max(plan.drainMs, stopMs) };
@@ -68,7 +68,7 @@ export function* holdRoute(h: HandoverContext): Steps {
   const effect = holdOf(h);
   if (effect === null || stopsNobody(h)) return;
   const held = answerTo(e, effect);
-  // Publishing a route ends its hold.
+  // Publishing a route ends its hold, so the hold is requested again after a publication.
   if (held?.outcome.ok === true && wasLetGo(e, held.atMs)) yield act(effect);
   yield* bestEffort(e, effect, 'the router to hold new requests', 1);
 }

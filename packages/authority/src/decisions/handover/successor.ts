@@ -38,11 +38,15 @@ export function* runSuccessor(h: HandoverContext): Fallible {
   if (progress.at === 'moving') return;
   if (mayBeLockedOut(h)) yield* holdRoute(h);
   if (isGone(e, id) || mayBeLockedOut(h)) yield fail(exited(id));
-  // The cluster does not replace this pod, and a restart has no deadline (I9).
+  // A lost gated pod counts as an exit. The cluster does not replace it, and a restart has no deadline that would end
+  // the wait (I9).
   if (isGated(h.plan) && e.pods?.kind === 'seen' && e.pods.value.lost !== undefined) yield fail(exited(id));
 }
 
-/** An incumbent may survive its stop, but no role is opened twice. So it returns as a new activation (P2). */
+/**
+ * True if the returning incumbent's database role may be locked. No role is opened twice, so even an incumbent that
+ * survived its stop must return as a new activation (P2).
+ */
 const mayBeLockedOut = ({ kind, e, handover, plan }: HandoverContext): boolean =>
   kind === 'return' && handover.relaunches === 0 && loginState(plan) !== null && handoverEndsFirst(e, handover);
 
@@ -123,7 +127,8 @@ export function* recover(h: HandoverContext, why: Refusal): Steps<Decision> {
   const isTorn = handover.migrates === true && e.target.cut?.whole === false && mayHaveWritten;
   const isSpent = isTorn || overlapsAfterGrant(h.tx) || (endsFirst && handover.relaunches + 1 >= EXITS_BEFORE_RETURN);
   const isHopeless = why.code !== 'candidate-exited' || isSpent;
-  // The restart controller begins a new transaction for each launch.
+  // An automatic restart is not relaunched here, because the restart controller begins a new transaction for each
+  // launch.
   if (h.kind === 'restart' || (isHopeless && !h.persistent)) return yield* abandon(h, why, true);
   const { launch } = handover.successor;
   yield* endProcess(e, launch, h.plan, { wholeTree: endsFirst, ...keptInHandover(h) });

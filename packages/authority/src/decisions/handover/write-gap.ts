@@ -31,7 +31,7 @@ function firstWrite(e: DeployEvidence, handover: Handover, epoch: number | null)
   return first !== undefined && first.epoch === epoch ? first.atMs : null;
 }
 
-/** The time of the incumbent's last write, as it signed it, and how long before its reply that was. */
+/** The signed time of the incumbent's last write, and the age of that write when the incumbent replied. */
 function lastWrite(e: DeployEvidence, handover: Handover): { readonly atMs: number; readonly agoMs: number } | null {
   const holder = handover.origin?.activation ?? null;
   const answered = holder === null ? undefined : e.answers[`relinquish ${holder} ${handover.requestId}`];

@@ -5,7 +5,10 @@ import { askedEntry, requesterIn } from '../../records/requester.ts';
 import { sinceMs } from '../steps/deadline.ts';
 import { afterEnd, isUnfinished, type RunEnd } from './run-end.ts';
 
-/** Timers use the monotonic clock. Schedules use the wall clock, which may be set or may jump after a sleep. */
+/**
+ * The longest pause between two decisions. Timers are monotonic, so only waking up notices that the wall clock, which
+ * schedules use, was set or has jumped after a sleep.
+ */
 const WAKE_LIMIT_MS = 60_000;
 /** As in cron, setting the clock back by more than this is a correction, and the scheduled times run again. */
 const CORRECTION_MS = 3 * 3_600_000;
@@ -93,7 +96,8 @@ function conclude(
   { target, now }: JobsEvidence,
 ): Step {
   const { state, ended } = afterEnd(before, running, end);
-  // In every other case, a scheduled time that passed during the run stays due.
+  // A scheduled time that passed during the run is dropped only with `overlap = "skip"`, and only if the run finished.
+  // Otherwise it stays due.
   const skipped = planned?.overlap === 'skip' && !isUnfinished(ended) && untilDue(state, end.at) <= 0;
   const { run, attempt, outcome, detail, durationMs, startedAtMs } = ended;
   const { activation } = running;
@@ -112,7 +116,7 @@ function idle(state: JobState, planned: PlannedJob | undefined, { host, now, fre
   const { schedule } = planned;
   const elsewhereMs = handledElsewhereMs(host, planned) ?? state.handledUntilMs;
   if (state.handledUntilMs < elsewhereMs && elsewhereMs <= now.wallMs + CORRECTION_MS) {
-    // A run that was left waiting here has been made up if another home finished a later one.
+    // Drop a run that was left waiting here, if another machine has finished a later run of the job.
     const isMadeUp = typeof host.jobsElsewhere?.[state.job]?.endedAtMs === 'number';
     return { next: { ...state, schedule, handledUntilMs: elsewhereMs, waiting: isMadeUp ? null : state.waiting } };
   }

@@ -55,7 +55,8 @@ function judge({ stopping, since, timeoutMs }: RunningRun, end: RunEnd): Pick<En
     const { code, reason } = end.refusal;
     return { outcome: code === 'join-closed' ? 'cut-off' : 'failed', detail: `${code}: ${reason}`.slice(0, 1_024) };
   }
-  // A run on another machine survives a reboot of the daemon's machine, and its agent sees it exit.
+  // A reboot loses the run only if nobody saw it exit. A run on another machine survives a reboot of the daemon's
+  // machine, and its agent reports the exit.
   const isLost = since.bootId !== end.at.bootId && end.exit === null;
   if (isLost) return { outcome: 'unknown', detail: 'the machine rebooted' };
   if (end.isCutOff) return { outcome: 'cut-off', detail: 'the service was replaced or has ended' };

@@ -1,3 +1,5 @@
+// Decides how the commands admit, retire and revoke change a build's record.
+
 import type { AnyPlan } from '@idunn/config';
 import { type Digest, type Moment, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { ReleaseCommand, ReleaseUse } from '../../engine/life/releases-api.ts';

@@ -1,3 +1,5 @@
+// Stops a transaction whose build is no longer permitted, before or during its handover.
+
 import { refusal } from '@idunn/kernel';
 import { isPhase, phaseRow } from '../../model/phase-table.ts';
 import { isInStages, type TransactionRecord } from '../../records/transaction.ts';

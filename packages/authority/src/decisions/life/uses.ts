@@ -37,7 +37,10 @@ export function usesOf(
   return [...as('serves', servedBy(target)), ...ofWork, ...as('retained', retainedBy(target))];
 }
 
-/** The latest retained build that is admitted and is not `build`. One from before a move may be far older. */
+/**
+ * The latest retained build that is admitted and is not `build`. Builds from before a move to this machine are left
+ * out, because they may be far older.
+ */
 export function replacementFor(target: TargetRecord, build: Digest, barred: BarredBuilds | undefined): Built | null {
   const recent: readonly Built[] = flipsOf(target).length > 0 ? flipsOf(target) : admissionsSinceMove(target);
   return recent.find((one) => one.build !== build && barred?.[one.build] === undefined) ?? null;

@@ -25,7 +25,7 @@ export function whyNotMoved({ boundTo, isBoundToCluster, target, machine: there 
   const { target: name, machine } = target;
   const isUnheard = there !== undefined && there.standing !== 'attached' && !there.isCluster;
   const lost = isUnheard ? ` If ${machine} is gone for good, run idunn machine remove ${machine} --destroyed.` : '';
-  // `idunn move` refuses clusters.
+  // `idunn move` refuses clusters, so the remedy for a cluster is `idunn down`.
   const command = isBoundToCluster || there?.isCluster ? `down ${name} first` : `move ${name} ${boundTo}`;
   const remedy = `Run idunn ${command}, or put ${machine} back in the binding.${lost}`;
   return refusal('machine-changed', `The binding of ${name} names ${boundTo}, and it is on ${machine}.`, { remedy });

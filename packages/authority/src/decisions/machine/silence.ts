@@ -92,7 +92,10 @@ export function whileSilent(tx: TransactionRecord, e: DeployEvidence): Decision 
   return why ? conclude(state, 'rejected', resultAbout(null, why)) : awaitMachine(machine);
 }
 
-/** A machine that is only invited, or was removed, will not answer until an operator acts. */
+/**
+ * Why a command is rejected instead of waiting for its machine, or `null` if it may wait. A machine that is only
+ * invited, or was removed, will not answer until an operator acts.
+ */
 function whyNotAwaited(machine: MachineEvidence): Refusal | null {
   const { name, standing } = machine;
   if (standing !== 'invited') return standing === 'removed' ? silenceOf(machine) : null;

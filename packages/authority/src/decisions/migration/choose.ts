@@ -66,7 +66,7 @@ export function chooseMigration(
   if (chain.length === 0 && !isAccepted && compares) return refused(noPath(plan, from));
   const { everyRelease } = transition;
   const all = everyRelease !== undefined && (isNew || chain.length > 0) ? [...chain, everyRelease] : chain;
-  // An older build's every-release step does not undo a migration.
+  // An older build's every-release step does not undo a migration, so the state keeps the schema `from`.
   return all.length === 0 ? ok(null) : chosen('migrate', all, isOlder ? from : state.schema);
 }
 
@@ -159,7 +159,7 @@ export const limitMs = (plan: Plan, migration: Migration, part: 'run' | 'start')
     0,
   );
 
-/** A Compose project's migration runs nothing, and its operator has declared none. */
+/** The name of a Compose project's migration in messages. The operator has declared no migration for a project. */
 export const PROJECT_CHANGE = 'the deployment';
 
 export function named({ kind, from, to, releaseCommand, database }: Migration): string {

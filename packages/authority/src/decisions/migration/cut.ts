@@ -1,3 +1,5 @@
+// Decides which builds may start on a migrated state. A cut is the target's record of an unfinished migration.
+
 import type { Plan, StateContract } from '@idunn/config';
 import { type Refusal, refusal } from '@idunn/kernel';
 import type { LeaseRow } from '../../ports/lease-port.ts';
@@ -33,7 +35,10 @@ export function whyUnfit({ cut, target }: TargetRecord, plan: Plan, migration: M
   return refusal('migration-unfinished', reason, { remedy: waysOn(target, cut) });
 }
 
-/** The lease row may not say that the state is half migrated. Then only `cut` protects the state and its backup. */
+/**
+ * Refuses to remove a target whose state is half migrated. The lease row may not show that, and then only the target's
+ * `cut` record protects the state and its backup.
+ */
 export function whyNotForgotten({ cut, target }: TargetRecord): Refusal | null {
   if (cut?.whole !== false) return null;
   const reason = `${target} is not removed, because Idunn would forget its migration. ${describeData(cut, null)}`;
@@ -59,8 +64,8 @@ export function whyForeign(tx: TransactionRecord, e: CommonEvidence, plan: Plan)
   const found = row.stateSchema;
   const isApart = e.target.migrated?.left.some((left) => left === plan.state?.schema || left === found) === true;
   const isAgain = tx.request.kind === 'continuity' || tx.request.kind === 'restart';
-  // A deployment migrates nothing under epoch 0, so it could never get past the schema of the candidate that created
-  // the row.
+  // A row with epoch 0 only has the schema of the candidate that created it. A deployment ignores that schema, because
+  // it migrates nothing under epoch 0 and could never get past it.
   if (row.epoch === 0 && !isAgain) return null;
   // Data that was copied in is at most one epoch ahead, and its row then names no holder. A service without migrations
   // restarts on it (I9). Any later row comes from a deployment that is not in the records and may have migrated.
@@ -68,7 +73,10 @@ export function whyForeign(tx: TransactionRecord, e: CommonEvidence, plan: Plan)
   return isApart || isPartial(found) || (isAgain && (isLater || comparesSchemas(plan))) ? noPath(plan, found) : null;
 }
 
-/** A build that began on an empty state has migrated nothing, but its recipe shows which schemas are earlier. */
+/**
+ * Fills in `migrated` from the recipe if the record has none. A build that began on an empty state has migrated
+ * nothing, but its recipe shows which schemas are earlier.
+ */
 export function withEarlierSchemas({ migrated }: TargetRecord, plan: Plan): Pick<TargetRecord, 'migrated'> {
   const left = migrated === undefined ? earlierSchemas(plan).slice(-64) : [];
   return plan.state === null || left.length === 0 ? {} : { migrated: { left, to: plan.state.schema } };

@@ -9,8 +9,9 @@ import { fitsCut, givenUp, withRefusal } from './cut.ts';
 import { isOvertaken } from './rows.ts';
 
 /**
- * Decides what follows when the candidate fails on the migrated state. The backup is restored only if no client can
- * have written since. A service without a route finds its own work, so it may have written as soon as it ran (P6).
+ * Decides what follows when the candidate fails on the migrated state. `'return'` means a rollback without a restore. A
+ * write either begins the undo or calls the operator. The backup is restored only if no client can have written since.
+ * A service without a route needs no client, so it may have written as soon as it ran (P6).
  */
 export function wayOut(h: HandoverContext, migration: Migration, why: Refusal): Persist | 'return' {
   const { e, plan, handover, state } = h;

@@ -16,8 +16,9 @@ export function incumbentOn(e: DeployEvidence, { state }: Plan): Pick<Deployable
 }
 
 /**
- * Whether the release command may be skipped if it changes nothing on the copy. The live data must be in use and in
- * order, so that the copy stands for it. An app that embeds Idunn is not started in the rehearsal.
+ * Whether the release command may be skipped if it changes nothing on the copy. The live data must be in use and have
+ * no unfinished migration, so that the copy represents it. An app that embeds Idunn does not qualify, because the
+ * rehearsal does not start it.
  */
 export function isSkippable(e: DeployEvidence, plan: Plan, migration: Migration): boolean {
   const { admitted, stranded, cut } = e.target;
@@ -27,14 +28,20 @@ export function isSkippable(e: DeployEvidence, plan: Plan, migration: Migration)
   return startKindOf(plan) !== 'embedded' && old?.stateId === plan.state?.stateId && old?.root === plan.state?.root;
 }
 
-/** With findings, `withFindings` still decides how the build takes over. Without, an ordinary handover follows. */
+/**
+ * Removes the release command from the migration. If the rehearsal has findings about a database, `withFindings` then
+ * decides how the build takes over. Otherwise an ordinary handover follows.
+ */
 export function withoutCommand(rehearsed: Migration, database: DatabaseFindings | undefined): Migration {
   const expectedGapMs = Math.max(0, (rehearsed.expectedGapMs ?? 0) - (database?.migrationMs ?? 0));
   const rest: Migration = { ...rehearsed, commandSkipped: true, migrations: [], expectedGapMs };
   return database === undefined ? { ...rest, withoutBackup: true, skipped: true, step: 'migrated' } : rest;
 }
 
-/** No setting permits the overlap of a project's website, so the trial must have shown that the old one survives. */
+/**
+ * Whether a project's old website may keep serving during the handover. No setting permits that, so the rehearsal must
+ * have shown that the old website survives, or that the data does not change.
+ */
 const mayServeOn = (plans: readonly Plan[], { containers, changesState }: DatabaseFindings): boolean =>
   plans.every((plan) => plan.route !== null && !standsAlone(plan)) &&
   (containers?.hasOldSurvived === true || !changesState);

@@ -2,7 +2,10 @@ import { type Refusal, refusal } from '@idunn/kernel';
 import type { DatabaseFindings } from '../../records/migration.ts';
 import type { TransactionRecord } from '../../records/transaction.ts';
 
-/** Nobody watches an update of followed tags. So unlike an operator's deployment, it never goes on without a trial. */
+/**
+ * Refuses an update of followed image tags that was not fully rehearsed. Unlike an operator's deployment, such an
+ * update runs with nobody watching.
+ */
 export function whyUpdateUntried(
   { target, request }: Pick<TransactionRecord, 'target' | 'request'>,
   findings: Pick<DatabaseFindings, 'untried' | 'containers'> | undefined,

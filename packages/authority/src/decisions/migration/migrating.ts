@@ -114,7 +114,8 @@ function* fenceAndBackUp(h: HandoverContext, migration: Migration): Fallible<Per
   const version = backupVersionOf(e);
   const taken = yield* attempt(e, { kind: 'back-up', ...grantOf(h, migration), version }, backingUp);
   const { file: backup, digest } = taken;
-  // The rehearsal has judged this too. A session may have begun since, or the clone may have failed.
+  // Check again that the migration can be undone. Since the rehearsal, a database session may have begun, or the clone
+  // for the undo may have failed.
   const warnings = lastServed(e.target) === null ? [] : yield* judgeUndo(tx, plan, migration, taken.undo);
   const { from, to } = migration;
   const earlier = e.target.cut;

@@ -1,5 +1,5 @@
-// A first deployment that takes the data and the ports of a program which Idunn does not run. That program's own data
-// is never written, so it takes the place of the backup (C5).
+// Takes over the data and the ports of a program that Idunn does not run, in a first deployment. Idunn never writes to
+// that program's own data, which therefore serves as the backup (C5).
 import { type Refusal, refusal } from '@idunn/kernel';
 import type { MoveInStep } from '../../ports/migration-port.ts';
 import { type Migration, movesFrom } from '../../records/migration.ts';
@@ -31,7 +31,7 @@ export function* moveIn(h: HandoverContext, migration: Migration): Fallible<Pers
   }
   if (plan.route !== null) {
     yield* attempt(e, effectOf(h, 'free-ports'), { what: `the old project ${from} to free its port`, untilMs });
-    // A second publication would end the hold that an earlier daemon began.
+    // Publish the empty route only once. A second publication would end the hold that an earlier daemon began.
     if (e.route.kind !== 'seen')
       yield* bestEffort(e, { kind: 'empty-route', plan: h.handover.successor.subject.plan }, 'the router to listen');
     yield* holdRoute(h);

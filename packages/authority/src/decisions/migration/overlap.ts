@@ -39,7 +39,7 @@ export function* migrateWithOverlap(context: CandidateContext): Fallible {
 
 function* intend(at: CandidateContext, migration: Migration): Fallible<Persist> {
   const { tx, e } = at;
-  // The rehearsal has checked the incumbent, and no earlier build.
+  // Before the data changes, earlier builds must finish draining: the rehearsal has checked only the incumbent.
   const leaving = migration.database?.changesState === true ? e.target.draining.length : 0;
   yield* blockedBy(at, leaving > 0 ? `${leaving} earlier processes that are still leaving` : null);
   yield* awaitObserver(at);
@@ -65,7 +65,10 @@ function* run(at: CandidateContext, migration: Migration): Fallible<Persist> {
   return persist(at.tx.state, { migration: next, foreignMs: programMs, ...(warnings && { warnings }) });
 }
 
-/** A restart of the incumbent raises the epoch. A call that was refused under an earlier one is repeated. */
+/**
+ * Runs the backup or the migration under the lease row's current epoch. A restart of the incumbent raises the epoch, so
+ * a call that was refused under an earlier epoch is repeated.
+ */
 function* underGrant<K extends 'back-up' | 'migrate'>(
   at: CandidateContext,
   migration: Migration,

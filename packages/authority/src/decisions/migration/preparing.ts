@@ -42,7 +42,7 @@ export function* planMigration(
   digest: Digest,
 ): Fallible<{ readonly migration?: Migration }> {
   const found = plan.transition === undefined ? null : yield* currentState(tx, e, plan);
-  // A new state may have no tables, even for the build that runs now.
+  // With `--new-state`, even the live build must migrate, because the new state may have no tables.
   const isLive = onDuty(e.target)?.plan === digest;
   const isMigrated = !asksForNewState(tx) && hasMigrated(currentVersion(e), plan, isLive, found);
   const isCurrent = isMigrated || repeatsRollback(tx, e);
@@ -53,7 +53,10 @@ export function* planMigration(
   return rehearsalOnly(plan, found);
 }
 
-/** Whether the data needs no release command of this plan. New settings run it again, but not after a rollback. */
+/**
+ * Whether the plan's release command can be skipped for this data. A deployment with new settings runs the command
+ * again, unless its commit was rolled back to.
+ */
 export function hasMigrated(version: DataVersion, plan: Plan, isLive: boolean, found: FoundState | null): boolean {
   if (isLive) return !needsDeployment(version, plan);
   const hasSameStores = found !== null && plan.state !== null && layoutOf(found.state) === layoutOf(plan.state);
@@ -89,8 +92,8 @@ export function migrationFor(
   // The state of a target that is down may have been restored or emptied since its build served.
   const { cut, migrated } = target;
   const isNew = !isCurrent || cut !== undefined;
-  // Only `cut` records that the step which left the half-migrated mark may run again. It has no such record for a mark
-  // that was already there.
+  // Ignore the half-migrated mark if `cut` records that the step which left the mark may run again. That does not apply
+  // to a mark that was already there before that migration.
   const mayRepeat = cut?.whole === false && cut.once !== true;
   const schemaOf = (said: string): string => (mayRepeat && said !== cut.from ? unmarked(said) : said);
   const chosen = found === null ? ok(null) : chooseMigration(plan, schemaOf(found.schema), isNew, migrated?.left);
@@ -102,10 +105,11 @@ export function migrationFor(
   const unfit = whyUnfit(target, plan, chosen.value);
   if (unfit !== null) return refused(unfit);
   if (chosen.value === null || found === null || plan.state === null) return ok(null);
-  // One backup must fit both the old build and the new build.
+  // A migration normally needs an unchanged layout of stores, because one backup must fit both builds.
   const migration = { ...chosen.value, from: found.schema };
   if (layoutOf(found.state) === layoutOf(withoutAdded(plan.state, found.state))) return ok(migration);
-  // A plan that compares every release cannot leave out that step. Its backup has every store that it can change.
+  // A plan that compares every release cannot leave out its every-release step, so it may change its stores too. Its
+  // backup has every store that the step can change.
   const hasDatabase = traitsOf(plan.state).comparesEveryRelease;
   if (hasDatabase && found.state.lease === plan.state.lease && keepsSchema(plan, migration)) return ok(migration);
   const reason = `The build changes the stores of ${plan.target}, or where its lease lies, and also needs a migration.`;
@@ -121,7 +125,10 @@ export function stateIn(state: StateContract, rows: Readonly<Record<string, Leas
   return row === undefined || row.epoch === 0 ? null : { schema: row.stateSchema, state };
 }
 
-/** An every-release program also creates the tables of an empty state. A compared state is always rehearsed. */
+/**
+ * Stands in for a state that was never written, or returns `null` if that state needs no migration. It needs one if an
+ * every-release program creates its tables, or if every release is compared and so rehearsed.
+ */
 function emptyState({ state, transition }: Plan): FoundState | null {
   const run = transition?.migrations[transition.everyRelease ?? -1]?.run ?? null;
   return state === null || (run === null && !traitsOf(state).comparesEveryRelease)
@@ -129,7 +136,10 @@ function emptyState({ state, transition }: Plan): FoundState | null {
     : { schema: state.schema, state };
 }
 
-/** The backup holds an added store too, unless that store is to carry a lease row which it does not have yet. */
+/**
+ * Leaves out the stores that the new build adds, because the backup can include them anyway. An added SQLite store that
+ * needs a lease row stays in, because it does not have that row yet.
+ */
 function withoutAdded(state: StateContract, before: StateContract): StateContract {
   const counts = ({ kind, path }: StateContract['stores'][number]): boolean =>
     before.stores.some((one) => one.path === path) || (kind === 'sqlite' && state.lease === 'rows');
@@ -146,7 +156,7 @@ const layoutOf = (state: StateContract): string => {
  * written.
  */
 function* currentState(tx: TransactionRecord, e: DeployEvidence, plan: Plan): Fallible<FoundState | null> {
-  // A lease file does not move with the data, so the one here is missing or old.
+  // A lease file does not move with the data, so after a move the schema comes from the region's claim.
   const arrived = arrivedSchemas(e.target, e.home);
   const isInFile = plan.state?.lease === 'file' && !(traitsOf(plan.state).isFencedByLogin && e.rows.kind !== 'absent');
   if (arrived !== undefined && isInFile) return { schema: arrived.current, state: plan.state };

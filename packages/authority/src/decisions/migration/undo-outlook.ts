@@ -1,3 +1,5 @@
+// Judges in advance whether a failed migration could be undone, and drops the copy for the undo afterwards.
+
 import { type Plan, traitsOf } from '@idunn/config';
 import { hasMark, MARKS, startsWithMark } from '@idunn/kernel/messages';
 import type { UndoOutlook } from '../../ports/migration-port.ts';
@@ -42,7 +44,7 @@ export function* judgeUndo(
   const lost = [...losses.slice(0, NAMED_LOSSES), ...more].join('; ');
   const blocked = `${IF_IT_FAILS} ${MARKS.undoBlocked}, and nothing would serve.`;
   return [
-    // The figures in a reason change between two looks.
+    // Look for an earlier warning by its mark, because the figures in its text change between two checks.
     ...(first === undefined || known.some((one) => hasMark(one, 'undoBlocked'))
       ? []
       : [`${blocked} ${reasons} ${remedies}`]),
@@ -61,7 +63,10 @@ function candidateOf({ state }: TransactionRecord): Deployable | null {
   return 'passage' in state && state.passage !== null ? state.passage.successor.subject : null;
 }
 
-/** After the admission, or before another end, drops the clone that was kept for the undo. No request waits then. */
+/**
+ * Drops the database clone that was kept for the undo. This happens after the admission, or just before the transaction
+ * ends otherwise, because no request is held at those times.
+ */
 export function* discardUndoFirst(tx: TransactionRecord, e: DeployEvidence, decision: Decision): Steps<Decision> {
   const { migration } = tx;
   const isOver = tx.state.phase === 'draining' || (decision.kind === 'persist' && decision.leaves === 'end');

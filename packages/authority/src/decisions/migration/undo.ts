@@ -60,8 +60,9 @@ function* mayHaveChanged(h: HandoverContext, migration: Migration): Steps<boolea
 }
 
 /**
- * Most migrations fail inside one transaction. Then no restore is needed, also for an irreversible one. After a
- * successful run, only a migration that keeps its schema has left the lease row as the incumbent needs it.
+ * Whether the state still equals its backup. Most migrations fail inside one database transaction, and then even an
+ * irreversible one needs no restore. After a successful run, the comparison is made only if the schema is the same,
+ * because otherwise the lease row no longer fits the incumbent.
  */
 function* isUnchanged(h: HandoverContext, migration: Migration): Steps<boolean> {
   const { step, from, to, database } = migration;
@@ -110,7 +111,7 @@ function* restore(h: HandoverContext, migration: Migration, why: Refusal, epoch:
   if (answered.outcome.ok) {
     const row = { epoch, activation: null };
     const state = { ...h.state, passage: { ...handover, move: { from: row, to: row } } };
-    // A file is deleted with the other backups. Nothing deletes a database.
+    // Warn only about kept databases, because nothing deletes them. A kept file is deleted with the other backups.
     const left = answered.outcome.value.keptIn.filter((place) => startsWithMark(place, 'keptDatabase'));
     const warnings = left.map((place) => `The failed migration's data is still in ${place}.`);
     return persist(state, {
@@ -120,10 +121,10 @@ function* restore(h: HandoverContext, migration: Migration, why: Refusal, epoch:
     });
   }
   const { code, reason, remedy } = answered.outcome.refusal;
-  // Wait for the disk or the server, unless another command is queued. One that is lost for good must not block the
-  // command that gives the service a state again.
+  // Wait for a missing disk or database server, unless another command is queued. If the disk or server is lost for
+  // good, the wait must not block the command that gives the service a state again.
   const awaitsState = (code === 'state-gone' || code === 'postgres-unavailable') && e.target.queue.length === 1;
-  // A driver that threw may already have begun the restore (I10).
+  // A driver that threw may already have begun the restore, so a driver fault is retried too (I10).
   if (code !== 'restore-unfinished' && code !== 'driver-fault' && !awaitsState) {
     return yield* halt(h, migration, why, `The restore failed, so nothing serves: ${reason}`);
   }

@@ -1,3 +1,5 @@
+// Adds to refusals what happened to the data, and the commands that lead back to earlier code or data.
+
 import { codeVersionOf, versionBeside } from '@idunn/config';
 import { type Digest, type Refusal, refusal } from '@idunn/kernel';
 import { MARKS } from '@idunn/kernel/messages';
@@ -9,7 +11,7 @@ import { admissionsOf } from '../checks/retention.ts';
 import type { Decision } from '../steps/decision.ts';
 import { shellWord } from './cut.ts';
 
-/** Adds to the refusal of a failed deployment what it has left in a state that is compared. */
+/** Extends a failed deployment's refusal with what it left in the data, if the rehearsal compared that data. */
 export function withKeptChanges({ target, migration }: TransactionRecord, decision: Decision): Decision {
   if (decision.kind !== 'persist' || !decision.result?.refusal || migration?.database === undefined) return decision;
   const { refusal: why, outcome } = decision.result;
@@ -31,7 +33,7 @@ function withDatabase(why: Refusal, target: string, migration: Migration, outcom
   const keeps = database?.containers === undefined ? 'the database keeps' : 'the volumes keep';
   const kept = `Nothing was restored, so ${keeps} whatever this deployment has changed.`;
   if (backup === null) return saying(`${kept} No backup was taken, as the rehearsal changed nothing.`);
-  // A failed run reports its own changes.
+  // List the rehearsal's changes only after a successful run, because a failed run reports its own.
   const changes = mayHaveStarted && database?.changes.length ? ` On the copy: ${database.changes.join(', ')}.` : '';
   const remedy = `${why.remedy} To undo the changes, and lose every write since: ${restoring(target, backup)}`;
   return { ...saying(`${kept}${changes} The backup from before is ${backup}.`), remedy };
@@ -39,7 +41,7 @@ function withDatabase(why: Refusal, target: string, migration: Migration, outcom
 
 const restoring = (target: string, backup: string): string => `idunn restore ${target} --from ${shellWord(backup)}`;
 
-/** The command that goes back to exactly this release. A commit may have several, with other variables. */
+/** The command that rolls back to exactly this release. One commit may have several releases with other variables. */
 export const rollingBack = (target: string, { release }: { readonly release: string }): string =>
   `idunn rollback ${target} --to ${release.slice(7, 19)}`;
 
@@ -84,7 +86,10 @@ function earlierAdmission(record: TargetRecord, subject: Deployable): Deployable
   return same === admissions[0] ? undefined : same;
 }
 
-/** An earlier release that fails on a copy of today's data has probably been left behind by a later one's migration. */
+/**
+ * Suggests a restore when an earlier release fails on a copy of today's data. The likely cause is a later release's
+ * migration.
+ */
 export function suggestRestore(why: Refusal, record: TargetRecord, subject: Deployable): Refusal {
   const isEarlier = earlierAdmission(record, subject) !== undefined;
   if (!isEarlier || !['rehearsal-failed', 'migration-rehearsal-failed'].includes(why.code)) return why;
@@ -95,7 +100,10 @@ export function suggestRestore(why: Refusal, record: TargetRecord, subject: Depl
   return { ...why, remedy };
 }
 
-/** Many release commands refuse a database that has newer migrations than their build. A rollback runs none. */
+/**
+ * Suggests a rollback when an earlier commit's release command fails. Many such commands refuse a database with newer
+ * migrations than their build, and a rollback runs no release command.
+ */
 export function suggestRollback(
   why: Refusal,
   record: TargetRecord,

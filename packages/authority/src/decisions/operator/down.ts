@@ -33,14 +33,14 @@ export function* decideStopping(tx: TransactionRecord, e: DeployEvidence, state:
     return persist({ ...state, gone: true, fenced: true });
   }
   if (tx.request.kind === 'restore') return yield* replaceState(tx, e, state, tx.request.file);
-  // After a fence, the data may already belong to the next home. The same holds before an arrival.
+  // Leave the lease row alone after a leave's fence or before an arrival: the data may belong to another home.
   if (tx.request.kind !== 'arrive' && state.fenced !== true) yield* revokeLease(e);
   yield* retireReplicas(e);
   if (tx.request.kind === 'down') yield* closeState(e);
   return stayDown(tx, e, state);
 }
 
-/** `stopping` on a destroyed machine: only the observer still has anything of the target. */
+/** `stopping` on a destroyed machine: no process is left, so only the observer's entries are withdrawn. */
 export function* decideStoppedUnseen(
   tx: TransactionRecord,
   e: DeployEvidence,
@@ -70,8 +70,9 @@ function* revokeLease(e: DeployEvidence): Steps {
 }
 
 /**
- * Once `down` has answered, the operator may replace the database. A connection that closed later would write its WAL
- * into the new file. Other revocations keep the connection: a candidate with its own user cannot create the WAL.
+ * Closes Idunn's own connection to the state. Once `down` has answered, the operator may replace the database, and a
+ * connection that closed later would write its WAL into the new file. Other lease revocations keep the connection open,
+ * because a candidate that runs as its own user cannot create the WAL.
  */
 function* closeState(e: DeployEvidence): Steps {
   const last = lastServed(e.target);
@@ -79,7 +80,7 @@ function* closeState(e: DeployEvidence): Steps {
   yield* bestEffort(e, { kind: 'close-state', plan: last.plan }, 'the state to be closed');
 }
 
-/** With no current replica, nothing restarts automatically, in this boot or any later one. */
+/** Records the target as down. It then has no current replica, so nothing restarts it, even after a reboot. */
 function stayDown(tx: TransactionRecord, e: DeployEvidence, state: StateOf<'stopping'>): Decision {
   const last = lastServed(e.target);
   const left = isMove(tx.request);
@@ -89,7 +90,7 @@ function stayDown(tx: TransactionRecord, e: DeployEvidence, state: StateOf<'stop
   const changes = wasDown ? {} : takenDown(tx, e);
   if (tx.request.kind === 'arrive') return startArrival(tx, e, tx.request, changes);
   if (tx.request.kind === 'remove') return enter({ phase: 'removing', cleared: false }, changes);
-  // An unfinished migration is of the data here, on which a service that has left never runs again (R10).
+  // A service that has left never runs on this machine's data again, so its unfinished migration is cleared (R10).
   const ended = { ...changes, ...(left && { cut: null }) };
   return conclude(state, wasDown ? 'unchanged' : 'done', resultAbout(last, null), ended);
 }

@@ -47,7 +47,7 @@ const WHAT: Readonly<Record<TargetPart, string>> = {
 /** `removing`: the records locate everything else, so they are deleted only after the rest is recorded as gone (I6). */
 export function* decideRemoving(tx: TransactionRecord, e: DeployEvidence, state: StateOf<'removing'>): Steps<Decision> {
   if (!state.cleared) {
-    // The route and the files belong to the whole target.
+    // The route and the files belong to the whole target, so the removal of a further replica leaves them.
     if (!isFurther(tx.target)) yield* erasePart(tx, e, 'route');
     yield* erasePart(tx, e, 'observer');
     if (tx.request.kind === 'remove' && tx.request.deleteState) yield* erasePart(tx, e, 'state');

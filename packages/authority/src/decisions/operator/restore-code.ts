@@ -13,7 +13,7 @@ import { attempt, type Fallible, fail, failOn, type Steps } from '../steps/steps
 import { retireReplicas, takenDown } from './taken-down.ts';
 
 /**
- * Refuses what can be foreseen of the deployment, while the service still serves (I7). Returns the id of that
+ * Checks that the backup's commit can be deployed, while the service still serves (I7). Returns the id of that
  * deployment, or `null` if none is needed.
  */
 export function* checkCode(tx: TransactionRecord, e: DeployEvidence, backup: VerifiedBackup): Fallible<string | null> {
@@ -36,7 +36,7 @@ export function* checkCode(tx: TransactionRecord, e: DeployEvidence, backup: Ver
     );
   }
   const effect = { kind: 'plan', ref: revision } as const;
-  // On a new machine, the restore has planned the head of the branch before.
+  // On a new machine, the restore has already planned the head of the branch. Plan again for the backup's commit.
   const earlier = e.answers['plan']?.effect;
   if (earlier?.kind === 'plan' && earlier.ref !== revision && !isRunning(e, effect)) yield act(effect);
   const { plan } = yield* attempt(e, effect, { what: `the plan of ${commit}`, untilMs: null, failFast: true });
@@ -50,7 +50,7 @@ export function* checkCode(tx: TransactionRecord, e: DeployEvidence, backup: Ver
   return e.restoreCode.deployment;
 }
 
-/** Whether the restart after an ordinary restore starts the backup's commit, and that need not migrate. */
+/** Whether an ordinary restore is enough: the backup's commit is live already, and need not migrate the data. */
 function isLive(e: DeployEvidence, { revision, migratedBy, stateSchema }: VerifiedBackup): boolean {
   const current = onDuty(e.target);
   if (current === null || codeVersionOf(current) !== revision || e.target.cut !== undefined) return false;

@@ -37,8 +37,8 @@ export function isWaitingForGroup({ restoreGroup }: DeployEvidence): boolean {
 }
 
 /**
- * Keeps an app stopped until its parts are restored and run again, so that it never works on data of two times.
- * Returns a warning for each part whose restore failed.
+ * Keeps an app stopped until its parts are restored and run again, so that it never mixes restored data with newer
+ * data. Returns a warning for each part whose restore failed.
  */
 export function* awaitParts(tx: TransactionRecord, e: DeployEvidence): Steps<readonly string[]> {
   if (e.restoreGroup?.own.role !== 'app') return [];

@@ -107,8 +107,9 @@ const sourceOf = ({ request }: TransactionRecord): { readonly fromService?: stri
 const isMoving = ({ boundTo, target }: DeployEvidence): boolean => boundTo !== undefined && mayMove(target);
 
 /**
- * Schemas on either side of a migration, which the plan need not accept. No build starts on them, because the target is
- * down, goes down, or loses its failed candidate. The next deployment finds the schema in the rows.
+ * The further schemas that a backup may have although the plan does not accept them: those before and after a
+ * migration. No build starts on them, because the target is down, goes down, or loses its failed candidate. The next
+ * deployment finds the schema in the lease rows.
  */
 function undoing(
   { target }: DeployEvidence,
@@ -145,7 +146,10 @@ function intentOf(
   return { digest: backup.digest, stateSchema: backup.stateSchema, epoch, over };
 }
 
-/** The release that served last opens the state next. On a new machine, that is what `idunn up` would deploy. */
+/**
+ * Chooses the plan that opens the restored state: the plan that served last, or on a new machine the plan that `idunn
+ * up` would deploy.
+ */
 function* choosePlan(tx: TransactionRecord, e: DeployEvidence): Fallible<Persist> {
   // A candidate that failed after its migration may hold the lease, but the restore uses the plan of the previous
   // build.
@@ -225,7 +229,7 @@ export function* replaceState(
     });
   }
   const { code, reason, remedy } = outcome.refusal;
-  // A driver that threw may already have begun the replacement (I10).
+  // A driver that threw may already have begun the replacement, so a driver fault is retried too (I10).
   if (code !== 'restore-unfinished' && code !== 'driver-fault') {
     return conclude(state, 'aborted', resultAbout(onDuty(e.target), outcome.refusal), { target });
   }

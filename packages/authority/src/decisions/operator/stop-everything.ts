@@ -78,15 +78,16 @@ export function* stopEverything(
 }
 
 /**
- * A database server may be gone for good, and its service must still be able to go down. That is safe once the
- * processes are gone. The next deployment locks every earlier role.
+ * Locks a stopped activation out of its database, or only warns if the server does not confirm that. The server may be
+ * gone for good, and the service must still be able to go down. A warning is safe once the processes are gone, and the
+ * next deployment locks every earlier role.
  */
 function* lockOutStopped(tx: TransactionRecord, e: DeployEvidence, plan: Plan, activation: string): Steps {
   const effect = lockOutOf(plan, activation);
   if (effect === null || (yield* bestEffort(e, effect, `PostgreSQL to lock out ${activation}`)) !== null) return;
   const stopped = answerTo(e, { kind: 'end-process', activation, handle: null, graceMs: 0 })?.outcome;
   if (stopped?.ok !== true || stopped.value.kind === 'unknown') return yield* lockOut(e, plan, activation);
-  // A pod on a lost node may still reach the server (K5).
+  // A pod on a lost node may still reach the server, so its lock-out has to succeed (K5).
   if (can(e).runsPods && stopped.value.kind !== 'gone') return yield* lockOut(e, plan, activation);
   const warning = `${activation} has stopped, but PostgreSQL did not confirm that its login is closed.`;
   const later = tx.request.kind === 'remove' ? '' : ' The next idunn up closes it.';
@@ -101,7 +102,7 @@ function servesAnotherBuild(e: DeployEvidence): boolean {
   return members.length > 0 && members.every((one) => !own.has(one.incarnation) && running.has(one.activation));
 }
 
-/** Records that were restored from a backup may not name everything that runs (I10). */
+/** Stops the launches that the records do not name, as after the records were restored from a backup (I10). */
 function* stopUnrecorded(tx: TransactionRecord, e: DeployEvidence): Steps {
   const plan = 'plan' in tx.state ? e.plans[tx.state.plan] : undefined;
   const { others } = e;

@@ -13,7 +13,7 @@ import { can, NOT_READ } from '../steps/evidence.ts';
 import { retryAtMs } from '../steps/steps.ts';
 import { describePods, readyIn } from './report.ts';
 
-/** A cluster replaces a pod within seconds, which needs no operator. */
+/** How long pods may be missing before Idunn reports it. A cluster usually replaces a pod within seconds. */
 export const PODS_MISSING_MS = 30_000;
 
 /** The cluster keeps a set's pods running (K3). Idunn keeps their number and route, and reports missing ones. */
@@ -26,7 +26,8 @@ export function* keepPods(e: ContinuityEvidence, replica: Replica): RestartSteps
     return rest({ concerns: [{ code: 'admitted-unjudged', detail }], wakeAtMs: nextLookMs(e) });
   }
   const set = pods.value;
-  // The pod may still run. Only a new activation has other roles, and its handover locks the old ones (K5).
+  // A pod on a lost node may still run. A restart fences it: the new activation gets new database roles, and its
+  // handover locks the old roles (K5).
   if (set.lost !== undefined && isFencedByServer(e.plan)) {
     yield restartReplica(e, replica, 'node-lost', `has a pod on ${set.lost}, which does not answer`);
   }
@@ -43,7 +44,10 @@ export function* keepPods(e: ContinuityEvidence, replica: Replica): RestartSteps
   return rest({ missingSinceMs, wakeAtMs, concerns: [{ code: 'replicas-missing', detail: describePods(set, count) }] });
 }
 
-/** A Service may be deleted. Or a delayed write may select a candidate after its abort. An edit is only reported. */
+/**
+ * Points the Service at the replica again if it was deleted, or if a delayed write has selected an aborted candidate. A
+ * Service that somebody has edited is only reported.
+ */
 function* keepRoute(e: ContinuityEvidence, replica: Replica): RestartSteps<number | null> {
   if (e.plan.route === null || e.head !== null || e.target.stranded !== null) return null;
   yield* lookAt(e, 'route');

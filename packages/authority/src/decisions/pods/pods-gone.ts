@@ -10,7 +10,7 @@ import { ask, retryAfter, retryAtMs, type Steps } from '../steps/steps.ts';
 
 const incident = 'pods-not-gone';
 
-/** Waits for the pods of every set that this transaction has deleted. One on a lost node may still run (K4). */
+/** Waits for the pods of every set that this transaction has deleted. A pod on a lost node may still run (K4). */
 export function* awaitPodsGone(tx: TransactionRecord, e: DeployEvidence): Steps {
   for (const { effect } of Object.values(e.answers)) {
     if (effect.kind !== 'end-process') continue;
@@ -26,8 +26,9 @@ export function* awaitPodsGone(tx: TransactionRecord, e: DeployEvidence): Steps 
 }
 
 /**
- * A node may stay away for days, and must not keep the next build from serving. Its pod has no route and no role by
- * now. Only a program that must run alone, and that no server fences, has to be seen gone (I1).
+ * Whether the transaction may end while a pod is not confirmed gone. A node may stay away for days, and must not keep
+ * the next build from serving. The pod has no route and no database role by now. The exception is a program that must
+ * run alone and that no database server fences (I1).
  */
 function mayLeavePods(tx: TransactionRecord, e: DeployEvidence): boolean {
   const last = lastServed(e.target);

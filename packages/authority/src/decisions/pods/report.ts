@@ -1,7 +1,7 @@
 import type { Evidence, Refusal } from '@idunn/kernel';
 import type { PodSetReport } from '../../ports/pod-port.ts';
 
-/** The reasons are the cluster's text, and enter records. */
+/** Limits the length of the cluster's reasons, because they are stored in records. */
 const REASONS_LIMIT = 600;
 
 export const readyIn = ({ pods }: PodSetReport): number => pods.filter(({ ready }) => ready).length;

@@ -8,7 +8,10 @@ import { answerTo, type DeployEvidence, NOT_READ, planOf } from '../steps/eviden
 import { repeat, type Steps } from '../steps/steps.ts';
 import { describePods, readyIn } from './report.ts';
 
-/** `scaling` in a cluster: gives the set the recorded count, and waits for its pods. Returns why they are late. */
+/**
+ * `scaling` in a cluster: gives the set the recorded count, and waits for its pods. Returns `null` once they are ready,
+ * or a refusal at the deadline.
+ */
 export function* scalePods(tx: TransactionRecord, e: DeployEvidence, admitted: Admitted): Steps<Refusal | null> {
   const { pods = NOT_READ } = e;
   const { count } = scaleOf(e.target);

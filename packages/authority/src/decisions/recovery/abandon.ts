@@ -45,7 +45,7 @@ export function* abandon(h: HandoverContext, cause: Refusal, fenced: boolean): S
   return remedy === null ? beginReturn(e, handover, why) : callOperator(state, subject, { ...why, remedy });
 }
 
-/** No trial runs both versions at once, so it cannot find a lock that they compete for. */
+/** Suggests stop-then-start. No rehearsal runs both versions at once, so none finds a lock that they compete for. */
 const withOverlapAdvice = (why: Refusal): Refusal => ({
   ...why,
   remedy:
@@ -63,8 +63,9 @@ export const callOperator = (state: HandoverContext['state'], build: Deployable 
   persist({ ...state, stuck: why }, { result: { outcome: 'operator-required', ...resultAbout(build, why) } });
 
 /**
- * A rollback is forbidden if the candidate may have written a schema that the incumbent does not accept. A candidate
- * that the lease row never named wrote nothing (I1, I9).
+ * Returns the remedy if a rollback is forbidden, and otherwise `null`. It is forbidden if the candidate may have
+ * written a schema that the incumbent does not accept. A candidate that the lease row never named wrote nothing (I1,
+ * I9).
  */
 export function whyBarred(e: DeployEvidence, handover: Handover): string | null {
   const incumbent = handover.predecessors[0];

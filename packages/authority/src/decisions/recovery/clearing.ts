@@ -1,3 +1,5 @@
+// Stops and cleans up the launches that are no longer wanted: an aborted candidate, or a replaced incumbent.
+
 import { type Plan, traitsOf } from '@idunn/config';
 import { isFurther } from '../../model/replica-name.ts';
 import { usedState } from '../../model/replica-plan.ts';
@@ -62,7 +64,8 @@ export function* drain(tx: TransactionRecord, e: DeployEvidence, state: StateOf<
   const waits = can(e).runsPods
     ? maySetServe(tx, e, state, replica)
     : isCounted || runsBeforeGrant(planOf(e, replica.plan));
-  // A gated successor is restarted only after the drain, and nothing serves until then (I9).
+  // If a gated successor needs a restart, cut the drain short. The restart has to wait for the drain, and nothing
+  // serves until then (I9).
   if (overlapsAfterGrant(tx) ? e.target.restart === null : waits) yield* awaitRequests(tx, e, replica);
   yield* endProcess(e, launch, planOf(e, replica.plan));
   yield* demote(e, replica, launch);
@@ -73,7 +76,10 @@ export function* drain(tx: TransactionRecord, e: DeployEvidence, state: StateOf<
   return persist({ ...state, leaving }, { clock: 'restart' });
 }
 
-/** A cluster counts no requests. So a set gets its whole drain time, unless it was deleted before the admission. */
+/**
+ * Whether the old set of pods may still be serving. A cluster counts no requests, so the set gets its whole drain time
+ * unless it was deleted before the admission.
+ */
 function maySetServe(
   tx: TransactionRecord,
   e: DeployEvidence,
@@ -107,7 +113,8 @@ export function* awaitRequests(
 /** Stops a launch, and then locks it out of PostgreSQL (P2). It may use its database while it shuts down. */
 export function* endProcess(...[e, launch, plan, options]: Parameters<typeof stopProcess>): Steps {
   yield* stopProcess(e, launch, plan, options);
-  // No role is opened before the mint is recorded. Restored records may lack that step, and then the row shows it.
+  // A launch that is only `issued` has no database role to lock. Restored records may lack its later steps, though, and
+  // then the lease row names the launch.
   if (launch.step !== 'issued' || agreedPosition(e.rows)?.activation === launch.id) yield* lockOut(e, plan, launch.id);
 }
 
@@ -127,8 +134,8 @@ export function* stopProcess(
   const answered = yield* ask(e, effect);
   const proof = answered.outcome.ok ? answered.outcome.value.kind : null;
   if (proof === 'gone' || (proof === 'parent-gone' && !wholeTree && !traitsOf(usedState(plan)).sharesFiles)) return;
-  // Nothing starts before the mint is recorded. Without control groups, a driver cannot confirm that after a refused
-  // mint (I9).
+  // A launch that is only `issued` has started nothing, so it needs no proof. Without control groups, the driver could
+  // not give one after a refused mint (I9).
   if (proof === 'unknown' && launch.step === 'issued') return;
   const isTried = proof !== null || answered.attempts >= BEST_EFFORT_ATTEMPTS;
   if (isFencedByServer(plan) && (standsAlone(plan) ? proof === 'parent-gone' : isTried)) return;

@@ -28,7 +28,10 @@ export function* announce(at: CandidateContext): Fallible {
   yield* blockedBy(at, whyNotClaimed(tx.target, e.home, plan) === null ? null : 'the claim to name this machine');
 }
 
-/** A database server outlives a region's bucket, and refuses every stamp below the last one that it has seen. */
+/**
+ * The lowest stamp that the claim may get. A database server outlives a region's bucket, and refuses every stamp below
+ * the last one that it has seen.
+ */
 function aboveRow({ e, plan }: CandidateContext): { readonly leastStamp?: number } {
   const last = stampOfEpoch(Math.max(agreedPosition(e.rows)?.epoch ?? 0, e.target.highestEpoch));
   return traitsOf(plan.state).isFencedByLogin ? { leastStamp: last + 1 } : {};

@@ -72,7 +72,8 @@ export function* adoptState(
   const { state } = plan;
   const { highestEpoch } = e.target;
   if (state === null) return highestEpoch;
-  // A server's row has every epoch already. It must get this very stamp, even if the records know of a later one.
+  // A database server's lease row has seen every epoch already. It must get the first epoch of exactly this stamp, even
+  // if the records know a later epoch.
   const epoch = Math.max(firstEpochOf(stamp), traitsOf(state).isFencedByLogin ? 0 : highestEpoch);
   const options = { what: 'the lease rows of the data that arrived', untilMs, failFast: true };
   // A build without migrations may have changed the schema by itself, before the claim could say so.

@@ -13,7 +13,10 @@ export const stampOfEpoch = (epoch: number): number => Math.floor(epoch / EPOCHS
 export const leastEpoch = (home: HomeStanding | undefined): number =>
   home !== undefined && 'stamp' in home ? firstEpochOf(home.stamp) : 0;
 
-/** Only a row in a database server can show that, since this machine shares it with the later home. */
+/**
+ * Whether a later home of the service granted this epoch. Only a lease row in a database server can show such an epoch,
+ * because both machines share that row.
+ */
 export const isOfLaterHome = (home: HomeStanding | undefined, epoch: number): boolean =>
   home !== undefined && 'stamp' in home && stampOfEpoch(epoch) > home.stamp;
 
@@ -24,7 +27,10 @@ export const arrivedSchemas = (target: TargetRecord, home: HomeStanding | undefi
 export const claimedSchemas = (home: HomeStanding | undefined): StateSchemas | undefined =>
   home !== undefined && 'stamp' in home ? home.schemas : undefined;
 
-/** The earlier homes' migrations, so that an older build here does not take the state for one of its own schema. */
+/**
+ * Copies the earlier homes' migrations from the claim, so that an older build here does not mistake the migrated state
+ * for its own schema.
+ */
 export function inheritedMigrations(home: HomeStanding | undefined): Pick<TargetRecord, 'migrated'> {
   const schemas = claimedSchemas(home);
   return schemas?.left.length ? { migrated: { left: schemas.left, to: schemas.current } } : {};

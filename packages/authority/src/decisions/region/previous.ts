@@ -3,8 +3,8 @@ import { type Admission, RETAINED_LIMIT, type TargetRecord } from '../../records
 import { admissionsOf, admissionsSinceMove } from '../checks/retention.ts';
 
 /**
- * Lists a release that another machine ran as the last one before the move, so that a rollback can choose it. Returns
- * `null` if it is listed so already, or if `live` is no longer sure to be what runs.
+ * Adds a release that another machine ran last before the move, so that a rollback can choose it. Returns `null` if the
+ * release is listed already, or if `live` may no longer be the running release.
  */
 export function withReleaseBeforeMove(
   target: TargetRecord,

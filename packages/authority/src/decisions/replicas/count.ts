@@ -19,7 +19,10 @@ export function scaleUnder({ request }: TransactionRecord, e: CommonEvidence, { 
   return request.kind !== 'up' || replicas === scale.bound ? scale : { ...withCount(e, replicas), bound: replicas };
 }
 
-/** The recorded count may be that of another plan, if this one was admitted after it had been stranded (I1). */
+/**
+ * The recorded count of pods, or 1 if this plan cannot have that many. The count may belong to another plan, if this
+ * plan was admitted after it had been stranded (I1).
+ */
 export const podsFor = (plan: Plan, { count }: ReplicaCount): number =>
   whyNotReplicated(plan, count) === null ? count : 1;
 
@@ -30,7 +33,7 @@ export function setSizeOf(tx: TransactionRecord, e: CommonEvidence, plan: Plan):
   if (!can(e).runsPods) return undefined;
   const isReturn = tx.state.phase === 'returning';
   const replicas = podsFor(plan, isReturn ? scaleOf(e.target) : scaleUnder(tx, e, plan));
-  // While nothing serves, a pod that finds no room must not keep the traffic from the others (K3).
+  // While nothing serves, one ready pod is enough, so a pod without room does not keep traffic from the rest (K3).
   const isDown = isReturn || (tx.request.kind === 'continuity' && tx.request.cause === 'died');
   return isDown ? { replicas, leastReady: 1 } : { replicas };
 }

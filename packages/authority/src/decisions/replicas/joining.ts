@@ -74,7 +74,8 @@ export function* beginScale(tx: TransactionRecord, e: DeployEvidence, count: num
   if (admitted === null) return yield fail(refusal('nothing-to-scale', `${tx.target} has no live release.`));
   const why = whyNotReplicated(planOf(e, admitted.plan), count);
   if (why !== null) yield fail(refusal('replicas-unsupported', `${tx.target} cannot have ${count} replicas: ${why}.`));
-  // The restart of a lone replica may have begun without overlap, and would lock a new one out of the database.
+  // Wait for a running restart of the only replica. It may have begun without overlap, and would then lock a new
+  // replica out of the database.
   if (sharesFiles(planOf(e, admitted.plan)) && scaleOf(e.target).highest === 1) yield* awaitOtherRestart(tx, e);
   return enter({ phase: 'scaling', plan: admitted.plan, outcome: 'unchanged', all: false });
 }

@@ -11,7 +11,7 @@ import { awaited, endReplicasAbove } from './scaling.ts';
 const COMMANDS: ReadonlySet<string> = new Set(['up', 'rollback', 'restart', 'restore']);
 const PHASES: ReadonlySet<string> = new Set(['activation-issued', 'aborting', 'returning', 'stopping']);
 
-/** In this phase, the command's orders are those that remove the further replicas for a time. */
+/** Whether the command is in a phase in which its orders to further replicas only remove them temporarily. */
 export const mayPauseReplicas = ({ request, state }: TransactionRecord): boolean =>
   COMMANDS.has(request.kind) && PHASES.has(state.phase);
 
@@ -33,12 +33,15 @@ export function* pauseReplicas(at: CandidateContext): Fallible {
     yield* passFreeze(tx, e, 'activation-issued');
   }
   yield* endReplicasAbove(tx, e, 1);
-  // Their drain does not use up the deadline of the candidate's start.
+  // Restart the phase's clock, so that the replicas' drain does not use up the time for the candidate's start.
   const isSince = further.some(({ order }) => order !== null && (sinceMs(tx.clock.startedAt, order.since) ?? 0) > 0);
   if (isSince) yield persist(tx.state, { clock: 'restart' });
 }
 
-/** A roll that stopped halfway leaves older builds. The rehearsal has tried only the first replica's. */
+/**
+ * Whether a further replica may run a build that the migration was not rehearsed against. An update that stopped
+ * halfway leaves older builds running, and the rehearsal checks only the first replica's build.
+ */
 export const hasUnrehearsedBuild = ({ tx, e }: CandidateContext): boolean =>
   tx.migration?.overlap === true &&
   (tx.migration.database?.changes.length ?? 0) > 0 &&

@@ -81,7 +81,10 @@ function* noteChange({ request }: TransactionRecord, state: Scaling): Steps {
     yield persist({ ...state, outcome: request.kind === 'scale' ? 'done' : 'admitted' });
 }
 
-/** The admission time matters too, because the same plan may have been redeployed to pick up new secrets. */
+/**
+ * Whether the replica is up to date with the first replica. The admission time matters too, because the same plan may
+ * have been redeployed to pick up new secrets.
+ */
 const follows = ({ record }: FurtherReplica, first: Admitted): boolean =>
   record?.admitted?.plan === first.plan &&
   record.admitted.release === first.release &&

@@ -12,7 +12,7 @@ type Settings = Plan['continuity'];
 /** How many restarts in a row begin without a delay. */
 export const immediateRestarts = (settings: Settings): number => settings.immediateRestarts ?? IMMEDIATE_RESTARTS;
 
-/** The delay before the next restart, after `streak` that did not last. It doubles up to a limit (F29). */
+/** The delay before the next restart, after `streak` restarts that did not last. It doubles up to a limit (F29). */
 export function restartDelayMs(settings: Settings, streak: number): number {
   const { backoffMs = BACKOFF_MS, maxBackoffMs = Math.max(backoffMs, MAX_BACKOFF_MS) } = settings;
   const delayed = streak - immediateRestarts(settings);

@@ -17,7 +17,7 @@ export const afterLongRun = ({ streak, charged }: ContinuityRecord): Pick<Contin
   charged: charged.filter((_, index) => index < charged.length - streak || index === charged.length - 1),
 });
 
-/** The last restart brought the service back, and that process has ended too. Otherwise the service cannot start. */
+/** True if the last restart brought the service back before it ended again. False if the service failed to start. */
 export function hasCrashedAgain({ target }: ContinuityEvidence, { charged, deferral }: ContinuityRecord): boolean {
   const [restart, start] = [charged.at(-1), target.admitted?.runningSince];
   if (restart === undefined || start === undefined || deferral !== null) return false;
@@ -42,9 +42,11 @@ export function crashLoop(e: ContinuityEvidence): Standing {
   if (e.process.kind === 'absent' && (e.isLoopOpen === true || sinceRestartMs < CHARGED_SPAN_MS)) {
     return { concerns, wakeAtMs: null };
   }
-  // A slow start is no part of the run. An operator's restart much later does not bring the loop back.
+  // The run is measured from `runningSince`, so that a slow start does not count. That applies only while the incident
+  // is open, so that an operator's restart much later does not reopen it.
   const ranMs = e.isLoopOpen === true && target.admitted ? sinceMs(target.admitted.runningSince, now) : null;
-  // The incident outlasts its cause by the least calm. So after a few quick crashes the status is healthy at once.
+  // The incident itself stays open for the shortest calm period after its cause ends, so that period is subtracted
+  // here. After a few quick crashes, the status is therefore healthy at once.
   const calmMs = calmNeededMs(runsIn(pausesMs, e)) - (isFrequent ? 0 : calmNeededMs([]));
   const restMs = calmMs - Math.min(sinceRestartMs, ranMs ?? sinceRestartMs);
   return restMs > 0 ? { concerns, wakeAtMs: now.monotonicMs + restMs } : NO_LOOP;

@@ -5,7 +5,10 @@ import { sinceMs } from '../steps/deadline.ts';
 import type { Concern, ContinuityEvidence } from './restart-steps.ts';
 
 export const KILLED_FOR_MEMORY = 'was killed because memory ran out';
-/** The first note of such a restart. `cause` stays `died`, since an earlier Idunn must still read the record. */
+/**
+ * The first log note of a restart after a kill for lack of memory. The restart's `cause` stays `died`, because an
+ * earlier Idunn must still be able to read the record.
+ */
 export const OUT_OF_MEMORY_NOTE = MARKS.outOfMemory;
 /** The incident stays open until the service has run this long without another kill. */
 const REPORTED_MS = 600_000;
@@ -15,7 +18,10 @@ export const wasOutOfMemory = (e: ContinuityEvidence, replica: Replica): boolean
 
 export const isAfterOutOfMemory = ({ log }: TransactionRecord): boolean => startsWithMark(log[0]?.note, 'outOfMemory');
 
-/** The restart is too quick for any other incident, and the cause is likely to return. */
+/**
+ * Reports a recent kill for lack of memory. The restart is too quick to open any other incident, and the kill is likely
+ * to happen again.
+ */
 export function recentKill({ outOfMemory, now, target }: Pick<ContinuityEvidence, 'outOfMemory' | 'now' | 'target'>): {
   readonly concerns: readonly Concern[];
   readonly wakeAtMs: number | null;

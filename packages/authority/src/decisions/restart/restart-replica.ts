@@ -44,7 +44,10 @@ export const restartReplica = (
   how = wasOutOfMemory(e, replica) ? KILLED_FOR_MEMORY : 'is gone',
 ): ContinuityDecision => withCrashLoop(e, decideBy(restart(e, replica, cause, how)));
 
-/** A wake finishes the stop that may have begun, because a program that got SIGTERM cannot serve again. */
+/**
+ * Stops a sleeping service's process, and restarts it on a wake. A wake also finishes the stop first, because a program
+ * that got SIGTERM cannot serve again.
+ */
 export function* sleepOrWake(e: ContinuityEvidence, replica: Replica): RestartSteps<ContinuityDecision> {
   yield* stopFailed(e, replica);
   return e.sleep === 'asleep' ? rest() : restartReplica(e, replica, 'woken', 'was asleep, and has not woken');
@@ -105,10 +108,10 @@ function assess(e: ContinuityEvidence, replica: Replica): ContinuityRecord {
   const { record } = e;
   if (record.assessed === activation) return record;
   const since = e.target.admitted?.document.activation === activation ? e.target.admitted.runningSince : null;
-  // A program on another machine outlives the daemon's boot.
+  // A program on another machine outlives the daemon's boot, so the wall clock measures a run across boots.
   const ranMs = since && (sinceMs(since, e.now) ?? (e.machine ? e.now.wallMs - since.wallMs : null));
   const assessed = { ...record, assessed: activation, anchor: null };
-  // A service that sleeps may never run for so long, and was well when it fell asleep.
+  // Sleep resets the back-off too. A service that sleeps may never have a long run, and was well when it fell asleep.
   if (e.sleep !== undefined) return { ...assessed, streak: 0, charged: [] };
   return ranMs !== null && ranMs >= LONG_RUN_MS ? { ...assessed, ...afterLongRun(record) } : assessed;
 }
@@ -188,7 +191,7 @@ function* stopFailed(e: ContinuityEvidence, { document: { activation }, handle }
   const effect = { kind: 'end-process', activation, handle, graceMs: e.plan.deadlines.stopMs } as const;
   const answered = yield* ask(e, effect);
   if (answered.outcome.ok && answered.outcome.value.kind !== 'unknown') return;
-  // The restart locks it out.
+  // The exit needs no proof here, because the restart locks the process out of its database.
   if (isFencedByServer(e.plan)) return;
   const concerns = [{ code: 'fence-not-proven', detail: `${activation} failed and was not seen to end` }] as const;
   const wait = { what: `every process of ${activation} to be gone`, remedy: 'idunn doctor' };
@@ -337,9 +340,10 @@ function nextLaunch(e: ContinuityEvidence, replica: Replica): Launch {
   if (spare === null) return { step: 'issued', id: e.fresh.activation };
   const minted = answerTo(e, mintOf(replica, spare));
   const document: Activation | null = minted?.outcome.ok === true ? minted.outcome.value : null;
-  // A program that cannot overlap is launched only inside its handover, after every process of the last launch is
-  // confirmed gone. One that writes from its start needs the lease checked first. After a sleep the state is
-  // closed, and a program with its own user cannot create SQLite's WAL.
+  // In these cases the restart begins at `issued`, even with a minted spare. A program that cannot overlap is launched
+  // only inside its handover, after the last launch is confirmed gone. A program that writes from its start needs the
+  // lease checked first. After a sleep the state must be opened again, because a program with its own user cannot
+  // create SQLite's WAL.
   return document === null || e.sleep !== undefined || standsAlone(e.plan) || runsBeforeGrant(e.plan)
     ? { step: 'issued', id: spare }
     : { step: 'minted', id: spare, document };

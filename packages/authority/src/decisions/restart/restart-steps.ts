@@ -76,7 +76,7 @@ export interface Rest extends Pick<Wait, 'wakeAtMs'> {
   readonly wait: Pick<Wait, 'what' | 'remedy'> | null;
   /** When the next attempt is due, in monotonic milliseconds. */
   readonly attemptAtMs: number | null;
-  /** Comes back in the evidence of the next decision. */
+  /** Since when too few pods are ready. The engine passes it back in the evidence of the next decision. */
   readonly missingSinceMs?: number;
 }
 

@@ -50,15 +50,15 @@ export function* beginRollout(at: RolloutContext, { policy, canShare }: RolloutE
 }
 
 /**
- * Stages need a live version that allows overlap. The deployment that only brings that setting can have none, and
- * starts nothing new that they could judge.
+ * Whether the deployment changes nothing but the setting that allows overlap. Such a deployment skips the stages: they
+ * need a live version that already allows overlap, and they would have nothing new to judge.
  */
 function onlyAllowsOverlap({ e, plan }: RolloutContext, incumbent: Deployable): boolean {
   const old = planOf(e, incumbent.plan);
   return runsBeforeGrant(plan) && !runsBeforeGrant(old) && differsOnlyInOverlap(plan, old);
 }
 
-/** Planning already checked this, but the policy may have gained stages since. */
+/** The kind of traffic that the candidate can share. Planning checked this, but the policy may have new stages. */
 function shareFor(at: RolloutContext, incumbent: Deployable, canShare: boolean): Outcome<RolloutRecord['shareOf']> {
   const { tx, e, plan } = at;
   const kind = shareOf(plan, planOf(e, incumbent.plan), scaleOf(e.target).highest);

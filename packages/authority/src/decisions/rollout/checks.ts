@@ -65,7 +65,7 @@ export function readiness({ e, launch, plan }: CandidateContext, shareOf: Rollou
   return isReady && present.fresh ? 'ready' : 'lapsed';
 }
 
-/** The state of replica 1. While that one cannot be restarted, the further replicas are the incumbent (I14). */
+/** The state of replica 1. While it cannot be restarted, the further replicas count as the incumbent (I14). */
 export function incumbentState({ e }: CandidateContext): ReplicaState {
   const { admitted, restart } = e.target;
   const process = admitted === null ? 'absent' : slotOf(e, admitted.document.activation).process.kind;

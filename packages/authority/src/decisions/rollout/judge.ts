@@ -20,7 +20,10 @@ export interface SideSummary {
 
 /** The minimum number of bad responses that can break a rule. */
 const LEAST_BAD = 3;
-/** Fewer bad responses still keep a window from passing if their fraction exceeds a rule's limit by this much. */
+/**
+ * Even fewer than `LEAST_BAD` bad responses keep a window from passing, if their fraction exceeds a rule's limit by
+ * this much.
+ */
 const FORGIVEN_PART = 0.05;
 const LEAST_CLIENTS = 20;
 /** The minimum number of incumbent responses before a comparing rule can be broken. */
@@ -128,7 +131,10 @@ function measuresOf(pass: NonNullable<RolloutPolicy['pass']>, own: SideTally, ot
 
 const exceeds = ({ bad, of, allowed }: Measure): boolean => bad >= LEAST_BAD && bad / of > allowed + ROUNDING;
 
-/** Samples of a healthy service vary too. Uses a one-proportion test, or a two-proportion test for a comparing rule. */
+/**
+ * Whether the excess of bad responses is more than the random variation of a healthy service. Uses a one-proportion
+ * test, or a two-proportion test for a comparing rule.
+ */
 function isBeyondChance({ bad, of, allowed, base }: Measure): boolean {
   if (base === undefined) return bad / of - allowed > CHANCE * Math.sqrt((allowed * (1 - allowed)) / of);
   return base.of >= LEAST_COMPARED && bad / of - allowed > chanceBetween({ bad, of }, base);

@@ -1,3 +1,5 @@
+// Chooses which flips of a static site are kept or rolled back to. A flip switches the site's symlink to a release.
+
 import { type AnyPlan, differsOnlyInDomains, routeDriverOf, type StaticPlan } from '@idunn/config';
 import { type Evidence, type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
 import type { SiteLink } from '../../ports/site-port.ts';
@@ -19,7 +21,10 @@ export function withFlip(
   return newestVersions([flip, ...finished], Math.max(2, plan.retainReleases), plans);
 }
 
-/** If the site comes back with another release, this machine does not know which one served before that. */
+/**
+ * The earlier flips that an arrival keeps. If the site comes back with another release, none are kept, because this
+ * machine does not know which release served before it.
+ */
 export function flipsBeforeArrival(target: TargetRecord, { release }: SiteDirectory): SiteFlip[] {
   const [newest, ...earlier] = flipsOf(target);
   return newest?.release === release ? earlier : [];
@@ -37,7 +42,7 @@ export function chooseFlip(
   if (to === null) {
     const [newest, ...earlier] = flips;
     const live = newest && newest.unfinished === undefined ? plans[newest.plan] : null;
-    // Another machine of the region has served the site since, perhaps with other releases.
+    // After the site has left, its previous release is unknown: another machine may have served other releases.
     const previous = (target.down?.left ? [] : earlier).find(({ plan }) => !differsOnlyInDomains(plans[plan], live));
     if (previous !== undefined) return ok(previous);
     return refused(refusal('nothing-to-roll-back', `${name} has no earlier release.`, { remedy }));
@@ -70,7 +75,7 @@ export function whyMoved(served: StaticPlan, next: StaticPlan): Refusal | null {
   return refusal('site-moved', reason, { remedy });
 }
 
-/** The previous release is undefined once something other than Idunn has moved the link. */
+/** Refuses a rollback if something other than Idunn has moved the link, since the previous release is then unclear. */
 export function whyLinkBarsRollback(target: TargetRecord, plan: StaticPlan, link: Evidence<SiteLink>): Refusal | null {
   const served = servedSite(target);
   if (served === null || served.unfinished !== undefined) return null;

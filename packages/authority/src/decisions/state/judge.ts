@@ -1,3 +1,5 @@
+// Decides whether a target's data directory still holds the state that the target had (I15).
+
 import { type Refusal, refusal } from '@idunn/kernel';
 import type { HomeStanding } from '../../ports/home-port.ts';
 import type { Marking, StateSight } from '../../ports/lease-port.ts';
@@ -21,7 +23,7 @@ export interface StateFacts {
 
 type RootFacts = Omit<StateFacts, 'home' | 'heldAt'>;
 
-/** A failed first deployment has served no client, so its state may be discarded. */
+/** Whether the target has a state to protect. A failed first deployment served no client, so it does not count. */
 export const hadState = (target: TargetRecord): boolean =>
   target.state !== undefined || (target.highestEpoch > 0 && lastServed(target) !== null);
 
@@ -98,7 +100,10 @@ const gone = ({ target }: TargetRecord, because: string, isDatabase = false): Re
       `Or give that data up with idunn up ${target} --new-state.`,
   });
 
-/** `release` used the earlier data. Without the `down`, the newer release would restart on it before the `up` ends. */
+/**
+ * The refusal for data that was set back to an earlier copy, which `release` used. The remedy begins with `down`,
+ * because the newer release would otherwise restart on that data before the `up` ends.
+ */
 function wentBack(record: TargetRecord, because: string, release: string | null): Refusal {
   const { target } = record;
   const commit = admissionsOf(record).find((one) => one.release === release)?.revision;

@@ -56,8 +56,8 @@ export function* beginNewState(tx: TransactionRecord, e: DeployEvidence, { state
 }
 
 /**
- * `--new-state` takes effect before the build. With a changed root, the current release could never start again on its
- * own root.
+ * Refuses `--new-state` with a changed root while the target is up. The option takes effect before the build, so the
+ * current release could never start again on its own root.
  */
 function whyNotElsewhere(e: DeployEvidence, root: string): Refusal | null {
   const { target } = e.target;

@@ -11,7 +11,7 @@ import type { CommonEvidence, DeployEvidence } from './evidence.ts';
 
 /** The deadline for resolving and compiling a plan. No plan can set it. */
 export const PLAN_DEADLINE_MS = 120_000;
-/** What planning gets on top once it has to install a language or a package tool. */
+/** The extra time for planning, if it has to install a language or a package tool. */
 export const TOOLS_DEADLINE_MS = 1_800_000;
 /** The polling interval for a condition that no event announces. */
 export const LOOK_AGAIN_MS = 500;
@@ -36,7 +36,7 @@ export const outOfPlanningTime = (reason: string, remedy: string): Refusal =>
     remedy: `${remedy} The time limit was a fixed ${PLAN_DEADLINE_MS / 1_000} s, which no setting changes.`,
   });
 
-/** `idunn plan` fills the same object cache, and has no deadline. */
+/** The refusal for late planning. It suggests `idunn plan`, which fills the same cache and has no deadline. */
 export const unplanned = (target: string, { installsTools }: DeployEvidence): Refusal =>
   installsTools
     ? refusal('phase-deadline', `The tools were not installed within ${TOOLS_DEADLINE_MS / 60_000} minutes.`, {

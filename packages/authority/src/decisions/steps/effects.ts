@@ -80,13 +80,13 @@ export interface MigrationAsks
   readonly upgrades?: readonly string[];
 }
 
-/** An effect that rehearses has these if a replay follows it. */
+/** What a replay needs. A rehearsal's effect carries it too, if a replay follows the rehearsal. */
 export type ReplayAsks = Pick<ReplayedBuild, 'migrations' | 'from'> & {
   subject: Deployable;
   live: Pick<Deployable, 'plan' | 'release'>;
 };
 
-/** With `next`, a stop spares the processes that this build has unchanged. */
+/** With `next`, a stop spares the processes that the next build leaves unchanged. */
 export type NextBuild = { readonly next?: Pick<Deployable, 'plan' | 'release'> };
 
 /** Every effect that a decision may request, and its result. Each is safe to repeat. */

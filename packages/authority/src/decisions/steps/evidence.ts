@@ -129,7 +129,7 @@ export interface DeployEvidence extends CommonEvidence {
   readonly state?: StateEvidence;
   /** Read in `scaling`, in `stopping` and around an exclusive deployment. */
   readonly replicas?: readonly FurtherReplica[];
-  /** It may be stale, so read it through `data-version/version.ts`. */
+  /** The record may be stale, so read it through `data-version/version.ts`. */
   readonly dataVersion?: DataVersionRecord | null;
   /** Set while a restore with its code is planned. */
   readonly restoreCode?: RestoreCode;
@@ -157,7 +157,7 @@ export interface DeployEvidence extends CommonEvidence {
 
 export const NOT_READ: Evidence<never> = Object.assign(unknown('not read'), { isUnread: true });
 
-/** Whether nobody has looked yet. A look that has failed is `unknown` too. */
+/** Whether the evidence has not been read yet. Its kind cannot tell, because a failed read is `unknown` too. */
 export const isUnread = (evidence: Evidence<unknown>): boolean => 'isUnread' in evidence;
 export const UNREAD_SLOT: ActivationEvidence = {
   found: NOT_READ,

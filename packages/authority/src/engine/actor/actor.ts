@@ -44,7 +44,7 @@ export class TargetActor {
   /** Faults other than those that transactions and continuity report. */
   readonly #faults = new Map<IncidentCode, string>();
   #concerns: readonly Concern[] = [];
-  /** Only this actor writes that record. `undefined` until it is read. */
+  /** The cached record, which only this actor writes. `undefined` until it is read, and `null` if there is none. */
   #dataVersion: DataVersionRecord | null | undefined;
   #stale = true;
   #awake = false;
@@ -208,7 +208,7 @@ export class TargetActor {
     const message = messageOf(fault);
     this.#faults.set(fault instanceof StoreFault ? 'store-fault' : 'engine-fault', message);
     if (fault instanceof StoreFault && fault.code === 'store-full') {
-      // Otherwise a command would keep showing its previous wait.
+      // Publish the full disk as each run's wait. Otherwise a command would keep showing its previous wait.
       const forRoom = wait('room on the disk of the record store, which is full', catalogue['disk-full'].remedy);
       for (const run of this.runs.values()) this.#publisher.waits(run, forRoom, moment(this.#core.ports.clock));
     }
@@ -285,7 +285,8 @@ export class TargetActor {
       case 'persist':
         return this.#persist(run, this.#core.disks?.explainFailure(decision) ?? decision, evidence);
       case 'act':
-        // A wait stands during the effects that follow it, which may take seconds. This one is disproved.
+        // A wait normally stays visible during the effects that follow it, which may take seconds. A wait for an
+        // unreadable lease row is cleared now, because the row has been read.
         if (run.waiting?.wait.incident === 'lease-row-unreadable' && evidence.rows.kind === 'seen') {
           this.#publisher.waits(run, null, evidence.now);
         }

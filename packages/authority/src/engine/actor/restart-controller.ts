@@ -109,7 +109,7 @@ export class RestartController {
     if (process.kind === 'absent' && this.#gone !== activation) {
       const { ports } = this.#core;
       const asking = machineFor(ports, this.#host.target).workload.wasOutOfMemory?.(activation);
-      // Only the wording depends on it, so a failure must not hold up the restart (I9).
+      // The answer only affects messages, so a failed call is ignored and cannot block the restart (I9).
       if (asking && (await asking.catch(() => false))) this.#outOfMemory = { activation, at: moment(ports.clock) };
       this.#gone = activation;
     }
@@ -252,7 +252,10 @@ export class RestartController {
     };
   }
 
-  /** An incident that is open gets no new grace period from a silence, or from a restart of the daemon. */
+  /**
+   * Since when too few pods are ready. If the incident is open already, the time is minus infinity, so that neither a
+   * silence nor a restart of the daemon starts a new grace period.
+   */
   #missingSinceMs(): number | undefined {
     const isOpen = this.#core.incidents.since(this.#host.target, 'replicas-missing') !== null;
     return isOpen ? Number.NEGATIVE_INFINITY : this.#rest?.decision.missingSinceMs;

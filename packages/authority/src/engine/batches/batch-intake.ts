@@ -73,7 +73,10 @@ function whyNoRoom({ entries, schedule }: BatchOrder, open: readonly BatchRecord
   return null;
 }
 
-/** A batch follows any existing command with an entry's operation id, so that command must be the same request. */
+/**
+ * Refuses a batch whose operation ids are taken. A batch follows any existing command with an entry's operation id, so
+ * that command must be the same request.
+ */
 async function whyTaken({ journal }: IntakeContext, asking: BatchAsking, order: BatchOrder): Promise<Refusal | null> {
   const { operationId: operation } = asking;
   const single = await journal.read('operation', operation);

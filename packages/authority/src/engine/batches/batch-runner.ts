@@ -36,8 +36,8 @@ export class BatchRunner implements BatchesApi {
   }
 
   /**
-   * Call this before resuming any transaction. One whose window expired while the daemon was down must not reach its
-   * handover.
+   * Call this before resuming any transaction. If a batch's time ran out while the daemon was down, its transactions
+   * must be cancelled before they reach their handover.
    */
   async load(): Promise<void> {
     const { journal, ports, reader } = this.#core;
@@ -202,7 +202,7 @@ export class BatchRunner implements BatchesApi {
 
   async #lastCommand(target: string): Promise<EntryEvidence['lastWord']> {
     const { journal } = this.#core;
-    // After a removal, only the receipts remain.
+    // A removed target has no `desired` record, so its last command is found in its receipts.
     const id =
       (await journal.read('desired', target))?.value.operation ??
       (await journal.read('receipts', target))?.value.kept.at(-1);

@@ -23,7 +23,10 @@ export async function emptyRoute(
   return refused(refusal('route-unreadable', 'The route still has a member.'));
 }
 
-/** A binding names its route, so the name may have passed to another target since this one was planned. */
+/**
+ * Whether the route now leads to another target. A binding chooses its route's name, so the name may have passed to
+ * another target since this target was planned.
+ */
 export async function servesAnother(port: RoutePort, target: string, route: string): Promise<boolean> {
   const served = await port.read(route);
   return (

@@ -3,7 +3,7 @@ import type { EffectOf, EffectResult } from '../../decisions/steps/effects.ts';
 import type { Performing } from './performing.ts';
 
 const LOOK_MS = 50;
-/** Most requests end within milliseconds, and a count that comes late lengthens the pause. */
+/** Open requests are recounted this quickly, because most end within milliseconds and any delay adds to the pause. */
 const RECOUNT = { everyMs: 1, withinMs: 10 };
 
 export function holdRoute({ machine }: Performing, effect: EffectOf<'hold-route'>): Promise<Outcome<'held'>> {

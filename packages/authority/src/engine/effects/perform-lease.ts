@@ -78,8 +78,9 @@ export async function lease(
 }
 
 /**
- * Opens a role only in a state that this target owns. A new owner writes its claim before it moves the row, and the row
- * is read first here. So the claim refuses the role, or the epoch does, or the new owner's move locks it.
+ * Opens a database role only in a state that this target owns. A new owner writes its claim before it moves the lease
+ * row, and this function reads the row before the claim. So a race has three safe ends: the new claim is seen here, the
+ * driver refuses the old epoch, or the new owner's lease move locks the role.
  */
 export async function openRole(context: Performing, effect: EffectOf<'open-role'>): Promise<Outcome<unknown>> {
   const plan = await planOf(context, effect);
@@ -97,7 +98,7 @@ export async function openRole(context: Performing, effect: EffectOf<'open-role'
     return refused(refusal('foreign-claim', `The database of ${plan.target} belongs to ${fleet}/${target}.`));
   }
   const opened = await port.openRole(state, effect.activation, row.epoch);
-  // A restart of the first replica may move the lease at any time.
+  // A restart of the first replica may move the lease at any time, so an unexpected row only causes a retry.
   return !opened.ok && opened.refusal.code === 'lease-row-unexpected' ? notYet(opened.refusal.reason) : opened;
 }
 

@@ -15,7 +15,8 @@ export async function restore(
   const plan = accepting(await planOf(context, effect), effect.undoes);
   if (effect.kind === 'replace-state') {
     const replaced = await machine.restore.replace({ ...effect.request, plan }, signal);
-    // The agent refused the call before its driver ran. An earlier call may have begun to replace the state (I10).
+    // An `agent-` refusal comes before the driver runs, so it cannot tell whether an earlier call began to replace the
+    // state. The restore therefore counts as unfinished (I10).
     const isUnknown = !replaced.ok && replaced.refusal.code.startsWith('agent-');
     return isUnknown ? refused({ ...replaced.refusal, code: 'restore-unfinished' }) : replaced;
   }
@@ -35,7 +36,10 @@ export async function restore(
   return made?.ok === false ? made : verified;
 }
 
-/** The disk may also disappear while the backup is unpacked. The restore is then repeated when the disk returns. */
+/**
+ * Checks the state's root before and after the restore, because the disk may disappear while the backup is unpacked.
+ * The restore is then repeated when the disk returns.
+ */
 export async function replaceKnownState(
   context: Performing,
   effect: EffectOf<'replace-state'>,

@@ -16,7 +16,7 @@ export async function endProcess(context: Performing, effect: EffectOf<'end-proc
   }
   const known = effect.handle ?? found?.value;
   if (known === undefined) throw new Error('a process without a handle cannot be stopped');
-  // An agent's calls take no further argument, not even an undefined one.
+  // Leave out the third argument, because a call to an agent accepts no extra argument, even an undefined one.
   if (effect.next === undefined) return ok(await workload.stop(known, effect.graceMs));
   return ok(await workload.stop(known, effect.graceMs, await nextLaunch(context, effect)));
 }

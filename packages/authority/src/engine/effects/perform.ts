@@ -336,7 +336,7 @@ function lastPresence(channel: ChannelPort, activation: string): Json {
   const read = channel.presence(activation);
   if (read.kind !== 'seen') return null;
   const { state, epoch, detail, pid, instance } = read.value.presence;
-  // For a set, the pid is the signer's, and the detail repeats the refusal or the probe.
+  // A set shows neither pid nor detail: the pid is the signer's, and the detail repeats the refusal or the probe.
   return instance === undefined ? { state, epoch, detail, pid } : { state, epoch };
 }
 

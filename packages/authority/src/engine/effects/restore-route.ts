@@ -1,3 +1,5 @@
+// Points a cluster's route at the current replica again, unless it leads to other pods that still exist.
+
 import { type Outcome, ok } from '@idunn/kernel';
 import type { EffectOf } from '../../decisions/steps/effects.ts';
 import { type Performing, planOf, unfit } from './performing.ts';
@@ -11,12 +13,12 @@ export async function restoreRoute(
   const served = await machine.route.read(contract.name);
   if (served.kind === 'unknown') return ok('left');
   const { members = [], generation = 0 } = served.kind === 'seen' ? served.value : {};
-  // Records that were restored may be older than what serves (I7).
+  // Leave the route alone while a member's pods may exist: restored records may be older than what serves (I7).
   for (const { activation } of members) {
     if ((await machine.workload.pods?.(target, activation))?.kind !== 'absent') return ok('left');
   }
   const staged = await machine.route.stage(target, contract, [effect.member]);
   if (!staged.ok) return staged;
-  // A deployment may have published since the read, and this stage would undo that (K2).
+  // Publish only if the route is unchanged since the read. Otherwise this could undo a deployment's publication (K2).
   return staged.value.generation === generation + 1 ? machine.route.publish(staged.value) : ok('left');
 }

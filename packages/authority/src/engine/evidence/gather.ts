@@ -53,7 +53,7 @@ export async function gather(
   const ofSite = site === null ? null : await site;
   const staged = readRollout(core, run.tx, target.queue, restartWaits);
   const rollout = staged === null ? null : { rollout: await staged };
-  // In phase `planned`, a restart has no plan of its own.
+  // In phase `planned`, a restart has no plan of its own, so the current replica's plan names the state.
   const current = run.tx.request.kind === 'restart' ? onDuty(target) : null;
   const contract = (plan ?? (current && plans[current.plan]))?.state;
   const state = contract && core.states && { state: await core.states.evidence(run.tx, contract, readings.rows) };
@@ -98,7 +98,7 @@ export async function gather(
   };
 }
 
-/** A freeze does not block a restore, but it would block the deployment of its code (I8). */
+/** Reads the `--with-code` record and the freeze, which blocks only the deployment that follows the restore (I8). */
 async function readRestoreCode(
   { journal, ports }: EngineCore,
   { tx }: TransactionRun,

@@ -7,8 +7,8 @@ import { type LeasePort } from '../../ports/lease-port.ts';
 import { type RunReadings } from '../actor/transaction-run.ts';
 
 /**
- * Leaves out the processes that PostgreSQL has locked out. One that cannot be killed, or whose end cannot be proven,
- * would otherwise block every later deployment and restart.
+ * Leaves out the processes that PostgreSQL has locked out. A process that cannot be killed, or whose end cannot be
+ * proven, would otherwise block every later deployment and restart.
  */
 export async function withoutLockedOut(lease: LeasePort, plan: Plan, readings: RunReadings): Promise<RunReadings> {
   const { rows, holder, others } = readings;

@@ -62,14 +62,14 @@ export function readingsOf(
   // Reading the lease rows would block a migration that needs exclusive access to its database.
   if (migration?.step === 'backed-up' && migration.failure === undefined) return { reads: [], each: true };
   const row = phaseRow(phase === 'returning' ? 'incumbent-fenced' : phase);
-  // The builds overlap only if the incumbent still runs after the rehearsal.
+  // Observe the incumbent too, because the builds overlap only if it still runs after the rehearsal.
   if (phase === 'sealed' && traitsOf(plan?.state).mayOverlap && migration?.step === 'planned')
     return { reads: [...row.reads, 'predecessor'], each: true };
   const stops =
     plan !== null &&
     (standsAlone(plan) || migration !== undefined || tx.stopsFirst === true || runsBeforeGrant(plan)) &&
     isToStart(tx);
-  // Lease rows are taken over only while no process runs.
+  // Lease rows are taken over only while no process runs, so these transactions also list the running launches.
   const adopts =
     tx.request.kind === 'arrive' ? phase === 'planned' : phase === 'expected-published' && isRegional(plan);
   const clears = adopts || tx.request.kind === 'takeover';
@@ -127,7 +127,7 @@ export async function read(
     others: run === null ? NOT_READ : await beside(context, run.tx, target, claim, running),
     processes: Object.fromEntries(known.map((activation, index) => [activation, processes[index] ?? UNREAD_SLOT])),
   };
-  // An operator's stop tries again to end what is only locked out.
+  // A stop or a takeover still sees the locked-out processes, so that it tries again to end them.
   const stops = run?.tx.state.phase === 'stopping' || run?.tx.request.kind === 'takeover';
   return plan !== null && isFencedByServer(plan) && !stops ? withoutLockedOut(lease, plan, readings) : readings;
 }
@@ -196,7 +196,7 @@ async function holder(
   if (rows.kind !== 'seen') return NOTHING_READ.holder;
   const named = Object.values(rows.value).find(({ activation }) => activation !== null)?.activation ?? null;
   if (named === null || known.includes(named)) return { issued: true, found: NOT_READ };
-  // The workload can write to the lease row, so the row may contain arbitrary text.
+  // Look only for an activation that the records know, because the workload can write any text into the lease row.
   const isOurs = (await isIssued(journal, target, named)) || (await isSpare(journal, target, named));
   return isOurs
     ? { issued: true, found: await machineFor(ports, target).workload.find(target, named) }
@@ -335,7 +335,7 @@ const successor = (subject: Deployable, launch: Launch): NamedActivation => ({
   role: 'successor',
 });
 
-/** Observes a replica's process, and watches it from then on. A driver that throws has seen nothing. */
+/** Observes a replica's process, and watches it from then on. If the driver throws, the result is `unknown`. */
 export async function observeReplica(ports: FleetPorts, replica: Replica): Promise<Evidence<ObservedRuntime>> {
   const { workload } = machineFor(ports, replica.handle.target);
   try {
@@ -348,7 +348,7 @@ export async function observeReplica(ports: FleetPorts, replica: Replica): Promi
   }
 }
 
-/** One reading for the restart controller. A driver that throws has seen nothing. */
+/** Takes one reading for the restart controller. If the driver throws, the reading is `unknown`. */
 export async function readOnRequest(
   context: ReaderContext,
   { target, plan }: ContinuityEvidence,

@@ -5,7 +5,7 @@ import type { PodSetReport } from '../../ports/pod-port.ts';
 import type { Replica } from '../../records/replica.ts';
 import { type EngineCore, readOn } from '../core.ts';
 
-/** A driver that throws has seen nothing (I10). */
+/** Reads an activation's pods. If the driver throws, the result is `unknown` (I10). */
 export async function readPods(
   core: EngineCore,
   { document }: Pick<Replica, 'document'>,

@@ -1,3 +1,5 @@
+// Decides when a transaction's cached readings are stale, and which plan they are taken for.
+
 import type { Plan } from '@idunn/config';
 import { plannedSite } from '../../decisions/site/site-steps.ts';
 import type { Effect, EffectAnswer, EffectResult } from '../../decisions/steps/effects.ts';
@@ -21,7 +23,7 @@ export function wantsMore(before: TransactionRecord, next: TransactionRecord): b
   return readingsOf(next, null).reads.some((reading) => !reads.includes(reading));
 }
 
-/** A restore may exchange its plan for one with another state. */
+/** True if a restore has switched to another plan, which may name another state. */
 const isReplanned = ({ state: before }: TransactionRecord, { state: next }: TransactionRecord): boolean =>
   before.phase === 'planned' && next.phase === 'planned' && before.plan !== undefined && before.plan !== next.plan;
 

@@ -5,7 +5,10 @@ import type { FleetPorts } from '../../ports/engine-ports.ts';
 const LOOK_EVERY_MS = 10_000;
 const { remedy: FREE_SPACE } = catalogue['disk-full'];
 
-/** The observer exits when it cannot write its records, and a restart does not help. Other remedies may still apply. */
+/**
+ * Puts the advice to free space before a remedy. The remedy for an unreachable observer is dropped: the observer exits
+ * when it cannot write its records, and a restart does not help.
+ */
 const withFreeSpace = (remedy: string): string =>
   [FREE_SPACE, catalogue['observer-unreachable'].remedy].includes(remedy)
     ? FREE_SPACE

@@ -12,7 +12,7 @@ interface Course {
 }
 const FIRST: Course = { openings: 1, longestPauseMs: 0, endedAtMs: Number.NEGATIVE_INFINITY };
 
-/** Remembers how each cause has come and gone, by its incident's key. One that keeps returning is flapping. */
+/** Remembers how each cause has come and gone, by its incident's key. A cause that keeps returning is flapping. */
 export class Flapping {
   readonly #courses = new Map<string, Course>();
 
@@ -42,7 +42,7 @@ export class Flapping {
     for (const key of this.#courses.keys()) if (key.startsWith(prefix)) this.#courses.delete(key);
   }
 
-  /** `null` unless the cause is flapping. Its incident then closes only after `calmMs` without it. */
+  /** `null` unless the cause is flapping. A flapping incident closes only after `calmMs` without its cause. */
   judge(key: string, code: IncidentCode): { readonly longestPauseMs: number; readonly calmMs: number } | null {
     const { openings, longestPauseMs } = this.#of(key);
     return openings < openingsUntilFlapping(code) ? null : { longestPauseMs, calmMs: calmNeededMs([longestPauseMs]) };

@@ -16,7 +16,8 @@ export interface StoredIncident {
 }
 
 /**
- * The stored incidents, with a copy in memory. A write that fails throws `StoreFault`, and calls for another `read`.
+ * The stored incidents, with a copy in memory. A failed write throws `StoreFault`, and the caller must then call `read`
+ * again.
  */
 export class IncidentRecords {
   readonly #journal: Journal;
@@ -49,7 +50,7 @@ export class IncidentRecords {
     // Sort in write order, so that the oldest closed incidents come first.
     for (const { value, generation } of recorded.flat().toSorted((a, b) => a.generation - b.generation)) {
       const code = INCIDENT_CODES.find((known) => known === value.code);
-      // A later version has left this record.
+      // Skip an unknown code, which a later version of Idunn has recorded.
       if (code === undefined) continue;
       const kept = { record: { ...value, code }, generation, longestPauseMs: pauses.get(value.id) };
       if (value.closedAt === undefined) this.#open.set(incidentKey(value.target, code), kept);

@@ -19,7 +19,10 @@ const OPEN_AFTER_MS = 1_000;
 const CLOSE_AFTER_MS = 3_000;
 /** Delay before retrying a failed store write. No target ever waits for an incident write. */
 const AGAIN_MS = 5_000;
-/** Symptoms are judged over about a minute, so they outlast the incident that explained them. */
+/**
+ * How long an incident still explains symptoms after its cause has ended. Symptoms are judged over about a minute, so
+ * they outlast the cause.
+ */
 const EXPLAINS_AFTER_CLOSE_MS = 90_000;
 
 export type Causes = ReadonlyMap<IncidentCode, string>;
@@ -177,7 +180,7 @@ export class IncidentTracker {
     this.#since.delete(key);
     if (kept === undefined || ended === undefined || this.#flaps(kept.record) === null) return;
     this.#flapping.returned(key, this.#ports.clock.monotonicMs() - ended.atMs);
-    // The next pass stores the pause.
+    // Schedule a pass of `#settle`, which stores the longest pause of a flapping incident.
     this.#wakeIn(OPEN_AFTER_MS);
   }
 
@@ -195,13 +198,16 @@ export class IncidentTracker {
       [incidentKey(target, other), incidentKey(WHOLE_FLEET, other)].some(
         (key) =>
           this.#lastSeenMs(key) > sinceMs ||
-          // Of two that are about to open, the one of the first kind goes first.
+          // If both incidents are about to open, the other one takes precedence if its record kind is `incident`.
           (this.#since.has(key) && !this.#open.has(key) && incidentKind(other) === 'incident'),
       ),
     );
   }
 
-  /** When an incident last had its cause. One that stays open only because it flaps must hide no other problem. */
+  /**
+   * When an incident's cause was last seen, or infinity while the cause lasts. An incident that stays open only because
+   * it flaps must hide no other problem.
+   */
   #lastSeenMs(key: string): number {
     if (this.#open.has(key)) return this.#since.get(key)?.atMs ?? Number.POSITIVE_INFINITY;
     return this.#endedAtMs.get(key) ?? Number.NEGATIVE_INFINITY;
@@ -343,7 +349,7 @@ export class IncidentTracker {
         continue;
       }
       const isExplained = this.#isExplained(target, code);
-      // Its own incident begins only when the other one no longer explains it.
+      // Move the start time forward: this cause's own incident begins only once no other incident explains it.
       if (isExplained) this.#since.set(key, { atMs, at: moment(this.#ports.clock) });
       const afterMs = kept === undefined ? OPEN_AFTER_MS : (this.#flaps(kept.record)?.calmMs ?? CLOSE_AFTER_MS);
       const restMs = isExplained ? AGAIN_MS : atMs + afterMs - nowMs;

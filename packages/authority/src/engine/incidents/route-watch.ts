@@ -7,9 +7,9 @@ import { servedSite } from '../../records/target.ts';
 import type { TargetActor } from '../actor/actor.ts';
 import type { EngineCore } from '../core.ts';
 
-/** After the engine has adopted what runs, and before an earlier engine's incident would close. */
+/** The first check comes after the engine has adopted what runs, but before an earlier incident would close. */
 const FIRST_LOOK_MS = 500;
-/** A changed certificate file sends an event. A certificate that nears its expiry sends none. */
+/** The interval for checking all routes. It is needed because a certificate that nears its expiry sends no event. */
 const LOOK_AGAIN_MS = 3_600_000;
 /** How often a route in the operator's proxy or firewall is read. */
 const POLL_MS = 3_000;

@@ -94,7 +94,8 @@ export class UnrecordedWatch {
       const remedy = pid === null ? `idunn down ${target} clears it` : takeoverRemedy(target, activation);
       causes.set('unrecorded-process', `No record names ${strangers.map(describeLaunch).join('; or ')}; ${remedy}`);
     }
-    // A site's first flip creates its route before its record.
+    // During a flip an unrecorded route is no incident, because a site's first flip creates the route before its
+    // record.
     if (hasSite && actors[0]?.head?.state.phase !== 'flipping') {
       causes.set('unrecorded-site', `${target} has a route to a static release that no record names.`);
     }

@@ -70,7 +70,7 @@ export async function takeIn(context: IntakeContext, command: Command): Promise<
     }
     const held = await journal.read('target', command.target);
     if (command.ifGeneration !== undefined && command.ifGeneration !== (held?.generation ?? 0)) break;
-    // If the target has a current replica, its transaction makes this check instead.
+    // Check here whether the service is at home elsewhere. With a current replica, the transaction checks instead.
     const home = held === null || onDuty(held.value) === null ? ports.home?.standing(command.target) : undefined;
     const restored = whyRestoredElsewhere(home);
     if (restored !== null && !endsTarget(command)) return refused(restored);
@@ -186,8 +186,8 @@ async function accept(
 }
 
 /**
- * The writes that queue the restores of an app's parts. They share the commit and the receipt of the app's (I12). So
- * two such commands have the same order in every queue, and cannot wait for each other.
+ * The writes that queue the restores of an app's parts. They share one commit and one receipt with the app's restore
+ * (I12). So two such commands have the same order in every queue, and cannot wait for each other.
  */
 async function queueParts(
   context: IntakeContext,

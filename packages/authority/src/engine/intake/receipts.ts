@@ -5,7 +5,10 @@ import { type Journal, put } from '../journal.ts';
 export const noReceipt = (operationId: string): Outcome<never> =>
   refused(refusal('operation-unknown', `${operationId} has no receipt any more, or never had one.`));
 
-/** Every commit of the rings also writes `receipts`. That is read first, so its generation guards both. */
+/**
+ * Reads both receipt records of a target. Every commit of `receipt-rings` also writes `receipts`. `receipts` is read
+ * first, so a compare-and-swap on its generation protects both records.
+ */
 export async function readReceipts(journal: Journal, target: string) {
   const older = await journal.read('receipts', target);
   const stored = (await journal.read('receipt-rings', target))?.value ?? noRings(target);
@@ -24,7 +27,7 @@ export async function keepReceipt(
 ): Promise<Outcome<readonly Mutation[]>> {
   const held = await readReceipts(journal, target);
   if (isPastKeeping(held.rings, operationId)) return noReceipt(operationId);
-  // A ring full of such ids would refuse every id of the present.
+  // Limit the ids from a clock that is ahead. If they filled the ring, every id with the right time would be refused.
   const isAhead = (id: string): boolean => id >= untimelyFrom(nowMs) && ringOf(id) === 'generated';
   if (isAhead(operationId) && held.rings.kept.filter(isAhead).length >= RECEIPT_LIMIT / 2) {
     const remedy = 'Set the clock of this computer, or the server’s, to the right time.';

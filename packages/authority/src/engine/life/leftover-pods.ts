@@ -3,7 +3,10 @@ import { machineFor } from '../../ports/engine-ports.ts';
 import { type EngineCore, readOn } from '../core.ts';
 import type { ReleaseView } from './releases-api.ts';
 
-/** A set's deletion may leave a pod on a lost node, which no record names. A revocation has to say so (K4). */
+/**
+ * Adds to a revoked build's view the targets in whose cluster it may still run. Deleting a set may leave a pod on a
+ * lost node, and no record names that pod (K4).
+ */
 export async function withLeftoverPods<T extends ReleaseView>(core: EngineCore, view: T): Promise<T> {
   if (view.state !== 'revoked') return view;
   const unseen = [...view.unseen];

@@ -132,7 +132,7 @@ export class ReleaseCommands implements ReleasesApi {
     return this.#inTurn(async () => {
       const held = this.registry.get(record.build);
       const view = held && this.#view(held);
-      // A replacement ends in a revocation by itself, and without an outage.
+      // A running `--replace` is interrupted only by an admission: it revokes the build anyway, without an outage.
       if (!replaces(held?.value ?? null) || (view?.replacing && record.state !== 'admitted')) return false;
       if (view?.state === 'revoked' && record.state !== 'revoked')
         await this.#at.core.ports.revocations?.forget(record.build);

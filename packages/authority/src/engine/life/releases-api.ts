@@ -56,8 +56,8 @@ export interface ReleasesApi {
   /** Waits at most `withinMs` for `unseen` to become empty, and not for a machine that is silent. */
   show(build: string, withinMs?: number): Promise<Outcome<ReleaseView>>;
   /**
-   * Resolves once the change is durable. Idunn then completes it, even after a crash. Idempotent. It asks no cluster,
-   * so only `show` and `list` tell whether the build is gone.
+   * Resolves once the change is durable. Idunn then completes it, even after a crash. Idempotent. This call does not
+   * query clusters, so only `show` and `list` tell whether the build is gone.
    */
   change(command: ReleaseCommand): Promise<Outcome<ReleaseView & { readonly changed: boolean }>>;
   /** The records of all retired and revoked builds, and of those of `also` that are known. */

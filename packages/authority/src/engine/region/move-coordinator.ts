@@ -28,7 +28,10 @@ export class MoveCoordinator implements MovesApi {
   readonly #turns = new Map<string, PromiseWithResolvers<void>>();
   /** The state of each target that the listeners were last notified of. */
   readonly #lastReported = new WeakMap<TargetActor, string>();
-  /** The schema in each lease file. Whatever changes it also changes the target's record afterwards. */
+  /**
+   * Caches the schema in each lease file, by the version of the target's record. That is safe because whatever changes
+   * the schema changes the record afterwards.
+   */
   readonly #schemas = new Map<string, { readonly version: string; readonly current: string }>();
 
   constructor(core: EngineCore, actorOf: (target: string) => TargetActor) {
@@ -67,7 +70,7 @@ export class MoveCoordinator implements MovesApi {
     });
   }
 
-  /** A row in a store is copied with the store, so only a lease file is read. */
+  /** The state's schemas, for the region. Only a lease file is read: a lease row in a store moves with that store. */
   async #schemasOf(stored: Versioned<TargetRecord>, state: StateContract): Promise<Pick<LocalStanding, 'schemas'>> {
     const { target, migrated, instance } = stored.value;
     const left = migrated?.left ?? [];
@@ -110,7 +113,7 @@ export class MoveCoordinator implements MovesApi {
 
   async stage(target: string, subject: Deployable): Promise<Outcome<'staged'>> {
     const { ports, library, journal, releases } = this.#core;
-    // The home must not end its program for an arrival that this machine would refuse.
+    // Refuse a revoked build now, before the current home stops its program for an arrival that would fail.
     const revoked = whyNotPermitted({ barred: releases?.registry.barred }, subject.build, 'restart');
     if (revoked !== null) return refused(revoked);
     const [plan, held] = await Promise.all([library.plan(subject.plan), journal.read('target', target)]);

@@ -36,7 +36,7 @@ export interface MovesApi {
   read(target: string): Promise<Evidence<LocalStanding>>;
   /** Runs `seal` with release collection blocked, then records and retains the result. */
   prepare(target: string, seal: () => Promise<Outcome<SealedPlan>>): Promise<Outcome<Deployable>>;
-  /** Offers a prepared release, which another machine ran before `live`, to a rollback. */
+  /** Makes a prepared release available for a rollback. Another machine ran that release before `live`. */
   retainPrevious(target: string, live: Digest, subject: Deployable): Promise<void>;
   /** Starts the helpers that an arrival needs, and has the proxy validate the route. No traffic is served yet. */
   stage(target: string, subject: Deployable): Promise<Outcome<'staged'>>;

@@ -21,10 +21,12 @@ export async function recordDelivery(
   for (let attempt = 0; attempt < INTAKE_ATTEMPTS; attempt += 1) {
     const held = await journal.read('target', target);
     if (held === null || !awaitsDelivery(held.value, firstEpochOf(stamp))) return ok('recorded');
-    // The server refuses this machine's commands, such as a restore, until the row has its stamp.
+    // Adopt a database server's lease row now. Until the row has this stamp, the server refuses this machine's
+    // commands, such as a restore.
     const isIdle = held.value.queue.length === 0 && held.value.cut === undefined;
     const adopted = isIdle && traitsOf(state).isFencedByLogin ? await lease.adopt?.(state, firstEpochOf(stamp)) : null;
-    // Only a restore or `--new-state` replaces a missing database, and both wait until the delivery is over.
+    // A missing database does not fail the delivery. Only a restore or `--new-state` replaces it, and both wait until
+    // the delivery is over.
     if (adopted?.ok === false) return adopted.refusal.code === 'store-missing' ? ok('recorded') : adopted;
     const found = await lease.look?.(state);
     if (found?.kind === 'unknown') return refused(whyUnread(state, found.because));

@@ -1,3 +1,5 @@
+// Deletes the releases that no target needs any more, and keeps that from overlapping with a build.
+
 import type { SealedRelease } from '@idunn/config';
 import type { Digest } from '@idunn/kernel';
 import { isRevoked } from '../../decisions/checks/permit.ts';
@@ -49,7 +51,8 @@ function releasesIn(value: unknown): readonly Digest[] {
 }
 
 /**
- * A collection reads every target. So it waits for one more finished transaction per this many targets in the fleet.
+ * A collection reads every target, so a large fleet collects less often: between two collections, one transaction must
+ * finish for every this many targets.
  */
 const TARGETS_FOR_A_CONCLUSION = 100;
 
@@ -122,7 +125,7 @@ export class Collections {
     );
   }
 
-  /** A cluster's releases are built and kept on the daemon's machine, among that machine's own. */
+  /** The machine that builds the target. A cluster's releases are built and kept on the daemon's machine. */
   #builderOf(target: string): MachinePorts {
     const { ports, reader } = this.#core;
     const machine = machineFor(ports, target);

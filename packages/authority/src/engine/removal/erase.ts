@@ -15,8 +15,9 @@ interface Erasing {
 }
 
 /**
- * The target's own record goes with the removal's last write. Incidents and stops go when their trackers see them end.
- * Receipts stay, so that a command of the removed target is never run a second time (I12).
+ * The kinds of records that are not erased here. The removal's last write deletes the target's own record. Incidents
+ * and stops are deleted when their trackers see them end. Receipts stay, so that a command of the removed target is
+ * never run a second time (I12).
  */
 const SPARED: ReadonlySet<string> = new Set<KindName>([
   'target',
@@ -55,7 +56,10 @@ export async function erase(
   }
 }
 
-/** A target that has moved has left an empty route on each earlier machine. Nobody can reach a removed machine. */
+/**
+ * Removes the target's route on every machine that it has used, because a move leaves an empty route behind. Machines
+ * that were removed from the fleet cannot be reached, and are skipped.
+ */
 async function eraseRoutes({ ports, target }: Erasing): Promise<Outcome<'erased'>> {
   const records = await recordsOf(ports.store, keyOf('plan', ''), target);
   const plans = records.map(({ value }) => (value as unknown as RecordOf<'plan'>).plan);

@@ -28,7 +28,7 @@ export class ReplicaEjection {
     const activations = admitted.flatMap(({ incarnation, document: { activation } }) => {
       const word = ports.observerFor(target).read(incarnation);
       const present = word.kind === 'seen' && word.value.activation === activation ? word.value.present : null;
-      // Without a report about this launch, the last one holds (I10).
+      // Without a report about this launch, keep the previous decision about it (I10).
       if (present === null) return before?.activations.includes(activation) === true ? [activation] : [];
       return present.fresh && present.state === 'active' ? [] : [activation];
     });

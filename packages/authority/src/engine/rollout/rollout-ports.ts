@@ -32,7 +32,7 @@ export function readRollout(
   });
 }
 
-/** Sets, renews or ends the share, and reads back what the router counts under it. */
+/** Sets, renews or ends the candidate's share of the traffic, and returns the router's request counts for it. */
 export async function share(
   { route: port }: MachinePorts,
   { route, order }: EffectOf<'share'>,

@@ -17,8 +17,8 @@ import { isoAt } from '../show.ts';
 import type { Steering, SteeringReceipt } from './rollouts-api.ts';
 
 /**
- * One commit holds the receipt, the rollout and its history. It also rewrites the transaction, so that a move which the
- * engine decided before this command cannot commit after it (I12).
+ * Records an operator's command for a rollout. One commit writes the receipt, the rollout and its history. It also
+ * rewrites the transaction, so that a step which the engine decided before this command cannot commit after it (I12).
  */
 export async function steer(core: EngineCore, asked: Steering): Promise<Outcome<SteeringReceipt>> {
   const { journal, ports } = core;
@@ -36,7 +36,7 @@ export async function steer(core: EngineCore, asked: Steering): Promise<Outcome<
     const held = head === undefined ? null : await journal.read('rollout', head);
     const receipts = await keepReceipt(journal, asked, ports.clock.wallMs());
     const stale = asked.expect && (await whyChanged(journal, asked.expect, 'desired', target));
-    // Read last, because what the others show may be this very command, sent twice at once.
+    // Read the receipt last. If this command was sent twice at once, the reads above may show its own effects.
     const known = await journal.read('operation', operationId);
     if (known !== null) {
       const again = repeated(known, { ...asked, request });
@@ -96,7 +96,8 @@ function whyNotSteered(
   if (revision !== undefined && revision !== found) {
     return refusal('state-changed', `The rollout's revision is ${found}, not ${revision}. Nothing was done.`);
   }
-  // An abort promises the old build back. While the replicas follow, a cancel would leave both builds serving.
+  // Refuse an abort once the further replicas are switching. An abort promises the old build back, but a cancel would
+  // then leave both builds serving.
   const isPromoted = held !== null && tx.state.phase === 'scaling';
   if (verb === 'abort' && !isPromoted) return whyNotWithdrawn(tx, 'cancel');
   if (held === null) return refusal('no-rollout', `${tx.id} of ${tx.target} is in no stage of a rollout.`);

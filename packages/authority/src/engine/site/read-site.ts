@@ -40,7 +40,7 @@ async function readLinkAndFreeze(
   const plan = planned ?? loaded[0]?.[1];
   if (plan === undefined) throw new Error('a static release has no plan');
   const link = (await machineFor(ports, plan.target).site?.link(plan)) ?? { kind: 'absent' };
-  // Last, so that nothing is awaited between this reading and the decision (I8).
+  // The freeze is read last, so that nothing is awaited between this reading and the decision (I8).
   const freeze = readsFreeze ? await ports.freeze.read(plan.target, plan.steward) : NOT_READ;
   return { site: { plans: Object.fromEntries(loaded), link }, freeze };
 }

@@ -52,7 +52,8 @@ export class StateCheck implements StateQuestions {
     const actor = this.#actors.get(target);
     if (state === null || actor?.head?.request.kind === 'restore') return null;
     const found = await (lease.look?.(state) ?? lookAtClaim(lease, state));
-    // The root cannot be inspected once an exchange of the state has begun, and the exchange must be finished.
+    // An unreadable root is not refused. It cannot be inspected once an exchange of the state has begun, and that
+    // exchange must be finished.
     if (found.kind === 'unknown' || !actor?.record) return null;
     const sight = found.kind === 'seen' ? found.value : null;
     return whyOtherState({
@@ -119,7 +120,7 @@ export class StateCheck implements StateQuestions {
     const actor = this.#actors.get(target);
     const at = actor?.runs.get(actor.record?.value.takenBy ?? '')?.tx.state;
     const state = at && 'passage' in at && at.passage ? await stateOf(at.passage.successor.subject.plan) : null;
-    // A managed program finds its grant in the very database that it writes.
+    // Only a lease file needs the check. A managed program finds its grant in the same database that it writes.
     return state?.lease === 'file' ? state : null;
   }
 }

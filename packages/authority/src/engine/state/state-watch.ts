@@ -16,9 +16,9 @@ const LOOK_EVERY_MS = 2_000;
  */
 const SLICE = 10;
 const SLICE_EVERY_MS = 200;
-/** A disk may be slow for a moment. */
+/** A root must stay unreadable this long to be reported, because a disk may be slow for a moment. */
 const UNREADABLE_AFTER_MS = 6_000;
-/** How often the writers of a PostgreSQL database are compared, besides at each status. */
+/** How often Idunn checks who can write to a PostgreSQL database. Each status request checks that too. */
 const WRITERS_EVERY_MS = 30_000;
 const UNSURE = new Set(['state-gone', 'lease-row-unreadable'] as const);
 
@@ -88,7 +88,7 @@ export class StateWatch {
     const isCurrent = (): boolean => actor.record !== null && onDuty(actor.record.value) !== null;
     if (plan?.state && isCurrent()) this.#watched.add(actor);
     else this.#watched.delete(actor);
-    // A look would wake its database server.
+    // Skip a sleeping service, because the check would wake its database server.
     if (sleepOf(ports.sleep, actor.record?.value) === 'asleep') return;
     const { isFencedByLogin } = traitsOf(plan?.state);
     if (!isFencedByLogin || !isCurrent()) incidents.report(target, new Map(), 'writers');
@@ -104,7 +104,7 @@ export class StateWatch {
     if (unread !== null) return this.#reportUnread(actor, whyUnread(plan.state, unread).reason);
     this.#unreadSince.delete(actor);
     if (!isCurrent()) return incidents.report(target, new Map(), 'state');
-    // The target's machine is silent.
+    // The target's machine is silent, so its incidents stay as they are.
     if (found === null) return incidents.report(target, new Map(), 'state', UNSURE);
     incidents.report(target, new Map(found.gone === null ? [] : [['state-gone', found.gone.reason]]), 'state');
     if (isFencedByLogin && found.gone === null) await this.#lookAtWriters(actor, plan);
@@ -112,7 +112,7 @@ export class StateWatch {
 
   async #lookAtWriters(actor: TargetActor, plan: Plan): Promise<void> {
     const nowMs = this.#core.ports.clock.monotonicMs();
-    // A dead process is locked out before its restart, and has an incident of its own.
+    // Skip the check for a dead process, which is locked out before its restart and has its own incident.
     if (nowMs < (this.#writersDueMs.get(actor) ?? 0) || actor.restarts.isGone) return;
     const found = await checkWriters(this.#core, actor.target, plan);
     if (found.kind !== 'seen' || this.#core.stopped) return;

@@ -23,7 +23,8 @@ export async function checkWriters(core: EngineCore, target: string, plan: Plan)
   const missing = expected.filter((one) => !writers.value.includes(one));
   if (strays.length + missing.length === 0) return seen([]);
 
-  // Records that were restored may be older than what serves. Then the lease or the route names another (I7).
+  // Restored records may be older than what serves. So nothing is locked out if the lease names another activation, and
+  // a member of the route is never locked out (I7).
   if (agreedPosition(await lease.read(state))?.activation !== expected[0]) return unknown('another holds the lease');
   const served = plan.route === null ? absent : await route.read(plan.route.name);
   if (served.kind === 'unknown') return served;

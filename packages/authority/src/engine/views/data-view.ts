@@ -7,9 +7,10 @@ import type { TargetView } from '../api.ts';
 export function dataView(records: DataRecords, plan: Plan): NonNullable<TargetView['data']> {
   const version = currentVersion(records);
   const { admitted, stranded, cut, down, restoredAt } = records.target;
-  // An unfinished deployment has an incident with its own advice.
+  // No advice is given during an unfinished deployment, whose incident has its own.
   const advice = admitted !== null && stranded === null && cut === undefined && adviceOn(version, plan);
-  // A commit that has served since the restore was the operator's choice, so a start must not replace it.
+  // Suggest the restored data's commit only if nothing has served since the restore. A commit that has served since was
+  // the operator's choice, and a start must not replace it.
   const startWith = down && restoredAt && restoredAt.wallMs >= down.at.wallMs && version.revision;
   return {
     revision: version.revision,

@@ -7,7 +7,7 @@ export function urlOf({ listen, names, prefixes, protocol, tls }: Reached, isInC
   const scheme = protocol === 'tcp' ? 'tcp' : tls === null ? 'http' : 'https';
   const address = listen.host.includes(':') ? `[${listen.host}]` : listen.host;
   const host = names.find((name) => !name.startsWith('*')) ?? names[0] ?? address;
-  // The port of a cluster's Service is not the one on which its ingress answers for the names.
+  // Behind a cluster's ingress the URL has no port, because the ingress does not answer on the Service's port.
   const hasIngress = names.length > 0 && isInCluster;
   const isDefault = (scheme === 'http' && listen.port === 80) || (scheme === 'https' && listen.port === 443);
   return `${scheme}://${host}${isDefault || hasIngress ? '' : `:${listen.port}`}${prefixes?.[0] ?? ''}`;

@@ -5,7 +5,7 @@ import type { TargetActor } from '../actor/actor.ts';
 import type { EngineCore } from '../core.ts';
 import type { ServingTarget } from '../target-api.ts';
 
-/** Reads only the engine's memory, so it is cheap enough to call every few seconds. */
+/** Lists the targets that are up. It reads only the engine's memory, so it can be called every few seconds. */
 export function servingTargets({ ports }: EngineCore, actors: Iterable<TargetActor>): readonly ServingTarget[] {
   const found = new Map<string, ServingTarget>();
   for (const actor of actors) {

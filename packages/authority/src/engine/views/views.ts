@@ -97,7 +97,7 @@ async function stopsOn(
   };
 }
 
-/** Records are immutable, so a changed record has a new key. */
+/** Caches `askedOf` by record. Records are immutable, so a changed record is a new key. */
 const askedIn = new WeakMap<DesiredRecord, NonNullable<TargetView['asked']>>();
 
 async function askedOf({ journal }: EngineCore, desired: DesiredRecord): Promise<TargetView['asked']> {
@@ -108,7 +108,7 @@ async function askedOf({ journal }: EngineCore, desired: DesiredRecord): Promise
   return shown;
 }
 
-/** A transaction's result never changes. */
+/** Caches `failedOf` once the transaction has a result, which never changes. */
 const failedIn = new WeakMap<DesiredRecord, Pick<TargetView, 'failed'>>();
 
 async function failedOf({ journal }: EngineCore, desired: DesiredRecord): Promise<Pick<TargetView, 'failed'>> {
@@ -156,7 +156,8 @@ export async function targetView(
   const served = admitted ?? record.down?.last ?? null;
   const plan = served === null ? null : await core.library.plan(served.plan);
   const dataVersion = plan?.state && (await core.journal[read]('data-version', target))?.value;
-  // After a service has left, the region owns its data and sets it aside. A status wakes no database server.
+  // Do not read the state of a service that has left, because the region owns its data and sets it aside. Do not read
+  // that of a sleeping service either, because a status must not wake a database server.
   const state = record.down?.left === true || sleepOf(ports.sleep, record) === 'asleep' ? null : (plan?.state ?? null);
   const contract = plan?.route ?? null;
   const head = record.queue[0];

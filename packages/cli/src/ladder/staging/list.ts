@@ -16,7 +16,7 @@ interface ListedStaging {
 const commitOf = (service: TargetStatus | undefined): string | null =>
   (service?.admitted ?? service?.static)?.revision ?? null;
 
-/** Lists the fleet's stagings. Returns `null` if there is none, because then the missing file is the mistake. */
+/** Lists the fleet's stagings. Returns `null` if there are none, so that the caller reports the missing ladder file. */
 export async function listStagings(environment: Environment, options: CommonOptions): Promise<number | null> {
   const context = await openContext(environment, options);
   const status = context.ok ? await context.value.client.status() : context;

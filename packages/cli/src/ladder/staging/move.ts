@@ -52,7 +52,7 @@ export async function promoteOrCopy(
     const plan = { schema: 'idunn.ladder-plan/v1', steps: [step], refusal: commit === null ? 'staging-refused' : null };
     const lines = [`${step}.`, ...(commit === null ? [`This would be refused: ${staging} does not serve.`] : [])];
     if (options.dryRun) return show(context, Promise.resolve(answered(plan)), () => lines);
-    // Without a live commit, the daemon says what is missing.
+    // Without a live commit there is nothing to confirm. Send the request, so that the daemon says what is missing.
     const agreed = commit === null ? undefined : await dialogueOf(environment, options)?.confirm(`${step}?`, true);
     const isAgreed = agreed === undefined || (agreed.ok && agreed.value);
     const begun = isAgreed

@@ -17,7 +17,7 @@ const DATA_FILE =
 
 export interface FolderContents {
   readonly files: ReadonlyMap<string, { readonly mode: StoredFile['mode']; readonly bytes: Buffer }>;
-  /** The mounted paths that hold something, and were left out. */
+  /** The mounted paths that were left out as data, and are not empty. */
   readonly data: readonly string[];
   /** The env files that Docker would have got, and that no variable of the service replaces. */
   readonly envFiles: readonly string[];
@@ -30,9 +30,9 @@ type Entry = readonly [path: string, status: Stats];
 export const isWithin = (path: string, top: string): boolean => top === '.' || `${path}/`.startsWith(`${top}/`);
 
 /**
- * Collects the files to send. `sent` are the paths of the last version. Configuration that was sent stays so when data
- * appears in it, because the server would otherwise delete its files. Throws if the folder cannot be read, or is too
- * large.
+ * Collects the files to send. `sent` has the paths of the last version. A directory that was sent as configuration is
+ * still sent when data appears in it, because the server would otherwise delete its files. Throws if the folder cannot
+ * be read, or is too large.
  */
 export function collectFolder(top: string, project: FoundProjectFiles, sent: readonly string[]): FolderContents {
   const folder = new Folder(top, pathsOf(project));
@@ -44,7 +44,7 @@ export function collectFolder(top: string, project: FoundProjectFiles, sent: rea
   const data = use.mounts.filter((one) => !wasSent(one) && !isSources(one) && holdsData(folder, one));
   const leftOut = new Set(data.map(({ path }) => path).filter((path) => !folder.isEmpty(path)));
   const entries = new Map<string, Stats>();
-  // A data file that is mounted by itself is sent empty. Without it, the engine would mount a directory.
+  // A data file that is mounted by itself is sent empty. If it were missing, Docker would mount a directory.
   const blanks: string[] = [];
   const envFiles = new Set<string>();
   function take(root: string, rules: Ignoring = ignoring('')): void {
@@ -67,14 +67,14 @@ export function collectFolder(top: string, project: FoundProjectFiles, sent: rea
     take(context, ignoring(ignoreFiles.map((path) => folder.text(path)).find((text) => text !== undefined) ?? ''));
     for (const path of ignoreFiles) take(path);
   }
-  // One container may only read a directory in which another keeps its data.
+  // Leave out a mount inside a data directory too: one container may mount read-only what another writes its data to.
   const isInData = (path: string): boolean =>
     data.some((one) => isWithin(path, one.path)) && folder.status(path)?.isFile() !== true;
   for (const { path } of use.mounts) if (!isInData(path)) take(path);
   for (const path of use.files) take(path);
   const bytes = [...entries.values()].reduce((sum, { size }) => sum + size, 0);
   if (bytes > LIMITS.bytes) throw new Error(`its files have more than ${LIMITS.bytes / 1_024 ** 2} MiB`);
-  // A link to a directory gives way to the files that were taken through it.
+  // Drop a link to a directory if files were collected through it, because those files take its place.
   const isPassed = ([path, status]: Entry): boolean =>
     status.isSymbolicLink() && [...entries.keys()].some((other) => other.startsWith(`${path}/`));
   const kept = [...entries].filter((entry) => !isPassed(entry));
@@ -116,7 +116,7 @@ class Folder {
     this.#chosen = chosen;
   }
 
-  /** Follows links. Somebody else's compose file must not lead to the user's other files (I11). */
+  /** Follows links, but throws if one leaves the folder: a stranger's compose file must not reach other files (I11). */
   status(path: string): Stats | undefined {
     const file = join(this.#top, path);
     const status = statSync(file, { throwIfNoEntry: false });

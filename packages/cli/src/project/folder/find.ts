@@ -6,7 +6,7 @@ import type { ProjectClone } from '../../edge/project-clone.ts';
 import { projectFolder } from '../../edge/project-folder.ts';
 import type { ProjectOptions } from '../options.ts';
 
-/** The folder of the first `--compose`, as for Compose itself, or else the user's own. */
+/** The project's folder is that of the first `--compose` file, as in Compose itself, or else the user's directory. */
 export function folderOf(
   { directory }: Pick<Environment, 'directory'>,
   { from = '.', compose = [] }: Pick<ProjectOptions, 'from' | 'compose'>,
@@ -17,7 +17,7 @@ export function folderOf(
   return projectFolder(top, inside);
 }
 
-/** With forward slashes. `null` if the file is elsewhere. */
+/** The file's path relative to `top`, with forward slashes. `null` if the file is outside `top`. */
 export function pathBelow(top: string, file: string): string | null {
   const path = relative(top, file).replaceAll('\\', '/');
   return /^(?:\.\.(?:\/|$)|\w:\/)/.test(path) ? null : path;

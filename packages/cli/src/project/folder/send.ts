@@ -15,7 +15,7 @@ interface SendOptions {
   /** Set when the files are sent only for a plan, so that a later plain `up` does not deploy this version. */
   readonly preview?: boolean;
   readonly dialogue: Dialogue | null;
-  /** The files of `--compose`, in place of the binding's. Only they replace an edit in the page. */
+  /** The files of `--compose`, in place of the binding's. Without them, an edit made in the page is never replaced. */
   readonly named?: FoundProjectFiles;
 }
 
@@ -35,7 +35,7 @@ export async function sendFolder(
   if (!contents.ok) return contents;
   const { data, envFiles, roots } = contents.value;
   const found = Array.from(contents.value.files, ([path, file]) => ({ path, ...file, id: blobIdOf(file.bytes) }));
-  // A newer compose file may come from a folder that lacks the configuration.
+  // Keep the stored files of paths that are missing here: a newer compose file may come without the configuration.
   const kept = before.filter(({ path }) => roots.some((root) => !root.exists && isWithin(path, root.path)));
   const files = [...found, ...kept];
   const changed = changedPaths(before, files);
@@ -85,7 +85,7 @@ function doubtsAbout(
 ): readonly string[] {
   const stored = new Set(before.map(({ path }) => path));
   const added = changed.filter((path) => !stored.has(path));
-  // The whole folder always holds the compose file, so there each new file counts.
+  // The root `.` always has a stored file, the compose file. Treat it as new anyway, so that each added file counts.
   const isNew = (root: string): boolean => root === '.' || !before.some(({ path }) => isWithin(path, root));
   const fresh = new Set(
     roots.flatMap(({ path }) => (isNew(path) && added.some((one) => isWithin(one, path)) ? path : [])),

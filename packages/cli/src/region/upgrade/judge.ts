@@ -2,8 +2,8 @@ import type { RegionAnswer, RegionMachineAnswer, Upgrade } from '@idunn/client';
 import { nameOf } from '@idunn/install/upgrade';
 
 /**
- * The members that are on, in the order of their upgrades. One that is out of action comes first, so that never two
- * are. Then the member with the fewest services tries the new version.
+ * The members that are on, in upgrade order. A member that is already out of action comes first, so that two are never
+ * out at once. The rest follow by their number of services, so the smallest tries the new version first.
  */
 export function upgradeOrder({ machines }: RegionAnswer): RegionMachineAnswer[] {
   const rank = ({ state, updating, services }: RegionMachineAnswer): number =>
@@ -17,7 +17,10 @@ export function differentVersions(upgrades: ReadonlyMap<string, Upgrade>): strin
   return builds.size <= 1 ? null : [...upgrades].map(([name, { to }]) => `${name} has ${nameOf(to)}`).join(', ');
 }
 
-/** What worked before a member's upgrade and does not yet in that member's own view; `null` if all does. */
+/**
+ * Names something that worked before a member's upgrade and does not work yet, in that member's own view. Returns
+ * `null` once everything works again.
+ */
 export function whyNotBack(before: RegionAnswer, now: RegionAnswer): string | null {
   if (now.standing !== 'present' || now.bucket.problem !== null) {
     const why = now.bucket.problem ?? now.troubles[0]?.detail ?? 'it has sent no heartbeat';

@@ -36,7 +36,7 @@ const PREPARE = [
   'if [ "$package" = - ]; then package=$work/idunn.tgz; cat > "$package"; fi',
   'answer=$(idunn upgrade --json --check --fleet "$1" -- "$package") || [ $? = 4 ] || { printf %s "$answer"; exit 1; }',
   'if [ "$3" = check ]; then :',
-  // A file brings its installer, unless it is older than 0.2.0.
+  // Use the installer inside a package file. A package older than 0.2.0 has none, and is installed by npm.
   'elif [ "$2" = - ] && tar -xzOf "$package" package/dist/install.sh > "$work/install.sh" 2>/dev/null',
   'then sha256sum "$package" > "$package.sha256"',
   'sh "$work/install.sh" --prefix "$prefix" "$package" >&2',
@@ -51,7 +51,7 @@ const SHOWN_LINES = 20;
 export const upgradeOn = (member: ReachedMember, words: readonly string[]): Promise<Answer<Upgrade>> =>
   runOn(member, UPGRADE, ['--fleet', member.fleet, ...words], null);
 
-/** Has the package check the member's fleet. `install` then makes it the member's command, which stops nothing. */
+/** Checks the member's fleet with the new package. `install` then installs its command, which stops nothing. */
 export const prepareOn = (member: ReachedMember, from: NewPackage, then: 'install' | 'check') =>
   'file' in from
     ? runOn(member, PREPARE, [member.fleet, '-', then], from.file)

@@ -10,7 +10,10 @@ export interface MemberWays {
   readonly ssh?: ReadonlyMap<string, SshHost>;
 }
 
-/** Members reach each other at their private addresses. A laptop does not, so it uses their names with its login. */
+/**
+ * A member's default ssh address. Members use each other's private addresses. A laptop cannot reach those, so it uses
+ * the member's name, with the same login as for `first`.
+ */
 function defaultHost({ name, address }: RegionMachineAnswer, first: SshHost | undefined): SshHost | null {
   if (first === undefined) return hostOf(`ssh://${address.replace(/:\d+$/, '')}`);
   const { sudo, user, port } = first;

@@ -128,7 +128,8 @@ class RegionUpgrader {
       if (!checked.ok) return on(member.name, checked);
       for (const line of renderChanges(checked.value.changes ?? [])) this.#say(`${member.name}${line}`);
     }
-    // Members that run from clones never have the same build. Once each is upgraded, their floor must still rise.
+    // Compare versions only if an upgrade is pending. Members that run from clones never have the same build, and the
+    // region's floor must still rise once all of them are upgraded.
     const changes = [...this.upgrades.values()].some(({ outcome }) => outcome === 'checked');
     const different = from === null && changes ? differentVersions(this.upgrades) : null;
     if (different === null) return answered(null);
@@ -151,7 +152,7 @@ class RegionUpgrader {
       this.#say(`${name}  ${nameOf(to)} did not come up. ${name} ${state}, and the upgrade stops here.`);
       return { ok: false, refusal };
     }
-    // A freeze keeps the observer from being replaced, and the other members do not depend on it.
+    // Tolerate an outdated observer: a freeze can block its replacement, and the other members do not depend on it.
     const old = outdated.filter((helper) => helper !== OBSERVER);
     if (old.length > 0) return decline('member-upgrade-failed', `Not yet replaced: ${old.join(', ')}.`);
     const back = await this.#patiently(name, LOOK_MS, null, async () => {

@@ -24,7 +24,7 @@ export interface GroupDeps {
   readonly room: { readonly hierarchy: Hierarchy; readonly path: string } | null;
 }
 
-/** Separate from the groups of activations, whose programs outlive the daemon. */
+/** The parent control group of all steps. Activations have a separate one, because they outlive the daemon. */
 const roomName = (fleet: string): string => `${fleet}-steps`;
 
 export function findGroupDeps(fleet: string, delegated?: string | null): GroupDeps {

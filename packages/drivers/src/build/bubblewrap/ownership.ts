@@ -23,11 +23,14 @@ export async function giveToSteps(
   await give(Buffer.from(path), user, change);
 }
 
-/** Idunn adds only whole caches to a home, and the directories above them. A step has made the rest. */
+/**
+ * Gives a step's home to the steps' user. The search is shallow, because Idunn adds only whole caches and their parent
+ * directories. Steps created everything else, so their user already owns it.
+ */
 export const giveHome = (path: string, user: StepUser = STEP_USER): Promise<void> =>
   give(Buffer.from(path), user, changeOwner, CACHE_DEPTH);
 
-/** Below `depth`, a directory that the user owns is not entered. */
+/** Changes owners recursively. Below `depth`, it skips the content of directories that the user already owns. */
 async function give(path: Buffer, user: StepUser, change: ChangeOwner, depth = Infinity): Promise<void> {
   await giveWay();
   const found = lstatSync(path);

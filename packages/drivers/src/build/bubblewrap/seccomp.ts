@@ -1,6 +1,6 @@
 import { endianness } from 'node:os';
 
-/** Numbers of system calls; `null` if the architecture never had the call. */
+/** The numbers of one architecture's system calls. */
 interface Calls {
   /** AUDIT_ARCH of the kernel's `seccomp_data`. */
   readonly audit: number;

@@ -31,7 +31,7 @@ const COUNTED: keyof StepLimits = 'processes';
 const ASKED: StepLimits = { memoryBytes: 1_073_741_824, processes: 64, cpuMillis: 1_000 };
 const NONE: StepLimits = { memoryBytes: null, processes: null, cpuMillis: null };
 const TRIAL_MS = 10_000;
-/** No step's stage has this name. */
+/** The stage name for the test sandbox. No real stage has this name. */
 const NAME = 'trial';
 
 /** Starts a real sandbox with a no-op program, and finds out which limits can be enforced. */
@@ -68,5 +68,5 @@ export async function trySandbox(trial: SandboxTrial): Promise<Outcome<SandboxAb
   return refused(await whyUnable(bubblewrap, trial.uid, said));
 }
 
-/** The trial has no stage. These placeholders are at most read, by a program that does nothing. */
+/** The test sandbox has no stage. Mounting these placeholders is harmless, because its program does nothing. */
 const NOWHERE = { tree: '/usr', inputs: '/usr', home: '/usr', temporary: '/usr' };

@@ -23,7 +23,10 @@ export async function createLimited(
   return refused(refusal('limit-not-enforceable', `The container engine cannot enforce the limit ${limit}.`));
 }
 
-/** Makes the processes of a started container yield to what serves. Returns the first one's pid, or 0 if it ended. */
+/**
+ * Registers a started container's processes as background work, so that live services take priority. Returns the pid of
+ * its first process, or 0 if the container has ended.
+ */
 export async function addToBackground(engine: ContainerEngine, name: string): Promise<Outcome<number>> {
   const found = await engine.inspect(name);
   if (!found.ok) return found;

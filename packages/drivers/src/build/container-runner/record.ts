@@ -2,7 +2,10 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { makeDirectory, placePrivate, removeEmpty, unlinkIfThere } from '@idunn/system/files';
 
-/** A directory and a file in a stage, both empty. They are made before the container and removed after it. */
+/**
+ * An empty directory and an empty file which record that a stage may have a container. They are created before the
+ * container and removed after it.
+ */
 type StageRecord = Readonly<Record<'directory' | 'file', string>>;
 
 const recordIn = (stage: string): StageRecord => ({
@@ -10,7 +13,7 @@ const recordIn = (stage: string): StageRecord => ({
   file: join(stage, 'container.file'),
 });
 
-/** Where the record is missing, no container is left. */
+/** Whether the stage may still have a container. Without the record, it has none. */
 export const hasRecord = (stage: string): boolean => existsSync(recordIn(stage).directory);
 
 /**

@@ -36,18 +36,18 @@ export async function specOf(context: StepContext<ContainerGrant>, surroundings:
   ];
   return {
     ...named,
-    // With an entry point of ours, neither the image's own nor its command is used.
+    // Setting an entry point makes the container ignore both the image's entry point and its command.
     Entrypoint: [...forwarder.words, context.program, ...request.step.argv.slice(1)],
     Env: Object.entries(environmentInside(context)).map(([name, value]) => `${name}=${value}`),
     WorkingDir: join(PLACES.tree, relative(tree, context.directory)),
     Healthcheck: { Test: ['NONE'] },
     HostConfig: {
       ...confined({ network: 'none', mounts, devices, limits: limitsBeside(0, grant) }),
-      // `/tmp` is the stage's, kept from step to step.
+      // No tmpfs is mounted, because `/tmp` comes from the stage and must persist between steps.
       Tmpfs: {},
       OomScoreAdj: KILLED_FIRST,
       GroupAdd: (await groupsOf(devices)).map(String),
-      // Output may hold secrets, and may flood a disk while no daemon reads it.
+      // Turn off the container's log. Output may contain secrets, and could fill a disk while no daemon reads it.
       LogConfig: { Type: 'none' },
     },
   };

@@ -42,14 +42,14 @@ export async function startStep(
     exit: waited.then(
       (code): Ended => ({ code: code.ok ? code.value : null, by: code.ok ? null : 'SIGKILL', error: null }),
     ),
-    // The wait ends, and `cleared` follows at once.
+    // Aborting only ends the wait. The caller then calls `cleared`, which kills the container.
     kill: () => over.abort(),
     async cleared() {
       const code = await waited;
       await attached.value.read.finally(timers.after(code.ok ? OUTPUT_MS : 0, () => over.abort()));
       stdout.end();
       const removed = await remove();
-      // Podman does not always say that memory was the cause.
+      // Guess from the exit status, because Podman does not always report a kill for lack of memory.
       const isShort = code.ok && code.value === KILLED && limits.memoryBytes !== null;
       const memory = isShort
         ? `It was killed, probably at its ${MARKS.memoryLimit} of ${limits.memoryBytes} bytes.`

@@ -24,7 +24,8 @@ export function buildAnchored(
   const { secrets, dockerfile, args } = order;
   const context = tarOf(async (add) => {
     await addContext(add, order, (name) => name === BUILD_FILE || IGNORE_FILES.includes(name));
-    // Podman moves these out of the context before it builds. The classic builder has no secret mounts.
+    // Secrets travel as files, which Podman moves out of the context before it builds. The classic builder has no
+    // secret mounts.
     for (const [at, value] of [...secrets.values()].entries()) await add({ name: secretFile(at), mode: 0o600 }, value);
     await addDockerfile(add, dockerfile);
   });

@@ -48,7 +48,10 @@ export interface Pulling {
   readonly line: (text: string) => void;
 }
 
-/** The engine's own image counts only if it was pulled from that repository, because any image can get any name. */
+/**
+ * Finds or pulls a base image. A local image is used only if it was pulled from that repository, because any image can
+ * be tagged with any name.
+ */
 export async function obtainBase(
   engine: ContainerEngine,
   { repository, reference }: ImageName,
@@ -67,7 +70,7 @@ export async function obtainBase(
     line(`pulling ${reference}`);
     const pair = await login(repository);
     failure = await engine.pull(reference, signal, pair);
-    // A registry refuses an expired login even for a public image.
+    // Retry without the login, because a registry refuses an expired login even for a public image.
     if (failure !== null && pair !== null && (await engine.pull(reference, signal)) === null) failure = null;
     found = await find();
   }
@@ -89,8 +92,8 @@ export async function obtainBase(
 }
 
 /**
- * The image of `# syntax=docker/dockerfile`, pinned. `null`: BuildKit reads the file with the version that it has
- * built in, which suits most files.
+ * Returns the pinned image for `# syntax=docker/dockerfile`. On `null`, BuildKit uses its built-in frontend, which
+ * suits most files.
  */
 export async function obtainFrontend(
   engine: ContainerEngine,

@@ -20,7 +20,10 @@ export interface BuildOrder extends BuildContext {
   readonly network: 'none' | 'host' | 'default';
 }
 
-/** The builder of Compose projects. Resolves to `null` if it cannot take this order, and has then done nothing. */
+/**
+ * Builds an order with the builder that Compose projects use. Resolves to `null`, without any effect, if that builder
+ * cannot take the order.
+ */
 export type SharedBuilder = (
   socket: string,
   order: BuildOrder,
@@ -48,7 +51,10 @@ export function preferredBuilder(grant: Granted, { isPodman, isPreview }: Builde
   return isPreview || beyondBuildKit(grant) !== null ? 'classic' : 'buildkit';
 }
 
-/** The builder for a rewritten Dockerfile. A flag that the classic builder lacks never lifts a grant (I11). */
+/**
+ * Chooses the builder for a rewritten Dockerfile. If a flag needs BuildKit, and BuildKit cannot enforce the binding's
+ * limits or network, the build is refused (I11).
+ */
 export function builderFor(dockerfile: string, preferred: Builder, grant: Granted): Outcome<Builder> {
   const flag = /^\w+(?: --\S+)*? (--(?:mount|network|chmod|parents|exclude|checksum))/m.exec(dockerfile)?.[1];
   if (preferred !== 'classic' || flag === undefined) return ok(preferred);
@@ -63,7 +69,10 @@ export const wayToBuildKit = ({ network }: Granted): string =>
     ? 'For previews, use Podman, or a Dockerfile that Docker’s classic builder accepts.'
     : 'For BuildKit, remove the limits under [runner.dockerfile] in the binding, and write network = "host" there.';
 
-/** Under `userns-remap`, no container can join the machine's network. It gets the bridge, as in `docker build`. */
+/**
+ * The build's network mode. Under `userns-remap` no container can join the machine's network, so the build gets the
+ * bridge, as in `docker build`.
+ */
 export function networkOf({ network }: Granted, isRemapped: boolean): BuildOrder['network'] {
   if (network !== 'host') return 'none';
   return isRemapped ? 'default' : 'host';

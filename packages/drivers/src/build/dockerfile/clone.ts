@@ -8,10 +8,10 @@ import { ignoringOf, inTree } from './context.ts';
 import { type DockerfileFacts, mayRead } from './facts.ts';
 
 const DIRECTORY_MODE = 0o755;
-/** A `.dockerignore` may exclude `.git`, and bring back some of these. */
+/** Each of these paths in `.git` is checked, because a `.dockerignore` may exclude `.git` but re-include a part. */
 const GIT_PARTS = ['', '/HEAD', '/refs/heads', '/packed-refs', '/objects'];
 
-/** One context of a build. Its paths are those in the tree. */
+/** One context of a build. Its paths are relative to the staged tree. */
 export interface ContextUse {
   readonly context: string;
   /** The Dockerfile whose own ignore file applies. */
@@ -29,7 +29,7 @@ async function needsHistory(
   if (`${context}/`.startsWith(`${git}/`)) return true;
   const path = relative(join('/', context), join('/', git));
   if (path.startsWith('../') || !mayRead(facts, path)) return false;
-  // No tree has a file below `.git`.
+  // Without a Dockerfile, pass a path that cannot exist. No staged tree has a file below `.git`.
   const rules = await ignoringOf(tree, dockerfile ?? join(git, 'none'), context);
   return !rules.ok || GIT_PARTS.some((part) => !rules.value.ignores(path + part));
 }
@@ -37,7 +37,7 @@ async function needsHistory(
 async function neededRepositories({ tree, history, uses }: CloneFiles): Promise<readonly string[]> {
   const needed = new Set<string>();
   for (const repository of history?.repositories ?? []) {
-    // An earlier step may have left a link there, or a `.git` of its own.
+    // Skip the repository if an earlier step has put a symlink at its path, or created its own `.git`.
     const root = join(tree, repository);
     if ((await inTree(tree, repository)) !== root || (await isThere(join(root, '.git')))) continue;
     for (const use of uses) if (await needsHistory(tree, use, repository)) needed.add(repository);
@@ -80,7 +80,7 @@ export async function asClone<T>(
   }
 }
 
-/** `COPY` keeps modes, so a directory that the daemon's umask has closed would be closed to the image's user. */
+/** Makes every directory readable. `COPY` keeps modes, so the daemon's umask could lock out the image's user. */
 async function openDirectories(tree: string): Promise<void> {
   const open = async (directory: string): Promise<void> => {
     for (const entry of await readdir(directory, { withFileTypes: true })) {
@@ -90,7 +90,7 @@ async function openDirectories(tree: string): Promise<void> {
       await open(path);
     }
   };
-  // The stage's own directory above it stays closed.
+  // This exposes nothing to other users, because the stage's directory above the tree stays private.
   await chmod(tree, DIRECTORY_MODE);
   await open(tree);
 }

@@ -33,7 +33,7 @@ export async function textInTree(tree: string, path: string): Promise<string | n
   return found.isFile() && found.size <= TEXT_LIMIT_BYTES ? readFile(file, 'utf8') : null;
 }
 
-/** The Dockerfile's own ignore file comes before that of the context. */
+/** Reads a build's ignore rules. The Dockerfile's own ignore file takes precedence over the context's. */
 export async function ignoringOf(tree: string, dockerfile: string, context: string): Promise<Outcome<IgnoreFile>> {
   for (const path of [`${dockerfile}.dockerignore`, ...IGNORE_FILES.map((name) => join(context, name))]) {
     const text = await textInTree(tree, path);

@@ -1,4 +1,4 @@
-// What Idunn must know of a Dockerfile before the engine builds it. The engine alone judges whether it is valid.
+// Reads which images and files a Dockerfile uses. Only the container engine decides whether the file is valid.
 import { posix } from 'node:path';
 import {
   type Dockerfile,
@@ -30,12 +30,12 @@ export function factsOf(text: string, stage: string | undefined, args: ReadonlyM
   const images = originsOf(dockerfile).flatMap((origin) => (origin.kind === 'image' ? origin.image.reference : []));
   const instructions = dockerfile.stages.flatMap((one) => one.instructions);
   const reads = instructions.flatMap(readsOf);
-  // A Dockerfile that reads nothing itself may rely on the ONBUILD of its base.
+  // A Dockerfile that reads nothing itself may rely on its base image's ONBUILD, which could read anything.
   const isOpen = reads.length === 0 || instructions.some(({ keyword }) => keyword === 'ONBUILD');
   return { images, reads: isOpen || reads.some((one) => /[$"'\\]/.test(one)) ? null : reads };
 }
 
-/** The paths of its context that it reads, and that name a `.git` outright. */
+/** The context paths that the Dockerfile reads and that explicitly name a `.git` directory. */
 export const gitPathsOf = ({ stages }: Dockerfile): readonly string[] =>
   stages
     .flatMap(({ instructions }) => instructions.flatMap(readsOf))

@@ -17,7 +17,10 @@ interface FlagContext {
   readonly source: (written: string) => string;
   readonly cacheScope: string;
   readonly hasHostNetwork: boolean;
-  /** Whether the runner has a secret for this id. `variable`: the instruction wants it there, and not in a file. */
+  /**
+   * Requests the secret with this id, and returns whether the runner has it. `variable` is set if the instruction wants
+   * the secret in an environment variable.
+   */
   readonly takeSecret: (id: string, variable?: { readonly name: string; readonly file: string }) => boolean;
 }
 
@@ -54,7 +57,7 @@ const MOUNT_OPTIONS = new Set([
 /** Allows no space, quote, comma or variable, so an engine cannot parse a further option out of the value. */
 const PLAIN = /^[\w@%+:./*?~=-]*$/;
 
-/** I11: the flags of an instruction as the engine gets them. One that Idunn does not know is refused. */
+/** I11: returns an instruction's flags for the rewritten Dockerfile. Throws on a flag that Idunn does not know. */
 export function flagsOf({ keyword, flags, text, line }: Instruction, context: FlagContext): readonly string[] {
   if (/^[^!-~]*--/.test(text)) throw new DockerfileFault(line, `${keyword} has a flag that cannot be read`);
   return flags.flatMap(({ name, value }) => {
@@ -68,7 +71,7 @@ export function flagsOf({ keyword, flags, text, line }: Instruction, context: Fl
       if (value === 'host') throw new NeedsNetwork(line, 'RUN --network=host needs the network of this machine');
     }
     const plain = expandWords(value, context.variables).join(' ');
-    // These flags have no options, so a list of modes or a pattern may have further signs.
+    // These flags take no sub-options, so their values may also contain commas, `!` and brackets.
     if (HARMLESS[keyword]?.includes(name) === true && PLAIN.test(plain.replaceAll(/[,![\]]/g, '')))
       return `--${name}${plain && `=${plain}`}`;
     throw new DockerfileFault(line, `${keyword} --${name}${value && `=${value}`} is not supported`);
@@ -97,7 +100,8 @@ function mountOf(written: string, line: number, context: FlagContext): readonly 
     if (isKnown && PLAIN.test(value) && !value.split('/').includes('..')) continue;
     throw new DockerfileFault(line, `RUN --mount with ${name}=${value} is not supported`);
   }
-  // The engine would keep a cache after the preview is removed. Without the mount, the layer keeps those files.
+  // Drop a preview's cache mount, because the container engine would keep the cache after the preview is removed. The
+  // files go into the layer instead.
   if (type === 'cache' && context.preview) return [];
   if (type === 'bind' && context.preview?.isSafeSource) makeSafe(options, context.preview.isSafeSource, line);
   if (type === 'cache') {
@@ -123,7 +127,10 @@ function makeSafe(options: Map<string, string>, isSafeSource: (path: string) => 
 /** The runner's variable for the id of a secret mount. */
 export const variableFor = (id: string): string => id.toUpperCase().replaceAll(/\W/g, '_');
 
-/** Returns false if there is no such secret. Older builders lack `env`, so such a mount becomes one of a file. */
+/**
+ * Rewrites the options of a secret mount. Returns false if there is no such secret. An `env` mount becomes a file
+ * mount, because older builders lack `env`.
+ */
 function placeSecret(options: Map<string, string>, { takeSecret }: FlagContext): boolean {
   const [target, name] = [
     options.get('target') ?? options.get('dst') ?? options.get('destination'),
@@ -138,7 +145,7 @@ function placeSecret(options: Map<string, string>, { takeSecret }: FlagContext):
   return true;
 }
 
-/** The container engine fetches the URLs of `ADD` itself, outside the build's network. */
+/** Refuses instructions that could bypass the build's network: the container engine fetches `ADD`'s URLs itself. */
 export function checkFetching({ keyword, text, line }: Instruction, hasHostNetwork: boolean): void {
   if (keyword === 'ONBUILD' && !isPlainTrigger(text)) {
     throw new DockerfileFault(line, 'ONBUILD is not supported with ADD, a flag or a here-document');

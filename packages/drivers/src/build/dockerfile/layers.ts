@@ -19,18 +19,18 @@ export const layerOwner = (stages: string, target: string): string => shortHash(
 /** The name of a target's newest image from BuildKit. */
 export const builtName = (owner: string): string => `localhost/idunn-build/${owner}:latest`;
 
-/** Whether that image has a label with this value. */
+/** Whether the target's newest image from BuildKit has a label with this value. */
 export async function wasBuiltWith({ socket }: ContainerEngine, owner: string, value: string): Promise<boolean> {
   const image = await call(socket, { method: 'GET', path: `/images/${builtName(owner)}/json` }, textOf);
   return image.ok && image.value.includes(JSON.stringify(value));
 }
 
-/** Has a file for each target with layers. A dot before the name marks a removed target. */
+/** The directory with one key file for each target that has layers. A leading dot marks a removed target. */
 export const layerKeys = (stages: string): string => join(dirname(stages), 'layer-keys');
 
 /**
- * A random text for the history of a target's layers. Podman reuses any image whose history fits, even a pulled one.
- * So a branch that knew production's history could plant a layer as its own base image.
+ * A random key that makes the history of a target's layers unguessable. Podman reuses any image whose history matches,
+ * even a pulled one. A branch that knew production's history could otherwise plant a layer through its own base image.
  */
 export async function layerKey(stages: string, target: string): Promise<string> {
   const file = join(layerKeys(stages), target);
@@ -39,7 +39,7 @@ export async function layerKey(stages: string, target: string): Promise<string> 
   return readFile(file, 'utf8');
 }
 
-/** Removes all layers of a removed target. What the engine keeps now is tried again with the next removal. */
+/** Removes all layers of a removed target. Layers that cannot be removed now are retried at the next removal. */
 export async function removeLayers(engine: ContainerEngine, stages: string, target: string): Promise<void> {
   const directory = layerKeys(stages);
   if (existsSync(join(directory, target))) await writeDurably(join(directory, `.${target}`), '', 0o600);
@@ -52,7 +52,10 @@ export async function removeLayers(engine: ContainerEngine, stages: string, targ
   }
 }
 
-/** The engine lists only layers without a child, so each round may uncover more. */
+/**
+ * Removes the owner's layers, and returns whether all are gone. It works in rounds, because the container engine lists
+ * only layers without a child.
+ */
 async function removeAll(engine: ContainerEngine, owner: string, before: readonly string[] = []): Promise<boolean> {
   if (before.length === 0 && !(await engine.removeImage(builtName(owner))).ok) return false;
   const listed = await engine.unnamedImages(`${BUILD_LABEL}=${owner}`);

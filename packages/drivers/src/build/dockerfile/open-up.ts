@@ -1,8 +1,9 @@
+// Decides which files of an image need wider permissions, so that the binding's user can run the image.
 import { posix } from 'node:path';
 import type { TarHeader } from '@idunn/release/tar';
 import { IMAGE_GROUP } from '../../runtime/containers/model.ts';
 
-/** Raise it when a permission layer would come out differently. Builds reuse those of the same version. */
+/** Raise this whenever the rules for permission layers change. Builds reuse the layers made under the same version. */
 export const RULES_VERSION = 1;
 
 const OF_THE_ENGINE = /^\/(?:$|(?:proc|sys|dev|tmp)(?:\/|$)|etc\/(?:g?shadow-?|hosts|hostname|resolv\.conf)$)/;
@@ -11,7 +12,7 @@ const OF_THE_SYSTEM = /^\/(?:usr|s?bin|lib\w*|var\/lib\/(?:apt|dpkg|rpm))(?:\/|$
 const OF_A_SERVER = /^\/usr\/(?:share\/nginx|local\/(?:apache2|tomcat|openresty))(?:\/|$)/;
 /** Tens of thousands of directories that no program writes to. */
 const OF_PACKAGES = /\/(?:node_modules|site-packages|gems|\.cache|\.npm|vendor)\/[^.]/;
-/** A larger file is copied only if it could not be read otherwise. */
+/** A file above this size is copied into the permission layer only if the program could not read it otherwise. */
 const SMALL_BYTES = 16_384;
 
 /**

@@ -10,13 +10,16 @@ import { homeOf, RULES_VERSION } from './open-up.ts';
 import { addPermissions } from './permission-layer.ts';
 import type { StagedImage, StagedLayers } from './staged-layers.ts';
 
-/** The build's caches in the home directory stay read-only, and these programs do not start without a writable one. */
+/** Moves these caches to `/tmp`. uv and npm need a writable cache, and the build's caches in the home are read-only. */
 const CACHES = ['UV_CACHE_DIR=/tmp/uv-cache', 'npm_config_cache=/tmp/npm-cache'];
-/** Lists the permission layer after each layer of the image, so the next build begins at its first changed one. */
+/**
+ * This file records the permission layer that was computed after each image layer. The next build can then resume at
+ * the first layer that changed.
+ */
 const NOTE = 'permissions.json';
 /**
- * The engine unpacks the top permission layer for every build. A larger one than this goes right above the layer that
- * filled it, where it stays while that layer is unchanged.
+ * The size limit of the top permission layer, which the container engine unpacks for every build. A larger permission
+ * layer is inserted directly above the image layer that filled it, and is reused while that layer is unchanged.
  */
 const CARRIED_LIMIT_BYTES = 4 * 2 ** 20;
 /** What an entry takes on a disk besides its content. */
@@ -41,7 +44,7 @@ type Permissions = z.infer<typeof permissionsSchema> & ImageBlob;
 /** `diffId` is the digest of the layer's plain tar. */
 type Layer = ImageBlob & { readonly diffId: string | undefined };
 
-/** `spare` lists the blobs that the next build may start from. */
+/** Returns the image with its permission layers. `spare` lists the blobs that the next build may resume from. */
 export async function openedImage(
   staged: StagedLayers,
   image: StagedImage,
@@ -114,7 +117,8 @@ function withLayers(document: ImageDocument, layers: readonly Layer[], home: str
   const { created, config, rootfs, history } = document;
   const own = config.Env ?? [];
   const isUnset = (line: string): boolean => own.every((one) => one.split('=')[0] !== line.split('=')[0]);
-  // The binding's user has no home in the image, and the build may have installed packages into that of its own user.
+  // The binding's user has no home in the image, so use the home of the image's user. The build may have installed
+  // packages there.
   const variables = (home === null ? [] : [`HOME=${home}`, ...CACHES]).filter(isUnset);
   // A history must have one entry for each layer.
   const steps = layers.slice(rootfs.diff_ids.length).map(() => ({ created, created_by: 'idunn: permissions' }));

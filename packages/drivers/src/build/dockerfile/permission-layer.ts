@@ -31,7 +31,7 @@ export async function addPermissions(
   const emptied = new Set<string>();
   let accounts: string | null = null;
 
-  // An engine would give a parent that the layer lacks to root, with the mode 755.
+  // Parents are added too, because the container engine would create a missing parent as root's, with mode 755.
   async function addWithParents(path: string, ...entry: Parameters<AddEntry>): Promise<void> {
     const parent = posix.dirname(path);
     if (!added.has(parent)) {

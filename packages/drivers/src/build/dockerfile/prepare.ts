@@ -1,3 +1,4 @@
+// Checks a Dockerfile against the binding's grants, gets its base images, rewrites it and chooses the builder.
 import { existsSync, realpathSync } from 'node:fs';
 import { resolve } from 'node:path';
 import type { DockerfileGrant } from '@idunn/config';
@@ -40,7 +41,7 @@ export interface BuildMachine {
 }
 
 const OLD_DOCKER = /^Docker (?:1\d|20)\./;
-/** Its mounts can lead out of the build, by a link or a write: CVE-2024-1753 and CVE-2024-11218. */
+/** In these versions of Podman, a mount can escape the build by a link or a write: CVE-2024-1753, CVE-2024-11218. */
 const OLD_PODMAN = /^Podman (?:[0-4]\.|5\.[0-2]\.|5\.3\.[01]\b)/;
 
 export async function prepareBuild(
@@ -85,7 +86,7 @@ async function prepare(
   const cacheScope = shortHash(`${owner}/${request.cacheClearedBy ?? ''}`);
   const history = shortHash(`${await layerKey(stages, target)}/${cacheScope}`);
   const labels = { [BUILD_LABEL]: owner, 'idunn.cache': history, ...(isPreview && NO_PROJECT) };
-  // Every later plan repeats the last `--no-cache`, and only the first of them looks for newer images.
+  // `cacheClearedBy` stays in every plan after a `--no-cache`. Only the first such build should pull newer images.
   const [clearedBy] = request.cacheClearedBy?.split('+') ?? [];
   const isCleared = Boolean(clearedBy) && !(await wasBuiltWith(engine, owner, history));
   const pulling: Pulling = {
@@ -135,7 +136,7 @@ async function prepare(
   if (security?.ok === false) return security;
   const rules = await ignoringOf(tree, build.file, build.context);
   if (!rules.ok) return rules;
-  // The engines give a proxy's address to every command, without an ARG.
+  // Always pass the proxy variables. Docker and Podman give them to every command, even without an ARG.
   const proxies = Object.entries(grant.environment).filter(([name]) => /_proxy$/i.test(name));
   const facts = factsOf(source, build.stage, args);
   return ok({

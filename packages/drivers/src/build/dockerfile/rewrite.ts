@@ -95,7 +95,8 @@ export function rewrite(dockerfile: Dockerfile, context: RewriteContext): Rewrit
     for (const one of stage.instructions) {
       // Drop the last stage's ONBUILD triggers. Nothing is built on that stage.
       if (one.keyword === 'ONBUILD' && stage === wanted) continue;
-      // With labels, a branch could keep its layers, or make its build's containers pass for production's (I11).
+      // Drop a preview's labels. With them, a branch could save its layers from removal, or disguise its build's
+      // containers as production's (I11).
       if (context.preview && /^(?:ONBUILD )?LABEL\b/i.test(`${one.keyword} ${one.text}`)) continue;
       const variables = new Map([...declared, ...scope.environment]);
       for (const [name, value] of ['ARG', 'ENV'].includes(one.keyword) ? assignments(one, variables) : []) {
@@ -147,8 +148,9 @@ export function rewrite(dockerfile: Dockerfile, context: RewriteContext): Rewrit
 }
 
 /**
- * Keeps here-documents out of the context, and so out of `COPY . .`. No text can become an instruction (I11): it cannot
- * hold its own hash, and a frontend without here-documents fails at the first, empty one.
+ * Puts the here-documents into their own stage, which keeps them out of the context and out of `COPY . .`. Their text
+ * cannot become an instruction (I11). Each ends at a delimiter made from its own hash, which it cannot contain. A
+ * frontend that lacks here-documents already fails at the first one, which is empty.
  */
 function heredocStage(files: Variables): readonly string[] {
   const copy = ([name, body]: readonly [string, string]): string => {

@@ -33,7 +33,7 @@ export async function sealImage(
   site: SealingContext,
 ): Promise<Outcome<unknown>> {
   site.write(site.request.layers === undefined ? WHOLE_IMAGE : 'saving the image’s new layers\n');
-  // Podman's builder may answer with a short id.
+  // Look up the full id, because Podman's builder may return a short one.
   const image = await engine.ensureImage(built.id, site.signal);
   if (!image.ok) return image;
   const saved = await saveImage(engine, `sha256:${image.value.Id.replace('sha256:', '')}`, site).catch(
@@ -52,7 +52,7 @@ async function saveImage(engine: ContainerEngine, id: Digest, site: SealingConte
   if (!isAsMade.ok) return isAsMade;
   const archive = join(tree, step.dockerfile.archive);
   const directory = layers === undefined ? join(paths.root, 'layers') : join(tree, layers.path);
-  // The repository may have a symlink at these paths.
+  // Remove these paths first, because the repository may have put a symlink there.
   for (const path of [archive, directory]) await removeTree(path);
   await mkdir(directory, { mode: 0o700 });
   const staged = new StagedLayers(directory, layers?.held ?? [], signal, request.copyLayer);
@@ -66,7 +66,7 @@ async function saveImage(engine: ContainerEngine, id: Digest, site: SealingConte
   return kept;
 }
 
-/** With its own users, an image needs no layer that opens its files to the service's. */
+/** Whether the image will run with its own users. Such an image needs no permission layers. */
 async function keepsItsUsers(engine: ContainerEngine, request: RunRequest): Promise<Outcome<boolean>> {
   const { hasOwnUsers, mayBeRoot } = request.step.dockerfile ?? {};
   if (!hasOwnUsers) return ok(false);

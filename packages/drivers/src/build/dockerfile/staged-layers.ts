@@ -20,7 +20,7 @@ export interface StagedImage {
   readonly layers: readonly ImageBlob[];
 }
 
-/** The layers of one build, in its stage. One that the target's newest release holds is neither read nor written. */
+/** Stores one build's layers in its stage. A layer that the target's newest release already has is not copied. */
 export class StagedLayers {
   readonly #directory: string;
   readonly signal: AbortSignal;
@@ -28,10 +28,10 @@ export class StagedLayers {
   readonly #held: ReadonlyMap<Digest, ImageBlob>;
   readonly #copyLayer: RunRequest['copyLayer'];
   readonly #written = new Map<Digest, ImageBlob>();
-  /** The files of the engine's archive, by name. A text is the target of a link. */
+  /** The files of the exported image archive, by name. A string value is the target of a link. */
   readonly #archive = new Map<string, ImageBlob | string>();
 
-  /** `held` lists the files of the same directory in that release. */
+  /** `held` lists the files in the layer directory of the target's newest release. */
   constructor(directory: string, held: readonly string[], signal: AbortSignal, copyLayer?: RunRequest['copyLayer']) {
     this.#copyLayer = copyLayer;
     this.#directory = directory;
@@ -48,7 +48,7 @@ export class StagedLayers {
   async put(source: BlobSource): Promise<ImageBlob> {
     const known = source.digest && (this.find(source.digest) ?? (await this.#borrow(source.digest)));
     if (known) return known;
-    // The release's installation makes it durable.
+    // No flush is needed, because installing the release makes the blob durable.
     const blob = await writeBlob(this.#directory, source, { signal: this.signal, flush: false });
     this.#written.set(blob.digest, blob);
     return blob;
@@ -78,7 +78,10 @@ export class StagedLayers {
     return writeFile(join(this.#directory, name), text);
   }
 
-  /** Deletes all other blobs. An empty file stands for each that the earlier release holds. */
+  /**
+   * Deletes every written blob that is not in `blobs`. Leaves an empty placeholder file for each of `blobs` that the
+   * earlier release already has.
+   */
   async retain(blobs: readonly ImageBlob[]): Promise<void> {
     for (const { digest, file } of this.#written.values()) {
       if (blobs.every((one) => one.digest !== digest)) await rm(file);
@@ -88,7 +91,7 @@ export class StagedLayers {
     }
   }
 
-  /** Takes a layer from another release, which is faster than the engine. Its content is checked all the same. */
+  /** Copies a layer from another release, which is faster than exporting it. The copy's digest is still verified. */
   async #borrow(digest: Digest): Promise<ImageBlob | undefined> {
     const file = await this.#copyLayer?.(digest, this.#directory);
     if (!file) return undefined;

@@ -1,3 +1,4 @@
+// Builds the refusals for a local repository that the user who runs Git cannot read or does not trust.
 import { lstat, readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type Outcome, refusal, refused } from '@idunn/kernel';
@@ -18,7 +19,7 @@ export const foreign = (origin: string, stderr = ''): Outcome<never> =>
     }),
   );
 
-/** `openable`: a bubblewrap sandbox would give the reader access, if one could be created. */
+/** The refusal for a directory that the reader cannot enter. `openable` is true if bubblewrap could give it access. */
 export function closedTo(
   { name }: ReaderAccount,
   directory: string,

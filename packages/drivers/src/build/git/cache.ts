@@ -29,7 +29,7 @@ export async function cacheFor(root: string, account: ReaderAccount | null): Pro
   await mkdir(directory, { recursive: true, mode: 0o700 });
   if (account !== null) for (const path of [dirname(root), root, directory]) await letThrough(path);
   const trusting = join(directory, 'trusted-origins');
-  // Without truncation, because the git of another deployment may be reading the file.
+  // Do not truncate the file, because the git of another deployment may be reading it.
   await writeFile(trusting, TRUSTED, { flag: constants.O_WRONLY | constants.O_CREAT });
   // The reader must be able to read this file, whatever the umask.
   await chmod(trusting, 0o644);

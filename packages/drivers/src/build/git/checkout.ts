@@ -76,7 +76,7 @@ export class Checkout {
           writeSmall(file, whole, MODES[mode]);
         }
       }
-      // I2: the object cache is not trusted.
+      // I2: verify the blob against its id, because the object cache is not trusted.
       if (hashes !== undefined && hashes.blob.digest('hex') !== id) {
         return refused(refusal('stage-mismatch', `The object cache returned the wrong content for ${path}.`));
       }

@@ -1,7 +1,7 @@
 import { parseOrigin } from '@idunn/config';
 import { ON_WINDOWS, windowsDirectory, withWindowsVariables } from '@idunn/kernel';
 
-/** A path where nothing is, and where no ordinary user can put anything. On Windows anybody may make `C:\dev`. */
+/** A path that does not exist and that no ordinary user can create. On Windows, anybody could create `C:\dev`. */
 export const NOWHERE = ON_WINDOWS ? `${windowsDirectory()}\\nonexistent` : '/nonexistent';
 
 const FAILS = ON_WINDOWS ? NOWHERE : '/bin/false';

@@ -102,7 +102,10 @@ async function writeOpen(file: string, content: string | Buffer): Promise<void> 
   await chmod(file, 0o644);
 }
 
-/** A push brings no tag objects. `git describe` needs one for an annotated tag, but reads only its name and time. */
+/**
+ * Recreates a pushed tag. A push contains no tag objects, but `git describe` needs one for an annotated tag. A
+ * generated object is enough, because that command reads only its name and time.
+ */
 async function writeTag(destination: string, tag: string): Promise<void> {
   const [, name, commit, seconds] = PUSHED_TAG.exec(tag) ?? [];
   if (name === undefined || commit === undefined) return;
@@ -117,7 +120,10 @@ async function writeTag(destination: string, tag: string): Promise<void> {
   await writeOpen(join(destination, 'refs/tags', name), `${id}\n`);
 }
 
-/** Links cost the same for any size of history. They also keep the files' times, so BuildKit reads only new ones. */
+/**
+ * Hard-links the cache's objects, so that their size costs nothing. Links also keep the files' times, so BuildKit reads
+ * only the new files.
+ */
 async function linkObjects(from: string, to: string): Promise<void> {
   for (const folder of await readdir(from, { withFileTypes: true })) {
     if (!folder.isDirectory() || !OBJECT_DIRECTORY.test(folder.name)) continue;

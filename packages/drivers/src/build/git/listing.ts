@@ -46,7 +46,7 @@ interface Directory {
   bytes: number;
 }
 
-/** The directories of the last listing, by id and path. A tree never changes under its id. */
+/** Caches the directories of the last listing, by id and path. That is safe, because a tree's id fixes its content. */
 export type KnownDirectories = Map<string, Directory>;
 
 /** One listing in progress. `unmeasured` has the directory of each blob whose size was requested. */

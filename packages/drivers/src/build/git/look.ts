@@ -12,7 +12,7 @@ export interface CommitView {
   readonly commit: string;
   /** The commit's regular files. */
   readonly files: readonly TreeEntry[];
-  /** One call at a time. `null`: no plain file, or larger than the limit. */
+  /** Reads a file, one call at a time. Returns `null` if the path is not a regular file or exceeds the limit. */
   readonly read: (path: string, limitBytes: number) => Promise<Buffer | null>;
 }
 

@@ -169,7 +169,7 @@ export class Git {
       ...OWN_GROUP,
       stdio: ['pipe', 'pipe', 'pipe'],
     });
-    // A git that ends early closes its input; its exit status says why.
+    // Ignore write errors. A git that ends early closes its input, and its exit status gives the cause.
     child.stdin.on('error', () => undefined);
     // `pipeline` closes an input file when git exits, and closes git's input if the file cannot be read.
     pipeline(Readable.from(input ?? []), child.stdin, () => undefined);

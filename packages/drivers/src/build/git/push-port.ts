@@ -30,9 +30,9 @@ export interface PushPort {
   readPushed(target: string, choose: TextChoice, signal: AbortSignal): Promise<Outcome<PushedFiles | null>>;
   /** Deletes all that was pushed for a target which has never been deployed. */
   forgetPushed(target: string, signal: AbortSignal): Promise<Outcome<unknown>>;
-  /** Whether this very commit was pushed. It starts no Git. */
+  /** Whether exactly this commit was pushed. Reads only the index, and does not run Git. */
   hasPushed(target: string, commit: string): Promise<boolean>;
-  /** Names the commit that a plain deployment takes. While that commit is missing, such a deployment is refused. */
+  /** Sets the commit that a deployment without a ref uses. Such a deployment is refused while the commit is missing. */
   setPushedHead(target: string, commit: string): Promise<Outcome<unknown>>;
   /** Packs a pushed commit for another machine's `push`. */
   packPushed(wanted: PackWanted, use: PackUse, signal: AbortSignal): Promise<Outcome<'kept'>>;
@@ -89,7 +89,7 @@ export function createPushes(
         turns.take(target, async (): Promise<Outcome<unknown>> => {
           const store = storeOf(target);
           const index = await store.index();
-          // A damaged index refuses every deployment already.
+          // Leave a damaged index alone, because it already makes every deployment fail.
           if (!index.ok || index.value.head === head) return ok(null);
           await makeDirectory(store.directory);
           return store.save({ ...index.value, head });

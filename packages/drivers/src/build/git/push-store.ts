@@ -18,7 +18,7 @@ const indexSchema = z.object({
   commits: z.array(commitId),
   /** The newest commit that was pushed for deployment, or that came with the service from another machine. */
   head: commitId.nullable(),
-  /** Of the last push, in the form of `PUSHED_TAG`. Only a Compose project has any. */
+  /** The tags of the last push, in the form of `PUSHED_TAG`. Only a Compose project has any. */
   tags: z.array(z.string()).optional(),
 });
 export type PushIndex = z.infer<typeof indexSchema>;

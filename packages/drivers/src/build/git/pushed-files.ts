@@ -14,10 +14,10 @@ export interface PushedFiles {
   readonly texts: readonly { readonly path: string; readonly text: string }[];
 }
 
-/** Picks, of all paths, those whose text is wanted. */
+/** Receives all paths of the commit, and returns those whose text should be read. */
 export type TextChoice = (paths: readonly string[]) => readonly string[];
 
-/** `null` if nothing was pushed. A text over the limit is left out. */
+/** Returns `null` if nothing was pushed. A file above the size limit is listed, but its text is left out. */
 export async function readPushedFiles(pushed: Pushed, choose: TextChoice): Promise<Outcome<PushedFiles | null>> {
   const head = await pushedHead(pushed, null);
   if (!head.ok) return head;

@@ -61,13 +61,13 @@ export async function packCommit(pushed: Pushed, wanted: PackWanted, use: PackUs
   return packObjects(pushed.cache.repository, wanted, (pack) => use(pack, pushed.index.tags ?? []));
 }
 
-/** The same for any repository. `use` is not called for a commit that it lacks. */
+/** Like `packCommit`, for any repository. Returns `null` without calling `use` if the repository lacks the commit. */
 export async function packObjects(
   { git, directory, signal }: Repository,
   { commit, known }: PackWanted,
   use: (pack: AsyncIterable<Uint8Array>) => Promise<Outcome<'kept'>>,
 ): Promise<Outcome<'kept'> | null> {
-  // Git fails on an excluded commit that it does not have.
+  // Check first which commits exist here, because Git fails when told to exclude a commit that it does not have.
   const ids = [commit, ...known].map((id) => `${id}\n`);
   const found = await git.run({ directory, words: ['cat-file', '--batch-check'], input: ids, signal }, 1_048_576);
   if (signal.aborted) return withdrawn(PUSHED_ORIGIN);
@@ -86,7 +86,7 @@ export async function packObjects(
 export async function acceptPush(pushed: Pushed, push: Push, pack: string): Promise<Outcome<'kept'>> {
   const { store, cache } = pushed;
   const { commit } = push;
-  // Commits of another object format are those of another repository.
+  // A different object format means a different repository, so start again with an empty index.
   const index =
     (pushed.index.commits[0] ?? pushed.index.head)?.length === commit.length ? pushed.index : NOTHING_PUSHED;
   const held = await cache.hold(index.packs, commit);

@@ -38,7 +38,7 @@ import type { CommitSubjects } from './subjects.ts';
 import { resolveSubmodules } from './submodules.ts';
 import { readVersionFiles } from './version-files.ts';
 
-/** The directories of a tree stay in memory if it has so many files, for so many targets. */
+/** Directory listings are cached only for trees with at least `fromFiles` files, and for at most `targets` targets. */
 const KNOWN = { fromFiles: 2_000, targets: 4 } as const;
 
 export interface GitSourceOptions {
@@ -150,7 +150,7 @@ export function createGitSource(options: GitSourceOptions): GitSource {
     if (!fetched.ok) return fetched;
     const repository = { git, directory: pushed?.directory ?? directoryOf(target), signal };
     const asked = { head: pushed?.head ?? HEAD, commit: request.commit, minimumRevision, recipePath };
-    // The target's entry leaves the map, so that no other listing changes it meanwhile.
+    // Take the target's entry out of the map, so that a concurrent listing cannot change it.
     const known: KnownDirectories = knownDirectories.get(target) ?? new Map();
     knownDirectories.delete(target);
     const { tip, commit, subject, recipe, further } = await inspectCommit(repository, asked, (found, tree, contents) =>

@@ -4,7 +4,7 @@ import { VERSION_FILE_NAMES } from '@idunn/kernel/versions';
 import type { Listing, TreeEntry } from './listing.ts';
 import { answerOf, type Contents, RECIPE_LIMIT_BYTES } from './objects.ts';
 
-/** A monorepo has thousands of manifests, and every plan reads these files. */
+/** Limits how many version files each plan reads, because a monorepo can have thousands of manifests. */
 const FILES_LIMIT = 100;
 
 /** The files that name versions of tools, by path. Those above the recipe come first, then those near the top. */

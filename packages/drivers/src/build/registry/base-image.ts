@@ -33,7 +33,10 @@ export function documentOf(json: unknown, name: string): ImageParts['document'] 
   return data;
 }
 
-/** The manifest of `NAME@sha256:…`. Of an index, that of Linux on this machine's architecture, or the first. */
+/**
+ * Reads the manifest of `NAME@sha256:…`. If that is an index, picks the Linux entry for this machine's architecture, or
+ * else the first Linux entry.
+ */
 export async function platformManifest(get: (digest: string) => Promise<Uint8Array>, reference: string) {
   const named = jsonOf(await get(reference.slice(reference.indexOf('@') + 1)));
   const entries = imageIndex.safeParse(named).data?.manifests.filter((one) => one.platform?.os === 'linux') ?? [];
@@ -58,6 +61,6 @@ export async function readBase(
   };
 }
 
-/** Docker's layers have the same bytes as OCI's, but some runtimes refuse a manifest that mixes their types. */
+/** Converts a Docker layer's media type to OCI's. The bytes are the same, but some runtimes refuse mixed types. */
 const ociTypeOf = (type: string): string =>
   type.replace('application/vnd.docker.image.rootfs.diff.tar', OCI_LAYER).replace(/\.(gzip|zstd)$/, '+$1');

@@ -31,7 +31,7 @@ export async function download({ ask, expect, repository }: RegistryConnection, 
       206,
       416,
     );
-    // A registry may ignore the range.
+    // A registry may ignore the range, so start over unless it sent partial content.
     if (answer.statusCode !== 206) {
       // Truncate by name, because Windows cannot truncate through an append handle.
       await truncate(part);
@@ -72,7 +72,7 @@ function positionOf(answer: IncomingMessage, before?: string): { readonly url: s
 
 const BEGIN: RegistryRequest = { method: 'POST', headers: { 'content-length': 0 } };
 
-/** The answer does not matter: a registry also drops an unused upload by itself. */
+/** Cancels an upload. The response is ignored, because a registry also drops unused uploads by itself. */
 async function cancel({ ask }: RegistryConnection, begun: IncomingMessage): Promise<void> {
   (await ask(positionOf(begun).url, { method: 'DELETE' })).resume();
 }
@@ -126,7 +126,7 @@ export async function upload(connection: RegistryConnection, { blob, file, at }:
     const isRefused = [400, 404, 405, 416].includes(answer.statusCode ?? 0);
     const next = positionOf(isRefused ? answer : await expect(answer, 'a chunk', 201, 202, 204), now.url);
     if (isRefused || next.bytes !== end) {
-      // Some registries take a blob only in one piece, or lose an upload between two requests.
+      // Start over with a single request. Some registries accept no chunks, or lose an upload between requests.
       now = await begin();
       break;
     }

@@ -68,7 +68,7 @@ export function connect({
   let described = 'without a login';
 
   async function exchange(url: URL, { method, headers, body }: RegistryRequest, login: string | null) {
-    // A registry that is reached by TLS cannot lead to plain HTTP, not even on loopback.
+    // A registry that is reached over TLS must not redirect to plain HTTP, not even on loopback.
     if (url.protocol !== 'https:' && !(url.protocol === base.protocol && mayBePlain(url))) {
       throw new RegistryFault('registry-insecure', `${host} leads to ${url.protocol}//${url.host}, which lacks TLS.`);
     }

@@ -18,7 +18,7 @@ const dockerConfig = z.object({
 const helperAnswer = z.object({ Username: z.string(), Secret: z.string().min(1) });
 const HELPER_LIMIT_MS = 30_000;
 
-/** Docker Hub has three names, and `docker login` keeps its entry under a URL. */
+/** The API host of a registry's name or URL. Docker Hub has three names, and `docker login` stores it as a URL. */
 export const apiHost = (name: string): string =>
   name.replace(/^https?:\/\/|\/.*$/g, '').replace(/^(?:index\.)?docker\.io$/, 'registry-1.docker.io');
 
@@ -45,7 +45,7 @@ export async function loginFor(repository: string, file: string, isNamed: boolea
     if (!isNamed && isErrno(error, 'ENOENT', 'ENOTDIR')) return Buffer.from('{}');
     throw new RegistryFault('registry-denied', `The logins cannot be read: ${messageOf(error)}.`);
   });
-  // A parser's message would quote the file.
+  // The parser's error is discarded, because it could quote the logins in the file.
   const config = dockerConfig.safeParse(jsonOf(bytes)).data;
   if (config === undefined) throw new RegistryFault('registry-denied', `${file} is not in the format of config.json.`);
   const of = <T>(all: Record<string, T>): T | undefined =>

@@ -9,7 +9,7 @@ export class RegistryFault extends Error {
   }
 }
 
-/** The value of one call in a longer piece of work, which a refusal aborts. */
+/** Returns an outcome's value, or throws its refusal as a `RegistryFault`. */
 export function must<T>(outcome: Outcome<T>): T {
   if (outcome.ok) return outcome.value;
   throw new RegistryFault(outcome.refusal.code, outcome.refusal.reason);

@@ -25,16 +25,16 @@ const EMPTY: ImageParts = {
 };
 
 export interface ImageOrder {
-  /** `NAME@sha256:…`, a file as `podman save` writes it, or nothing. */
+  /** The base image: `NAME@sha256:…`, an archive from `podman save`, or `null` for an empty image. */
   readonly base: string | { readonly archive: string } | null;
-  /** They become one more layer. A named image without files is only read. */
+  /** These files become one more layer. If there are none and `base` is a name, nothing is pushed. */
   readonly files: readonly LayerFile[];
   readonly repository: string;
   /** The start of the tag. Nothing is pulled by the tag, but registries delete images that have none. */
   readonly name: string;
   /** The layers of earlier pushes. One that the registry still has is not compressed again. */
   readonly known: PushedImage['layers'];
-  /** Holds one layer at a time, and is deleted afterwards. */
+  /** A temporary directory for one layer at a time. It is deleted afterwards. */
   readonly scratch: string;
   readonly open: OpenRegistry;
   readonly signal: AbortSignal;
@@ -120,7 +120,7 @@ async function append({ document, layers }: ImageParts, push: Push): Promise<Ima
   return { document: { ...document, rootfs, history }, layers: [...layers, blob] };
 }
 
-/** The manifest goes last, so an image that the registry names is whole. */
+/** Pushes the remaining parts. The manifest goes last, so that the registry never lists an incomplete image. */
 async function complete(base: ImageParts, push: Push): Promise<PushedImage> {
   const { registry, file, name, repository } = push;
   const { document, layers } = push.files.length === 0 ? base : await append(base, push);
@@ -131,7 +131,8 @@ async function complete(base: ImageParts, push: Push): Promise<PushedImage> {
   const manifest = Buffer.from(JSON.stringify({ schemaVersion: 2, mediaType: OCI_MANIFEST, config, layers }));
   const digest = digestBytes(manifest);
   const put = await registry.putManifest(`${name}-${digest.slice(7, 19)}`, manifest);
-  // Two releases may have one image, and a registry with immutable tags refuses the second push.
+  // Ignore a refusal if the manifest is already there. Two releases may share an image, and a registry with immutable
+  // tags refuses the second push.
   if (!put.ok && !(await registry.manifest(digest)).ok) must(put);
   return {
     reference: `${repository}@${digest}`,

@@ -14,7 +14,7 @@ import { OCI_LAYER } from '../../runtime/containers/model.ts';
 /** The first bytes of a layer that is compressed already, as Docker's containerd store saves it. */
 const COMPRESSIONS: Readonly<Record<string, string>> = { '1f8b08': 'gzip', '28b52f': 'zstd' };
 const MAGIC_BYTES = 3;
-/** A deployment waits for this, and higher levels take several times as long. */
+/** The fastest level, because a deployment waits for the compression and higher levels take several times as long. */
 const GZIP = { level: 1, chunkSize: 262_144 } as const;
 
 /** An entry at the absolute `path` of an image: the local file `from`, a symbolic link, or else a directory. */
@@ -25,7 +25,7 @@ export interface LayerFile {
   readonly link?: string;
 }
 
-/** The same files give the same bytes. Root owns them, and every user may read them. */
+/** Packs files as a reproducible tar. Root owns them, and every user may read them. */
 export const layerOf = (files: readonly LayerFile[]): Readable =>
   tarOf(async (add) => {
     const made = new Set(['/']);

@@ -78,7 +78,7 @@ export async function putManifest(connection: RegistryConnection, reference: str
   if (subject === undefined) return;
   const own = { mediaType: OCI_MANIFEST, digest: digestBytes(bytes), size: bytes.length, artifactType };
   const isOwn = ({ digest }: { readonly digest: string }): boolean => digest === own.digest;
-  // Some registries send the header without having the API.
+  // Check the listing too, because some registries send the header without having the referrers API.
   if (answer.headers['oci-subject'] !== undefined && (await readListed(connection, subject.digest)).some(isOwn)) return;
   for (const tag of [tagOf(subject.digest), spareTagOf(subject.digest)]) {
     const before = await readTag(connection, tag);

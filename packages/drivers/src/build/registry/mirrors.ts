@@ -17,7 +17,7 @@ const podmanRegistry = podmanMirror.extend({
   Mirrors: z.array(podmanMirror).nullish(),
   MirrorByDigestOnly: z.boolean().optional(),
 });
-/** By prefix. The key `search` has a list instead. */
+/** Podman lists its registries by prefix. The key `search` has a list instead, which is parsed as `null`. */
 const podmanInfo = z.object({ registries: z.record(z.string(), podmanRegistry.nullable().catch(null)) });
 
 type RegistryMirror = Pick<RegistryAccess, 'repository' | 'plain' | 'apiPath'>;

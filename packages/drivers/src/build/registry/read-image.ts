@@ -5,7 +5,7 @@ import { bodyOf, type RegistryConnection } from './connection.ts';
 import { RegistryFault } from './fault.ts';
 import { accept, getManifest } from './manifests.ts';
 
-/** Asks by HEAD, which Docker Hub does not count as a pull. GET gives the reason of a failure. */
+/** Resolves a tag by HEAD, which Docker Hub does not count as a pull. Falls back to GET, which explains a failure. */
 export async function digestOfTag(connection: RegistryConnection, tag: string): Promise<Digest> {
   const answer = (await connection.ask(`manifests/${tag}`, { method: 'HEAD', headers: { accept } })).resume();
   const digest = String(answer.headers['docker-content-digest']);

@@ -23,7 +23,7 @@ export interface StepContext<Grant extends RunnerGrant> {
 }
 
 export interface StartedStep {
-  /** Both are read to their end. */
+  /** The caller reads both streams to their end. */
   readonly child: Pick<ChildProcess, 'stdout' | 'stderr'>;
   readonly exit: Promise<Ended>;
   /** Ends everything of the step. Safe to repeat. */

@@ -40,7 +40,7 @@ function withCachesIn(home: string, { environment, allowedPrograms }: RunnerGran
     ...(named.includes('bundle') && { BUNDLE_GLOBAL_GEM_CACHE: 'true' }),
     ...environment,
   };
-  // Maven splits its options at spaces. Of two values the later wins, which is the binding's.
+  // Maven splits its options at spaces, so skip a home with a space. The binding's options go last, so that they win.
   if (!/java|mvn/.test(named) || /\s/.test(home)) return variables;
   return { ...variables, MAVEN_OPTS: `-Dmaven.repo.local=${home}/.m2/repository ${options}`.trim() };
 }

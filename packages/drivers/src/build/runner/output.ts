@@ -23,7 +23,7 @@ export class LastLines {
     for (const text of this.#streams[stream].split(chunk)) this.#line(this.#keep(stream, text));
   }
 
-  /** For output past the limit. An event for each line of a flood would stall the daemon for seconds. */
+  /** Like `add`, but emits no lines. For output past the limit, where an event per line would stall the daemon. */
   addQuietly(stream: Stream, chunk: Buffer): void {
     for (const text of this.#streams[stream].split(chunk).slice(-LAST_LINES)) this.#keep(stream, text);
   }

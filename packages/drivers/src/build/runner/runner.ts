@@ -18,8 +18,8 @@ export interface HostRunnerOptions extends StepSurroundings {
    */
   readonly bubblewrap?: Bubblewrap;
   /**
-   * `null`: run steps as Idunn's own user, even root, which a proof needs to show what the protection does. By default,
-   * a root daemon's steps run as another user.
+   * `null` runs steps as Idunn's own user, even as root. A proof uses that to show what the protection prevents. By
+   * default, a root daemon's steps run as another user.
    */
   readonly user?: null;
 }

@@ -57,7 +57,8 @@ async function clear(
   }
   const [found, project] = await Promise.all([containersOf(compose, placement.name), prepareNext(compose, next)]);
   if (!found.ok) return found;
-  // If the next model cannot be read, its start fails with the reason, and the way back finds the rest running.
+  // If the next version's model cannot be read, remove only the website. That version's start then fails with the
+  // reason, and the rollback finds the other containers still running.
   const isUnread = (service: string): boolean => project === null && service !== projectOf(launch)?.website?.service;
   const kept = project === null ? new Set<string>() : keptServices(project.model, found.value);
   const leaving = found.value.filter(({ service }) => !kept.has(service) && !isUnread(service));
@@ -76,7 +77,7 @@ async function prepareNext(context: ComposeContext, next: NextLaunch): Promise<R
   return prepared.ok ? prepared.value : null;
 }
 
-/** Removes whatever the engine has of a target that is down, and of its copies. Its data and images stay. */
+/** Removes Docker's containers and resources of a target that is down, and of its copies. Data and images stay. */
 export async function removeFromEngine(context: ComposeContext, target: string): Promise<Outcome<unknown>> {
   const labels = { [LABEL.fleet]: context.fleet, [LABEL.target]: target };
   const found = await containersWith(context, labels);

@@ -17,7 +17,8 @@ export async function openProjectDriver(
   const notes = new ActivationNotes(options.roots.runtime);
   await notes.load(compose.clock.bootId);
   const supervisor = createProjectSupervisor({ ...host, compose, notes });
-  // No container sees its activation's directory, and each has a network of its own, so none needs a port.
+  // No container sees its activation's directory. No activation needs a port, because containers have their own
+  // network.
   const driver = createWorkloadDriver({ ...options, remoteDirectory: '/' }, supervisor);
   return {
     ...driver,

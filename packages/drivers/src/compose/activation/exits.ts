@@ -40,8 +40,9 @@ export interface ContainerEnding {
 }
 
 /**
- * The container with which the activation has ended; `null` while it lives. Only a start creates containers, so one
- * that somebody has removed ends it too. `verdicts` has those of the containers that have exited, by id.
+ * Returns the container whose exit or removal has ended the activation, or `null` while the activation lives. A removal
+ * counts, because only a new start can create the container again. `verdicts` has the verdict on each exited container,
+ * by id.
  */
 export function endingOf(
   running: RunningProject,

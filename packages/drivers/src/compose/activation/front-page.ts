@@ -14,7 +14,7 @@ const OWN_ERROR = 500;
 export interface FrontPageHistory {
   /** Whether `/` failed at the last start; `null` before the first. */
   readonly hasFailed: boolean | null;
-  /** A deployment must not break a page that worked. A restart serves whatever it can (I9). */
+  /** A deployment must not break a `/` that worked. A restart may go on with a failing `/` (I9). */
   readonly isDeployment: boolean;
 }
 

@@ -9,8 +9,9 @@ import type { ServiceOutline } from '../run/outline.ts';
 
 /**
  * From `starting` to `stopping`, the activation owns the target's containers. `failed` and `stopping` still count as
- * alive, so that the engine stops the activation. Once it has `ended`, what still runs belongs to no activation.
- * While it is `leaving`, it owns only its website's container, and its successor has the lease and the others.
+ * alive, so that Idunn's engine stops the activation. A `leaving` activation owns only its website's container, while
+ * its successor has the lease and the other containers. After `ended`, containers that still run belong to no
+ * activation.
  */
 export type ProjectPhase = 'minted' | 'gated' | 'starting' | 'running' | 'failed' | 'stopping' | 'leaving' | 'ended';
 
@@ -26,7 +27,7 @@ export interface RunningProject {
   readonly website: NotedAddress | null;
   /** The address of each service that publishes a port. */
   readonly hosts: Readonly<Record<string, string>>;
-  /** What fails, although the start went on. */
+  /** Failures that did not stop the start. */
   readonly warnings?: readonly string[];
 }
 
@@ -59,7 +60,7 @@ export const ownsContainers = ({ phase }: ActivationNote): boolean =>
   !['minted', 'gated', 'leaving', 'ended'].includes(phase);
 export const isAlive = ({ phase }: ActivationNote): boolean => phase !== 'minted' && phase !== 'ended';
 
-/** The id of the container behind its route, once a start has brought that up. */
+/** The id of the container behind the activation's route, or `undefined` before a start has brought it up. */
 export function websiteContainerOf(note: ActivationNote | null | undefined): string | undefined {
   const website = note?.running?.services.find(({ isWebsite }) => isWebsite);
   return note?.running?.containers.find(({ service }) => service === website?.name)?.id;

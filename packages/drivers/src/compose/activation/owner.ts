@@ -43,7 +43,7 @@ export class ActivationOwner {
   readonly #work: Promise<void>;
   #restarts: Restarts | null = null;
 
-  /** Goes on from the note's phase, which an earlier daemon may have left. */
+  /** Resumes at the note's phase, because the note may come from an earlier daemon. */
   constructor(context: ActivationContext, note: ActivationNote) {
     this.#context = context;
     this.#note = note;
@@ -87,7 +87,7 @@ export class ActivationOwner {
     await opening;
   }
 
-  /** Returns once the activation has ended. `tend` returns the time until the next look. */
+  /** Watches the containers until the activation ends. `tend` returns the time until the next check. */
   async #follow(restarts: Restarts, tend: Restarts['tend']): Promise<void> {
     const { signal } = this.#ended;
     await this.#feed.opened;
@@ -112,7 +112,7 @@ export class ActivationOwner {
     const orders: StartOrders = {
       runsOneOffs,
       isDeployment,
-      // Only a deployment has an old version to go back to.
+      // Compare with the rehearsal only in a deployment, because only a deployment has an old version to go back to.
       steadyOnCopy: isDeployment ? await steadyInTrial(compose, target, release) : [],
       isServing: (address) => page.isServing(address),
       progress: ({ text }) => void (this.awaited = text),
@@ -131,7 +131,7 @@ export class ActivationOwner {
     const ofPage = page.failure === null ? [] : [frontPageWarning(target, project.value.redact(page.failure))];
     const hosts = (projectOf(launch)?.ports ?? []).flatMap(({ service }) => {
       const host = hostOf(project.value, containers, service);
-      // A container in the machine's network listens on the port itself.
+      // A container in the machine's network listens on the port itself, so it needs no route.
       return host === null || host === '127.0.0.1' ? [] : [[service, host] as const];
     });
     const running: RunningProject = {
@@ -172,7 +172,7 @@ export class ActivationOwner {
     const { service, container } = ending;
     const end = { exitCode: container?.exitCode ?? null, wasOutOfMemory: container?.wasOutOfMemory === true };
     await this.#log(`The container ${service} ${container === undefined ? 'was removed' : describeExit(container)}.`);
-    // Nothing stops an activation that has ended, and its successor's start has spared this container.
+    // Remove the container now. The successor's start has spared it, and an ended activation gets no later stop.
     if (this.#note.phase === 'leaving') await clearWebsite(this.#context, this.#note, 0);
     await this.#context.notes.change(this.#note.activation, ['running', 'leaving'], { phase: 'ended', end });
     return true;
@@ -181,7 +181,7 @@ export class ActivationOwner {
   async #fail({ code, reason, remedy, detail }: Refusal): Promise<void> {
     const end = endSchema.safeParse(detail).data;
     const failure = code === 'compose-container-failed' ? reason : `${reason} ${remedy}`;
-    // The containers' own lines are in the log already.
+    // Leave out the quoted output, because the containers' own lines are already in the log.
     await this.#log(failure.replace(/ Its last lines:\n.*/s, ''));
     const more = { phase: 'failed', failure, ...(end && { end }) } as const;
     await this.#context.notes.change(this.#note.activation, ['starting', 'running'], more);

@@ -1,4 +1,4 @@
-// Brings back the containers of a serving project that end without being meant to.
+// Restarts the containers of a live project that exit unexpectedly.
 import type { ComposeContext } from '../context.ts';
 import type { ProjectPlacement } from '../names.ts';
 import type { ProjectContainer } from '../run/engine-api.ts';
@@ -16,7 +16,8 @@ const RESTART_MS = { first: 250, longest: 60_000 } as const;
 /** As in Docker, a run of this length resets the back-off. */
 const LONG_RUN_MS = 10_000;
 /**
- * The longest run of a one-off container. One that exits with 0 later is a worker, which a restart must start again.
+ * The longest run that counts as a one-off container's. A container that exits with 0 after a longer run is taken for a
+ * worker, which the project's next restart must start again.
  */
 const ONE_OFF_MS = 15 * 60_000;
 /** How often the containers are polled. Docker's events report every change, so this is only a safeguard. */
@@ -45,7 +46,9 @@ export class Restarts {
     this.#feed = feed;
   }
 
-  /** Judges the exits that are new, and tells whether the activation has ended. */
+  /**
+   * Judges each new exit. Returns the container that has ended the activation, or `null` while the activation lives.
+   */
   async judge(found: readonly ProjectContainer[]): Promise<ContainerEnding | null> {
     for (const [container, service] of this.#own(found)) {
       const earlier = this.#exited.get(container.id);
@@ -55,14 +58,15 @@ export class Restarts {
     return endingOf(this.#running, found, new Map([...this.#exited].map(([id, { verdict }]) => [id, verdict])));
   }
 
-  /** Restarts what is due. Returns the time until the next look. */
+  /** Restarts the containers whose back-off has passed. Returns the time until the next check. */
   async tend(found: readonly ProjectContainer[]): Promise<number> {
     const { clock } = this.#context;
     let againMs = LOOK_AGAIN_MS;
     for (const [container, service] of this.#own(found)) {
       const exited = this.#exited.get(container.id);
       const owners = found.filter((one) => service.joins.includes(one.service));
-      // A restarted container has new namespaces, and those that joined the old ones must follow.
+      // A restarted container has new namespaces. Stop each container that joined the old ones, so that it restarts
+      // too.
       if (container.isRunning && owners.some((one) => one.isRunning && one.startedAtMs > container.startedAtMs)) {
         await stopContainer(this.#context, container, DEFAULT_GRACE_MS);
       }
@@ -124,8 +128,8 @@ export class Restarts {
   }
 
   /**
-   * Updates the ledger, and ignores a failure. It only informs later starts, so a full disk must not keep a container
-   * down.
+   * Updates the ledger and ignores a failure, so that a full disk cannot keep a container down. The ledger only informs
+   * later starts.
    */
   async #update(change: Parameters<typeof updateLedger>[1]): Promise<void> {
     await updateLedger(this.#placement, change).catch(() => null);

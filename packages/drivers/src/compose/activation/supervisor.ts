@@ -90,7 +90,7 @@ export function createProjectSupervisor(context: ActivationContext): ProjectSupe
 
   const ofTarget = (target: string) => notes.all().filter((note) => note.target === target);
 
-  /** Ends the work of an activation's phase, and begins that of the next. */
+  /** Moves an activation to another phase: stops its owner, changes its note, and creates a new owner. */
   async function move(note: ActivationNote, next: Partial<ActivationNote>): Promise<void> {
     const { activation, phase } = note;
     // Keep the stopped owner until the note has changed. Otherwise a concurrent call would create one for the old
@@ -101,7 +101,7 @@ export function createProjectSupervisor(context: ActivationContext): ProjectSupe
     ownerOf(notes.of(activation));
   }
 
-  /** Another activation has the lease, so this one may not go on restarting containers (C1). */
+  /** Stops an activation from restarting containers, because another activation now has the lease (C1). */
   async function displace(note: ActivationNote, overlaps: boolean): Promise<void> {
     if (overlaps && note.phase === 'running') return move(note, { phase: 'leaving' });
     if (overlaps && note.phase === 'leaving') return;

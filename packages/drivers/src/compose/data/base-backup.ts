@@ -43,7 +43,8 @@ export async function takeBaseBackup(orders: BaseBackupOrders): Promise<void> {
     schema.parse(JSON.parse(orThrow(await call(socket, request, textOf))));
   const { Env, User: own } = (await ask({ method: 'GET', path: `/containers/${server.id}/json` }, inspected)).Config;
   const { uid, gid } = live.status;
-  // PostgreSQL never runs as root, and a preview must not get root by a directory that root owns.
+  // If root owns the directory, use the container's user: PostgreSQL never runs as root, and a preview must not gain
+  // root this way.
   const User = uid === 0 ? (own ?? '') : `${uid}:${gid}`;
   const body = { Cmd: COMMAND, User, Env: loginOf(Env ?? []), AttachStdout: true, AttachStderr: true };
   const { Id } = await ask(
@@ -70,7 +71,7 @@ export function orThrow<T>(outcome: Outcome<T>): T {
   return outcome.value;
 }
 
-/** The superuser of the official images. They trust local connections, unless they were told otherwise. */
+/** The login variables for the official images' superuser. By default, those images trust local connections. */
 export function loginOf(environment: readonly string[]): readonly string[] {
   const valueOf = (name: string): string | undefined =>
     environment.find((line) => line.startsWith(`${name}=`))?.slice(name.length + 1);
@@ -107,7 +108,7 @@ async function unpack(
     const { name, type, mode, mtime } = entry.header;
     const path = name.replace(/^\.\//, '').replace(/\/$/, '');
     if (!isInside(path) || (type !== 'file' && type !== 'directory')) throw new Error(`it sent the ${type} ${name}`);
-    // The earlier copy stays if the server refuses, because the freeze then needs it.
+    // Delete the earlier copy only once data arrives. If the server refuses, the frozen pass still needs that copy.
     if (!isEmptied) await removeTree(copy).then(() => mkdirSync(copy, { mode: 0o700 }));
     isEmptied = true;
     if (type === 'directory') mkdirSync(join(copy, path), { recursive: true, mode: 0o700 });

@@ -1,12 +1,12 @@
 // Decides how long containers may be frozen for a copy of their data, and how the copy stays within that time.
 
 export const FREEZE_BUDGET_MS = 1_000;
-/** A pass that takes less than this leaves nothing to gain from another. */
+/** After a pass shorter than this, another pass would gain nothing. */
 const SHORT_PASS_MS = 200;
 const PASSES_LIMIT = 5;
 /**
- * Only a server of at least this size copies itself. A smaller one is quick to compare: if its pass was slow, the
- * machine was busy, and its own copy would be slow too.
+ * Only a server of at least this size is copied by pg_basebackup. A smaller server is quick to compare, so a slow pass
+ * means a busy machine, where pg_basebackup would be slow too.
  */
 const LARGE_SERVER_BYTES = 128 * 1_024 ** 2;
 
@@ -29,7 +29,10 @@ export function needsAnotherPass(durationsMs: readonly number[]): boolean {
   return durationsMs.length < PASSES_LIMIT && last > SHORT_PASS_MS && last <= before * 0.7;
 }
 
-/** The frozen pass will cost about as much as the last one. Chooses the servers that must copy themselves. */
+/**
+ * Chooses the servers to copy by pg_basebackup, so that the freeze fits its budget. It assumes that the frozen pass
+ * will take about as long as the last pass.
+ */
 export function planFreeze({ tookMs, servers }: PassCost): { expectedMs: number; selfCopying: readonly string[] } {
   const plan = { expectedMs: tookMs, selfCopying: [] as string[] };
   for (const server of servers.toSorted((a, b) => b.tookMs - a.tookMs)) {

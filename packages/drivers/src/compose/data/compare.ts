@@ -7,7 +7,10 @@ import type { MirrorPaths } from './orders.ts';
 const sizeOf = ({ children }: MirrorEntry): number =>
   [...(children?.values() ?? [])].reduce((sum, child) => sum + sizeOf(child), 1);
 
-/** Whether the original is certainly as it was when `top` was made. `mapped` is as for a pass. */
+/**
+ * Whether the original is certainly unchanged since `top`, the copy's index, was made. `mapped` has the inodes that
+ * containers have mapped for writing. Those files are compared byte by byte.
+ */
 export function isAsCopied({ from, to }: MirrorPaths, top: MirrorEntry, mapped: ReadonlySet<number>): boolean {
   let entries = 0;
   for (const { path, file, status } of walkTree(dirname(from), basename(from))) {

@@ -25,7 +25,7 @@ import { mappedInodes } from './freezer.ts';
 import type { CopiedPass, CopierAnswer, CopierOrders, CopierStep } from './orders.ts';
 import { freeBytesAt, SPARE_BYTES, whyNoRoom } from './room.ts';
 
-/** The copier looks at its parent and at the free space after this many entries or chunks. */
+/** After this many entries or chunks, the copier checks that the daemon still lives and that the disk has room. */
 const CHECK_EVERY = 64;
 const SERVER_FILES = ['PG_VERSION', 'postmaster.pid', 'global'];
 
@@ -88,7 +88,7 @@ async function finish({ limitMs, checksCopy, isNear }: CopierStep & { kind: 'fin
     if (copied.isWhole || containers.length === 0) return { ...copied, isWhole: true };
   }
   try {
-    // The containers wait for this pass, so it is no longer background work.
+    // Return to normal priority, because the frozen containers wait for this pass.
     setPriority(0);
   } catch {
     // Without the right to raise the priority, the freeze only takes longer on a busy machine.
@@ -101,7 +101,7 @@ async function follow(): Promise<CopierAnswer> {
   if (orders.kind === 'compare')
     return { kind: known !== undefined && isAsCopied(orders, known, mappedInodes(containers)) ? 'same' : 'different' };
   if (orders.kind === 'base-backup') {
-    // If this step is cut short, a deployment's snapshot must not take the half-written directory for current.
+    // Mark the directory as stale first. After an interruption, a snapshot must not trust the half-written copy.
     if (index !== null && known !== undefined) {
       distrust(known, rawPath(orders.path));
       await dropIndex(index);

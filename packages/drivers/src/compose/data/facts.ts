@@ -5,10 +5,10 @@ import type { ComposeContext } from '../context.ts';
 import { readImageList } from '../images/list.ts';
 import type { FinishedCopy } from './project-copy.ts';
 
-/** The most unprotected paths that a manifest names, whose size is limited. */
+/** Limits how many unprotected paths a manifest lists, because a manifest's size is limited. */
 const PATHS_LIMIT = 100;
 
-/** What a manifest says of a project's copy. `release` is the one that ran on the data. */
+/** The manifest's facts about a copy of a project's data. `release` is the release that ran on that data. */
 export async function factsOfCopy(
   context: ComposeContext,
   { state, release }: { readonly state: StateContract; readonly release?: Digest | undefined },

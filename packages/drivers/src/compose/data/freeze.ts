@@ -14,7 +14,7 @@ export interface FreezeOrders {
 
 export interface FreezeEnd {
   readonly frozenMs: number;
-  /** Every container stood still for all of the work. */
+  /** True if every container stayed frozen for the whole of the work. */
   readonly isWhole: boolean;
 }
 

@@ -1,5 +1,5 @@
-// Freezes containers through their control groups. `docker pause` takes one container after another, and leaves each
-// "unhealthy" until its next check, so it is only the fallback.
+// Freezes containers through their control groups. `docker pause` is only the fallback, because it pauses them one at a
+// time, and leaves each "unhealthy" until its next health check.
 import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 
@@ -73,8 +73,8 @@ export function processesOf({ pid, control }: Freezable): readonly number[] {
 }
 
 /**
- * The inodes that a `/proc/PID/maps` shows as shared and writable. Devices are not compared, because Btrfs names
- * another one there than `stat` does.
+ * The inodes that `/proc/PID/maps` shows as shared and writable. Device numbers are ignored, because on Btrfs they
+ * differ from those of `stat`.
  */
 export const writableInodesIn = (maps: string): readonly number[] =>
   [...maps.matchAll(/^\S+ .w.s \S+ \S+ (\d+) /gm)].map(([, inode]) => Number(inode));

@@ -1,5 +1,5 @@
-// Backups that are listed at once and packed later, because visitors wait while they are taken. Until then such a
-// backup is a directory with its manifest, and a job here names the plain copy of its data.
+// Manages backups that are listed at once but packed later, so that visitors do not wait for the packing. An unpacked
+// backup is a directory with a manifest. A packing job records where the plain copy of its data lies.
 import { mkdir, rename } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import {
@@ -90,7 +90,7 @@ async function writeDurably(file: string, value: object): Promise<void> {
   if (written.kind !== 'durable') throw new Error(written.because);
 }
 
-/** Packs the backup and ends its job. Call it in the state's turn. A repeat finishes an interrupted call. */
+/** Packs the backup and deletes its job. Call it inside `backup.inTurn`. A repeat finishes an interrupted call. */
 export async function pack(
   context: ComposeContext,
   scratch: Scratch,
@@ -99,7 +99,7 @@ export async function pack(
 ): Promise<Outcome<unknown>> {
   const { target, file, copy } = job;
   try {
-    // A disk that is not mounted may come back with the copy on it (I10).
+    // Keep the job if the state root is missing: its disk may only be unmounted, with the copy still on it (I10).
     if (!isThere(job.stateRoot)) throw new Error(`${job.stateRoot} is missing`);
     const manifest = isThere(join(file, MANIFEST)) ? (await backupAt(file)).manifest : null;
     const isUnpacked = manifest !== null && manifest.digest === manifest.project?.unpackedDigest;
@@ -121,7 +121,7 @@ export async function pack(
       );
       if (!packed.ok) throw new Error(packed.refusal.reason.replace(/^[^:]*: |\.$/g, ''));
     }
-    // Data that a restore has set aside stays, unless a backup holds it.
+    // Delete the data that a restore has set aside only if a backup now contains it.
     if (manifest !== null && !holdsSnapshot(job)) await removeTree(copy);
     await unlinkIfThere(jobFile(context, job));
     return ok(null);

@@ -14,14 +14,14 @@ import { runningContainers, withThaw } from './thaw.ts';
 
 /** The time limit of each step, as for every backup. */
 const STEP_LIMIT_MS = 6 * 3_600_000;
-/** How often a freeze is tried before a copy that is not of one instant is accepted. */
+/** How many freezes are tried before Idunn accepts a copy that may be inconsistent. */
 const FREEZES_LIMIT = 2;
 /**
  * The assumed duration of a snapshot's freeze. Nothing was measured, and the router holds requests meanwhile anyway.
  */
 const SNAPSHOT_EXPECTED_MS = 15_000;
 
-/** One freeze of a project at a time, or the end of one would thaw the other. */
+/** Allows one freeze of a project at a time. Otherwise the first to end would thaw the containers during the other. */
 const freezes = new Turns();
 
 export interface ProjectCopyRequest extends MirrorPaths {
@@ -60,7 +60,7 @@ export class ProjectDataCopy {
     return this.#copied(await this.#run({ kind: 'approach' }, await this.#containers()));
   }
 
-  /** The whole copy, with a freeze that keeps to the budget where it can. */
+  /** Makes the whole copy, and keeps the freeze within its budget where possible. */
   async complete(): Promise<Outcome<FinishedCopy>> {
     const containers = await this.#containers();
     const near = this.#copied(await this.#run({ kind: 'approach' }, containers));
@@ -68,7 +68,7 @@ export class ProjectDataCopy {
     if (near.value.isWhole) return ok(this.#result(near.value, containers));
     const plan = planFreeze(near.value);
     const failures: string[] = [];
-    // The database comes first, so that the copy has the uploads that its rows name.
+    // Copy the databases before the other files, so that the copy contains the uploads that their rows refer to.
     for (const path of plan.selfCopying) {
       this.#say(`PostgreSQL copies ${path} itself, to keep the freeze short`);
       const answer = await this.#run({ kind: 'base-backup', path }, await this.#containers());
@@ -88,10 +88,10 @@ export class ProjectDataCopy {
     return this.#finish(expectedMs, { checksCopy: failures.length > 0, isNear: false });
   }
 
-  /** Brings up to date a copy that `approach` has made, and that nothing has used since. */
+  /** Updates a copy that `approach` has made. Nothing may have used that copy since. */
   async catchUp(): Promise<Outcome<FinishedCopy>> {
     const { from, to, index } = this.#request;
-    // Before the first start there is no data, and an undo must bring back none.
+    // Before the first start there is no data. Empty the copy, so that an undo restores no stale files.
     if (!isThere(from)) {
       for (const path of [index ?? to, to]) await removeTree(path);
       await makeDirectory(to);

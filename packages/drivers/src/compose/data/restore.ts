@@ -24,8 +24,8 @@ export async function replaceProjectData(
   const stopped = await stopProject(context, livePlacement(context, target, state), {
     graceMs: plan.deadlines.stopMs,
   });
-  // The code `restore-unfinished` makes the engine try again. A project that never ran here has no container to wait
-  // for.
+  // The code `restore-unfinished` makes Idunn's engine retry. A failed stop is ignored if the project never ran here,
+  // because it then has no containers.
   if (!stopped.ok && isThere(projectDirectory(context, target)))
     return refused({ ...stopped.refusal, code: 'restore-unfinished' });
   const replaced = await backup.replace({ ...request, quickly: fromPlainCopy(store, request, signal) }, signal);
@@ -44,7 +44,7 @@ export async function replaceProjectData(
   );
 }
 
-/** A snapshot that is not packed yet is simply copied back. */
+/** Restores a snapshot that is not packed yet by copying it back. The function returns `null` for any other backup. */
 function fromPlainCopy(
   { deps: { context, backup } }: ProjectStore,
   { id, plan, file, digest }: ReplaceRequest,

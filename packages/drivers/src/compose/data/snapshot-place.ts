@@ -1,5 +1,6 @@
-// Each project keeps one plain copy of its data, from which its snapshots and backups are packed. It lies in the state
-// root, where it can share blocks with the data, and it stays, so that the next copy writes only what has changed.
+// Each project keeps one plain copy of its data, from which its snapshots and backups are packed. The copy lies in the
+// state root, so that it can share blocks with the data. It is kept between backups, so that the next one writes only
+// what has changed.
 import { join } from 'node:path';
 import type { StateContract } from '@idunn/config';
 import { OWN_FILES } from '@idunn/kernel/state-files';

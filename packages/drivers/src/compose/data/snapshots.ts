@@ -1,4 +1,5 @@
-// A deployment's snapshot of a project. The project's own containers migrate, so the grant runs at most an upgrade.
+// Takes a project's snapshot during a deployment. The project's containers run their own migrations, so Idunn's
+// migration step runs nothing except a PostgreSQL upgrade.
 
 import { join } from 'node:path';
 import type { MigrationBackup, MigrationEnd, MigrationGrant, MigrationRehearsal, StateChange } from '@idunn/authority';
@@ -44,7 +45,7 @@ export class ProjectSnapshots {
     this.#grants = new GrantStore(join(store.deps.context.directories.state, 'migrations'));
   }
 
-  /** Copies what it can before the pause, and finds a full disk while the old version still serves. */
+  /** Copies as much as possible before the pause. That also reveals a full disk while the old version still serves. */
   async prepare(
     { plan, backupRoot }: StateChange,
     rehearsed: MigrationRehearsal,
@@ -70,7 +71,7 @@ export class ProjectSnapshots {
     const obstacle = whyImmovable(state) ?? whyNoRoomForUndo([state.root, context.directories.releases], roomBytes);
     // An upgrade deletes the old files, so it must be possible to undo it.
     if (obstacle !== null && rehearsed.database?.containers?.upgrades) return refused(obstacle);
-    // Only a release that the old version cannot follow is ever undone with its data.
+    // The data is restored only if the old version fails on the new data. Without findings, assume that it does.
     const isUndone = (rehearsed.database?.breaksOld.length ?? 1) > 0;
     const undo = isUndone && obstacle !== null && { undo: { obstacles: [obstacle], losses: [] } };
     return ok({ ...rehearsed, expectedGapMs: rehearsed.expectedGapMs + Math.round(nextMs), ...undo, ...long });
@@ -136,14 +137,15 @@ export class ProjectSnapshots {
     const { id, plan, keepsSchema } = grant;
     const [{ fleet, target, source }, state] = [plan, stateOf(plan)];
     try {
-      // The last daemon died before it had noted this backup.
+      // Reuse a backup that an earlier daemon took, if that daemon died before it could record the backup in the grant.
       const begun = (await packingJobs(context, target)).find(({ takenBy, file }) => takenBy === id && isThere(file));
       if (begun !== undefined) return ok(await backupAt(begun.file));
       const copy = await this.#store.openSnapshot(target, state, signal, { isDurable: true });
       if (!copy.ok) return copy;
-      // The old version may go on writing, so the copy is only sure to hold what was written before it began.
+      // Take the time first. The old version may keep writing, so only earlier writes are certain to be in the copy.
       const takenAt = new Date(context.clock.wallMs()).toISOString();
-      // While the old version serves, only the freeze makes visitors wait, so it is kept as short as a backup's.
+      // With overlap, the old version still serves and only the freeze delays visitors. `complete` keeps that freeze
+      // short.
       const copied = await (grant.overlap ? copy.value.complete() : copy.value.catchUp());
       if (!copied.ok) return copied;
       const directory = await directoryOf(target, grant.backupRoot);
@@ -152,7 +154,7 @@ export class ProjectSnapshots {
         schema: 'idunn.backup-manifest/v1',
         fleet,
         target,
-        // The only way back across an upgrade must not be pruned as routine.
+        // An upgrade's snapshot is the only way back, so it gets the kind `migration`, which routine pruning spares.
         kind: keepsSchema && !grant.upgrades ? 'deployment' : 'migration',
         takenAt,
         actor: 'idunn',

@@ -1,5 +1,5 @@
-// The backups of a project. All of them are packed from its snapshot, which may be touched only while holding the
-// state's turn.
+// Manages a project's backups. All are packed from its snapshot, which may be touched only in the state's turn, that
+// is, inside `backup.inTurn`.
 import { join } from 'node:path';
 import type { LeasePort } from '@idunn/authority';
 import type { StateContract } from '@idunn/config';
@@ -32,7 +32,7 @@ export class ProjectStore {
     this.deps = deps;
   }
 
-  /** For `BackupDriver.take`, which calls it in the state's turn. */
+  /** The store port for `BackupDriver.take`, which calls `snapshot` in the state's turn. */
   storeOf(release: Digest | undefined): Pick<StorePort, 'snapshot'> {
     return {
       snapshot: async ({ state, launch, about }, { signal }) => {

@@ -12,7 +12,9 @@ type Machine = Pick<ComposeContext, 'fleet' | 'directories' | 'engine'>;
 /** The directory with the notes on frozen containers. It need not survive a reboot, because no freeze does. */
 const notesIn = ({ directories }: Machine): string => join(directories.runtime, 'frozen');
 
-/** The live containers that run now. One that a person has paused is left alone. */
+/**
+ * Lists the project's running containers. A container that a person has paused is left out, so that it stays paused.
+ */
 export async function runningContainers(
   machine: Machine,
   target: string,

@@ -1,4 +1,5 @@
-// The test restore of a project's backup. Idunn knows none of its databases, so only a start on the data proves it.
+// The test restore of a project's backup. Idunn does not know the project's databases, so it checks the backup by
+// starting the project on its data.
 import { type Outcome, ok, type Refusal } from '@idunn/kernel';
 import { subcodeOf } from '@idunn/kernel/messages';
 import { type BackupManifest, backupAt, isObstacle, runArchiver, stateOf } from '@idunn/stores';
@@ -10,7 +11,7 @@ import { readMemo } from '../trial/memo.ts';
 import { startOnCopy } from '../trial/start-on-copy.ts';
 import type { ProjectStore } from './store.ts';
 
-/** The last lines of the failed container that a verdict quotes, and their length in all. */
+/** How much of the failed container's last output a verdict quotes. */
 const QUOTED = { lines: 3, characters: 500 } as const;
 
 type Verdict = Pick<BackupFindings, 'outcome' | 'reason' | 'isUnfit'> & { readonly warnings?: readonly string[] };
@@ -63,7 +64,7 @@ async function judge(
   if (started.ok) return ok({ outcome: 'verified', reason: null, warnings: started.value.warnings });
   const because = signal.aborted ? null : whyStartFailed(started.refusal);
   if (because === null) return started;
-  // A project that starts on no copy, as one that needs the network, says nothing about its backup either.
+  // Do not blame the backup if the project cannot start on any copy, for example because it needs the network.
   const { untried } = await readMemo(context, target);
   if (
     plan.rehearsal?.network === true ||
@@ -76,7 +77,7 @@ async function judge(
   return ok({ outcome: 'failed', reason: `The project does not start on it: ${because}`, isUnfit: true });
 }
 
-/** `null` if the start was not attempted, or was stopped from outside. */
+/** Says why the start failed. Returns `null` if the start was not attempted, or was stopped from outside. */
 function whyStartFailed(why: Refusal): string | null {
   if (subcodeOf(why) !== 'start-failed') return null;
   const because = why.reason.replace(/^The rehearsal of \S+ failed: /, '');

@@ -34,7 +34,7 @@ export interface ProjectBuild extends ImageWork {
   readonly loaded: LoadedProject;
   /** The real path of the staged tree. */
   readonly tree: string;
-  /** Builds without the engine's cache, and looks for newer images. */
+  /** Builds without Docker's cache, and looks for newer images. */
   readonly clearsCache: boolean;
 }
 
@@ -115,9 +115,8 @@ async function buildAll(
 }
 
 /**
- * Pulls newer versions of the base images that the engine has. BuildKit takes a base from the engine if it is there,
- * and otherwise asks the registry. Its own `--pull` would leave the engine's name on the old image, so the next build
- * would go back to that.
+ * Pulls newer versions of the base images that Docker already has. BuildKit prefers those local images to the registry.
+ * Its own `--pull` would leave the local tag on the old image, so the next build would use the old image again.
  */
 async function renewBases(work: ProjectBuild, names: readonly string[]): Promise<void> {
   for (const name of new Set(names)) {
@@ -179,7 +178,7 @@ export async function hold({ context, target }: ImageWork, image: EngineImage): 
   return tagged.ok ? ok(image) : tagged;
 }
 
-/** The secrets that these builds mount, each as a file. So no variable of the project can steer Compose itself. */
+/** The secrets that these builds mount. Each is passed as a file, so that no project variable can affect Compose. */
 async function secretsOf(
   { loaded, tree }: ProjectBuild,
   directory: string,

@@ -40,7 +40,7 @@ export const textAt = (service: ModelService, key: string): string | undefined =
 
 const referenceOf = (name: string | undefined): string | undefined => name && imageName(name)?.reference;
 
-/** The service whose build has this name in the compose file. */
+/** Finds the service that builds the image `reference`, which the service `user` refers to. */
 function builderOf(
   { name: project, services }: ComposeModel,
   reference: string | undefined,
@@ -53,14 +53,15 @@ function builderOf(
     const tags = z.array(z.string()).catch([]).parse(service.build['tags']);
     const own = service.image === undefined ? [`${project}-${name}`, `${project}_${name}`] : [service.image];
     if ([...own, ...tags].some((one) => referenceOf(unescaped(one)) === reference)) return true;
-    // Without `name` and `image`, Compose names an image after the clone's directory, which Idunn does not know.
+    // Without `name` and `image`, Compose names an image after the clone's directory. Idunn does not know that
+    // directory, so it matches the name's suffix against the services that `user` depends on.
     const isLocal = service.image === undefined && reference.startsWith('docker.io/library/');
     return isLocal && awaited.includes(name) && ['-', '_'].some((sign) => reference.endsWith(`${sign}${name}:latest`));
   };
   return Object.entries(services).find(builds)?.[0];
 }
 
-/** One build for all services with the same `build`, and for those that only name its image. */
+/** Lists a project's builds. Services share a build if they have the same `build` section, or name its image. */
 export function buildsOf(model: ComposeModel): readonly ProjectImageBuild[] {
   const byKey = new Map<Digest, ProjectImageBuild & { readonly services: [string, ...string[]] }>();
   const services = Object.entries(model.services).toSorted(([left], [right]) => (left < right ? -1 : 1));
@@ -80,7 +81,10 @@ export function buildsOf(model: ComposeModel): readonly ProjectImageBuild[] {
   return builds;
 }
 
-/** The images of other services that a build uses. The engine lacks their names, so each becomes a named context. */
+/**
+ * Finds the images of other services that a build uses. Docker does not have them under the compose file's names, so
+ * each is passed as a named context.
+ */
 export function withBases(model: ComposeModel, build: ProjectImageBuild, { images }: DockerfileFacts): OrderedBuild {
   const contexts = Object.entries(build.section.additional_contexts ?? {});
   const builder = (reference: string | undefined): string | undefined =>
@@ -107,7 +111,7 @@ export function withBases(model: ComposeModel, build: ProjectImageBuild, { image
 export const buildsAtOnce = (cores: number, memoryBytes: number): number =>
   Math.max(1, Math.floor(Math.min(cores / FOR_ONE_BUILD.cores, memoryBytes / FOR_ONE_BUILD.memoryBytes)));
 
-/** Groups of at most `atOnce` builds. Each needs only the images of earlier groups. */
+/** Orders the builds into groups of at most `atOnce`. A build depends only on images from earlier groups. */
 export function inOrder(
   builds: readonly OrderedBuild[],
   atOnce: number,
@@ -128,9 +132,9 @@ export function inOrder(
 }
 
 export interface BuildOrders {
-  /** The name that the build gets in the engine. */
+  /** The name that the build gets in Docker. */
   readonly image: string;
-  /** The engine's name for the image of another service. */
+  /** Docker's name for the image of another service. */
   readonly imageOf: (service: string) => string;
   readonly clearsCache: boolean;
 }

@@ -16,7 +16,7 @@ const LAYER_PROGRESS = /^\s*[0-9a-f]{12} (?:Pulling fs layer|Waiting|Download|Ve
 
 const VARIABLES = {
   DOCKER_BUILDKIT: '1',
-  // Use the default builder, because no other can see the engine's images.
+  // Use the default builder, because no other can see Docker's images.
   BUILDX_BUILDER: 'default',
   // An attestation holds the time of its build, so it would change the image's id.
   BUILDX_NO_DEFAULT_ATTESTATIONS: '1',
@@ -39,7 +39,8 @@ export async function inPrivate<T>(
   purpose: 'build' | 'pull',
   use: (directory: string) => Promise<T>,
 ): Promise<T> {
-  // A target builds one release at a time, so a build also clears away the secrets that a crash has left.
+  // A build uses a fixed name, so that it also deletes secrets that a crash left there. That is safe, because a target
+  // builds one release at a time.
   const name = purpose === 'build' ? `${target}.build` : `${target}.${context.ids.fresh('pull')}`;
   const directory = join(context.directories.runtime, 'project-images', name);
   await removeTree(directory);
@@ -89,7 +90,7 @@ export function errorOf(output: string): string {
   const begin = lines.findLastIndex((one) => /^ > \[.*:$/.test(one));
   const own = begin === -1 ? [] : lines.slice(begin + 1, lines.indexOf('------', begin));
   const repeated = own.map((one) => one.replace(/^(?:#\d+ )?\d+\.\d+ /, ''));
-  // BuildKit repeats only the last ten lines.
+  // Search the whole output first, because BuildKit repeats only the last ten lines.
   const cause = own.length === 0 ? undefined : (buildErrorIn(lines) ?? buildErrorIn(repeated) ?? repeated.at(-1));
   const quote = (text: string): string => text.trim().slice(0, QUOTE_LIMIT);
   if (last === undefined) return 'Compose gave no reason';

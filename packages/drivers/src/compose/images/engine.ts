@@ -40,7 +40,7 @@ export function listImages(engine: Engine, repository?: string): Promise<Outcome
   return read(engine, { method: 'GET', path: '/images/json', query }, z.array(listed));
 }
 
-/** `null` if the engine has no image of this name or id. */
+/** `null` if Docker has no image of this name or id. */
 export const inspectImage = (engine: Engine, name: string): Promise<Outcome<EngineImage | null>> =>
   read(engine, { method: 'GET', path: `/images/${encodeURI(name)}/json`, allow: [404] }, image.nullable());
 
@@ -50,22 +50,24 @@ export function tagImage({ socket }: Engine, imageId: Digest, name: string): Pro
   return call(socket, { method: 'POST', path: `/images/${imageId}/tag`, query }, textOf);
 }
 
-/** Removes a name, and the image with its last name. Never forced, and it spares the image's parents. */
+/** Removes a name. Docker deletes the image along with its last name. Never forces, and keeps the image's parents. */
 export const removeImage = ({ socket }: Engine, name: string): Promise<Outcome<unknown>> =>
   call(socket, { method: 'DELETE', path: `/images/${name}`, query: { noprune: 'true' }, allow: [404] }, textOf);
 
-/** Whether any container of the engine, running or not, was made from this image or from one built on it. */
+/** Whether any Docker container, running or not, was made from this image or from one built on it. */
 export async function hasContainers(engine: Engine, imageId: Digest): Promise<Outcome<boolean>> {
   const query = { all: 'true', filters: JSON.stringify({ ancestor: [imageId] }) };
   const found = await read(engine, { method: 'GET', path: '/containers/json', query }, z.array(z.unknown()));
   return found.ok ? ok(found.value.length > 0) : found;
 }
 
-/** Returns what the engine wrote. A load can fail in the middle of a successful response. */
+/**
+ * Loads an image archive. Returns Docker's output, because a load can fail even though the HTTP status is a success.
+ */
 export const loadImage = ({ socket }: Engine, archive: Readable, signal: AbortSignal): Promise<Outcome<string>> =>
   call(socket, { method: 'POST', path: '/images/load', query: { quiet: 'true' }, body: archive, signal }, textOf);
 
-/** Whether containers of the two images are the same. With containerd's store, an id also covers attestations. */
+/** Whether two images give identical containers. Their ids cannot tell: containerd's ids also cover attestations. */
 export function runsAlike(one: EngineImage, other: EngineImage): boolean {
   const contentOf = ({ Os, Architecture, Config, RootFS }: EngineImage) =>
     digestJson([Os, Architecture, JSON.stringify(Config ?? null), RootFS.Layers ?? []]);

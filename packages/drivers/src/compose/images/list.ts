@@ -1,4 +1,4 @@
-// The artifact `images` of a release.
+// Reads and describes a release's artifact `images`, which lists the image of each service.
 import { readFile } from 'node:fs/promises';
 import { PROJECT_ARTIFACTS } from '@idunn/config';
 import { type Digest, isDigest, parseJsonOrNull } from '@idunn/kernel';
@@ -11,7 +11,7 @@ const entry = z.object({
   id: z.string().refine(isDigest),
   name: z.string().nullable(),
   pulledAs: z.string().nullable(),
-  /** The `platform` of the service. One digest may stand for the images of several. */
+  /** The service's `platform`. It is needed because one digest may cover the images of several platforms. */
   platform: z.exactOptional(z.string()),
   /** For a built image that got arguments: a digest of them. */
   args: z.exactOptional(z.string()),
@@ -41,7 +41,7 @@ export function entryOf(
   return { id: Id, ...origin, volumes, ports: ports.map(Number).sort((left, right) => left - right) };
 }
 
-/** The digest by which the registry of `name` gives this image again. */
+/** The digest by which this image can be pulled again from the repository of `name`, or `null` if none is known. */
 export function registryDigest(name: string, { RepoDigests }: Pick<EngineImage, 'RepoDigests'>): string | null {
   const wanted = imageName(name);
   const own = RepoDigests.filter((one) => wanted !== null && imageName(one)?.repository === wanted.repository);

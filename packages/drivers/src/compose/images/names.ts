@@ -1,4 +1,4 @@
-// What a project's images are called in the engine, and where Idunn keeps what it knows about them.
+// What a project's images are called in Docker, and where Idunn keeps what it knows about them.
 import { join } from 'node:path';
 import { projectImagesDirectory } from '@idunn/config';
 import type { Digest } from '@idunn/kernel';
@@ -16,7 +16,7 @@ const part = (name: string): string => name.replace(/-+(?=_|$)/g, (dashes) => `_
 export const repositoryOf = ({ fleet }: Pick<Machine, 'fleet'>, target: string): string =>
   `localhost/idunn-compose/${part(fleet)}/${part(target)}`;
 
-/** The tag that keeps an image in the engine while a target uses it. The engine deletes an image with its last tag. */
+/** The tag that keeps an image in Docker while a target uses it. Docker deletes an image with its last tag. */
 export const heldName = (repository: string, id: Digest): string => `${repository}:${hexOf(id)}`;
 
 /** The name that Compose gives a service's newest build. */
@@ -27,13 +27,13 @@ export function imagePlaces({ directories }: Pick<Machine, 'directories'>) {
   const root = projectImagesDirectory(directories.releases);
   const targets = join(root, 'targets');
   return {
-    /** Has a directory for each target that may have a name in the engine. */
+    /** Has a directory for each target that may have image tags in Docker. */
     targets,
     /** Has an empty file for each release of the target. */
     releasesOf: (target: string): string => join(targets, target, 'releases'),
     /** Has a line for each `up --no-cache` that was carried out. */
     cacheClearedOf: (target: string): string => join(targets, target, 'cache-cleared'),
-    /** Has a file for each image that came into the engine because Idunn pulled it. */
+    /** Has a file for each image that came into Docker because Idunn pulled it. */
     pulled: join(root, 'pulled'),
     store: join(root, 'store'),
   };

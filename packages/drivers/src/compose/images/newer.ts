@@ -33,8 +33,8 @@ export async function newerImages(
 }
 
 /**
- * Pulls an image, and then moves the engine's tag back. Otherwise the next deployment of any project would take an
- * image that may just have failed its rehearsal.
+ * Pulls an image, and then moves Docker's tag back. Otherwise the next deployment of any project would take an image
+ * that may just have failed its rehearsal.
  */
 async function pullAside(work: ImageWork, wanted: WantedImage, liveId: Digest): Promise<Outcome<EngineImage>> {
   const { engine } = work.context;

@@ -20,13 +20,13 @@ const KEEP_MS = 3_600_000;
 const digestsIn = async (directory: string): Promise<readonly Digest[]> =>
   (await namesIn(directory)).filter((name) => /^[0-9a-f]{64}$/.test(name)).map((hex): Digest => `sha256:${hex}`);
 
-/** Makes the engine and the store hold the images of the fleet's releases, and no others of its own. */
+/** Keeps the images of the fleet's releases in Docker and in Idunn's image store, and removes Idunn's unused images. */
 export class ProjectImages {
   readonly #context: ComposeContext;
   readonly #places: ReturnType<typeof imagePlaces>;
   readonly #store: ImageStore;
   readonly #closing = new AbortController();
-  /** The targets with a seal under way. Their new images belong to no release yet. */
+  /** The targets that are sealing a release. The cleanup spares their new images, which no release lists yet. */
   readonly #sealing: string[] = [];
   /** The images whose failed copy was reported. */
   readonly #reported = new Set<Digest>();
@@ -60,7 +60,7 @@ export class ProjectImages {
     }
   }
 
-  /** Removes from the engine what no release uses. The next call retries what the engine refuses. Never rejects. */
+  /** Removes Idunn's unused images from Docker. The next call retries any removal that fails. Never rejects. */
   removeUnused(): Promise<void> {
     this.#removing = this.#removing.then(() => this.#remove()).catch((error: unknown) => this.#warn(error));
     return this.#removing;
@@ -82,7 +82,7 @@ export class ProjectImages {
     return refused(refusal('image-unavailable', `Idunn has no copy of the image ${id} of ${target}.`, { remedy }));
   }
 
-  /** Loads an image archive into the engine. Succeeds only if the image has the sealed id (I2). */
+  /** Loads an image archive into Docker. Succeeds only if the image has the sealed id (I2). */
   async load(id: Digest, archive: AsyncIterable<Uint8Array>, signal: AbortSignal): Promise<Outcome<unknown>> {
     const { engine } = this.#context;
     const loaded = await loadImage(engine, Readable.from(archive, { objectMode: false }), signal);
@@ -102,7 +102,7 @@ export class ProjectImages {
     this.#context.warn(`The images of Compose projects were not tidied: ${messageOf(error)}`);
   }
 
-  /** The images of each target's releases. Throws at an unreadable list, which could name any image. */
+  /** The images of each target's releases. Throws if a list is unreadable, because any image might then be in use. */
   async #used(): Promise<ReadonlyMap<string, readonly ImageEntry[]>> {
     const used = new Map<string, ImageEntry[]>();
     for (const target of await namesIn(this.#places.targets)) {
@@ -120,7 +120,7 @@ export class ProjectImages {
   }
 
   async #remove(): Promise<void> {
-    // A seal that begins later waits for this pass, but one that is under way may end before the pass does.
+    // Remember which seals are running now, because they may end during this pass. Later seals wait for the pass.
     const spared = [...this.#sealing];
     const used = await this.#used();
     for (const [target, images] of used) if (!spared.includes(target)) await this.#removeNames(target, images);
@@ -154,7 +154,7 @@ export class ProjectImages {
     if (!image.ok) return;
     if (image.value !== null) {
       const { RepoTags } = image.value;
-      // containerd's store lists a digest among the tags of an image that was pulled by it.
+      // Ignore names with a digest: containerd's store lists the digest as a tag if the image was pulled by digest.
       if (!RepoTags.every((name) => own.includes(name) || name.includes('@'))) return;
       const isUsed = await hasContainers(engine, id);
       if (!isUsed.ok || isUsed.value) return;
@@ -170,7 +170,7 @@ export class ProjectImages {
     }
     for (const [id, target] of wanted) {
       if (!this.#store.has(id) && !this.#closing.signal.aborted) await this.#keep(id, target);
-      // The layers that are done stay for the next daemon.
+      // On shutdown, skip the pruning, so that the next daemon can reuse the layers that are already copied.
       if (!this.#store.has(id) && this.#closing.signal.aborted) return;
     }
     await this.#store.prune(new Set(wanted.keys()));
@@ -183,7 +183,7 @@ export class ProjectImages {
     const kept = await inBackground('images', signal, (stop) => keepImage(engine, this.#store, id, stop));
     if (kept.ok) this.#reported.delete(id);
     if (kept.ok || this.#closing.signal.aborted || this.#reported.has(id)) return;
-    // The target was removed meanwhile.
+    // Do not warn if the target was removed meanwhile.
     if (!existsSync(this.#places.releasesOf(target))) return;
     this.#reported.add(id);
     const loss = 'so it would not come back after docker system prune -a';

@@ -12,7 +12,10 @@ import { withDeclaredArgs } from './stage.ts';
 export const argsOf = ({ args = {} }: BuildSection): Pick<ImageEntry, 'args'> =>
   Object.keys(args).length === 0 ? {} : { args: digestJson(args) };
 
-/** Variables can reach an image through its name or a build argument. Staging's values must not go live that way. */
+/**
+ * Refuses a promotion if production's variables would give other image names or build arguments. Otherwise staging's
+ * values would go live inside the images.
+ */
 export async function checkPromotedImages(
   context: ComposeContext,
   { target, launch, source, promoted }: Plan,

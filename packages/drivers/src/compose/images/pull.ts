@@ -49,7 +49,10 @@ export function needsPull({ platform, policy = 'missing' }: WantedImage, had: Pr
   return nowMs - taggedMs >= parts.reduce((sum, ms) => sum + ms, 0);
 }
 
-/** The image of a service without a build. With `looksForNewer`, a failed pull leaves the engine's own in use. */
+/**
+ * Finds or pulls the image of a service without a build. With `looksForNewer`, it also pulls a tag that Docker already
+ * has, and falls back to the local image if that pull fails.
+ */
 export async function obtainImage(
   work: ImageWork,
   wanted: WantedImage,
@@ -92,7 +95,7 @@ export async function pullImage(work: ImageWork, { name, platform }: WantedImage
   const known = await pulledNames(context, Id);
   if (known !== null || before.value.every((one) => one.Id !== Id)) {
     const tag = RepoTags.filter((one) => imageName(one)?.reference === imageName(name)?.reference);
-    // A name that somebody else gave to an older image stays theirs when it moves to this one.
+    // If somebody else gave this tag to an older image, do not record it as Idunn's now that the pull has moved it.
     const owned = earlier.value === null ? tag : ((await pulledNames(context, earlier.value.Id)) ?? []);
     const names = new Set([...(known ?? []), ...tag.filter((one) => owned.includes(one))]);
     await makeDirectory(imagePlaces(context).pulled);
@@ -103,7 +106,7 @@ export async function pullImage(work: ImageWork, { name, platform }: WantedImage
 
 export const pulledFile = (context: ComposeContext, id: Digest): string => join(imagePlaces(context).pulled, hexOf(id));
 
-/** The names that Idunn's pulls gave an image. `null` if the engine had the image before. */
+/** The tags that Idunn's pulls gave an image. `null` if Docker had the image before Idunn pulled it. */
 export async function pulledNames(context: ComposeContext, id: Digest): Promise<readonly string[] | null> {
   const text = await readIfThere(pulledFile(context, id));
   return text === null ? null : (z.array(z.string()).safeParse(parseJsonOrNull(text)).data ?? []);

@@ -1,3 +1,4 @@
+// Makes sure that Docker has a release's images, and pulls or loads any that it has lost.
 import { messageOf, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { ImageStore } from '../../runtime/containers/store/store.ts';
 import type { EnsureImages } from '../ports.ts';
@@ -27,7 +28,7 @@ export const ensureImages: EnsureImages = async (context, { target, release }, s
   return ok(images);
 };
 
-/** Gets back an image that the engine has lost. Wherever it comes from, it must have the sealed id (I2). */
+/** Gets back an image that Docker has lost. Wherever it comes from, it must have the sealed id (I2). */
 async function bringBack(work: ImageWork, service: string, image: ImageEntry): Promise<Outcome<unknown>> {
   const { context, target } = work;
   const had = await inspectImage(context.engine, image.id);
@@ -39,7 +40,7 @@ async function bringBack(work: ImageWork, service: string, image: ImageEntry): P
   return refused(refusal('image-unavailable', `The engine has lost the image of ${service}. ${why}`, { remedy }));
 }
 
-/** Pulls a lost image. Returns the explanation to show if the engine still lacks it afterwards. */
+/** Pulls a lost image. Returns the explanation to show if Docker still lacks it afterwards. */
 async function pull(work: ImageWork, { platform }: ImageEntry, name: string): Promise<string> {
   const pulled = await pullImage(work, { name, platform });
   return pulled.ok

@@ -25,7 +25,8 @@ export function stagedSection(tree: string, section: BuildSection): BuildSection
   return {
     ...section,
     context: stagedPath(tree, context),
-    // Resolved first, so that `..` leads where it led when the grants were judged, and not into the stage (I11).
+    // Resolve the path before translating it, so that `..` means what it meant when the grants were checked, and cannot
+    // lead into the stage (I11).
     ...(dockerfile && isAbsolute(context) && { dockerfile: stagedPath(tree, resolve(context, dockerfile)) }),
     ...(further !== undefined && { additional_contexts: Object.fromEntries(entries) }),
   };
@@ -44,7 +45,7 @@ export async function readFacts(tree: string, section: BuildSection): Promise<Do
   return text ? factsOf(text, target || undefined, new Map(values)) : UNKNOWN_DOCKERFILE;
 }
 
-/** A lone Dockerfile has no file that names build arguments. It gets each variable that it declares as `ARG`. */
+/** Passes each variable that the Dockerfile declares as `ARG`. Without a compose file, nothing else names them. */
 export async function withDeclaredArgs(
   tree: string,
   section: BuildSection,

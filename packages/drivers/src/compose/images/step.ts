@@ -17,8 +17,8 @@ import { makeImages } from './build.ts';
 import { imagePlaces } from './names.ts';
 
 /**
- * How many uses of `--no-cache` are remembered. After a failed deployment or a rollback, a plan names an earlier
- * `--no-cache`.
+ * How many uses of `--no-cache` are remembered. One is not enough, because a plan may name an earlier use after a
+ * failed deployment or a rollback.
  */
 const CLEARED_LIMIT = 100;
 
@@ -70,7 +70,8 @@ async function writeImages(context: ComposeContext, site: StepContext<ComposeGra
   ]);
   if (!loaded.ok) return loaded;
   if (store !== null) await backgroundWork.getStore()?.addDisk(store, 'engine');
-  // Every later plan repeats the last `--no-cache`. What follows the `+` only marks new values of secrets.
+  // `cacheClearedBy` stays in every later plan, so clear the cache only the first time that a value appears. The part
+  // after `+` is ignored, because it only marks changed secrets.
   const cleared = request.cacheClearedBy?.split('+')[0] ?? '';
   const done = (await readIfThere(places.cacheClearedOf(target)))?.split('\n') ?? [];
   const clearsCache = cleared !== '' && !done.includes(cleared);

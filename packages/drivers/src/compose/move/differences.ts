@@ -41,7 +41,7 @@ async function lostValues(
     const next = model.services[service];
     if (isOneOff || next === undefined) continue;
     const found = await inspectImage(engine, image.id);
-    // Without the old image, only the variables that the new file names can be told from the image's own.
+    // If the old image is gone, assume that each variable which the new compose file does not name came from the image.
     const unnamed = environment.filter((line) => !Object.hasOwn(next.environment ?? {}, line.replace(/=.*/s, '')));
     const ofImage = found.ok && found.value ? itemsOf(found.value.Config?.['Env']).map(String) : unnamed;
     const names = changedVariables({ environment, ofImage }, next);

@@ -17,10 +17,10 @@ export async function recordingFirstStart<T>(
   const started = await start();
   if (started.ok || started.refusal.code !== 'compose-container-failed') return started;
   const found = await containersOf(context, placement.name);
-  // Compose gives up at the first fault, while the engine may still start a second container.
+  // Keep the record if there are several containers: Docker may still start another after Compose has given up.
   if (!found.ok || found.value.length > 1) return started;
-  // After an interruption, a stop may have removed a container that ran. Docker gives one that never ran a start time
-  // in the year 1.
+  // Keep the record after an interruption too, because a stop may have removed a container that ran. A container that
+  // never ran has a start time in the year 1, which is negative here.
   if (!signal.aborted && found.value.every(({ startedAtMs }) => startedAtMs <= 0))
     await updateLedger(placement, (ledger) => ({ ...ledger, mayHaveRun: false }));
   return started;

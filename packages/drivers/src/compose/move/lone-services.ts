@@ -1,4 +1,4 @@
-// A lone Dockerfile and its servers of `idunn add`, as the services of a compose file that holds no secret. Pure.
+// Generates secret-free Compose services for a project with only a Dockerfile and servers from `idunn add`. Pure.
 import { type ProjectContract, type ProjectServer, passwordVariableOf, serverContainer } from '@idunn/config';
 import { escaped } from '../model.ts';
 import { LONE_SERVICE } from '../read/config.ts';
@@ -9,7 +9,7 @@ type Variables = Readonly<Record<string, string>>;
 const inUrlVariableOf = ({ kind }: ProjectServer): string => `${passwordVariableOf(kind)}_IN_URL`;
 const reference = (name: string): string => `\${${name}:?}`;
 
-/** Compose cannot encode a password for a URL, so one that needs it gets a second variable. */
+/** Adds a URL-encoded second variable for each password that needs one, because Compose cannot encode values. */
 export function withEncodedPasswords({ servers = [] }: LoneProject, variables: Variables): Variables {
   const all = { ...variables };
   for (const server of servers) {
@@ -19,7 +19,10 @@ export function withEncodedPasswords({ servers = [] }: LoneProject, variables: V
   return all;
 }
 
-/** `defined` names the variables of `.env`, which keep their values. A compose file needs none of these services. */
+/**
+ * Returns the generated services, or none if the project has its own compose file. `defined` names the variables of
+ * `.env`, which are not overridden.
+ */
 export function loneServices(
   { dockerfile, servers = [] }: LoneProject,
   defined: readonly string[],

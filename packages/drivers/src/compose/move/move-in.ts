@@ -43,7 +43,8 @@ export function moveIn(
   return turns.take(state.root, async () => {
     if (step === 'return') return giveBack(move);
     if (step === 'check') return ok({ warnings: [], mayHaveServed: await mayHaveServed(plan, move) });
-    // The old project is down meanwhile, so only an engine that is starting is worth a wait.
+    // The old project is down during these steps, so every failure is final, except that Docker is unreachable. Docker
+    // may be starting, which is worth a wait.
     const done = await (step === 'copy' ? finishCopy(move) : freePorts(move)).catch((error: unknown) =>
       refused(refusal('migration-failed', `${messageOf(error)}.`, { remedy: `Run idunn up ${plan.target} again.` })),
     );
@@ -98,7 +99,7 @@ async function giveBack(move: Move): Promise<Outcome<MoveInReport>> {
     await removeTree(stagingRoot(state));
     await rename(data, stagingRoot(state));
   }
-  // The deletion takes long, so it comes first only if the old project needs the room.
+  // Deleting the copy is slow, so do it before the old project restarts only if the disk is nearly full.
   if (freeBytesAt(state.root) < 2 * SPARE_BYTES) await removeTree(stagingRoot(state));
   await makeDirectory(data);
   await syncToDisk(state.root);

@@ -18,7 +18,7 @@ interface Move {
   readonly from: string;
 }
 
-/** Each group needs only earlier ones. Containers that need each other in a circle come last. Pure. */
+/** Groups containers so that each depends only on earlier groups. Circular dependencies come last. Pure. */
 export function inStartOrder<T extends Pick<PlainContainer, 'service' | 'needs'>>(all: readonly T[]): (readonly T[])[] {
   const first = all.filter(({ needs }) => !all.some(({ service }) => needs.includes(service)));
   if (first.length === 0) return all.length === 0 ? [] : [all];

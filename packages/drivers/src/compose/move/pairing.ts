@@ -6,11 +6,13 @@ export interface OldMount {
   readonly service: string;
   /** The mount's path inside the container. */
   readonly target: string;
-  /** The volume's name in the engine; `null` for a bind mount. */
+  /** The volume's name in Docker; `null` for a bind mount. */
   readonly volume: string | null;
   /** Its real path on the machine; `null` for a volume that has none, such as one on NFS. */
   readonly source: string | null;
-  /** The path of the data directory that has its name, if it is the project's own volume or a relative path. */
+  /**
+   * The same-named path in Idunn's data directory. `null` unless this is the project's own volume or a relative path.
+   */
   readonly namesake: string | null;
 }
 

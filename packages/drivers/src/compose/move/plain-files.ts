@@ -23,12 +23,12 @@ export interface PlacedProject {
   readonly defined: readonly string[];
 }
 
-/** Compose resolves every relative path from here. It is relative to the folder of these files. */
+/** The directory from which Compose resolves relative paths. It is relative to the folder of the generated files. */
 const baseOf = ({ files }: ProjectContract): string => join(SOURCE, dirname(files[0] ?? ''));
 
 /** The main compose file. Compose refuses to read it without `.env`, so nothing starts with empty passwords. */
 export const mainFile = (target: string, contract: ProjectContract, envFiles: readonly string[]): object => ({
-  // The old project's stopped containers may still have the service's name.
+  // The suffix avoids a clash with the old project, whose stopped containers may still use the service's name.
   name: `${target}-plain`,
   include: [
     {
@@ -51,7 +51,7 @@ export function templateFiles(
   };
 }
 
-/** Leads each mount to the backup's data, and pins each pulled image to the one that wrote it. */
+/** Points each mount to the backup's data, and pins each pulled image to the version that wrote the data. */
 export function overrideFile(project: PlacedProject): object {
   const { contract, written, model, storage, defined } = project;
   const lone = loneServices(contract, defined);

@@ -1,11 +1,11 @@
-// Reads the projects that plain Compose runs in the engine.
+// Reads the projects that plain Compose runs in Docker.
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { z } from 'zod';
 import { LABEL } from '../names.ts';
 import { readJson, type WithEngine } from '../run/engine-api.ts';
 
 export const PLAIN_LABEL = {
-  /** A container inherits the project's name from an image that Compose built, but not this label. */
+  /** This label proves that Compose made the container. The project label does not, as images pass it on. */
   hash: 'com.docker.compose.config-hash',
   directory: 'com.docker.compose.project.working_dir',
   composeFiles: 'com.docker.compose.project.config_files',

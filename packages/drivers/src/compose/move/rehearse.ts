@@ -1,4 +1,5 @@
-// The rehearsal of a take-over: copies the old project's data while it serves, and tries the release on a copy of that.
+// Rehearses a take-over. It stages a copy of the old project's data while that project serves, and then rehearses the
+// release on a second copy.
 import type { MigrationRehearsal, StateChange } from '@idunn/authority';
 import { projectOf } from '@idunn/config';
 import { messageOf, type Outcome, ok, refusal, refused } from '@idunn/kernel';
@@ -48,8 +49,8 @@ export async function rehearseMoveIn(
 async function hasMoved(context: ComposeContext, { plan, incumbent }: StateChange, from: string): Promise<boolean> {
   if ((await readMoveNote(context, plan.target)).movedFrom === from) return true;
   if ((await readLedger({ data: dataDirectory(stateOf(plan)) })).movedFrom !== from) return false;
-  // Without the note, the data was restored on another server, or its service was removed. In the second case the
-  // old project may have run since.
+  // The data records a take-over, but this host has no note of it. Either the data was restored from another server, or
+  // its service was removed. After a removal, the old project may have run again.
   return incumbent !== undefined || !(await plainContainers(context, from)).ok;
 }
 

@@ -60,7 +60,10 @@ export async function readOldProject(
   return ok({ name, containers: containers.value, pairs, leftBehind: [...leftBehind], readers: readers.value });
 }
 
-/** Refuses if a container that the take-over does not stop can write to the data. */
+/**
+ * Lists the containers outside the old project that mount its data. Refuses if one of them can write, because the
+ * take-over would not stop it.
+ */
 async function outsideReaders(
   context: WithEngine,
   name: string,
@@ -106,7 +109,7 @@ async function oldMounts(
       if (volume === undefined || volume.Options?.['type'] === 'tmpfs') continue;
       const options = mapValues(volume.Options ?? {}, escaped);
       const isPlain = volume.Driver === 'local' && options['device'] === undefined;
-      // The engine mounts a volume with options only while a container uses it.
+      // For a volume with a device, use the device's path. Docker mounts such a volume only while a container uses it.
       const path = isPlain ? volume.Mountpoint : deviceOf({ driver: volume.Driver, driver_opts: options });
       const key = volume.Labels?.[LABEL.project] === name ? volume.Labels['com.docker.compose.volume'] : undefined;
       const namesake = key === undefined ? null : volumePath(key);

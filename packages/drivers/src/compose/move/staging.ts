@@ -44,12 +44,13 @@ export async function copyOldData(staging: StagingCopy): Promise<Outcome<readonl
     if (!copied.ok) return copied;
     warnings.push(...copied.value.map((flaw) => `In ${pair.source}, ${flaw}.`));
   }
-  // The binding provides these files from its secrets, and no backup may hold them.
+  // Delete the uploaded files from the copy. The binding provides them from its secrets, and no backup may contain
+  // them.
   for (const path of project.uploads.keys()) {
     await using parent = await walk(data, dirname(join('files', path)));
     if (parent.isWhole && parent.found?.status.isDirectory()) await removeTree(join(data, parent.at, basename(path)));
   }
-  // A container that works in the old project must work in the new one.
+  // Excuse only the services that do not work in the old project. All others must work in the new one.
   const working = old.containers.filter(({ isWorking }) => isWorking).map(({ service }) => service);
   const failing = Object.keys(project.model.services).filter((name) => !working.includes(name));
   await updateLedger({ ...project.placement, data }, (ledger) => ({

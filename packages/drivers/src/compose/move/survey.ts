@@ -52,14 +52,14 @@ function matchOf(old: ProjectNames, next: ProjectNames): Found['match'] | null {
   return hasAll ? 'services' : null;
 }
 
-/** The projects that may be this one, the likeliest first. One that has moved in already is left out. */
+/** Lists the plain Compose projects that may be this project, the likeliest first. Skips those already taken over. */
 async function findPlainProjects(context: ComposeContext, next: ProjectNames): Promise<Found[]> {
   const [containers, volumes] = await Promise.all([allContainers(context), allVolumes(context)]);
   if (!containers.ok || !volumes.ok) return [];
   const targets = await namesIn(dirname(projectDirectory(context, 'any')));
   const notes = await Promise.all(targets.map((target) => readMoveNote(context, target).catch(() => null)));
   const projects = Map.groupBy(containers.value, plainProjectOf);
-  // `docker compose down` leaves only the volumes.
+  // Also find projects by their volumes, because `docker compose down` leaves no containers.
   for (const { Labels: labels } of volumes.value) {
     if (labels && !(LABEL.fleet in labels) && !projects.has(labels[LABEL.project]))
       projects.set(labels[LABEL.project], []);
@@ -75,7 +75,7 @@ async function findPlainProjects(context: ComposeContext, next: ProjectNames): P
   return found.toSorted((one, other) => rank(one) - rank(other));
 }
 
-/** The containers that are still to be taken over. If they cannot be read, the rehearsal says why. */
+/** The containers that are still to be taken over. A read error gives an empty list, and the rehearsal reports it. */
 export async function awaitedContainers(
   context: ComposeContext,
   { target, takeOver }: { readonly target: string; readonly takeOver?: string | undefined },
@@ -85,7 +85,7 @@ export async function awaitedContainers(
   return found.ok ? found.value : [];
 }
 
-/** The plan names the old project even after the move, so that the next `up` finds the same plan. */
+/** Adds the take-over to a project's outline. It stays there afterwards, so that the next `up` gets the same plan. */
 export async function withTakeOver(
   context: ComposeContext,
   order: Order,
@@ -100,7 +100,7 @@ export async function withTakeOver(
   return { ...outline, freedPorts, contract: { ...outline.contract, changes, takeOver } };
 }
 
-/** The image that a service of the old project runs under this name. The name may have moved to a newer one since. */
+/** The exact image that a service of the old project runs. Its tag `name` may point to a newer image by now. */
 export async function oldImage(
   context: ComposeContext,
   containers: readonly PlainContainer[],
@@ -130,7 +130,7 @@ async function surveyOldProject(
     files[path] = Buffer.concat([first, ...more.flatMap((bytes) => [Buffer.from('\n'), bytes])]).toString('base64');
   }
   const ports = containers.flatMap(({ service, ports: own }) => own.map((port) => ({ service, ...port })));
-  // A stopped container may be left from a start with other files.
+  // Prefer a running container, because a stopped one may come from a start with other compose files.
   const { labels } = containers.find(({ isRunning }) => isRunning) ?? containers[0] ?? {};
   const started = labels?.[PLAIN_LABEL.composeFiles]?.split(',') ?? [];
   const composeFiles = directory === null ? [] : started.map((file) => resolve(directory, file));

@@ -1,4 +1,4 @@
-// The old project's mounted folders hold tracked files too. This decides which of them give way to the release's.
+// Decides which Git-tracked files in the old project's mounted folders are replaced by the release's versions.
 import { createHash } from 'node:crypto';
 import { lstat, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -18,8 +18,9 @@ export interface CopiedFiles {
 }
 
 /**
- * A file that is as the server's Git checked it out follows the release. Any other may hold data, so it stays, as if a
- * container had written it. Returns those that stay although they differ from the release.
+ * A file that is unchanged since the server's Git checkout will be replaced by the release's version. A changed file
+ * may contain data, so it is kept, as if a container had written it. Returns the kept files that differ from the
+ * release.
  */
 export async function adoptTrackedFiles({ data, tree, roots, checkout }: CopiedFiles): Promise<readonly string[]> {
   const index = checkout === null ? null : await readIndex(join(checkout, '.git/index'));

@@ -20,7 +20,7 @@ export const servesOnlyByRouter = ({ route, launch }: Plan): boolean =>
 
 /**
  * Whether the new project may have served a client. The router opens a project's other ports only after a complete
- * start, which the ledger records first.
+ * start. Such a start first sets `hasFrontPageFailed` in the ledger, so `null` there means that none has happened.
  */
 export async function mayHaveServed(plan: Plan, data: Data): Promise<boolean> {
   const { movedFrom, mayHaveRun = false, hasFrontPageFailed } = await readLedger(data);

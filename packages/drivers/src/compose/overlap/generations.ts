@@ -6,9 +6,7 @@ import { RUN_LABEL } from '../run/services.ts';
 
 /** The website's containers that may have requests, by id. */
 export interface WebsiteOverlap {
-  /**
-   * The container of the starting activation, if that has got its lease back. It stays even if a secret has changed.
-   */
+  /** The starting activation's container, if that activation got its lease back. It stays even if a secret changed. */
   readonly own: string | undefined;
   /** The container of the activation that is leaving. */
   readonly other: string | undefined;

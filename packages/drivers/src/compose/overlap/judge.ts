@@ -23,13 +23,13 @@ import { describeCause, type Neighbour, type PauseCause, whyNotSideBySide, whyUn
 interface FinishedTrial {
   readonly change: StateChange;
   readonly rehearsed: MigrationRehearsal;
-  /** The new model at the copy, whose data is as the trial has left it. */
+  /** The new model at the copy, whose data is as the rehearsal has left it. */
   readonly onCopy: ComposeModel;
 }
 
 type Incumbent = NonNullable<StateChange['incumbent']>;
 
-/** Sets `unshared` in the findings, unless the old website can serve until the new one is healthy. */
+/** Records in `unshared` why visitors must wait. Leaves it unset if the old website can serve during the start. */
 export async function withPauseCause(
   context: ComposeContext,
   trial: FinishedTrial,
@@ -56,8 +56,8 @@ const unread = ({ reason }: Refusal): PauseCause => ({
 });
 
 /**
- * Looks for a cause to pause in the live containers. Only they show what will be replaced: the old and the new model
- * are both read with today's secrets.
+ * Looks for a cause to pause in the live containers. Comparing the two models would not show everything that will be
+ * replaced, because both are read with today's secrets.
  */
 async function whyNotLive(
   context: ComposeContext,
@@ -79,7 +79,7 @@ async function whyNotLive(
   const running = found.value.filter(({ isRunning }) => isRunning);
   const serving = running.findLast(({ service }) => service === website);
   if (serving === undefined) return { because: `${website} does not run now` };
-  // An earlier website may still be finishing its requests.
+  // Ignore an earlier website container that may still be finishing its requests.
   const isEarlier = (one: ProjectContainer): boolean =>
     one.service === website && one !== serving && serving.labels[RUN_LABEL.successor] !== undefined;
   const kept = keptServices(
@@ -88,7 +88,8 @@ async function whyNotLive(
   );
   const starting = Object.keys(model.services).filter((name) => !kept.has(name));
   const others = running.filter(({ service }) => service !== website);
-  // A worker has always written beside the website. A second website or a one-off container has not.
+  // Newcomers are the containers that do not already run beside the website: a second website or a one-off container. A
+  // replaced worker is no newcomer, because it already writes beside the website.
   const newcomers = starting.filter((name) => !others.some(({ service }) => service === name));
   const ports = [launch, incumbent.plan.launch].flatMap((one) => projectOf(one)?.ports ?? []);
   const ofModel = whyNotSideBySide({
@@ -100,7 +101,8 @@ async function whyNotLive(
     programs: programsOf(serving),
     neighbours: await Promise.all(others.map((one) => neighbourOf(one, kept))),
   });
-  // The advice to set `shared_writers` comes last, so that it is given only where it helps.
+  // Each check returns a cause or `null`, and the first cause wins. The advice to set `shared_writers` comes last, so
+  // that it is given only if nothing else forces a pause.
   return (
     ofModel ??
     (await whyFilesChange(context, website, [old.value, next.value])) ??

@@ -7,10 +7,7 @@ import type { ComposeModel, ModelMount } from '../model.ts';
 import { below, type MountedPath, pathsOf } from '../run/storage.ts';
 import type { PauseCause } from './obstacles.ts';
 
-/**
- * The limits of the search for a database. The upper levels of a mount come first. A database that lies deeper is found
- * while the website has it open.
- */
+/** Limits the breadth-first search for a database. `whyInUse` still finds a deeper one that the website has open. */
 const SEARCHED = { directories: 500, headers: 2_000 } as const;
 /** Common media and web files. They are skipped, so that uploads do not use up the search's limits. */
 const NO_DATABASE = /(?:\.(?:jpe?g|png|gif|webp|avif|svg|pdf|mp[34]|css|js|html|php)|\/Thumbs\.db)$/i;
@@ -32,7 +29,10 @@ function contestedMounts(model: ComposeModel, website: string, writers: readonly
   );
 }
 
-/** `newcomers` are the services that would newly run beside the old website. `isShared` is `shared_writers`. */
+/**
+ * Says why new containers cannot share the old website's mounts, or returns `null` if they can. `newcomers` are the
+ * services that would newly run beside the old website. `isShared` is `shared_writers`.
+ */
 export async function whyMountsUnshared(
   model: ComposeModel,
   website: string,
@@ -98,7 +98,7 @@ async function findUnshareable(root: string): Promise<{ kind: 'database' | 'sock
       const isDatabase = isNamed || (++searched.headers <= SEARCHED.headers && (await hasSqliteHeader(file)));
       if (isDatabase) return { kind: 'database', path };
     }
-    // The engine follows a granted host path that is a link.
+    // Enter the mount's root even if it is a link, because Docker follows a granted host path that is a link.
     if (!(type.isDirectory() || path === '') || ++searched.directories > SEARCHED.directories) continue;
     for (const entry of (await readdir(file, { withFileTypes: true }).catch(unlessGone)) ?? []) {
       entries.push({ path: join(path, entry.name), type: entry });

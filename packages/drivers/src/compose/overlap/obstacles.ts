@@ -91,13 +91,13 @@ export function whyNotSideBySide(change: WebsiteChange): PauseCause | null {
 function mayRememberAddress({ website, after }: WebsiteChange, { service, listens, programs }: Neighbour): boolean {
   const networksOf = (name: string) => Object.keys(after.services[name]?.networks ?? { default: null });
   const isNear = networksOf(service).some((network) => networksOf(website).includes(network));
-  // A container that the website waits for has started before the website had an address.
+  // A dependency of the website cannot have cached its address, because it started before the website had one.
   if (!listens || !isNear || conditionsOf(after, website).has(service)) return false;
   const isDependant = conditionsOf(after, service).has(website);
   return programs.some((name) => REMEMBERS_ADDRESSES.test(name) || (isDependant && APACHE.test(name)));
 }
 
-/** What only one container of the service can have at a time. */
+/** Names a feature of the service that rules out a second container, if it has one. */
 function singleIn(model: ComposeModel, name: string): string | undefined {
   const service = model.services[name] ?? {};
   const isFixed = (options: Readonly<Record<string, unknown>> | null): boolean =>
@@ -120,8 +120,8 @@ const hasDevices = (service: ModelService): boolean =>
   deployOf(service).resources?.reservations?.devices !== undefined;
 
 /**
- * A digest of a service's networks and volumes. The engine cannot change a network or volume under a container. A new
- * volume may need the old container's files.
+ * A digest of a service's networks and volumes. A change forces a pause: Docker cannot change them while a container
+ * uses them, and a new volume may need the old container's files.
  */
 function attachmentsOf(model: ComposeModel, name: string): string {
   const { networks = {}, volumes = [] } = model.services[name] ?? {};

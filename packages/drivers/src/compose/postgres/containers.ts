@@ -25,7 +25,7 @@ export interface CommandOptions {
   readonly user?: string;
   readonly variables?: Readonly<Record<string, string>>;
   readonly input?: AsyncIterable<Uint8Array>;
-  /** Takes the output, which is otherwise returned. */
+  /** Consumes the command's output as a stream. Without it, the output is returned as a string. */
   readonly read?: (output: Readable) => Promise<void>;
 }
 
@@ -85,7 +85,7 @@ export async function runIn(
     const { stdout, stderr } = outputsOf(socket, false);
     let errors = '';
     stderr?.setEncoding('utf8').on('data', (more: string) => void (errors = (errors + more).slice(-ERROR_LIMIT)));
-    // A command that fails stops reading, and its exit code tells that.
+    // Ignore write errors. A command that fails stops reading, and its exit code reports the failure.
     if (input !== undefined) void pipeline(input, socket).catch(close);
     const output = await (read ?? text)(stdout);
     signal.throwIfAborted();
@@ -98,7 +98,7 @@ export async function runIn(
   }
 }
 
-/** The major version of an image's server; `null` if it does not tell. */
+/** Runs an image's `postgres --version`, and returns the major version. Returns `null` if that fails. */
 export function askVersion(
   context: ComposeContext,
   project: RunnableProject,

@@ -6,8 +6,8 @@ const END = '-- PostgreSQL database cluster dump complete';
 const END_BYTES = 512;
 
 /**
- * Checks that a dump is whole. It then turns the two statements that replace initdb's superuser into comments, because
- * they always fail. So the load can stop at any error.
+ * Checks that a dump is complete, and comments out the statements that drop and create initdb's superuser. Those two
+ * always fail. Without them, the load can treat every error as fatal.
  */
 export async function makeLoadable(file: string, superuser: string): Promise<void> {
   await using dump = await open(file, 'r+');

@@ -3,7 +3,7 @@ import { removeTree } from '@idunn/kernel/ownership';
 import { MODES, makeOpenDirectory, walk } from '../run/pinned.ts';
 import { below } from '../run/storage.ts';
 
-/** What belongs to one version's cluster. All else is the operator's, such as settings and certificates. */
+/** The files that belong to one version's cluster. Other files, such as settings and certificates, are kept. */
 const OF_CLUSTER = new Set(
   `PG_VERSION backup_label.old backup_manifest base current_logfiles global pg_commit_ts pg_dynshmem pg_logical
   pg_multixact pg_notify pg_replslot pg_serial pg_snapshots pg_stat pg_stat_tmp pg_subtrans pg_tblspc pg_twophase
@@ -25,9 +25,9 @@ export async function clearCluster(data: string, from: string, to: string): Prom
   for (const name of await readdir(path)) {
     if (below(`${from}/${name}`, to) === null) await rename(`${path}/${name}`, `${destination.found.path}/${name}`);
   }
-  // initdb refuses a directory that has a file, so the old version cannot start empty here (C4).
+  // Leave a file here, so that the old version cannot start empty: initdb refuses a non-empty directory (C4).
   await writeFile(`${path}/${MOVED}`, '', { flag: 'wx' });
   await chown(destination.found.path, status.uid, status.gid);
-  // The new directory may lie inside the old one, and the new image's user may be another.
+  // Open up the old directory, because the new one may lie inside it and the new image may use another user.
   await chmod(path, MODES.directory);
 }

@@ -10,10 +10,10 @@ import { checkNoFilesMissed, majorOfFiles, type PostgresService, postgresService
 export interface UpgradeSearch {
   /** The live data directory. */
   readonly data: string;
-  /** Both are prepared for one placement. */
+  /** `old` and `next` are prepared for the same placement. */
   readonly old: RunnableProject | null;
   readonly next: RunnableProject;
-  /** The operator gives up the files that the next release does not find. */
+  /** True if the operator gives up the data that the next release would not find. */
   readonly leavesData: boolean;
 }
 
@@ -28,7 +28,7 @@ export async function findUpgrades(
     if (!found.ok) return found;
     const upgrade = found.value;
     if (upgrade === null) others.push(service);
-    // A container for backups may have the server's image and volume, but it has another command.
+    // Prefer the service whose command runs the server. A backup container may have the same image and volume.
     else if (!upgrades.get(upgrade.from.directory)?.from.options) upgrades.set(upgrade.from.directory, upgrade);
   }
   const checked = await checkNoFilesMissed(context, search.next, search.data, others);
@@ -57,7 +57,7 @@ async function upgradeOf(
     return major === null ? null : { ...one, major };
   };
   const to = await versioned(next, after.value);
-  // The trial still judges an image that does not tell its version.
+  // Plan no upgrade if the image's version is unknown. The rehearsal still tests that image.
   if (to === null) return ok(null);
   const from = old && before.value && files.major < to.major ? await versioned(old, before.value) : null;
   return judgeChange({ target: next.target, service, files, old: from, next: to });

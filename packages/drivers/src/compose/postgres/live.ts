@@ -1,4 +1,4 @@
-// The upgrade as a deployment's migration: after the snapshot, which the engine restores if this fails.
+// Upgrades the live data as a deployment's migration. If it fails, Idunn's engine restores the snapshot.
 import type { MigrationEnd, MigrationGrant } from '@idunn/authority';
 import { messageOf } from '@idunn/kernel';
 import { stateOf } from '@idunn/stores';

@@ -80,9 +80,9 @@ export async function majorOfFiles(data: string, directory: string): Promise<num
 }
 
 /**
- * Refuses a start that would miss a server's files. Since version 18, each version of the image has a directory of its
- * own. So it could start empty beside the files of another, as after the restore of an older backup (C4). Nothing may
- * start on a half-loaded database either.
+ * Refuses a start that would miss a server's files, or would run on a half-loaded database. Since PostgreSQL 18, each
+ * version of the image uses its own directory. A server could therefore start empty beside another version's files, as
+ * after the restore of an older backup (C4).
  */
 export async function checkNoFilesMissed(
   context: Pick<ComposeContext, 'engine'>,

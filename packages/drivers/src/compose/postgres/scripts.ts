@@ -41,7 +41,10 @@ initdb --pgdata="$fresh" --no-sync --auth=reject "$@" > /dev/null
 for path in "$fresh"/*; do [ -e "$PGDATA/\${path##*/}" ] || mv "$path" "$PGDATA"; done
 rm -r "$fresh"`;
 
-/** What initdb must be told, and what a dump would silently lack. The columns of pg_database differ by version. */
+/**
+ * Queries the settings that initdb needs, and the things that a dump would silently lose. It returns the whole row of
+ * pg_database, because the columns differ by version.
+ */
 export const CLUSTER_FACTS = `SELECT json_build_object(
   'superuser', (SELECT rolname FROM pg_roles WHERE oid = 10),
   'hasChecksums', current_setting('data_checksums') = 'on',

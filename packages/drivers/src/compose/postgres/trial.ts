@@ -16,7 +16,10 @@ import { findUpgrades, type UpgradeSearch } from './find.ts';
 import { describeUpgrade } from './judge.ts';
 import { type UpgradeOrders, upgradeData } from './upgrade.ts';
 
-/** `null` if no database needs an upgrade. Refused if one does, and the operator has not asked for it. */
+/**
+ * Prepares the rehearsal of an upgrade. Returns `null` if no database needs one. Refuses if an upgrade is needed but
+ * the operator has not asked for it.
+ */
 export async function upgradeTrialFor(
   copy: IsolatedCopy,
   { plan, newState, upgradeDatabase }: StateChange,
@@ -74,7 +77,7 @@ export class UpgradeTrial {
     return upgraded;
   }
 
-  /** Adds the upgrade to a trial's findings. If the whole project did not fit, the upgrade is now tried alone. */
+  /** Adds the upgrade to a rehearsal's findings. If that rehearsal has not run the upgrade, runs it alone first. */
   async complete(rehearsal: MigrationRehearsal, signal: AbortSignal): Promise<Outcome<MigrationRehearsal>> {
     const alone = this.#tookMs === null ? await this.#runAlone(signal) : null;
     if (alone?.ok === false) return alone;

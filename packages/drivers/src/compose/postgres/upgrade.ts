@@ -1,4 +1,4 @@
-// Upgrades the files of a data directory on which no container runs: a trial's copy, or the live one.
+// Upgrades the files of a data directory on which no container runs: a rehearsal's copy, or the live one.
 import { dirname, join } from 'node:path';
 import { messageOf, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { ComposeContext } from '../context.ts';
@@ -20,7 +20,7 @@ import { describeUpgrade, type PostgresUpgrade } from './judge.ts';
 const QUOTED_LINES = 5;
 
 export interface UpgradeOrders {
-  /** Both are prepared for the placement whose data is upgraded. */
+  /** `old` and `next` are both prepared for the placement whose data is upgraded. */
   readonly old: RunnableProject;
   readonly next: RunnableProject;
   readonly upgrades: readonly PostgresUpgrade[];
@@ -89,7 +89,7 @@ async function withMounts(
 ): Promise<RunnableProject> {
   const project = orThrow(await prepareProject(context, release, placement, signal));
   await seedVolumes(context, release, (await readLedger(placement)).volumes, signal);
-  // What this writes into the live data must be durable.
+  // Keep the release's own `isCopy`, so that writes into the live data are made durable.
   orThrow(await prepareMounts(context, { ...project, placement: { ...placement, isCopy: release.placement.isCopy } }));
   return project;
 }

@@ -17,7 +17,7 @@ const PROCESS_LIMIT = 8_192;
 const CPU_SHARES = 100;
 
 export interface PreviewConfinement {
-  /** `null` if the engine maps ids, so that each image can keep its own users. */
+  /** `null` if Docker maps ids, so that each image can keep its own users. */
   readonly user: FileOwner | null;
   /** The memory limit of all containers together. */
   readonly memoryBytes: number;
@@ -47,7 +47,7 @@ export async function confinePreview(
   if (!user.ok) return user;
   const unenforced = await unenforcedLimits(context);
   if (!unenforced.ok) return unenforced;
-  // The server may have lost a controller since the plan was made.
+  // Check again, because the server may have lost a cgroup controller since the plan was made.
   const lost = unenforced.value.filter((kind) => !projectOf(launch)?.unenforcedLimits?.includes(kind));
   if (lost.length > 0) return refused(notEnforceable(lost, 'Reset the preview.'));
   const memoryBytes = launch.limits.memoryBytes ?? Math.floor(totalmem() / 2);
@@ -104,7 +104,7 @@ function asUser({ post_start: hooks }: ModelService, { uid, gid }: FileOwner): M
   return {
     user,
     cap_drop: ['ALL'],
-    // The kernel refuses to start a program that has this as a file capability, as Caddy does, unless it is allowed.
+    // Without this, the kernel refuses to start a program that has it as a file capability, such as Caddy.
     cap_add: ['NET_BIND_SERVICE'],
     security_opt: ['no-new-privileges'],
     ...(hooks !== undefined && { post_start: itemsOf(hooks).map((hook) => ({ ...tableOf(hook), user })) }),

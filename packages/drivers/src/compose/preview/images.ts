@@ -1,4 +1,4 @@
-// Pulls and builds a preview's images. Compose does neither, because it has root's logins and every image and cache.
+// Pulls and builds a preview's images without Compose, which could use root's logins and every image and cache.
 
 import { type ComposeGrant, projectOf } from '@idunn/config';
 import { type Outcome, ok } from '@idunn/kernel';
@@ -59,7 +59,7 @@ export async function makePreviewImages(
   return ok(Object.fromEntries(images));
 }
 
-/** Returns the image that these services run, which the engine then holds for the preview. */
+/** Adds the layer for the preview's user if one is needed, and tags the resulting image so that Docker keeps it. */
 async function finish(
   work: PreviewBuild,
   reference: string,

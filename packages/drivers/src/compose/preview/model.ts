@@ -54,15 +54,15 @@ function ownService(service: ModelService, files: Files): ModelService {
   };
 }
 
-/** A mount of the type `image` could show any image of the engine, so it is left out too. */
+/** Keeps only mounts that reach nothing outside the preview. An `image` mount could expose any image in Docker. */
 function ownMount(mount: ModelMount): readonly ModelMount[] {
   const { type, source = '', target, read_only: isReadOnly = false } = mount;
   if (type === 'volume' || type === 'tmpfs') return [mount];
   if (type !== 'bind') return [];
   if (!isOfMachine(unescaped(source))) return [{ type, source, target, read_only: isReadOnly }];
   const holdsData = pathFindings(source, '', !isReadOnly, () => 'untracked').some((one) => 'unprotected' in one);
-  // A directory becomes an empty volume. A preview must not look at the machine, so guess from the name if it is a
-  // file.
+  // A host directory with data becomes an empty volume. A preview must not inspect the machine, so a name with an
+  // extension is taken for a file.
   return holdsData && !/[^/]\.\w{2,}$/.test(target) ? [{ type: 'volume', target }] : [];
 }
 

@@ -1,4 +1,5 @@
-// The machine has no address in a preview's network. The router comes in over a link that carries only answers back.
+// Seals a preview's network off from the machine, which has no address in it. The router reaches the website over a
+// separate link, on which the container can answer but cannot open connections.
 import { existsSync } from 'node:fs';
 import { open, writeFile } from 'node:fs/promises';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
@@ -30,22 +31,22 @@ export async function closeBridge(context: WithEngine, network: string): Promise
   await writeFile(`/proc/sys/net/ipv4/conf/${bridge}/rp_filter`, '1');
   const ipv6 = `/proc/sys/net/ipv6/conf/${bridge}/disable_ipv6`;
   if (existsSync(ipv6)) await writeFile(ipv6, '1');
-  // Unlike those settings, this one outlasts a reload of the machine's sysctl files.
+  // Also turn off ARP. Unlike the sysctl settings above, this survives a reload of the machine's sysctl files.
   return run(`ip link set ${bridge} arp off`);
 }
 
 /**
- * Lets the machine connect to a container. The link and its filter lie in the container's network namespace, so they
- * end with it, and no reload of the machine's firewall opens them. Safe to repeat.
+ * Lets the machine connect to a container. The link and its filter lie in the container's network namespace. So both
+ * end with the container, and a reload of the machine's firewall cannot remove the filter. Safe to repeat.
  */
 export async function linkTo({ host, pid }: ContainerAddress): Promise<Outcome<unknown>> {
   const outside = `idunn${Buffer.from(host.split('.').map(Number)).toString('hex')}`;
   if (kernelFile(`/proc/${pid}/net/route`).includes(INSIDE)) return ok('linked');
-  // All commands must enter the same namespace, even if the process ends meanwhile.
+  // Keep the namespace open, so that all commands enter the same one even if the process ends meanwhile.
   await using namespace = await open(`/proc/${pid}/ns/net`).catch(() => null);
   if (namespace === null) return refused(refusal('compose-container-failed', 'It has ended.'));
   const enter = `nsenter --net=/proc/${process.pid}/fd/${namespace.fd}`;
-  // The engine reserves this address for the machine, and gives it to no container.
+  // Docker reserves this address for the machine, and gives it to no container.
   const gateway = host.replace(/\d+$/, '1');
   // An interrupted start, or the last container with this address, may have left a link.
   await run(`ip link delete ${outside}`);

@@ -1,4 +1,4 @@
-// What the plan of a preview holds of its model. Pure.
+// Extracts from a preview's Compose model the facts that go into its plan. Pure.
 
 import type { ProjectOutline } from '@idunn/config';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';

@@ -31,13 +31,14 @@ export async function obtainForPreview(
   if (!base.ok) return base.refusal.code === 'image-unavailable' ? unavailable(base.refusal.reason) : base;
   const image = await context.engine.image(base.value.pinned);
   if (!image.ok) return image;
-  // The engine runs triggers with the image's own labels, and also when it adds the layer for the preview's user.
+  // Refuse ONBUILD. Docker would run the triggers with the image's own labels, even when Idunn only adds the layer for
+  // the preview's user.
   if (image.value?.Config.OnBuild?.length) {
     const reason = `A preview cannot use ${reference}, which has ONBUILD.`;
     return refused(refusal('image-unavailable', reason, { remedy: 'Write those steps into your own Dockerfile.' }));
   }
   if (isNamed || had.value === null) return base;
-  // The engine may have pulled the image with root's login, so the registry must also show it without one.
+  // Docker may have pulled the image with root's login, so check that the registry also serves it without a login.
   const shown = await send(context, { method: 'GET', path: `/distribution/${base.value.pinned}/json`, signal });
   if (shown.ok) return base;
   return unavailable(

@@ -54,7 +54,7 @@ async function giveData(data: string, user: FileOwner): Promise<void> {
   }
 }
 
-/** Adds what to do to the failure of a container whose last lines point to a lack of root. */
+/** Adds advice to a container's failure if its last lines suggest that it needed root. */
 export function withRootAdvice(failure: Refusal): Refusal {
   const { lastLines = [] } = Object(failure.detail) as { readonly lastLines?: readonly string[] };
   if (!lastLines.some((line) => NEEDS_ROOT.test(line))) return failure;

@@ -1,4 +1,4 @@
-// An image expects to run as root or as its own user. One more layer lets the preview's user take their place.
+// Adds a layer that lets the preview's user run an image which expects root or its own user.
 import { createWriteStream } from 'node:fs';
 import { stat } from 'node:fs/promises';
 import { join, posix } from 'node:path';
@@ -28,7 +28,7 @@ export interface UserLayer {
   /** The image's own `USER`, whose home directory the preview's user gets. */
   readonly imageUser: string;
   readonly workingDirectory: string;
-  /** Where volumes are mounted. The engine fills an empty one with the image's files, and keeps their owners. */
+  /** Where volumes are mounted. Docker fills an empty one with the image's files, and keeps their owners. */
   readonly volumes: readonly string[];
 }
 
@@ -83,7 +83,10 @@ async function writeLayer(work: PreviewBuild, Image: string, layer: UserLayer, f
   return written;
 }
 
-/** Repeats the entries that the user must own, and gives it a name, without which PostgreSQL and others do not run. */
+/**
+ * Writes the layer: a copy of each entry that the preview's user must own, and an account for that user. PostgreSQL and
+ * other programs do not run as a user without a name.
+ */
 export async function addUserLayer(add: AddEntry, files: AsyncIterable<Uint8Array>, layer: UserLayer): Promise<void> {
   const { user, imageUser, workingDirectory, volumes } = layer;
   const accounts = new Map([

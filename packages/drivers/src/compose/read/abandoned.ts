@@ -1,4 +1,5 @@
-// Finds data that a new version would no longer mount (I15). A rehearsal cannot, because an empty database passes it.
+// Finds data that a new version would no longer mount (I15). A rehearsal would not notice the loss, because it also
+// passes with an empty database.
 import { lstat, readdir } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import type { ProjectOutline } from '@idunn/config';
@@ -45,7 +46,7 @@ export async function abandonedAnonymous(
   return dropped.filter((_, index) => holds[index]);
 }
 
-/** The service that an anonymous volume is named after. Of `db` and `db-backup`, the longer name is meant. */
+/** The service that an anonymous volume is named after. If both `db` and `db-backup` match, the longer name wins. */
 const ownerOf = (volume: string, { contract }: Outline): string | undefined =>
   contract.services
     .map(({ name }) => name)

@@ -1,4 +1,4 @@
-// The ways in which Idunn runs a project otherwise than it is written, as `idunn plan` shows them. Pure.
+// Lists for `idunn plan` where Idunn runs a project differently from what its compose file says. Pure.
 import type { ComposeModel, ModelService } from '../model.ts';
 import { writtenPathOf } from '../names.ts';
 import { countOf } from '../run/services.ts';
@@ -15,7 +15,7 @@ interface Facts {
   readonly judged: GrantJudgement;
   /** The service behind the route. */
   readonly website: string | undefined;
-  /** The ports in whose place the route serves. */
+  /** The published ports that the route replaces. */
   readonly replaced: readonly Publication[];
   readonly mounted: readonly MountedDataPath[];
   readonly inspection: Inspection;
@@ -27,7 +27,7 @@ export function listed(names: readonly string[]): string {
   return all.slice(0, NAME_LIMIT).join(', ') + rest;
 }
 
-/** The sentence with the names in it, if there are any. */
+/** Returns one sentence about these names, or no sentence if the list is empty. */
 export const about = (names: readonly string[], sentence: (names: string) => string): readonly string[] =>
   names.length === 0 ? [] : [sentence(listed(names))];
 

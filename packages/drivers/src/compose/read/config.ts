@@ -55,9 +55,11 @@ export async function runConfig(
   const dotEnv = dotEnvOf(project);
   const tracked = provided.has(dotEnv) ? null : trackedText(tree, dotEnv);
   if (tracked === 'too-large') return refused(invalid(`${dotEnv} is larger than ${FILE_LIMIT_BYTES} bytes.`));
-  // A tracked `.env` is often an `env_file` too. Its containers must get the password that the others get.
+  // Write the variables into a tracked `.env`. It is often an `env_file` too, and the containers that load it must get
+  // the same passwords as the others.
   if (tracked !== null) provided.set(dotEnv, editedEnvFile(tracked.text, values.variables));
-  // Compose names a project after its directory, and every tree has the same one here.
+  // Unless a file names the project, use the target's name. Compose's default is the directory's name, which is the
+  // same for every tree in the sandbox.
   const isNamed = project.files.some((file) => /^["']?name["']?\s*:/m.test(Object(trackedText(tree, file)).text ?? ''));
   const files = new Map([
     [DEFAULTS_FILE, envFileOf({ ...(!isNamed && { COMPOSE_PROJECT_NAME: target }), ...values.variables })],
@@ -66,7 +68,7 @@ export async function runConfig(
   ]);
   if (substitute) files.set(SUBSTITUTE_FILE, Buffer.from(JSON.stringify(substitute)));
   const composeFiles = substitute ? [SUBSTITUTE_FILE] : project.files.map((file) => join(TREE_PATH, file));
-  // As a shell's variables would, the project's both fill those in `.env` and override them.
+  // The project's variables are read before `.env`, so that it can refer to them, and again after, to override it.
   const envFiles = [DEFAULTS_FILE, ...(provided.has(dotEnv) ? [join(TREE_PATH, dotEnv), VARIABLES_FILE] : [])];
   const template = await templateIn(tree, project);
   if (template !== null) {

@@ -25,7 +25,7 @@ function quoted(value: string): string {
 
 const ASSIGNMENT = /^[ \t]*(?:export[ \t]+)?([\w.-]+)[ \t]*[=:][ \t]*(?:"(?:\\[^]|[^"\\])*"|'[^']*')?.*/gm;
 
-/** An env file as if the operator had written these variables into it. They come first, so its lines can use them. */
+/** Writes variables into an env file, replacing their old lines. They go first, so that other lines can use them. */
 export function editedEnvFile(text: string, variables: Readonly<Record<string, string>>): Buffer {
   const rest = text
     .replace(/^\uFEFF/, '')

@@ -1,4 +1,4 @@
-// A secret or config may take its content from a variable. Compose prints only that variable's name.
+// Resolves the variables from which secrets and configs take their content. Compose prints only their names.
 import { type Outcome, ok } from '@idunn/kernel';
 import { type ComposeModel, fileVariablesOf, unescaped } from '../model.ts';
 import { AS_JSON, type ConfigRequest, modelOf, runConfig } from './config.ts';
@@ -14,7 +14,7 @@ export async function withFileVariables(
   const variables = { ...reading.values.variables };
   const missing = fileVariablesOf(model).filter((name) => !Object.hasOwn(variables, name));
   if (missing.length === 0) return ok(variables);
-  // Compose does print the values that a service inherits, so Idunn needs no parser of its own for `.env`.
+  // Let a dummy service inherit the variables. Compose then prints their values, so Idunn need not parse `.env`.
   const environment = Object.fromEntries(missing.map((name) => [name, null]));
   const substitute = { name: 'variables', services: { heir: { image: 'scratch', environment } } };
   const ended = await runConfig(context, { ...reading, substitute }, AS_JSON, signal);

@@ -1,4 +1,4 @@
-// The first reading of a commit. It finds out which variables and files the project lacks, by asking Compose again.
+// Reads a commit's project for the first time. It runs Compose repeatedly to find all missing variables and files.
 import { relative } from 'node:path';
 import type { SecretGrant } from '@idunn/config';
 import { type Outcome, ok, parseJsonOrNull, type Refusal, refused } from '@idunn/kernel';
@@ -18,7 +18,7 @@ import type { ReadingContext } from './sandboxed.ts';
 import { trackedAt, trackedText } from './tree.ts';
 import { type ProjectValues, readValues } from './values.ts';
 
-/** The most readings of one commit. Each finds only the first missing variable or env file, where Compose stops. */
+/** The most runs of Compose for one commit. Each run stops at the first missing variable or env file. */
 const READING_LIMIT = 128;
 /**
  * The placeholder for a missing variable. It is valid as a port, a number and a name, so that Compose goes on to the
@@ -146,8 +146,8 @@ const inheritedIn = ({ services }: ComposeModel): readonly string[] =>
   );
 
 /**
- * The untracked env files of each service. Compose skips an optional one without a word, and the service would go
- * without its variables. Only the model before interpolation still names it.
+ * The untracked env files of each service, from the model before interpolation. Compose silently drops a missing
+ * optional file from the final model, and the service would then lack its variables.
  */
 async function envFilesOf(
   context: ReadingContext,

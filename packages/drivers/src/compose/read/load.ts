@@ -1,3 +1,4 @@
+// Reads a project with today's variables and secrets, and checks it against the plan's grants.
 import { projectOf } from '@idunn/config';
 import { type Outcome, ok, refused } from '@idunn/kernel';
 import type { ComposeModel } from '../model.ts';
@@ -21,7 +22,8 @@ export const loadProject: LoadProject = async (context, { target, launch, tree }
   const reading = { target, tree, project, values: values.value };
   const read = await readModel(context, reading, signal);
   if (!read.ok) return read;
-  // The router publishes the plan's TCP ports, and the engine the other granted ones, whatever the model says today.
+  // Ports cannot cause a refusal here. The router publishes only the plan's TCP ports, and Docker only the other
+  // granted ports, whatever the model says today.
   const judged = judgeModel(launch.isolated ? withoutGrants(read.value) : read.value, {
     grants: launch.isolated ? PREVIEW_GRANTS : project.grants,
     trackedAt: (path) => trackedAt(tree, path),

@@ -1,4 +1,4 @@
-// What a plan holds of a model. Pure.
+// Extracts from a Compose model the facts that go into a plan. Pure.
 
 import type { ProjectContract, ProjectOutline, PublishedPort } from '@idunn/config';
 import { type Outcome, ok, refused } from '@idunn/kernel';
@@ -116,7 +116,9 @@ export function closedPorts(
   return judgeFor(order, model, website, trackedAt).missing.filter(({ grant }) => grant.startsWith('port:'));
 }
 
-/** The route takes the place of the website's own port, and of any port at the route's address. */
+/**
+ * Returns a test for the ports that the route replaces: the website's own port, and any port at the route's address.
+ */
 function isReplacedFor({ routeAddresses }: ProjectOrder, model: ComposeModel, website: Website) {
   const shared = /^service:(.+)/.exec(model.services[website?.service ?? '']?.network_mode ?? '')?.[1];
   return ({ service, port, protocol, host, published }: Publication): boolean =>

@@ -19,7 +19,7 @@ export interface MountedDataPath {
   readonly target: string;
 }
 
-/** The mounted paths that are not of the machine. A volume may stand for one too. */
+/** The mounted paths in or beside the repository, including those behind a bind volume. Host paths are left out. */
 export const mountedPaths = (model: ComposeModel, trackedAt: TrackedAt): readonly MountedDataPath[] =>
   Object.entries(model.services).flatMap(([service, written]) =>
     pathsOf(model, written).flatMap(({ path, kind, isWritable, target }) => {
@@ -43,7 +43,9 @@ export function keptVolumes({ services, volumes = {} }: ComposeModel): readonly 
     .filter((name) => mounts.some(({ type, source }) => type === 'volume' && source === name));
 }
 
-/** The mounted paths that can hold data. A tracked file and an uploaded one come with each release. */
+/**
+ * The mounted paths that can hold data. Tracked and uploaded files are left out, because each release provides them.
+ */
 export const dataPaths = (
   mounted: readonly MountedDataPath[],
   uploaded: readonly string[],
@@ -52,7 +54,7 @@ export const dataPaths = (
     tracked === 'untracked' ? !uploaded.includes(inTree ?? '/') : tracked === 'directory' && isWritable,
   );
 
-/** Each directory of the data, with the anonymous volumes that its containers would have in its place. */
+/** Maps each data directory to the anonymous volumes that its containers would use if it were not mounted. */
 export function stateVolumes(
   model: ComposeModel,
   paths: readonly MountedDataPath[],
@@ -74,7 +76,7 @@ export function stateVolumes(
   );
 }
 
-/** The env files that an app reads itself. For a missing one, the engine would mount an empty directory. */
+/** The untracked env files that containers mount. Docker would mount an empty directory for a missing one. */
 export const mountedEnvFiles = (mounted: readonly MountedDataPath[]): readonly string[] =>
   mounted.flatMap(({ inTree, tracked }) =>
     inTree !== null && tracked === 'untracked' && /^\.env(?:\.[\w.-]+)?$|\.env$/.test(basename(inTree)) ? inTree : [],

@@ -12,7 +12,7 @@ const PLACEHOLDER = '`not staged`\n';
 const OUTSIDE = '/.idunn/outside';
 const FILES_AT_ONCE = 256;
 
-/** Makes the files and links exist that were left out of a stage. */
+/** Creates placeholders for the files and links that were left out of a stage. */
 export async function writePlaceholders(tree: string, { files, links }: Unstaged): Promise<void> {
   for (const directory of new Set([...files, ...links].map((path) => dirname(path))))
     mkdirSync(join(tree, directory), { recursive: true });

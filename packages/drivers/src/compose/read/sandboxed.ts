@@ -82,7 +82,7 @@ const pastLimit = () =>
 
 function run([program, ...args]: readonly [string, ...string[]], files: readonly Buffer[], signal: AbortSignal) {
   return new Promise<ProgramEnd>((resolve) => {
-    // The project's variables come in a file. Here, one named like LD_PRELOAD or DOCKER_HOST would steer the programs.
+    // The project's variables go in a file. In the environment, LD_PRELOAD or DOCKER_HOST would affect these programs.
     const env = { HOME: HOME_PATH, PWD: TREE_PATH };
     const stdio = Array.from({ length: FIRST_FILE_DESCRIPTOR + files.length }, () => 'pipe' as const);
     const child = spawn(program, args, { cwd: '/', env, stdio, detached: true });

@@ -21,7 +21,7 @@ import { developmentWarnings } from './warnings.ts';
 
 type Survey = Omit<ProjectSurvey, 'schema' | 'commit'>;
 
-/** What Compose reads in a tree, and what the binding still lacks for it. `more` adds what the engine shows. */
+/** What Compose reads in a tree, and what the binding still lacks for it. `more` adds what Docker shows. */
 export async function surveyProject(
   context: ReadingContext,
   order: ProjectOrder,
@@ -46,7 +46,10 @@ export async function surveyProject(
   });
 }
 
-/** Files that the compose files include, and a committed `.env`, are not searched, and may use any variable. */
+/**
+ * The variables that the project never mentions. Returns none if it has included files or a committed `.env`, because
+ * those are not searched and may use any variable.
+ */
 function unusedVariables({ reading: { tree, project, values }, model, text }: Inspection): string[] {
   const hasDotEnv = trackedAt(tree, join(dirname(project.files[0] ?? ''), '.env')) === 'file';
   if (model === null || hasDotEnv || /^include\b|\bextends\b/m.test(text)) return [];
@@ -77,7 +80,7 @@ export function surveyOf(
     }),
   };
   if (model === null) return ok(survey);
-  // The first `up` names the website before it writes the route, so its port is taken to be routed.
+  // Assume a route if there is none yet, because the first `up` names the website before it writes the route.
   const website = websiteOf(order, model);
   const routeAddresses = order.routeAddresses.length > 0 ? order.routeAddresses : [{ host: '', port: 0 }];
   const judged = judgeFor({ ...order, routeAddresses }, model, website.ok ? website.value : null, tracked);

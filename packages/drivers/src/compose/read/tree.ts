@@ -16,7 +16,7 @@ export function trackedAt(tree: string, path: string): Tracked {
     const real = orNull(() => realpathSync(at));
     if (real !== null && !isBelow(real, root)) return 'outside';
     if (real !== null) return at !== join(root, path) ? 'untracked' : statSync(real).isFile() ? 'file' : 'directory';
-    // A link without a target would lead to whatever is made there later.
+    // Check a dangling link too, because its target may be created later.
     const link = orNull(() => readlinkSync(at));
     if (link !== null && (link.startsWith('/') || !isBelow(join(realpathSync(dirname(at)), link), root)))
       return 'outside';
@@ -32,8 +32,8 @@ export function trackedText(tree: string, path: string): { readonly text: string
 }
 
 /**
- * The tree at `TREE_PATH`, with room for files at these absolute paths. A read-only mount takes no new file, so each
- * directory on the way to one is put together from its entries.
+ * Mounts the tree at `TREE_PATH`, and leaves room for extra files at the absolute paths `added`. A file cannot be added
+ * to a read-only mount, so each directory above such a file is mounted entry by entry.
  */
 export function treeMounts(tree: string, added: readonly string[], inTree = ''): readonly Mount[] {
   const [source, destination] = [join(tree, inTree), join(TREE_PATH, inTree)];

@@ -2,7 +2,7 @@
 const ASSIGNMENT = /^[ \t]*(?:- +)?["']?([A-Z_][A-Z\d_]*)["']?[:=](.*)/gm;
 const REFERENCE = /\$\{?([A-Za-z_]\w*)/g;
 
-/** For each variable of a container that is filled from others, their names. It only chooses what a form asks for. */
+/** Maps each container variable to the variables that it is filled from. This only decides what a form asks for. */
 export function renamedVariables(text: string): Record<string, string[]> {
   const sources = new Map<string, string[]>();
   for (const [, name = '', value = ''] of text.matchAll(ASSIGNMENT)) {

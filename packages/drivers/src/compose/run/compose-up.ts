@@ -18,7 +18,10 @@ const QUOTED_LINES = 4;
 const FINISH_MS = 10_000;
 /** Compose's lines about its progress. */
 const PROGRESS = /^\s*(?:Container|Network|Volume) \S+\s+\w+\s*$|^\s*$/;
-/** Compose reads a secret or config from its own environment, where a name such as LD_PRELOAD would steer it (I11). */
+/**
+ * Compose reads a secret's or config's value from its own environment. This prefix keeps a name such as LD_PRELOAD from
+ * affecting Compose (I11).
+ */
 const FILE_VARIABLE_PREFIX = 'IDUNN_FILE_';
 /** The cached default log driver of each engine. Without limits, Docker's default log driver fills the disk. */
 const logDrivers = new WeakMap<object, string>();
@@ -80,8 +83,8 @@ export async function writeModel(
 }
 
 /**
- * Returns once the containers have been started. What they need outside `services` must be there already. The service
- * `doubled` has a container of another model, and gets a second one.
+ * Starts the containers of `services`. Their other dependencies must already be there. `doubled` names a service whose
+ * old container keeps running, so that Compose must add a second one.
  */
 export async function composeUp(
   context: ComposeContext,
@@ -103,7 +106,8 @@ export async function composeUp(
   const about = ['--compatibility', '--project-name', placement.name, '--file', modelFile(project)];
   const scale = services.flatMap((name) => (name === doubled ? ['--scale', `${name}=2`] : []));
   const args = [...about, 'up', '--detach', '--no-deps', '--no-recreate', '--no-build', ...scale, '--', ...services];
-  // If Compose were killed at once, the engine might still create a container after the caller has removed all.
+  // After an abort, let Compose finish first. If it were killed at once, Docker might still create a container after
+  // the caller's cleanup.
   const [overdue, done] = [new AbortController(), new AbortController()];
   const giveUp = (): void => void pause(context.timers, FINISH_MS, done.signal).then(() => overdue.abort());
   signal.addEventListener('abort', giveUp, { signal: done.signal });

@@ -39,7 +39,10 @@ function ownDigest(model: ComposeModel, service: ModelService, { variables, cont
   });
 }
 
-/** The services with which this one is replaced. It may remember an address that their next container lacks. */
+/**
+ * The services whose replacement also replaces this service. They include dependencies without a fixed address, because
+ * this service may have cached their old address.
+ */
 function followedBy(model: ComposeModel, name: string): readonly string[] {
   const service = model.services[name] ?? {};
   const dependencies = Object.entries(service.depends_on ?? {}).flatMap(([other, { restart, condition }]) => {
@@ -51,7 +54,7 @@ function followedBy(model: ComposeModel, name: string): readonly string[] {
 
 type Existing = Pick<ProjectContainer, 'service' | 'isRunning' | 'labels'>;
 
-/** The services whose containers all run as the model wants them, in namespaces that stay too. */
+/** The services that need no new container. They match the model, as do the services whose namespaces they join. */
 export function keptServices(model: ComposeModel, containers: readonly Existing[]): ReadonlySet<string> {
   const isCurrent = (name: string): boolean => {
     const service = model.services[name];

@@ -1,4 +1,5 @@
-// Which limits Docker can enforce. Without their cgroup controllers, it drops most of them and starts the container.
+// Finds the limits that Docker cannot enforce. If a cgroup controller is missing, Docker usually drops the limit and
+// starts the container anyway.
 
 import type { ProjectContract, ProjectOutline } from '@idunn/config';
 import { type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
@@ -11,7 +12,7 @@ import { limitsOf } from './limits.ts';
 
 export type LimitKinds = NonNullable<ProjectContract['unenforcedLimits']>;
 
-/** Each limit's name in the engine's `/info`, in a service, and in its `deploy.resources.limits`. */
+/** Each limit's name in Docker's `/info`, in a service, and in its `deploy.resources.limits`. */
 const NAMES = {
   memory: { info: 'MemoryLimit', service: 'mem_limit', deploy: 'memory' },
   CPU: { info: 'CpuCfsQuota', service: 'cpus', deploy: 'cpus' },
@@ -33,8 +34,9 @@ export const notEnforceable = (kinds: LimitKinds, remedy: string): Refusal =>
   refusal('limit-not-enforceable', cannotLimit(kinds), { remedy: `${remedy} ${ENABLE}` });
 
 /**
- * Refuses a limit that the operator has set, and a fork's code without limits. A branch's preview runs without Idunn's
- * default limits, and its plan says so. A limit in the compose file gets a warning, as under plain Compose. Pure.
+ * Decides what happens if Docker cannot enforce a limit. The plan is refused if the operator has set that limit, or if
+ * the code may come from a fork. A branch's preview runs without Idunn's default limits, and its plan says so. A limit
+ * in the compose file only gets a warning, as under plain Compose. Pure.
  */
 export function withEnforcement(
   { boundLimits = [], isPreview, mayBeFork }: Pick<ProjectOrder, 'boundLimits' | 'isPreview' | 'mayBeFork'>,
@@ -43,7 +45,7 @@ export function withEnforcement(
   unenforced: LimitKinds,
 ): Outcome<ProjectOutline> {
   if (unenforced.length === 0) return ok(outline);
-  // By default a preview may use every core anyway.
+  // A missing CPU limit is tolerable, because by default a preview may use every core anyway.
   const vital = unenforced.filter((kind) => kind !== 'CPU');
   if (mayBeFork && vital.length > 0) {
     const remedy =

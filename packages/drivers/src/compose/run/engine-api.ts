@@ -7,7 +7,7 @@ import { isOfBuild, LABEL } from '../names.ts';
 
 export type WithEngine = Pick<ComposeContext, 'engine'>;
 
-/** Of a container's last lines, this many characters are kept of each. */
+/** The most characters that are kept of each line of a container's log. */
 const LINE_LIMIT = 1_000;
 const NUMBER_LABEL = 'com.docker.compose.container-number';
 
@@ -61,7 +61,7 @@ export interface ProjectContainer {
   /** Its `stop_grace_period`, if it has one. */
   readonly graceMs: number | null;
   readonly networkMode: string;
-  /** Its IPv4 addresses, by the network's name in the engine. */
+  /** Its IPv4 addresses, by the network's name in Docker. */
   readonly addresses: Readonly<Record<string, string>>;
 }
 
@@ -95,8 +95,7 @@ export async function containersWith(
   const listed = await readJson(context, { method: 'GET', path: '/containers/json', query }, listSchema);
   if (!listed.ok) return listed;
   const found: ProjectContainer[] = [];
-  // Only in Idunn's own projects can a build's container be told by its name. Plain Compose allows any
-  // `container_name`.
+  // Filter out builds' containers by name only in Idunn's own projects. In plain Compose, any name may be a service's.
   const isPlacement = wanted[LABEL.project]?.startsWith('idunn') === true;
   const own = listed.value.filter(({ Names }) => !(isPlacement && Names?.some(isOfBuild)));
   for (const one of await Promise.all(own.map(({ Id }) => inspectContainer(context, Id)))) {
@@ -135,14 +134,14 @@ function containerOf(inspected: z.infer<typeof inspectedSchema>): ProjectContain
   };
 }
 
-/** What a container printed last, each line only once. Empty if the engine keeps no log. */
+/** What a container printed last, each line only once. Empty if Docker keeps no log. */
 export async function lastLines(
   { engine }: WithEngine,
   { id, hasTerminal }: ProjectContainer,
   count: number,
   redact: (text: string) => string,
 ): Promise<readonly string[]> {
-  // Do not filter with `since`, because the engine notes the start time after the program has begun to print.
+  // Do not filter with `since`, because Docker notes the start time after the program has begun to print.
   const query = { stdout: 'true', stderr: 'true', tail: String(count) };
   const read = await call(engine.socket, { method: 'GET', path: `/containers/${id}/logs`, query }, async (answer) => {
     if (hasTerminal) return textOf(answer);
@@ -156,7 +155,7 @@ export async function lastLines(
     .map((line) => line.slice(0, LINE_LIMIT).toWellFormed());
 }
 
-/** A command to run in a container, with the engine's names for its fields. */
+/** A command to run in a container, with Docker's names for its fields. */
 export interface ExecCommand {
   readonly Cmd: readonly string[];
   readonly User?: string;
@@ -188,7 +187,7 @@ export async function succeedsIn(
   return ended.ok && !ended.value.Running && ended.value.ExitCode === 0;
 }
 
-/** Runs a container's health check now. The engine would first wait for its interval, which is 30 s by default. */
+/** Runs a container's health check now. Docker would first wait for its interval, which is 30 s by default. */
 export const passesHealthCheck = (
   context: WithEngine,
   container: ProjectContainer,

@@ -12,7 +12,7 @@ const eventSchema = z.object({ Action: z.string(), Actor: z.object({ ID: z.strin
 
 type FeedContext = Pick<ComposeContext, 'engine' | 'timers' | 'clock'>;
 
-/** Follows the engine's events about one placement, so that its containers are read again only after a change. */
+/** Follows Docker's events about one placement, so that its containers are read again only after a change. */
 export class ContainerFeed implements Disposable {
   /** Resolves once the first attempt to follow the events has an answer. */
   readonly opened: Promise<void>;
@@ -33,7 +33,7 @@ export class ContainerFeed implements Disposable {
     void this.#follow(opened.resolve);
   }
 
-  /** The containers as they were at most `ageMs` ago, and after the latest event. */
+  /** Returns the containers. Reuses the last reading if it is younger than `ageMs` and no event has come since. */
   async containers(ageMs: number): Promise<Outcome<readonly ProjectContainer[]>> {
     const atMs = this.#context.clock.monotonicMs();
     const isFresh = this.#read !== null && atMs - this.#read.atMs < ageMs && !this.#changed.signal.aborted;

@@ -30,8 +30,8 @@ async function savedHooks(directory: string): Promise<Readonly<Record<string, re
 }
 
 /**
- * Saves each service's hooks, and keeps those of the `existing` containers. Hooks may hold secrets and privileges: in a
- * label, `docker events` would show them, and an image could set them (I11).
+ * Saves each service's hooks in a private file, and keeps the hooks of the `existing` containers. A label would be
+ * unsafe: `docker events` would show their secrets, and an image could set privileged hooks (I11).
  */
 export async function savePreStopHooks(
   { model, placement: { privateDirectory: directory } }: RunnableProject,

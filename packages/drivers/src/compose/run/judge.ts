@@ -5,13 +5,15 @@ import { closureOf, policyRestarts } from './services.ts';
 export const START_LIMITS = {
   /** A container that has run this long has not crashed at its start. */
   settledMs: 3_000,
-  /** How long a start waits for a health check or a port that decides nothing. */
+  /** How long a start waits for a health check or a port that cannot fail the start. */
   courtesyMs: 20_000,
   /** For this long after its start, a container that is not up yet excuses the crashes of others. */
   comingUpMs: 90_000,
   /** A container counts as failed after this many unexcused crashes. */
   crashes: 3,
-  /** Beside other new containers, those crashes must also span this time. */
+  /**
+   * If the container may need other new containers, its crashes must also span this time before it counts as failed.
+   */
   crashingMs: 10_000,
   /**
    * Replaces `crashingMs` for a container that did not crash in the rehearsal. It is shorter, because visitors wait.
@@ -29,7 +31,7 @@ export interface StartupExit {
   readonly exitCode: number;
   /** How often this start has restarted the container. */
   readonly restarts: number;
-  /** How many of its crashes nothing excused, this one included, and how long ago the first of them was. */
+  /** The container's unexcused crashes, including this one. `crashingMs` is the time since the first of them. */
   readonly crashes: number;
   readonly crashingMs: number;
   /** The state of the newly started containers that this one may need. `coming` means that one is not up yet. */
@@ -47,12 +49,13 @@ export function afterExit(service: ServiceOutline, facts: StartupExit): 'complet
     const isHopeless = crashes >= START_LIMITS.crashes && (others === 'none' || crashingMs >= patienceMs);
     return isHopeless ? 'failed' : 'restart';
   }
-  // Under Compose, such a container usually finds its database running. After a reboot or on a copy, it may not.
+  // Give a container without a restart policy another chance. Under plain Compose it usually finds its database
+  // running, but after a reboot or on a copy it may start too early.
   const mayHaveBeenEarly = policy.when === 'unset' && !isOneOff && exitCode !== 0 && others !== 'none';
   return mayHaveBeenEarly && crashes <= 1 ? 'restart' : 'failed';
 }
 
-/** Whether a service needs another one. Many files have no `depends_on`, and rely on restarts instead. */
+/** Guesses whether a service needs another. It must guess, because many files rely on restarts, not `depends_on`. */
 export function needOf(
   services: readonly ServiceOutline[],
   service: ServiceOutline,
@@ -78,7 +81,7 @@ export interface RunFacts {
   readonly hasCompletedBefore: boolean;
 }
 
-/** What the start still waits for in a running container; `null` if for nothing. */
+/** What the start still waits for in a running container, or `null` if the wait is over. */
 export function awaitedOf(service: ServiceOutline, facts: RunFacts): string | null {
   const { ageMs, health, listens, hasCrashed, isRequired, isCopy, hasCompletedBefore } = facts;
   const isYoung = ageMs < START_LIMITS.courtesyMs;
@@ -100,7 +103,7 @@ function meets(standing: ServiceProgress, condition: string): boolean {
   return condition === 'service_healthy' ? standing === 'healthy' : standing !== 'unstarted';
 }
 
-/** The services that one call of Compose can start now. It orders those that only need each other started. */
+/** The services that one call of Compose can start now. Compose itself orders their `service_started` dependencies. */
 export function nextWave(
   services: readonly ServiceOutline[],
   standingOf: (name: string) => ServiceProgress,

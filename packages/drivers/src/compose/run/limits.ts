@@ -3,7 +3,7 @@ import type { ComposeModel, ModelService } from '../model.ts';
 import { tableOf } from '../read/grants/findings.ts';
 import { deployOf, mapValues } from './services.ts';
 
-/** Puts the binding's limits in the place of the file's. Docker refuses more CPUs than the machine's `cores`. Pure. */
+/** Replaces the compose file's limits with the binding's. CPUs are capped at `cores`, as Docker refuses more. Pure. */
 export function withLimits(model: ComposeModel, limits: ProjectContract['limits'], cores: number): ComposeModel {
   const services = mapValues(model.services, (service, name): ModelService => {
     const { memoryBytes, cpuMillis } = limits?.[name] ?? {};
@@ -20,7 +20,7 @@ const resourcesOf = (service: ModelService): ReturnType<typeof tableOf> =>
 
 export const limitsOf = (service: ModelService): ReturnType<typeof tableOf> => tableOf(resourcesOf(service)['limits']);
 
-/** Compose refuses a service in which the two spellings of a limit differ, so `deploy` follows if it has the table. */
+/** Updates a table of `deploy.resources` if it exists. Compose refuses a limit whose two spellings differ. */
 function withResource(service: ModelService, table: 'limits' | 'reservations', values: object): ModelService {
   const resources = resourcesOf(service);
   if (resources[table] === undefined) return service;

@@ -2,8 +2,8 @@
 import { DIRECTORY, type TrackedEntry, type TrackedListing } from './tracked.ts';
 
 /**
- * For each path, what Idunn has put there. While a sync is under way, a path has several entries, and `null` for none.
- * So a sync that was cut short can be finished, or turned back to any other release.
+ * For each path, the entry that Idunn has put there. During a sync, a path lists every entry that may be there, with
+ * `null` for "absent". An interrupted sync can therefore be finished, or redirected to any other release.
  */
 export type SyncManifest = ReadonlyMap<string, readonly (TrackedEntry | null)[]>;
 

@@ -1,4 +1,4 @@
-// Makes every mounted path of a placement exist, before the engine could create it or follow a link in it.
+// Creates and checks a placement's mounted paths first, so that Docker neither creates one nor follows a link.
 import { chmod, open, rename, writeFile } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { PROJECT_ARTIFACTS } from '@idunn/config';
@@ -62,7 +62,7 @@ export async function prepareMounts(context: ComposeContext, project: RunnablePr
   const mounts = mountsInData(project, Object.keys(project.model.services));
   const paths = [...new Set(mounts.map(({ path }) => path))];
   await makeDirectory(placement.data);
-  // A restore brings this folder along, and it would be outdated in the next snapshot.
+  // Delete the folder for plain Compose. A restore brings it along, and it would be outdated in the next snapshot.
   await removeTree(join(placement.data, PLAIN_PATH));
   const known = await checkVolumes(placement, mounts);
   if (!known.ok) return known;
@@ -115,7 +115,7 @@ async function placeUploads({ placement, uploads }: RunnableProject, mounts: rea
     if (!existing.delete(file)) await placeReadable(file, content);
     const inData = join('files', inTree);
     if (!mounts.some(({ path, kind }) => kind === 'bind' && below(path, inData))) continue;
-    // The engine cannot create the mount point inside a read-only mount.
+    // Create the mount point here, because Docker cannot create it inside a read-only mount.
     await using parent = await walk(placement.data, dirname(inData), makeOpenDirectory);
     if (!parent.isWhole || !parent.found?.status.isDirectory()) continue;
     await using _ = await open(`${parent.found.path}/${basename(inData)}`, 'wx').catch(() => null);

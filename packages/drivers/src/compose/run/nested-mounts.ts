@@ -1,5 +1,6 @@
-// A container can replace a directory in its mount by a link, between Idunn's check and the start of another container
-// that mounts this directory. The engine would follow the link (I11). It does not for the subpath of a volume.
+// Protects mounts that lie inside another container's writable mount. That container could swap the directory for a
+// link after Idunn's check, and Docker would follow the link (I11). Docker does not follow it for a volume's subpath,
+// so such mounts become subpaths.
 import { join, posix } from 'node:path';
 import { z } from 'zod';
 import type { ComposeContext } from '../context.ts';

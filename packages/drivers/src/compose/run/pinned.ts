@@ -21,8 +21,8 @@ export async function makeOpenDirectory(path: string): Promise<void> {
 }
 
 /**
- * Pins what is at `path` below `root`. The walk ends early at anything that is no directory, and `at` says where.
- * `before` may prepare each name that the walk is about to enter.
+ * Walks to `path` below `root`, and returns a pinned handle on the entry. The walk stops early at any non-directory:
+ * `isWhole` is then false, and `at` says where. `before` may prepare each name before it is entered.
  */
 export async function walk(
   root: string,
@@ -30,7 +30,7 @@ export async function walk(
   before?: (name: string, at: string) => Promise<void>,
 ): Promise<AsyncDisposable & { readonly found: Pinned | null; readonly at: string; readonly isWhole: boolean }> {
   const steps = stepsOf(path);
-  // The operator may have made the root itself a link.
+  // The `/.` follows a link at the root itself, which the operator may have made.
   let found = await pin(`${root}/.`);
   let depth = 0;
   for (const step of steps) {

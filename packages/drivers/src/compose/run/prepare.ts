@@ -1,3 +1,4 @@
+// Builds the model that Compose runs for a release at one placement. Changes neither data nor containers.
 import { availableParallelism } from 'node:os';
 import { PROJECT_ARTIFACTS, projectOf } from '@idunn/config';
 import { type Digest, digestJson, ok, refusal, refused } from '@idunn/kernel';

@@ -73,8 +73,8 @@ const isWanted = (wanted: readonly [string, Resource][], found: Pick<Network, 'N
   wanted.some(([, one]) => one.name === found.Name && digestOf(one) === found.Labels?.[RUN_LABEL.digest]);
 
 /**
- * Removes the networks and volumes with these labels, except those that `model` has unchanged. Returns the names of
- * those that are left. No container may use the others any more.
+ * Removes the networks and volumes with these labels, except those that `model` has unchanged. Returns those that are
+ * kept. The caller must first remove the containers that use the others.
  */
 export async function removeResources(
   context: WithEngine,
@@ -89,7 +89,7 @@ export async function removeResources(
   if (!networks.ok) return networks;
   if (!volumes.ok) return volumes;
   const kept = networks.value.filter((one) => isWanted(ownResources(model, 'networks'), one));
-  // A local volume of Idunn's only names a place. With any other driver, a removal could delete the data.
+  // Remove only local volumes, which merely point to a directory. With another driver, removal could delete data.
   const spared = (volumes.value.Volumes ?? []).filter(
     (one) => one.Driver !== 'local' || isWanted(ownResources(model, 'volumes'), one),
   );
@@ -107,7 +107,7 @@ export async function removeResources(
 const removeNetwork = (context: WithEngine, id: string): Promise<Outcome<unknown>> =>
   send(context, { method: 'DELETE', path: `/networks/${id}`, allow: [403, 404, 409] });
 
-/** Makes the engine have exactly the model's networks and volumes. The containers that differ must be gone. */
+/** Makes Docker have exactly the model's networks and volumes. The containers that differ must be gone. */
 export async function ensureResources(
   context: ComposeContext,
   model: ComposeModel,
@@ -142,7 +142,7 @@ async function createVolume(context: WithEngine, placement: ProjectPlacement, ke
   const Labels = labelsFor(volume, placement, 'volume', key);
   const body = { Name: volume.name, Driver: volume.driver ?? 'local', DriverOpts: plain(volume.driver_opts), Labels };
   const made = await readJson(context, { method: 'POST', path: '/volumes/create', body }, z.object({ Labels: texts }));
-  // Check the label. If the name is taken, the engine returns the existing volume, which may hold other data.
+  // Check the label. If the name is taken, Docker returns the existing volume, which may hold other data.
   if (!made.ok || made.value.Labels?.[RUN_LABEL.digest] === Labels[RUN_LABEL.digest]) return made;
   const remedy = `Remove the containers that docker ps -a --filter volume=${volume.name} lists, and then the volume.`;
   return refused(refusal('container-engine-refused', `Another volume is named ${volume.name}.`, { remedy }));

@@ -1,4 +1,4 @@
-// The model that Compose runs at a placement, from the model as it was written. Pure.
+// Rewrites a model as the user wrote it into the model that Compose runs at one placement. Pure.
 import { digestBytes } from '@idunn/kernel';
 import type { ComposeModel, ModelService } from '../model.ts';
 import { LABEL, type ProjectPlacement } from '../names.ts';
@@ -63,9 +63,9 @@ export function rewriteModel(written: ComposeModel, fleet: string, storage: Stor
 }
 
 /**
- * Whether a service gets a fixed host name. A server such as RabbitMQ files its data under its host name. Docker keeps
- * a container over a boot, and Idunn makes a new one, which would start empty. A program with the engine's socket may
- * take its host name for its container's id.
+ * Whether a service gets a fixed host name. A server such as RabbitMQ stores its data under its host name. Idunn
+ * creates a new container after a reboot, which would start empty under a new name. A container with Docker's socket
+ * keeps the default, because its program may use the host name as its container id.
  */
 function keepsHostname(service: ModelService, image: ProjectImage | undefined): boolean {
   const isStockServer = image !== undefined && image.name !== null && image.volumes.length > 0;

@@ -7,7 +7,7 @@ export const RUN_LABEL = {
   digest: 'idunn.compose.digest',
   /** The services that a container needs, so that it can be stopped before them without the model. */
   needs: 'idunn.compose.needs',
-  /** The paths of its configs and secrets, one on each line. Compose copies some in, and they are no data. */
+  /** The paths of a container's configs and secrets, one per line. Compose copies some in, but they are not data. */
   given: 'idunn.compose.given',
   /**
    * Marks a container that started beside the one it replaces. Compose gives it the next number, as if it were a
@@ -49,7 +49,7 @@ export function policyOf(service: ModelService): RestartPolicy {
 
 const wordsOf = (restart: string | undefined): readonly string[] => (restart ? restart.split(':') : []);
 
-/** Whether the engine would start a container again that has exited by itself, after so many restarts. */
+/** Whether Docker would start a container again that has exited by itself, after so many restarts. */
 export const policyRestarts = ({ when, attempts }: RestartPolicy, exitCode: number, restarts: number): boolean =>
   when === 'always' || (when === 'on-failure' && exitCode !== 0 && restarts < (attempts ?? Number.POSITIVE_INFINITY));
 

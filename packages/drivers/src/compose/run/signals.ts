@@ -13,7 +13,7 @@ function signalNumber(name: string): number | null {
   return /^\d+$/.test(name) ? Number(name) : (signals[`SIG${name.toUpperCase().replace(/^SIG/, '')}`] ?? null);
 }
 
-/** Whether `/proc/PID/status` shows the signal as handled or blocked. An unreadable status counts as that. Pure. */
+/** Whether `/proc/PID/status` shows the signal as handled or blocked. Returns true for an unreadable status. Pure. */
 export function expectsSignal(status: string, signal: number): boolean {
   const masks = ['SigCgt', 'SigBlk'].map((field) => new RegExp(`^${field}:\\s*([0-9a-f]+)$`, 'm').exec(status)?.[1]);
   return masks.some((mask) => mask === undefined || ((BigInt(`0x${mask}`) >> BigInt(signal - 1)) & 1n) === 1n);

@@ -39,7 +39,7 @@ export async function startFollowing(context: ComposeContext, request: StartRequ
     const started = await start(context, { ...request, signal: AbortSignal.any([request.signal, ended.signal]) });
     return started.ok || !request.project.launch.isolated ? started : refused(withRootAdvice(started.refusal));
   } catch (error) {
-    // Containers change their files at any time, and a disk may be full.
+    // File errors are expected here, because containers change their files at any time and a disk may be full.
     const reason = `The data of ${request.project.target} could not be prepared: ${messageOf(error)}.`;
     return refused(refusal('compose-mount-unsafe', reason));
   } finally {
@@ -55,7 +55,7 @@ async function start(context: ComposeContext, request: StartRequest): Promise<Ou
   if (!found.ok) return found;
   const { kept, leaving, spared } = sortGenerations(model, found.value, overlap);
   if (spared !== undefined && !kept.has(spared.service)) {
-    // A secret or the data may have changed since the trial found no obstacle (C1).
+    // Check again, because a secret or the data may have changed since the rehearsal found no obstacle (C1).
     const obstacle = await whyMountsUnshared(model, spared.service, [spared.service], overlap?.isShared === true);
     if (obstacle !== null) return refused(refusal('compose-container-failed', lateObstacle(obstacle)));
   }

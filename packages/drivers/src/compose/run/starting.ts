@@ -31,7 +31,7 @@ export function describeExit({ exitCode, wasOutOfMemory }: ProjectContainer): st
   return `exited with code ${exitCode}${signal === undefined ? '' : ` (${signal})`}`;
 }
 
-/** Starts a container again that has exited. The engine resolves its mounts anew. */
+/** Restarts an exited container. Checks its mounts first, because Docker resolves their paths again. */
 export async function restartContainer(
   context: ComposeContext,
   placement: ProjectPlacement,
@@ -121,7 +121,7 @@ export class StartingContainer {
 
   #checkHealth(container: ProjectContainer): void {
     const [{ clock }, check] = [this.#context, this.#check];
-    // `pg_isready` also passes for the temporary server of an init script, which listens on no port.
+    // Wait until a server listens: `pg_isready` also passes for an init script's temporary server, which has no port.
     const isTooEarly = this.#service.isServer && !this.#listens && container.health?.status === 'starting';
     if (isTooEarly || check.state !== 'idle' || clock.monotonicMs() < check.dueMs) return;
     check.state = 'running';
@@ -163,7 +163,8 @@ export class StartingContainer {
       this.#restarts++;
       this.#exit = { verdict, restartAtMs: nowMs + RESTART_MS.longest };
       const started = await restartContainer(this.#context, this.#placement, this.#service, container.id);
-      // The container whose namespace it joins may be down at this moment.
+      // Tolerate the failure if the service joins another container's namespace, because that one may be down right
+      // now.
       if (!started.ok && this.#service.joins.length === 0) return started;
     }
     return ok({ standing: 'started', text });

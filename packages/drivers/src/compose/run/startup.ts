@@ -109,7 +109,9 @@ export class Startup {
     return refused(refusal('compose-container-failed', 'The start was interrupted.'));
   }
 
-  /** Compose would start a spared container again that has died, so such a one is removed first. */
+  /**
+   * Starts services beside the other version's container. If that has died, removes it so Compose cannot restart it.
+   */
   async #launchBeside(spared: ProjectContainer | undefined, names: readonly string[]): Promise<Outcome<unknown>> {
     if (spared?.isRunning !== false) return this.#launch(names, spared?.service);
     const removed = await removeContainers(this.#context, this.#given.project.placement, [spared], 0);
@@ -117,8 +119,8 @@ export class Startup {
   }
 
   /**
-   * Starts these services. A restart goes on without a container that the engine cannot start, as for a device that a
-   * boot has lost (I9).
+   * Starts these services. If that fails during a restart, they are tried one by one. The restart then goes on without
+   * any container but the website that Docker cannot start, as when a device is gone after a reboot (I9).
    */
   async #launch(names: readonly string[], doubled: string | undefined): Promise<Outcome<unknown>> {
     const { project, orders, signal } = this.#given;
@@ -143,7 +145,7 @@ export class Startup {
     return this.#skipped.has(name) ? 'completed' : (this.#findings.get(name)?.standing ?? 'unstarted');
   }
 
-  /** The services that wait for this one in a way that `docker compose up` would not give up. */
+  /** The unstarted services that cannot start unless this service becomes healthy or completes. */
   #waitingFor({ name }: ServiceOutline): readonly ServiceOutline[] {
     const { model } = this.#given.project;
     return this.#services.filter(({ name: other, conditions: { [name]: condition = 'service_started' } }) => {
@@ -153,8 +155,9 @@ export class Startup {
   }
 
   /**
-   * Whether the service's failure fails the start. A deployment must not break what worked. But what failed before, or
-   * at the first start, fails under Compose too while the site is served. A restart serves whatever it can (I9).
+   * Whether the service's failure fails the start. A deployment must not break a service that worked. A service that
+   * failed before, or fails at the first start, is usually tolerated, because plain Compose would serve the site too. A
+   * restart serves whatever it can (I9).
    */
   #isRequired(service: ServiceOutline): boolean {
     const { orders, project, ledger } = this.#given;
@@ -269,7 +272,7 @@ export class Startup {
       const isFinal = clock.monotonicMs() - this.#loopbackSinceMs >= START_LIMITS.loopbackMs;
       return { ...finding, standing: isFinal ? 'failed' : 'started', text: `${text}. It must listen on 0.0.0.0` };
     }
-    // A proxy may not answer at all while its app is down, and the probe would hold up the start of that app.
+    // Probe the website last. If it is a proxy, it may hang while its app is down, which would delay that app's start.
     const isPending = (one: ServiceOutline): boolean =>
       this.#standingOf(one.name) === 'unstarted' || this.#isAwaited(one);
     if (this.#services.some((one) => !one.isWebsite && isPending(one))) {

@@ -16,7 +16,7 @@ import { hasHandler, isDeafTo } from './signals.ts';
 
 /** How often a stopping container is looked at. */
 const LOOK_MS = 250;
-/** How long the engine may take to kill a container after its grace. */
+/** How long Docker may take to kill a container after its grace. */
 const KILL_MS = 60_000;
 
 export const stopProject: StopProject = async (context, placement, { graceMs, keptFor }) => {
@@ -47,7 +47,7 @@ export async function removeContainers(
   const stops = new Map<ProjectContainer, Promise<Outcome<unknown>>>();
   const stopped = (container: ProjectContainer): Promise<Outcome<unknown>> => {
     const { service } = container;
-    // Containers of different releases may need each other in a circle.
+    // Stop dependants first, but ignore circular dependencies, which containers of different releases can have.
     const first = containers.filter((one) => needs(one.service, service) && !needs(service, one.service));
     const stopping =
       stops.get(container) ?? Promise.all(first.map(stopped)).then(() => stopContainer(context, container, graceMs));
@@ -91,8 +91,8 @@ export async function stopContainer(
   for (;;) {
     const ended = await within(context.timers, LOOK_MS, stopping);
     if (ended !== 'late') return ended;
-    // Node.js has a handler that removes itself and raises the signal again, which PID 1 then ignores. A server that
-    // is ending in good order has closed its port.
+    // Check again whether the signal is ignored. Node.js has a handler that removes itself and raises the signal again,
+    // which PID 1 then ignores. An open port hints at that, because a server that is shutting down closes its port.
     const mayIgnore = !hadHandler || (container.graceMs === null && (await listensOutward(pid)));
     if (mayIgnore && (await isDeafTo(pid, stopSignal))) await kill();
   }

@@ -32,7 +32,7 @@ export const uploadFile = ({ privateDirectory }: ProjectPlacement, inTree: strin
 /** The directory of a volume that is only a bind mount. */
 export function deviceOf({ external, driver = 'local', driver_opts: options = {} }: Resource): string | null {
   const { o = '', device = '' } = options;
-  // Only the flag itself makes the kernel ignore the type and the other options, which may name any path (I11).
+  // Require the exact flag. Without it, the kernel uses the type and the other options, which may name any path (I11).
   const isBound = o.split(',').some((flag) => flag === 'bind' || flag === 'rbind');
   return !external && driver === 'local' && isBound && device.startsWith('/') ? unescaped(device) : null;
 }
@@ -87,7 +87,7 @@ export function placeStorage(written: ComposeModel, storage: Storage): ComposeMo
   const services = mapValues(written.services, (service, name): ModelService => {
     const mounts = [...(service.volumes ?? []), ...imageVolumes(written, name, storage)].flatMap((mount) => {
       if (mount.type === 'bind') return placedBinds(mount, service, storage);
-      // Several containers of a service must not share what each expects to have for itself.
+      // A scaled service keeps its anonymous volumes, because each of its containers expects its own.
       if (mount.type !== 'volume' || mount.source || countOf(service) > 1) return [mount];
       const source = anonymousVolume(name, cleaned(unescaped(mount.target)));
       volumes[source] = inData(source);

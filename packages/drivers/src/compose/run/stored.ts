@@ -7,7 +7,7 @@ import type { ProjectPlacement } from '../names.ts';
 
 const turns = new Turns();
 
-/** Every field of `schema` has a default, which a missing file gives. Throws for a damaged file (I10). */
+/** Reads a JSON file. A missing file gives the schema's defaults, so each field needs one. Throws if damaged (I10). */
 export async function readStored<T>(file: string, schema: z.ZodType<T>): Promise<T> {
   const text = await readFile(file, 'utf8').catch((error: unknown) => {
     if (isErrno(error, 'ENOENT')) return '{}';
@@ -47,13 +47,13 @@ export function updateStored<T>(
 export const pathInData = z.string().refine((path) => !path.split('/').includes('..'));
 
 const ledgerSchema = z.object({
-  /** The directories that a container has had, relative to the data directory. None is created twice (C4). */
+  /** The data paths that containers have mounted. If one disappears, Idunn must not recreate it empty (C4). */
   volumes: z.array(pathInData).default([]),
   /** The services that were seen to complete although nothing waits for that. `program` is what they ran. */
   oneOffs: z.array(z.object({ service: z.string(), program: z.string() })).default([]),
-  /** The services that fail in the live project, so that no later start is blamed for them. `null` before the first. */
+  /** The services that fail in the live project, so that no later start is blamed. `null` before the first start. */
   failing: z.array(z.string()).nullable().default(null),
-  /** Whether the website's `/` failed at the last start. `null` before the first. */
+  /** Whether the website's `/` failed at the last start. `null` before the first complete start. */
   hasFrontPageFailed: z.boolean().nullable().default(null),
   /** The service whose database is half loaded. Only the upgrade's end or a restore clears it. */
   upgrading: z.string().optional(),

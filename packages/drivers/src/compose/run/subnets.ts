@@ -5,15 +5,15 @@ import { countOf, networkOwnerOf } from './services.ts';
 import type { Resource } from './storage.ts';
 
 /**
- * The default address pools. Docker gives each network a /16 and runs out after 31. Idunn cuts /24s from one of these
- * instead. They lie in Docker's own range, which many programs trust for a proxy, apart from the blocks that Docker and
+ * The default pools from which Idunn cuts /24 subnets. Docker would give each network a /16, and run out after 31. The
+ * 172.x pools lie in Docker's own range, which many programs trust for a proxy. They avoid the blocks that Docker and
  * AWS take first.
  */
 const DEFAULT_POOLS = [27, 29, 23, 24, 26, 22].map((second) => `172.${second}.0.0/16`).concat('10.213.0.0/16');
 const SUBNET_SIZE = 256;
 /** A pool offers at most this many subnets. */
 const SUBNETS_OF_POOL = 1_024;
-/** The fixed addresses end in these numbers. The engine assigns those from 128 on. */
+/** The fixed addresses end in these numbers. Docker assigns those from 128 on. */
 const FIXED = { from: 2, to: 127 } as const;
 const FIXED_NUMBERS = Array.from({ length: FIXED.to - FIXED.from + 1 }, (_, at) => FIXED.from + at);
 
@@ -41,12 +41,12 @@ export function overlaps(subnet: string, others: readonly string[]): boolean {
   });
 }
 
-/** The destinations of `/proc/net/route`. Those as wide as a VPN's default route say nothing about a subnet. */
+/** The destinations in `/proc/net/route`. Routes wider than /8, such as a VPN's default route, are ignored. */
 export function routedSubnets(table: string): readonly string[] {
   const numberOf = (hex = ''): number => Buffer.from(hex.padStart(8, '0'), 'hex').readUInt32LE();
   const rows = table.split('\n').map((row) => row.split(/\s+/));
   return rows.flatMap(([device = '', destination = '', , , , , , mask]) => {
-    // The link to a preview's website leads into a network of the engine.
+    // Skip the link to a preview's website, because it leads into one of Docker's own networks.
     if (device.startsWith('idunn') || !/^[0-9A-F]{8}$/i.test(destination)) return [];
     const bits = numberOf(mask).toString(2).replaceAll('0', '').length;
     return bits < 8 ? [] : [`${textOf(numberOf(destination))}/${bits}`];
@@ -54,20 +54,22 @@ export function routedSubnets(table: string): readonly string[] {
 }
 
 export interface SubnetSearch {
-  /** The engine's `default-address-pools`, if the operator has set them. */
+  /** Docker's `default-address-pools`, if the operator has set them. */
   readonly pools: readonly string[];
-  /** The subnets of the engine's networks, and those that projects have reserved. */
+  /** The subnets of Docker's networks, and those that projects have reserved. */
   readonly taken: readonly string[];
-  /** What the machine reaches by other routes than to the engine's networks. */
+  /** What the machine reaches by other routes than to Docker's networks. */
   readonly foreign: readonly string[];
 }
 
-/** The free /24s, the best first. A pool that a foreign route touches comes last: more of that network may be in it. */
+/**
+ * The free /24s, the best first. A pool that overlaps a foreign route comes last, as that network may use more of it.
+ */
 export function* freeSubnets({ pools, taken, foreign }: SubnetSearch): Generator<string> {
   const all = pools.length > 0 ? pools : DEFAULT_POOLS;
   for (const pool of all.toSorted((one, other) => Number(overlaps(one, foreign)) - Number(overlaps(other, foreign)))) {
     const { first = 0, size = 0 } = rangeOf(pool) ?? {};
-    // The engine takes its own subnets from the start of a pool.
+    // Count down from the pool's end, because Docker takes its own subnets from the start.
     for (let count = 1; count <= Math.min(SUBNETS_OF_POOL, size / SUBNET_SIZE); count++) {
       const subnet = `${textOf(first + size - count * SUBNET_SIZE)}/24`;
       if (!overlaps(subnet, taken) && !overlaps(subnet, foreign)) yield subnet;
@@ -113,7 +115,9 @@ export function hasFixedAddress(model: ComposeModel, name: string): boolean {
   return countOf(service) === 1 && service.network_mode !== 'bridge' && own.every(isFixed);
 }
 
-/** The last number of each service's addresses. A service keeps its number, and gets none if all are taken. */
+/**
+ * Assigns the last octet of each service's addresses. A service keeps its number. A new one gets none if all are taken.
+ */
 export function assignNumbers(
   services: readonly string[],
   earlier: Readonly<Record<string, number>>,
@@ -133,7 +137,10 @@ export interface StayingContainers {
   readonly spared: Addressed | undefined;
 }
 
-/** Corrects the numbers by the containers that stay: a kept one has its service's number, and a spared one has not. */
+/**
+ * Adjusts the assigned numbers to the containers that stay. A kept container's service gets that container's number.
+ * The spared container's number is still in use, so a service that has it gets a free number instead.
+ */
 export function numbersBeside(
   assigned: Readonly<Record<string, number>>,
   subnets: Readonly<Record<string, string>>,

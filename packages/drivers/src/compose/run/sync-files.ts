@@ -30,7 +30,7 @@ export async function syncFiles(sync: FileSync): Promise<readonly string[]> {
   const file = join(placement.data, 'files.json');
   const manifest = new Map((await readStored(file, manifestSchema)).paths);
   const tracked = new Map((await Promise.all(roots.map((root) => trackedAt(tree, root)))).flatMap((one) => [...one]));
-  // A file that a container deleted stays deleted, unless a mount begins with it.
+  // A file that a container deleted stays deleted. But if a mount's root is gone, all its files are written again.
   for (const root of roots.filter((one) => tracked.has(one) && manifest.has(one))) {
     await using there = await walk(placement.data, join('files', root));
     if (there.found !== null) continue;
@@ -107,7 +107,7 @@ class Merge {
   async #moveAside(name: string, path: string): Promise<void> {
     const { placement, id } = this.#sync;
     const folder = join('conflicts', id, dirname(path));
-    // An earlier conflict may have put a link there.
+    // Walk without following links, because an earlier conflict may have moved a link into this folder.
     await using parent = await walk(placement.data, folder, makeOpenDirectory);
     if (!parent.isWhole || !parent.found?.status.isDirectory()) throw new Error(`${parent.at} is no directory`);
     await rename(name, `${parent.found.path}/${basename(path)}`);

@@ -9,7 +9,7 @@ import { networkOwnerOf } from './services.ts';
 /** The ports of a website, the likeliest first. */
 const USUAL_PORTS = [80, 8080, 3000, 8000, 5000, 4000, 8501, 7860, 9000];
 const TLS_PORTS = new Set([443, 8443]);
-/** How long a container may listen only on other ports than it exposes, before one of those is taken. */
+/** How long to wait for an exposed port before another port on which the container listens is chosen. */
 const EXPOSED_FIRST_MS = 5_000;
 
 export interface ContainerAddress {

@@ -39,7 +39,7 @@ export async function scrubCopy(job: ProjectScrub): Promise<Scrubbed> {
     results.push(await redacting({ context, project, signal }, (copy) => scrubRunning(job, copy)));
   };
   orThrow(await startOnCopy(context, { target, release, launch, health, data, whileRunning }, job.signal));
-  // A container that the engine failed to remove could write old data into the trimmed copy.
+  // Confirm that all containers are gone, because a leftover could write unscrubbed data into the trimmed copy.
   orThrow(await onCopy(context, { target, data }, clearCopy));
   if (results[0] === undefined) throw new TypeError('the copy has run');
   return results[0];
@@ -64,7 +64,7 @@ async function scrubRunning(job: ProjectScrub, copy: RunningCopy): Promise<Scrub
   const dumps = changedOnly(await dumpAll(job, copy, servers), before, job.progress);
   const written = (services: readonly string[]): readonly string[] =>
     mountsInData(project, services).flatMap(({ path, isWritable }) => (isWritable ? path : []));
-  // The volumes of other containers may hold anything, such as last night's dump.
+  // After a scrub, keep only these two containers' volumes. Others may contain anything, such as last night's dump.
   const mounts = written(isScrubbed ? [website, container] : Object.keys(project.model.services));
   return { dumps, mounts, ofServers: written(names), changedSinceMs };
 }
@@ -72,7 +72,7 @@ async function scrubRunning(job: ProjectScrub, copy: RunningCopy): Promise<Scrub
 const dumpAll = ({ work }: ProjectScrub, copy: RunningCopy, servers: readonly CopiedServer[]): Promise<ServerDump[]> =>
   Promise.all(servers.map((server) => dumpServer(inside(copy, server.service), server, work)));
 
-/** Drops the databases that the scrub has not changed. The operator may have overlooked them. */
+/** Drops the databases that the scrub has not changed, because the operator may have overlooked their real data. */
 function changedOnly(after: ServerDump[], before: ServerDump[], progress: ProjectScrub['progress']): ServerDump[] {
   const unchanged = new Set(before.flatMap(({ databases }) => databases).map(({ digest }) => digest));
   for (const { title, digest } of after.flatMap(({ databases }) => databases))
@@ -89,7 +89,7 @@ async function neutralise(job: ProjectScrub, copy: RunningCopy, server: CopiedSe
   }
 }
 
-/** Lets each server create its files anew with the preview's variables, and so with its passwords. */
+/** Loads the dumps into new servers. They are created with the preview's variables, and so get its passwords. */
 export function loadCopy(job: ProjectScrub, dumps: readonly ServerDump[]): Promise<void> {
   const { context, plan, release, data, signal } = job;
   const environment = mapValues(job.project.environment, (literal) => ({ literal }));

@@ -1,4 +1,4 @@
-// Carries the rows of a project's database servers into new files, which have no deleted row and no old password.
+// Dumps a project's database servers and loads the rows into new files, without deleted rows or old passwords.
 import { createHash } from 'node:crypto';
 import { createWriteStream } from 'node:fs';
 import { open } from 'node:fs/promises';
@@ -57,7 +57,10 @@ export interface ServerDump extends CopiedServer {
   readonly databases: readonly { readonly title: string; readonly file: string; readonly digest: string }[];
 }
 
-/** Finds the servers by their files. A container for backups may mount those too, and it depends on the server. */
+/**
+ * Finds the database servers by their files. A backup container may mount the same files, but it depends on the server.
+ * So the service with the fewest dependencies wins.
+ */
 export async function findServers(context: ComposeContext, project: RunnableProject): Promise<readonly CopiedServer[]> {
   const { model, placement } = project;
   const needs = (service: string): number => withDependencies(model, [service]).size;

@@ -48,7 +48,7 @@ export async function afterStart(
   const replayed = orders ? await sendRequests(context, started, orders) : null;
   started.visitor.close();
   const paths = writtenPaths(started.fingerprints, await fingerprintsOf(project));
-  // A container that keeps running may hold the new version's writes in memory.
+  // Unchanged files prove nothing if a container keeps running, because it may have the new version's writes in memory.
   const keepsAny = names.some((name) => !isDeclaredOneOff(project.model, name) && !start.changed.includes(name));
   const written = paths.length === 0 && (!keepsAny || starts.length === 0) ? null : paths;
   const found = { data, copyMs, startMs, changedMs, replayed, written };
@@ -58,7 +58,10 @@ export async function afterStart(
   return { ...found, old: await tryOld(copy, { ...start, ...old, runsOneOffs: false, timeoutMs }, requests, signal) };
 }
 
-/** How long the containers that keep running in a deployment had the copy to themselves. */
+/**
+ * How long after the copy's first container the first of `starts` began. A real deployment saves that time, because its
+ * unchanged containers keep running.
+ */
 async function headStartMs({ context, placement }: IsolatedCopy, starts: readonly string[]): Promise<number> {
   const seen = await containersOf(context, placement.name);
   const all = seen.ok ? seen.value.filter(({ startedAtMs }) => startedAtMs > 0) : [];
@@ -67,7 +70,7 @@ async function headStartMs({ context, placement }: IsolatedCopy, starts: readonl
   return Number.isFinite(ms) ? ms : 0;
 }
 
-/** Swaps the changed containers back, as the undo of a deployment would. `requests` worked in the new version. */
+/** Runs the old version on the copy, as an undo would. `requests` are those that worked in the new version. */
 async function tryOld(
   copy: IsolatedCopy,
   start: CopyStart,
@@ -85,6 +88,6 @@ async function tryOld(
   const failed = replayed?.pages.filter(
     ({ fault, tries }) => fault === 'drop' || (fault !== null && tries >= LEAST_TRIES),
   );
-  // A path may hold a token, so the record gets only the number.
+  // Record only the number of failures, because a request's path may contain a token.
   return { breaks: failed?.length ? [`${failed.length} of ${requests.length} real requests failed`] : [], tookMs };
 }

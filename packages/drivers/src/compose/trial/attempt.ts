@@ -22,7 +22,7 @@ const lackOfRoom = (reason: string): NotStarted => {
   return { ok: false, failure: { kind: 'room', service: null, because, lastLines: [] } };
 };
 
-/** Runs `work` so that it yields to what serves. If memory or a disk runs short, that is a failure of the start. */
+/** Runs `work` as background work. A shortage of memory or disk is returned as a failed start, not as a refusal. */
 export async function yielding<T>(
   copy: IsolatedCopy,
   progress: CopyStart['progress'],
@@ -44,7 +44,10 @@ export async function yielding<T>(
     : outcome;
 }
 
-/** `then` runs while the containers do. A refusal is a fault of the machine or of the live data, not of the build. */
+/**
+ * Copies the data, starts the project, and calls `then` while the containers run. The outer outcome is a refusal if the
+ * machine or the live data is at fault. The inner `CopyAttempt` says whether the build started.
+ */
 export function attempt<T>(
   copy: IsolatedCopy,
   start: CopyStart & {

@@ -1,4 +1,4 @@
-// Gives one user at a time a project's copy, and cleans up afterwards.
+// Gives one caller at a time access to a project's copy, and cleans up afterwards.
 import { statfs } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { messageOf, type Outcome, ok } from '@idunn/kernel';
@@ -26,7 +26,10 @@ export interface IsolatedCopy {
   bytes: number;
 }
 
-/** By project name, the end of the last use of a copy, with its removal. The empty name is that of the sweep. */
+/**
+ * For each copy's project name, a promise that resolves once its last use and its removal have ended. The key `SWEEP`
+ * stands for the removal of leftovers, which runs alone.
+ */
 const turns = new WeakMap<ComposeContext, Map<string, Promise<void>>>();
 const SWEEP = '';
 
@@ -48,8 +51,8 @@ const copiesDirectory = (context: ComposeContext, target: string): string =>
   join(projectDirectory(context, target), 'copies');
 
 /**
- * Runs `work` once no other work has this copy. With `data`, the copy is that directory, and it has left the engine
- * when this returns. Otherwise it has a directory of its own, and the caller does not wait for its removal.
+ * Runs `work` with exclusive access to a copy. With `data`, the copy uses that directory, and the call waits for the
+ * removal of its containers. Otherwise the copy gets its own directory, and is cleaned up in the background.
  */
 export function onCopy<T>(
   context: ComposeContext,
@@ -98,7 +101,7 @@ async function removeCopy(copy: IsolatedCopy, directory: string): Promise<void> 
   if (disk === null || disk.bavail * disk.bsize < KEPT.freeTimes * copy.bytes) await removeTree(directory);
 }
 
-/** Removes the copies that an earlier daemon left. No trial begins before that has ended. */
+/** Removes the copies that an earlier daemon left. No rehearsal begins before that has ended. */
 export function removeLeftoverCopies(context: ComposeContext): void {
   takeTurn(context, SWEEP, async (before) => {
     await before;

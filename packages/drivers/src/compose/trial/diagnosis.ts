@@ -1,4 +1,4 @@
-// Finds the container at which a start on a copy failed. The first to fail is often only one that needed it.
+// Finds the container that caused a failed start on a copy. The first to fail often only depended on that one.
 import { pause, type Refusal } from '@idunn/kernel';
 import type { ComposeContext } from '../context.ts';
 import type { ComposeModel } from '../model.ts';
@@ -76,7 +76,7 @@ export async function diagnose(
     const kind = start.lateMs === null ? 'other' : 'late';
     return { kind, service: service ?? null, because: clauseOf(start), lastLines: quoted };
   }
-  // A terminal shows the end of the lines, so the likeliest cause comes last.
+  // A terminal shows the last lines, so the log of the likeliest cause comes last.
   const logs = suspects.toReversed().map(async ({ container }) => {
     const count = container === first.container ? SHOWN.linesOfFirst : SHOWN.linesOfOthers;
     const lines = await lastLines(context, container, count, redact);

@@ -16,7 +16,7 @@ export function untried(changed: readonly string[], because: string, advice?: st
   const database: DatabaseFindings = {
     ...NOTHING,
     changesState: true,
-    // An empty list would tell the watch that it may roll back without a trial.
+    // An empty list would tell the watch that it may roll back without a rehearsal.
     changes: ['may write to any volume'],
     untried: bounded([because]).join(),
     containers: { replaced: bounded(changed), notes: [], hasOldSurvived: false },
@@ -74,7 +74,7 @@ export function passed(trial: PassedTrial, { plan, changed, leftOut, hostPaths }
   };
   const warnings = missed.length === 0 ? [] : [`These changed, and were not rehearsed: ${missed.join(', ')}.`];
   return {
-    // If the old version breaks, every container stops.
+    // If the old version breaks, every container stops, so the pause includes the start of the whole project.
     expectedGapMs: Math.ceil(SWITCH_MS + data.frozenMs + (breaksOld.length > 0 ? startMs : Math.max(0, changedMs))),
     programMs: startMs + (old?.tookMs ?? 0),
     database,

@@ -1,16 +1,14 @@
 // What a container of a copy keeps of its definition (C2). Its mounts are judged in `isolate.ts`.
 import type { ModelService } from '../model.ts';
 
-/**
- * These keys reach nothing outside the container. Any other key is dropped or rewritten, also one of a later Compose.
- */
+/** Keys that reach nothing outside the container. Any other key, even a future one, is dropped or rewritten. */
 const HARMLESS = new Set(
   `command configs cpu_period cpu_quota cpus cpuset depends_on domainname entrypoint environment expose extra_hosts
   group_add healthcheck hostname image init links mem_limit mem_swappiness memswap_limit pids_limit platform profiles
   pull_policy read_only restart scale secrets shm_size stdin_open stop_grace_period stop_signal tmpfs tty ulimits user
   working_dir`.split(/\s+/),
 );
-/** Docker's default set without `NET_RAW`, and `IPC_LOCK`. A hardened file drops all, and adds some of these again. */
+/** Docker's default capabilities, minus `NET_RAW`, plus `IPC_LOCK`. A hardened file drops all and adds some back. */
 const HARMLESS_CAPABILITIES = new Set(
   `AUDIT_WRITE CHOWN DAC_OVERRIDE FOWNER FSETID IPC_LOCK KILL MKNOD NET_BIND_SERVICE SETFCAP SETGID SETPCAP SETUID
   SYS_CHROOT`.split(/\s+/),
@@ -30,8 +28,8 @@ const OPTED_OUT = {
 const BACKGROUND = { cpu_shares: 256, oom_score_adj: 1_000 };
 const LOGGING = { driver: 'json-file', options: { 'max-size': '8m', 'max-file': '2' } };
 /**
- * Before Docker 26, the embedded DNS asks the machine's resolver even for an internal network. A server that the model
- * names is dialled from inside the container, where this one does not answer.
+ * Blocks outside DNS. Before Docker 26, the embedded DNS asks the machine's resolver even for an internal network. A
+ * server named in `dns` is contacted from inside the container instead, where 127.0.0.1 does not answer.
  */
 const NO_RESOLVER = { dns: ['127.0.0.1'], dns_search: ['.'] };
 
@@ -39,7 +37,7 @@ export interface ServiceIsolation {
   readonly labels: Readonly<Record<string, string>>;
   /** The binding has `rehearsal.network = true`. */
   readonly hasNetwork: boolean;
-  /** The service whose network stands for the machine's, unless this one must have its own. */
+  /** The service whose network replaces the machine's on the copy. `null` if this service must have its own network. */
   readonly hostNetwork: string | null;
 }
 
@@ -86,7 +84,7 @@ function networkOf(service: ModelService, { hasNetwork, hostNetwork }: ServiceIs
   if (mode === 'none' || mode.startsWith('service:')) return { network_mode: mode };
   if (mode === 'host' && hostNetwork !== null) {
     const depends = { [hostNetwork]: { condition: 'service_started', required: true }, ...service.depends_on };
-    // The engine refuses these for a container that joins the network of another.
+    // Docker refuses these keys for a container that joins another container's network.
     const unfit = { hostname: undefined, extra_hosts: undefined, expose: undefined, links: undefined };
     return { ...unfit, network_mode: `service:${hostNetwork}`, depends_on: depends };
   }

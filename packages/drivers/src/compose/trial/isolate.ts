@@ -19,7 +19,7 @@ export interface CopyIsolation {
   readonly placement: ProjectPlacement;
   /** The binding has `rehearsal.network = true`. */
   readonly hasNetwork: boolean;
-  /** One for each of `hostPathsOf`. */
+  /** The stand-in for each path that `hostPathsOf` returns. */
   readonly standIns: ReadonlyMap<string, StandIn>;
 }
 
@@ -87,7 +87,10 @@ export function isolateModel(model: ComposeModel, isolation: CopyIsolation): Com
   };
 }
 
-/** Services on the machine's network find each other at `localhost`. On a copy, they share the network of this one. */
+/**
+ * Services on the machine's network find each other at `localhost`, so on a copy they share the network of one service.
+ * Returns the one among them with the fewest dependencies, or `null` if there is none.
+ */
 function hostNetworkOf(model: ComposeModel): string | null {
   const onHost = Object.keys(model.services).filter(
     (name) => model.services[name]?.network_mode === 'host' && !isDeclaredOneOff(model, name),
@@ -102,7 +105,10 @@ function standInFor(path: string, { standIns }: CopyIsolation): StandIn {
   return standIn;
 }
 
-/** `options` are those of the mount's volume. A volume without any is empty, as for an external or a remote one. */
+/**
+ * Rewrites one mount for the copy. `isolated` is `null` if the mount is dropped. `options` are the driver options of
+ * the mount's volume. A volume without options starts empty, which is how an external or remote volume is replaced.
+ */
 function mountOnCopy(
   mount: ModelMount,
   model: ComposeModel,
@@ -125,7 +131,7 @@ function mountOnCopy(
   };
 }
 
-/** Compose mounts a secret's or a config's file read-only. */
+/** Points the files of secrets or configs at their stand-ins. Compose mounts these files read-only. */
 function filesOnCopy(files: NonNullable<ComposeModel['secrets']>, isolation: CopyIsolation): typeof files {
   const isolated = Object.entries(files).map(([name, definition]) => {
     const path = definition.file === undefined ? null : unescaped(definition.file);

@@ -29,7 +29,7 @@ import { isEmptyData, isLargerThan } from './written.ts';
 /** A project that did not get healthy on its last copy, in either version, gets only this long. */
 const HOPELESS_MS = 15_000;
 
-/** `movesFrom` is the project of plain Compose that serves in the place of a live version. */
+/** In a take-over, `movesFrom` names the plain Compose project that serves instead of a live version. */
 type ProjectChange = StateChange & { readonly movesFrom?: string };
 
 interface Trial {
@@ -112,7 +112,10 @@ async function whyDropsData(
   return refusal('compose-drops-data', reason, { remedy });
 }
 
-/** Each round leaves out more containers: those that do not fit, or that work on no copy. So the rounds end. */
+/**
+ * Starts the project on the copy until there is a verdict. Each further round leaves out more containers: those that do
+ * not fit in memory, or that cannot run on any copy. That is why the loop ends.
+ */
 async function tryInRounds(trial: Trial, signal: AbortSignal): Promise<Outcome<MigrationRehearsal>> {
   const { copy, change, state, rehearsal, project, old, shape, memo, upgrade, progress } = trial;
   const { context, placement } = copy;
@@ -165,7 +168,8 @@ async function tryInRounds(trial: Trial, signal: AbortSignal): Promise<Outcome<M
     }
     timeoutMs = rehearsal.timeoutMs;
     if (old !== null) progress({ step: 'trial', text: `${failure.because}; trying the live version on a copy` });
-    // The live migration may refuse newer data. But only its run can show that both versions need the network.
+    // The live version's migration may refuse newer data, so it is skipped if that version is behind the data. It still
+    // runs if the network may be the cause: only that shows whether both versions need the network.
     const runsOneOffs = start.runsOneOffs && !(change.isIncumbentBehind && endedByItself(failure));
     const again = { ...start, timeoutMs, runsOneOffs, progress: undefined };
     const live = old && (await attempt(copy, { ...again, ...old }, signal, async () => null));

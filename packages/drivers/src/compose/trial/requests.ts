@@ -17,7 +17,7 @@ interface LogLine {
   readonly text: string;
 }
 
-/** `null` if the project has no website that could be reached. */
+/** Replays the requests. Returns `null` if the project has no website that could be reached. */
 export async function sendRequests(
   context: ComposeContext,
   { project, visitor }: StartedCopy,

@@ -3,10 +3,13 @@ import type { ComposeModel } from '../model.ts';
 import { withDependencies, withoutServices } from './services.ts';
 
 const MIB = 1_024 ** 2;
-/** `assumed` is for a service that does not run now. `reserve` is a little more than background work must leave. */
+/**
+ * `assumedBytes` is the estimate for a service that is not running now. `reserveBytes` stays free, and is a little more
+ * than background work must leave free.
+ */
 const MEMORY = { assumedBytes: 48 * MIB, perContainerBytes: 8 * MIB, reserveBytes: 128 * MIB } as const;
 
-/** By service, why it does not start. `unfit`: it does not work on a copy, even in the live version. */
+/** Maps each service that is left out to the reason. `unfit` means that even its live version fails on a copy. */
 export type LeftOut = ReadonlyMap<string, 'memory' | 'unfit'>;
 
 export interface ProjectShape {
@@ -16,7 +19,7 @@ export interface ProjectShape {
   readonly changed: readonly string[];
 }
 
-/** Whether something is left to try without this service. */
+/** Whether the service can be left out too. The website must remain or, without a website, at least one service. */
 export function isDispensable({ model, website }: ProjectShape, leftOut: LeftOut, service: string): boolean {
   const rest = withoutServices(model, [...leftOut.keys(), service]).services;
   return (
@@ -38,14 +41,17 @@ export function leavingOut(
   return new Map(gone.map((name) => [name, leftOut.get(name) ?? why]));
 }
 
-/** Leaves out the services that an earlier trial found unfit, as far as the rest can do without them. */
+/** Leaves out the services that an earlier rehearsal found unfit, as far as the rest can do without them. */
 export const withoutUnfit = (shape: ProjectShape, unfit: readonly string[], already: LeftOut = new Map()): LeftOut =>
   unfit.reduce<LeftOut>(
     (leftOut, name) => (isDispensable(shape, leftOut, name) ? leavingOut(shape, leftOut, [name], 'unfit') : leftOut),
     already,
   );
 
-/** Ever smaller choices: all, then the website and what changed, then the website. Each has what those need. */
+/**
+ * Lists ever smaller selections: all services, then the website and the changed services, then the website alone. Each
+ * selection keeps the dependencies of its services.
+ */
 export function choicesOf(shape: ProjectShape, leftOut: LeftOut): readonly LeftOut[] {
   const { model, website, changed } = shape;
   const all = Object.keys(model.services);

@@ -12,7 +12,7 @@ const HARMLESS_DEVICE = /^\/dev\/(?:null|zero|u?random)$/;
 /** ext4, XFS, Btrfs, F2FS and tmpfs, by the magic of statfs(2). An overlay on another file system may not mount. */
 const OVERLAYABLE = new Set([0xef53, 0x58465342, 0x9123683e, 0xf2f52010, 0x01021994]);
 
-/** `paths` says for each path whether it is written. A stand-in that exists in `directory` is used again. */
+/** `paths` maps each path to whether a container may write to it. Stand-ins that exist in `directory` are reused. */
 export async function makeStandIns(
   paths: ReadonlyMap<string, boolean>,
   directory: string,
@@ -39,7 +39,7 @@ async function makeStandIn(path: string, isWritable: boolean, directory: string)
       return { kind: 'overlay', volume: name, options: `lowerdir=${lower},upperdir=${own},workdir=${own}.work` };
     }
   } else {
-    // A socket, such as the engine's, a named pipe or a device.
+    // The path is a socket (such as Docker's), a named pipe or a device. The copy gets an empty file instead.
     await makeLike(status, own, () => writeFile(own, '', { flag: 'wx' }));
   }
   return { kind: 'path', path: own, isWritable: true };

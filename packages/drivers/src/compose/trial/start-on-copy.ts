@@ -29,7 +29,7 @@ export const startOnCopy: StartProjectOnCopy = (context, { health, data, whileRu
     const shape = { model: project.model, website: websiteOf(release), changed: [] };
     const [{ unfit }, memory] = await Promise.all([readMemo(context, target), memoryOfServices(context, target)]);
     let leftOut = fitting(shape, withoutUnfit(shape, unfit), memory, freeMemoryBytes());
-    // Other words than those of a failed start, because this says nothing about the data.
+    // A lack of memory says nothing about the data, so it is not reported as a failed start.
     if (typeof leftOut === 'string') return refused(refusal('rehearsal-failed', `It was not started: ${leftOut}.`));
     const cleared = await clearCopy(copy);
     if (!cleared.ok) return cleared;

@@ -61,7 +61,10 @@ export async function isolated(
   return { ...project, model: isolateModel(model, { fleet: context.fleet, placement, hasNetwork, standIns }) };
 }
 
-/** Lets the background work that this is a part of lower the copy's priority, and kill it at a shortage. */
+/**
+ * Registers the copy's processes with the current background work, which can then lower their priority and kill them if
+ * memory or disk space runs short.
+ */
 export function yieldCopy({ context, placement }: IsolatedCopy): void {
   const pids = new Map<string, number>();
   // This is asked four times a second, so a container is inspected only if it is new or has been restarted.

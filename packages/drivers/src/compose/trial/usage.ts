@@ -19,7 +19,7 @@ const statsSchema = z.object({
 interface ContainerUsage {
   readonly id: string;
   readonly service: string;
-  /** The memory in use, without caches that the kernel can drop. `null` if the engine does not say it. */
+  /** The memory in use, without caches that the kernel can drop. `null` if Docker does not report it. */
   readonly memoryBytes: number | null;
   /** The CPU time since the container's start, or 0 if it is not known. */
   readonly cpuMs: number;
@@ -69,7 +69,10 @@ export const freeMemoryBytes = (): number =>
 
 type CpuSample = readonly Pick<ContainerUsage, 'id' | 'cpuMs'>[];
 
-/** Whether the containers did next to nothing between two samples. One that is new or unknown counts as busy. Pure. */
+/**
+ * Whether the containers used almost no CPU between two samples. A container that is new, or whose CPU time is unknown,
+ * counts as busy. Pure.
+ */
 export function wasIdle(before: CpuSample, after: CpuSample, elapsedMs: number): boolean {
   const used = after.map(({ id, cpuMs }) => {
     const earlierMs = before.find((one) => one.id === id)?.cpuMs ?? 0;
@@ -78,7 +81,7 @@ export function wasIdle(before: CpuSample, after: CpuSample, elapsedMs: number):
   return used.length > 0 && used.reduce((sum, ms) => sum + ms) < IDLE.share * elapsedMs;
 }
 
-/** Resolves once a placement has been idle for `idleMs`, or with the signal. */
+/** Resolves once the project's containers have been idle for `idleMs`, or when the signal aborts. */
 export async function untilIdle(
   context: ComposeContext,
   project: string,

@@ -1,4 +1,4 @@
-// Decides whom to blame when a project does not start on a copy, and says so. Pure.
+// Decides whether the new version is at fault when a project does not start on a copy, and words the result. Pure.
 import { type Refusal, refusal } from '@idunn/kernel';
 import { choicesOf, isDispensable, type LeftOut, leavingOut, type ProjectShape } from './selection.ts';
 
@@ -6,7 +6,7 @@ export interface StartFailure {
   /** `ended`: a container exited. `late`: one did not get healthy. `room`: memory or a disk ran short. */
   readonly kind: 'ended' | 'late' | 'room' | 'other';
   readonly service: string | null;
-  /** A clause, such as `db ended with 1`. Without secrets, like `lastLines`. */
+  /** A clause, such as `db ended with 1`. Neither this text nor `lastLines` contains secrets. */
   readonly because: string;
   readonly lastLines: readonly string[];
 }
@@ -33,7 +33,10 @@ export interface FailedRound {
   readonly hasStandIns: boolean;
 }
 
-/** What follows a failed start of the new version. A map says what another round leaves out, which is always more. */
+/**
+ * Decides what follows a failed start of the new version: refuse it, report it as not tried, or try another round. For
+ * another round, returns the services to leave out, which are always more than before.
+ */
 export function nextStep({ failure, live, shape, leftOut, hasStandIns }: FailedRound): 'refuse' | 'untried' | LeftOut {
   if (live === 'passed') return (failure.kind === 'room' && choicesOf(shape, leftOut)[1]) || 'refuse';
   const isOwnExit = endedByItself(failure);
@@ -41,7 +44,8 @@ export function nextStep({ failure, live, shape, leftOut, hasStandIns }: FailedR
   if (live === 'none' && isOwnExit && !hasStandIns) return 'refuse';
   if (kind === 'room') return choicesOf(shape, leftOut)[1] ?? 'untried';
   if (service !== null && isDispensable(shape, leftOut, service)) return leavingOut(shape, leftOut, [service], 'unfit');
-  // A container that only waits, or exits as the live one does, may lack what the live version lacks.
+  // Both versions failed, perhaps for the same reason. So the new version is refused only if its container exited by
+  // itself, while the live version timed out or exited in another service.
   return isOwnExit && (kind === 'late' || (kind === 'ended' && service !== failure.service)) ? 'refuse' : 'untried';
 }
 

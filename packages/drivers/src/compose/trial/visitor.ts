@@ -11,7 +11,10 @@ import type { ComposeContext } from '../context.ts';
 /** `nsenter` comes with the package util-linux. */
 const NSENTER = '/usr/bin/nsenter';
 const ERROR_CHARACTERS = 500;
-/** A container may end just as the helper enters it. After so many losses in a row, the machine is at fault. */
+/**
+ * The helper may fail because the container has just ended. After this many failures in a row, the machine is taken to
+ * be at fault.
+ */
 const LOSS_LIMIT = 3;
 
 /** The pause after a failed probe. An error page is costly, and many of them would keep the copy from being idle. */
@@ -20,7 +23,7 @@ const PAUSE_MS = { step: 50, longest: 2_000 } as const;
 const probedSchema = z.object({ good: z.boolean(), said: z.string() });
 const replayedSchema = z.object({
   pages: z.array(replayedPageSchema),
-  /** When each request began, counted from the order. */
+  /** When each request began, in milliseconds since the helper was told to replay. */
   tries: z.array(z.object({ index: z.int(), atMs: z.number() })),
 });
 export type ReplayedOnCopy = z.infer<typeof replayedSchema>;
@@ -63,7 +66,10 @@ export class CopyVisitor {
     return this.#lost.signal;
   }
 
-  /** Probes the website once, as the attendant would. A text says what is wrong, and is not redacted. */
+  /**
+   * Probes the website once, as the attendant would. Returns `true` if it is healthy, `false` if the helper gave no
+   * answer, and otherwise a text that says what is wrong. That text is not redacted.
+   */
   async isServing(address: Address): Promise<boolean | string> {
     if (this.#helper?.address.pid !== address.pid) this.close();
     const helper = (this.#helper ??= this.#enter(address));
@@ -77,7 +83,10 @@ export class CopyVisitor {
     return probed !== null && (probed.good || `is not healthy (${probed.said})`);
   }
 
-  /** `null` if no website was reached. The time in which `pids` wait for CPU is not held against a page. */
+  /**
+   * Replays the requests, or returns `null` if no website was reached. Time that the processes in `pids` spend waiting
+   * for a CPU does not count against a page.
+   */
   async replay({ requests, repeated }: ReplayOrders, pids: readonly number[]): Promise<ReplayedOnCopy | null> {
     return this.#ask({ ...this.#helper?.address, pids, replay: { requests, repeated } }, replayedSchema);
   }

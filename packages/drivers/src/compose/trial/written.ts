@@ -12,10 +12,13 @@ import { below, pathsOf } from '../run/storage.ts';
 const ENTRY_LIMIT = 10_000;
 const ENTRIES_PER_TURN = 200;
 
-/** By path in the data directory. `null` stands for anything: the path is too large, or changed during the walk. */
+/**
+ * Maps paths in the data directory to their fingerprints. `null` means unknown and counts as changed: the tree is too
+ * large, or it changed during the walk.
+ */
 export type DataFingerprints = ReadonlyMap<string, string | null>;
 
-/** The paths in the data directory that a service of an isolated model can write. '' stands for any other. */
+/** The paths in the data directory that a service can write on a copy. '' stands for any path outside it. */
 function writablePaths({ model, placement }: RunnableProject, service: string): readonly string[] {
   const definition = model.services[service] ?? {};
   const mounts = (definition.volumes ?? []).filter(

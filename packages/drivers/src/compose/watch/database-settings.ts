@@ -92,7 +92,7 @@ export function databaseSettings(
   image: EngineConfig,
 ): DatabaseSettings {
   const { versionVariable, port } = DATABASES[kind];
-  // A project's .env often has a variable of this name too, so only the image's counts.
+  // A project's .env often has a variable of this name too, so the version is read only from the image.
   const packaged = settingIn(image, [versionVariable]);
   const version = /^(?:\d+:)?(\d+(?:\.\d+)*)/.exec(packaged ?? '')?.[1] ?? null;
   return { version, ...LOGINS[kind](container, String(port)) };

@@ -1,4 +1,4 @@
-// What the engine and the disk tell about a container that runs a database. Nothing is run in the container.
+// Describes a database container from what Docker and the disk show. Nothing is run in the container.
 import { type DatabaseProduct, type Outcome, ok, SERVERS } from '@idunn/kernel';
 import { diskUsage } from '@idunn/system';
 import { z } from 'zod';
@@ -14,7 +14,7 @@ const mount = z.object({ Name: z.string().optional(), Source: z.string(), Destin
 const mounted = configured.extend({ Mounts: z.array(mount).nullish() });
 const volume = z.object({ Options: z.object({ device: z.string().optional() }).nullish() });
 
-/** `null` if the service has no container. */
+/** Reads the database's settings and its size on disk. The value is `null` if the service has no container. */
 export async function containerDatabase(
   context: Engine,
   target: string,
@@ -48,7 +48,7 @@ async function bytesIn(
   let total: number | null = null;
   for (const { Name, Source } of mounts) {
     const named = Name ? await readJson(context, { method: 'GET', path: `/volumes/${Name}` }, volume) : ok(null);
-    // The engine's own directory of a bound volume is empty while no container runs.
+    // Docker's own directory for a bound volume is empty while no container runs, so measure the bound path.
     const bytes = named.ok ? await diskUsage(named.value?.Options?.device ?? Source, signal) : null;
     if (bytes === null) return null;
     total = (total ?? 0) + bytes;

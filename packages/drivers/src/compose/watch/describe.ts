@@ -38,7 +38,10 @@ const hasSuccessor = (all: readonly InspectedContainer[], one: InspectedContaine
       other.Config.Labels?.[RUN_LABEL.successor] !== undefined,
   );
 
-/** A line for each container, and for each service without one. `found` is `null` if the engine is silent. Pure. */
+/**
+ * Returns a status for each container, and for each service that has no container. `found` is `null` if Docker did not
+ * answer. Pure.
+ */
 export function describeContainers(
   found: readonly NotedContainer[] | null,
   now: ContainerCircumstances,
@@ -102,7 +105,7 @@ function stateOf({ State: { Status, ExitCode } }: InspectedContainer): Container
 
 function healthOf({ State: { Health } }: InspectedContainer): ContainerStatus['health'] {
   const { Status, FailingStreak } = Health ?? {};
-  // After a backup's freeze the engine says `unhealthy` until the next check, although none has failed.
+  // After a backup has paused the container, Docker says `unhealthy` until the next check, although no check failed.
   if (Status === 'unhealthy') return FailingStreak === 0 ? 'healthy' : 'unhealthy';
   return Status === 'starting' || Status === 'healthy' ? Status : null;
 }
@@ -131,7 +134,8 @@ function isLoop(
 ): boolean {
   const times = crashes.map(({ atMs }) => atMs).filter((atMs) => atMs >= admittedMs);
   const pausesMs = pausesBetween(times);
-  // A crash loop of the website has its own incident, which knows the back-off. This report must not outlast that one.
+  // A crash loop of the website has its own incident, which accounts for the back-off. This report must not outlast
+  // that incident, so the website's pauses are ignored here.
   const calmMs = calmNeededMs(isWebsite ? [] : pausesMs);
   return pausesMs.length >= CRASH_LOOP.crashes - 1 && nowMs - Math.max(...times) < calmMs;
 }
@@ -141,7 +145,7 @@ const endText = (exitCode: number | null, isOutOfMemory: boolean): string =>
 
 const addressOf = (host: string, port: number | string): string => `${host.includes(':') ? `[${host}]` : host}:${port}`;
 
-/** The ports that the engine publishes itself, such as UDP. */
+/** The ports that Docker publishes itself, such as UDP ports. */
 const enginePorts = ({ NetworkSettings }: InspectedContainer): ContainerStatus['ports'] =>
   Object.entries(NetworkSettings?.Ports ?? {}).flatMap(([inner, bound]) =>
     (bound ?? []).slice(0, 1).map(({ HostIp, HostPort }) => ({

@@ -41,11 +41,11 @@ export type InspectedContainer = z.infer<typeof inspected>;
 
 export const serviceOf = ({ Config }: InspectedContainer): string => Config.Labels?.[LABEL.service] ?? '';
 
-/** Counts the containers of a scaled service from 1. */
+/** The container's number within its service. The containers of a scaled service are numbered from 1. */
 export const numberOf = ({ Config }: InspectedContainer): number =>
   Number(Config.Labels?.['com.docker.compose.container-number']) || 1;
 
-/** The engine's answer as JSON, or `null` if it has no such thing. */
+/** Calls Docker and parses its JSON answer. The value is `null` if Docker answers 404. */
 export function readJson<T>({ engine }: Engine, request: Call, schema: z.ZodType<T>): Promise<Outcome<T | null>> {
   return call(engine.socket, { ...request, allow: [404] }, async (answer: IncomingMessage) => {
     const text = await textOf(answer);

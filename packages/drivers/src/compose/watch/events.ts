@@ -24,7 +24,7 @@ const engineEvent = z.object({
   time: z.number(),
 });
 
-/** Follows the events of the fleet's live containers, until the engine or the signal ends the stream. */
+/** Follows the events of the fleet's live containers, until Docker or the signal ends the stream. */
 export async function followEvents(
   context: Engine,
   listener: { connected(): void; hear(event: ContainerEvent): void },

@@ -1,10 +1,10 @@
-// Kills what a terminal has left in a container. The engine leaves a shell's jobs running when the shell ends, and
-// gives them no control group of their own.
+// Kills the processes that a terminal has left in a container. Docker leaves a shell's jobs running when the shell
+// ends, and gives them no control group of their own.
 import { isErrno } from '@idunn/kernel';
 import { kernelFile } from '@idunn/system';
 import { processIds, readEnvironment } from '@idunn/system/linux/proc';
 
-/** Holds the id of the command. A process that leaves the terminal's session still inherits it. */
+/** This variable carries the command's id. Even a process that leaves the terminal's session inherits it. */
 export const TERMINAL_VARIABLE = 'IDUNN_TERMINAL';
 /** The search is repeated up to this often, because a process may fork between being found and being killed. */
 const SEARCHES_LIMIT = 20;

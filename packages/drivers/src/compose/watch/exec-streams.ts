@@ -8,12 +8,12 @@ const START_MS = 60_000;
 const HEADER_BYTES = 8;
 const STDERR = 2;
 
-/** Starts a command that the engine has created. The connection then carries its input and output. */
+/** Starts a command that Docker has created. The connection then carries its input and output. */
 export function attachTo(socketPath: string, exec: string, hasTerminal: boolean): Promise<Outcome<Socket>> {
   return new Promise((resolve) => {
     const fail = (why: string): void => resolve(refused(refusal('exec-not-started', `The engine said: ${why}`)));
     const headers = { 'content-type': 'application/json', connection: 'Upgrade', upgrade: 'tcp' };
-    // This call is the same in every version of the API, so it names none.
+    // This call is the same in every version of Docker's API, so the path names no version.
     const path = `/exec/${exec}/start`;
     const asking = request({ socketPath, method: 'POST', path, headers, agent: false, timeout: START_MS });
     asking.on('timeout', () => asking.destroy(new Error(`no answer in ${START_MS} ms`)));
@@ -35,7 +35,7 @@ export interface Outputs {
   readonly done: Promise<void>;
 }
 
-/** Splits the output into its streams, as fast as they are read. A terminal has only one, without frames. */
+/** Splits the output into stdout and stderr, with backpressure. A terminal has one stream, without frames. */
 export function outputsOf(connection: AsyncIterable<Buffer>, hasTerminal: boolean): Outputs {
   const [stdout, stderr] = [new PassThrough(), hasTerminal ? null : new PassThrough()];
   const write = (to: PassThrough, bytes: Buffer): Promise<unknown> =>

@@ -1,5 +1,5 @@
-// `idunn exec` in a container of a project, as `docker compose exec` would run it. But as beside any other service,
-// what a terminal has started ends with it.
+// Runs `idunn exec` in a container of a project, as `docker compose exec` would. The difference is that processes
+// started in a terminal end with that terminal, as they do for any other service.
 import { join } from 'node:path';
 import { projectOf } from '@idunn/config';
 import { isErrno, type Outcome, ok, pause, refusal, refused } from '@idunn/kernel';
@@ -18,7 +18,10 @@ import { attachTo, outputsOf } from './exec-streams.ts';
 const SHELL = ['sh', '-c', 'command -v bash >/dev/null && exec bash; exec sh'];
 /** The time between asking a command to end and killing it. */
 const GRACE_MS = 2_000;
-/** The engine knows a command's process a moment after its start, and its exit code a moment after its output ends. */
+/**
+ * How a command's state is polled. Docker knows the pid only a moment after the start, and the exit code only a moment
+ * after the output ends.
+ */
 const SETTLE = { times: 100, ms: 50 };
 /** The exit codes of a command that was stopped with its container. */
 const KILLED: ReadonlySet<number | null> = new Set([137, 143, null]);
@@ -31,7 +34,7 @@ const execState = z.object({
 });
 type ExecState = z.infer<typeof execState>;
 
-/** The file by which a later daemon finds a command. It is in memory, as the command is. */
+/** The file by which a later daemon finds a command. The file is in memory, so a reboot removes both. */
 const execTicket = (runtime: string, run: string): string => join(runtime, 'project-execs', run);
 
 export async function startProjectExec(context: ComposeContext, orders: ExecOrders): Promise<Outcome<RunningExec>> {
@@ -87,7 +90,7 @@ export async function startProjectExec(context: ComposeContext, orders: ExecOrde
     await unlinkIfThere(ticket).catch(() => {});
     return { exitCode, cause };
   });
-  // Before version 1.42 of its API, the engine ignores `ConsoleSize`.
+  // Before version 1.42 of its API, Docker ignores `ConsoleSize`, so the size is set again.
   if (terminal !== null) resize(terminal);
   return ok({
     hasTerminal: terminal !== null,
@@ -121,11 +124,11 @@ export async function clearProjectExec(context: ComposeContext, run: string): Pr
   await unlinkIfThere(ticket);
 }
 
-/** The exit code of a command whose output has ended, or `null` if the engine does not tell. */
+/** The exit code of a command whose output has ended, or `null` if Docker does not report it. */
 export const exitCodeOf = async (context: ComposeContext, exec: string): Promise<number | null> =>
   (await stateOnce(context, exec, ({ Running }) => !Running))?.ExitCode ?? null;
 
-/** The command's state once it is as wanted; `null` if the engine does not say so in time. */
+/** Polls the command's state until `isWanted` accepts it. Returns `null` if Docker reports no such state in time. */
 async function stateOnce(context: ComposeContext, exec: string, isWanted: (state: ExecState) => boolean) {
   for (let left = SETTLE.times; left > 0; left -= 1) {
     const state = await readJson(context, { method: 'GET', path: `/exec/${exec}/json` }, execState);
@@ -136,10 +139,11 @@ async function stateOnce(context: ComposeContext, exec: string, isWanted: (state
   return null;
 }
 
-/** The engine cannot signal a command, so the daemon does. The command leads its own process group. */
+/** Docker cannot signal a command, so the daemon does. The command leads its own process group. */
 async function signalExec(context: ComposeContext, exec: string, name: NodeJS.Signals): Promise<void> {
   const state = await stateOnce(context, exec, ({ Pid, ExitCode }) => Pid > 0 || ExitCode !== null);
-  // The pid belongs to another process if the command has just ended, or if the engine has its own pid namespace.
+  // The pid may belong to another process if the command has just ended, or if Docker has its own pid namespace. So
+  // only a process in the container's control group gets the signal.
   if (!state?.Running || !kernelFile(`/proc/${state.Pid}/cgroup`).includes(state.ContainerID)) return;
   for (const pid of [-state.Pid, state.Pid]) {
     try {
@@ -150,7 +154,7 @@ async function signalExec(context: ComposeContext, exec: string, name: NodeJS.Si
   }
 }
 
-/** The engine reports a command's end before that of its container, so this also looks at the container's process. */
+/** Docker reports a command's end before that of its container, so this also looks at the container's process. */
 async function hasStopped(context: ComposeContext, id: string): Promise<boolean> {
   const found = await inspect(context, id);
   if (!found.ok) return false;

@@ -15,7 +15,7 @@ const BATCH = { bytes: 262_144, ms: 50 };
 /** If a removal cannot wait for the whole log, only this many lines of its end are read. */
 const LAST_LINES = 1_000;
 
-/** One live container. It copies the engine's log into a file of the target, and counts the restarts. */
+/** Follows one live container: copies its log from Docker into a file of the target, and counts its restarts. */
 export class FollowedContainer {
   readonly #context: ComposeContext;
   readonly #target: string;
@@ -25,7 +25,7 @@ export class FollowedContainer {
   #note: ContainerNote;
   #reading: Promise<void> | null = null;
   #stop = new AbortController();
-  /** The engine may have lines that no reading has covered. */
+  /** Whether Docker may have log lines that have not been read yet. */
   #isBehind = true;
   #isClosed = false;
   #warned = '';
@@ -88,7 +88,7 @@ export class FollowedContainer {
     }
   }
 
-  /** Returns whether it has read all that the engine can give. */
+  /** Copies the new log lines into the file. Returns whether all lines that Docker can give were read. */
   async #copy(tail: number | null): Promise<boolean> {
     const { signal } = this.#stop;
     try {
@@ -113,7 +113,7 @@ export class FollowedContainer {
       }
       return true;
     } catch {
-      // The disk is full. The engine keeps the lines for the next reading.
+      // The disk is full. Docker keeps the lines, so the next reading gets them.
       return false;
     }
   }

@@ -18,7 +18,10 @@ import { type InspectedContainer, serviceOf } from './engine.ts';
  * push its data out.
  */
 const NEWEST_KEPT = 2;
-/** On the engine's own file system the files are moved, at no cost. These limit a copy, for which visitors wait. */
+/**
+ * Files are moved at no cost if they stay on Docker's file system. Otherwise they are copied while visitors wait, so
+ * the copy has these limits.
+ */
 const COPY = { ms: 20_000, bytes: 1_024 ** 3 };
 const NOTE = 'kept.json';
 
@@ -30,7 +33,7 @@ const keptNote = z.object({
   atMs: z.number(),
   ranMs: z.number(),
 });
-/** `files` has the saved paths as the container saw them. */
+/** `files` is the directory with the saved files. Inside it, they have the same paths as in the container. */
 export type KeptFiles = z.infer<typeof keptNote> & { readonly files: string };
 
 type Machine = Pick<ComposeContext, 'directories'>;
@@ -48,14 +51,14 @@ export async function keptFiles(machine: Machine, target: string): Promise<KeptF
   return all.toSorted((a, b) => a.atMs - b.atMs);
 }
 
-/** Which of one service's saved files give way to newer ones. */
+/** Picks the saved containers of one service to delete: all but the newest, and the older one that ran longest. */
 export const surplusOf = (kept: readonly KeptFiles[]): KeptFiles[] =>
   kept
     .slice(0, -NEWEST_KEPT)
     .toSorted((a, b) => b.ranMs - a.ranMs)
     .slice(1);
 
-/** Takes the places out of a stopped container. `layers` are those of its overlay, if they are known. */
+/** Saves the paths in `places` from a stopped container. `layers` lists its overlay's directories, if known. */
 export async function keepFiles(
   context: ComposeContext,
   target: string,
@@ -98,7 +101,7 @@ async function move(from: string, to: string, signal: AbortSignal): Promise<void
   }
 }
 
-/** Keeps owners, modes and links, and follows none. */
+/** Copies a tree with its owners, modes and symbolic links. It follows no link. */
 export async function copyTree(from: string, to: string, signal: AbortSignal): Promise<void> {
   const ended = await runInGroup(['cp', '-a', '--', from, to], { PATH: '/usr/bin:/bin' }, { signal });
   if (ended.code !== 0) throw new Error(ended.stderr.trim().slice(-500));

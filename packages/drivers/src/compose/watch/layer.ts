@@ -1,5 +1,5 @@
-// Finds what a container wrote outside its volumes. The engine's own diff walks the whole image, so this reads the
-// overlay's writable directory, which holds nothing else.
+// Finds what a container wrote outside its volumes. Docker's own diff walks the whole image, so this reads the
+// overlay's writable directory, which contains only the container's writes.
 import { readFileSync } from 'node:fs';
 import { lstat, readdir } from 'node:fs/promises';
 import { join, posix } from 'node:path';
@@ -17,12 +17,12 @@ const OF_A_SESSION = /\/\.(?:\w*_?history|lesshst|viminfo|dbshell|mongodb|mongor
 
 type Change = { readonly Path: string; readonly Kind: number };
 
-/** The directories of a container's overlay, the writable one first; none if the engine stores files otherwise. */
+/** The directories of a container's overlay, the writable one first. Empty if Docker stores files in another way. */
 export function layersOf({ GraphDriver, State }: InspectedContainer): string[] {
   const { UpperDir, LowerDir = '' } = GraphDriver?.Data ?? {};
   if (UpperDir !== undefined) return [UpperDir, ...LowerDir.split(':')].filter(Boolean);
   try {
-    // With containerd's image store, only the mount of a running container tells them.
+    // With containerd's image store, the directories appear only in the mounts of a running container.
     return State.Pid > 0 ? layersIn(readFileSync(`/proc/${State.Pid}/mountinfo`, 'utf8')) : [];
   } catch {
     return [];
@@ -54,8 +54,8 @@ export async function writtenPlaces(
 }
 
 /**
- * Enough of a diff to name each place: every written file that may be data, with the directories above it. Of a new
- * directory one such file is enough. No link is followed.
+ * Lists the written files that may be data, with the directories above them. In a new directory the search stops at the
+ * first such file, which is enough to name the place. No link is followed.
  */
 export async function changesIn([upper = '', ...lower]: readonly string[], mounts: readonly string[]) {
   let left = LIMITS.entries;
@@ -80,5 +80,5 @@ export async function changesIn([upper = '', ...lower]: readonly string[], mount
   return walk('/', false);
 }
 
-/** The engine makes an empty file below each file that it mounts. */
+/** Docker creates an empty file as the mount point of each mounted file, so empty files do not count as data. */
 const sizeOf = async (file: string): Promise<number> => (await lstat(file).catch(() => null))?.size ?? 0;

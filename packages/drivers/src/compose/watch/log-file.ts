@@ -8,7 +8,7 @@ import { RUN_LABEL } from '../run/services.ts';
 import { type InspectedContainer, inspect, numberOf, serviceOf } from './engine.ts';
 import { type ContainerLine, millisecondsOf } from './log-lines.ts';
 
-/** A container's log lies among those of the target's launches, with its service in the place of a process. */
+/** The path of a container's log, among the target's other logs. The service's name serves as the process name. */
 export function logFileOf(logs: string, target: string, container: InspectedContainer): string {
   const service = serviceOf(container).replaceAll(/[^\w.-]/g, '_') || '_';
   const number = container.Config.Labels?.[RUN_LABEL.successor] === undefined ? numberOf(container) : 1;

@@ -1,7 +1,7 @@
 import { LINE_LIMIT_BYTES, TOO_LONG } from '../../runtime/logs/log-cursor.ts';
 
 export interface ContainerLine {
-  /** The engine's time, in nanoseconds. */
+  /** Docker's timestamp of the line, in nanoseconds. */
   readonly atNs: bigint;
   readonly text: string;
 }
@@ -13,15 +13,15 @@ const NS_IN_MS = 1_000_000n;
 export const millisecondsOf = (atNs: bigint): number => Number(atNs / NS_IN_MS);
 export const nanosecondsOf = (atMs: number): bigint => BigInt(Math.floor(atMs)) * NS_IN_MS;
 
-/** A time as the engine's `since` takes it. */
+/** Formats a time for Docker's `since` parameter. */
 export const sinceOf = (atNs: bigint): string =>
   String(atNs)
     .padStart(10, '0')
     .replace(/\d{9}$/, '.$&');
 
 /**
- * Turns the engine's log stream with timestamps into lines. The engine cuts a long line into parts with the same
- * timestamp. Text is held as latin1, because a part may end inside a UTF-8 character.
+ * Turns Docker's timestamped log stream into lines. Docker cuts a long line into parts with the same timestamp. Text is
+ * buffered as latin1, because a part may end inside a UTF-8 character.
  */
 export class LineDecoder {
   /** The stream of a container with a terminal has no frames. */
@@ -41,7 +41,7 @@ export class LineDecoder {
     while (bytes.length >= HEADER_BYTES && bytes.length >= HEADER_BYTES + bytes.readUInt32BE(4)) {
       const end = HEADER_BYTES + bytes.readUInt32BE(4);
       const message = bytes.toString('latin1', HEADER_BYTES, end);
-      // A run may end in the middle of a line.
+      // A container may stop in the middle of a line, so a different timestamp ends the buffered line.
       if (!this.#held.startsWith(STAMP.exec(message)?.[0] ?? '')) lines.push(...this.end());
       lines.push(...this.#add(message));
       bytes = bytes.subarray(end);

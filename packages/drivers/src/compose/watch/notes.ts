@@ -9,7 +9,7 @@ import { projectDirectory } from '../names.ts';
 
 type Machine = Pick<ComposeContext, 'directories'>;
 
-/** The project's newest launch. It names its secrets, and holds none. */
+/** The project's newest launch. It has the names of the secrets, but not their values. */
 export interface NotedLaunch extends ProjectRelease {
   readonly activation: string;
   readonly atMs: number;
@@ -22,7 +22,7 @@ const containerNote = z.object({
   hasEnded: z.boolean(),
   /** Its last crashes, oldest first. */
   crashes: z.array(z.object({ atMs: z.number(), exitCode: z.int(), isOutOfMemory: z.boolean() })),
-  /** Its overlay's directories, the writable one first. Not every engine tells them once it has stopped. */
+  /** The overlay's directories, the writable one first. Docker may not report them once the container has stopped. */
   layers: z.array(z.string()),
 });
 export type ContainerNote = z.infer<typeof containerNote>;

@@ -1,4 +1,5 @@
-// Docker reports 0 for whatever has no cgroup controller. The kernel still accounts for each process.
+// Measures usage from /proc. Docker reports 0 for a resource without a cgroup controller, but the kernel still accounts
+// for each process.
 
 import { type KernelFiles, kernelFile } from '@idunn/system';
 import { parseStat } from '@idunn/system/linux/proc';

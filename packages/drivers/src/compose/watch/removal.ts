@@ -1,3 +1,4 @@
+// Saves a container's log, and the files that it wrote outside its volumes, before the container is removed.
 import { messageOf } from '@idunn/kernel';
 import { isDirectory } from '@idunn/system/files';
 import type { ComposeContext } from '../context.ts';
@@ -29,7 +30,7 @@ async function saveWrites(context: ComposeContext, target: string, id: string, n
   const layers = [layersOf(found.value), noted].find(([upper]) => upper !== undefined && isDirectory(upper)) ?? [];
   const places = await writtenPlaces(context, found.value, layers);
   if (places === null) throw new Error('the engine did not tell in time what it wrote.');
-  // The layer of a container that still runs is mounted, and must not change.
+  // The layer of a running container is mounted and must not change, so its files are downloaded instead of moved.
   const unmounted = found.value.State.Pid === 0 ? layers : [];
   if (places.length > 0) await keepFiles(context, target, found.value, { places, layers: unmounted });
 }

@@ -10,8 +10,8 @@ import { pathsOf } from '../run/storage.ts';
 import { copyTree, keptFiles } from './kept.ts';
 
 /**
- * Fills each new volume with what the service's last container wrote at its path. The engine fills only an empty
- * volume from the image, so this leaves out a path at which the image has files of its own. The saved files stay.
+ * Fills each new volume with what the service's last container wrote at the volume's path. A path at which the image
+ * has files of its own is skipped, because Docker copies those only into an empty volume. The saved files stay.
  */
 export async function seedVolumes(
   context: ComposeContext,

@@ -44,7 +44,10 @@ export async function projectStatus(
   return { containers, unprotected };
 }
 
-/** A service that nothing waits for is known as a one-off only once it has completed. */
+/**
+ * The plan's outline of the project, with completed one-offs marked from the ledger. If nothing waits for a service,
+ * only its completion shows that it is a one-off.
+ */
 async function outlineOf(context: ComposeContext, target: string, plan: Pick<Plan, 'launch' | 'state'> | null) {
   const outline = projectOf(plan?.launch);
   if (outline === null || !plan?.state) return outline;
@@ -81,7 +84,10 @@ const stats = z.object({
   memory_stats: z.object({ usage: z.number().optional(), stats: z.record(z.string(), z.number()).optional() }),
 });
 
-/** What each running container uses, as `docker stats` counts. Empty if one fails: a part would mislead. */
+/**
+ * The usage of each running container, as `docker stats` counts it. The list is empty if any container cannot be read,
+ * because a partial sum would mislead.
+ */
 export async function projectUsage(context: ComposeContext, target: string): Promise<Omit<TreeUsage, 'activation'>[]> {
   const found = await watcherOf(context).containers(target);
   const running = (found.ok ? found.value : []).filter(({ State }) => State.Pid > 0);

@@ -22,7 +22,7 @@ interface Project {
   reading: { atMs: number; readonly answer: Promise<Reading> } | null;
 }
 
-/** Follows the containers of every project that it was asked about, through one stream of the engine's events. */
+/** Follows the containers of every project that it was asked about, through one stream of Docker's events. */
 export class ProjectWatcher {
   readonly #context: ComposeContext;
   readonly #projects = new Map<string, Project>();

@@ -7,7 +7,7 @@ const PAGE_OBJECTS = 250;
 
 export interface KubeListing<T> {
   readonly items: readonly T[];
-  /** Where a watch continues. */
+  /** The `resourceVersion` from which a watch continues after this list. */
   readonly version: string;
 }
 
@@ -16,7 +16,7 @@ interface Page<T> {
   readonly metadata: { readonly resourceVersion: string; readonly continue?: string };
 }
 
-/** The sentence of a `Status` object. A gateway may answer with something else. */
+/** The message of a Kubernetes `Status` reply. A gateway may send another body, so the HTTP status is the fallback. */
 export const messageIn = ({ status, text }: Pick<ClusterReply, 'status' | 'text'>): string =>
   (parseJsonOrNull(text) as { readonly message?: string } | null)?.message ?? `status ${status}`;
 
@@ -72,7 +72,7 @@ export class ClusterApi {
     query: { readonly dryRun?: 'All' } = {},
   ): Promise<Outcome<KubeKinds[K] | 'exists'>> {
     const reply = await this.send({ method: 'POST', path: this.path(kind), query, body });
-    // A quota that is being counted also answers 409, with another reason.
+    // The server also answers 409 while it updates a quota, so the reason must be checked too.
     if (reply.status === 409 && reply.text.includes('"AlreadyExists"')) return ok('exists');
     return bodyOf(reply);
   }

@@ -28,7 +28,7 @@ export class ObjectCache<T extends KubeObject> {
       .filter((one) => process === undefined || labelOf(one, 'process') === process);
   }
 
-  /** Listeners hear of the differences only once the whole list is in place. */
+  /** Replaces the cache's contents. Changes are reported only once the whole list is in place. */
   replace({ items, version }: KubeListing<T>): void {
     const names = new Set(items.map(({ metadata }) => metadata.name));
     const gone = this.all().filter(({ metadata }) => !names.has(metadata.name));
@@ -51,7 +51,7 @@ export class ObjectCache<T extends KubeObject> {
 
   #put(object: T): void {
     this.#drop(object);
-    // This field is about half of an object's size.
+    // Dropping this field saves about half of an object's size.
     Reflect.deleteProperty(object.metadata, 'managedFields');
     const target = labelOf(object, 'target');
     this.#byName.set(object.metadata.name, object);

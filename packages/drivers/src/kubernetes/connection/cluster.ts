@@ -16,7 +16,7 @@ type Listener = (kind: WatchedKind, object: KubeObject) => void;
 const RETRY_MS = { first: 250, longest: 5_000 } as const;
 /** An idle watch says nothing, so only a request shows that the server has gone silent. */
 const HEARTBEAT_MS = 10_000;
-/** These say nothing about the call: the credential has expired, or the server is overloaded or starting. */
+/** These statuses count as no answer: the credential has expired, or the server is overloaded or starting. */
 const UNAVAILABLE: ReadonlySet<number> = new Set([401, 429, 502, 503, 504]);
 
 export interface ClusterLinkOptions {
@@ -62,7 +62,7 @@ export class Cluster implements MachineLink {
     return this.#standing.kind === 'attached';
   }
 
-  /** For calls that a pod or a kubelet answers. Their failure says nothing about the API server. */
+  /** The raw transport, for calls that a pod or kubelet answers. Their failure says nothing about the API server. */
   get transport(): ApiTransport {
     if (this.#transport === null) throw new MachineSilent(this.name, 'cluster');
     return this.#transport;
@@ -90,13 +90,19 @@ export class Cluster implements MachineLink {
     return this.cached('pods').of(target, activation, process);
   }
 
-  /** Reports each changed or deleted object, but none that changed during a silence. Returns how to stop that. */
+  /**
+   * Reports each changed or deleted object, except for changes while the API server was silent. Returns a function that
+   * unsubscribes.
+   */
   onChange(listener: Listener): () => void {
     this.#listeners.add(listener);
     return () => void this.#listeners.delete(listener);
   }
 
-  /** Asks `holds` now and after each change. Returns `false` after `withinMs`, or once `signal` aborts. */
+  /**
+   * Waits until `holds` returns true, checking now and after each change. Returns `false` after `withinMs`, or once
+   * `signal` aborts.
+   */
   async until(holds: () => boolean, withinMs: number, signal?: AbortSignal): Promise<boolean> {
     const { promise, resolve, reject } = Promise.withResolvers<boolean>();
     const look = (): void => {
@@ -181,7 +187,7 @@ export class Cluster implements MachineLink {
     await Promise.race([...feeds.map(watchKind), this.#heartbeat(signal)]);
   }
 
-  /** No other call may use the transport before this, because it may lead to another cluster. */
+  /** Checks the namespace's identity. This must be the first call, because the transport may reach another cluster. */
   async #recognize(transport: ApiTransport, signal: AbortSignal): Promise<void> {
     const api = new ClusterApi(this.api.namespace, (call) => transport.send(call));
     const found = await api.getNamespace().catch(messageOf);

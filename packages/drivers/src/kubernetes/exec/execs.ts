@@ -8,13 +8,13 @@ import type { ClusterContext } from '../sets/context.ts';
 import { podsOf, setOf } from '../sets/read.ts';
 import { type KeptCommand, startKept } from './watchdog.ts';
 
-/** From SIGTERM to SIGKILL. It is short, because a handover may be waiting. */
+/** The time between SIGTERM and SIGKILL. It is short, because a handover may be waiting. */
 const GRACE_MS = 2_000;
 
 /** Runs the commands of `idunn exec` in a pod of the service. */
 export class PodExecs {
   readonly #context: ClusterContext;
-  /** With the activation of each. */
+  /** Maps each running command to its activation. */
   readonly #running = new Map<RunningExec, string>();
 
   constructor(context: ClusterContext) {
@@ -29,10 +29,10 @@ export class PodExecs {
       return refused(refusal('exec-not-read-only', reason, { remedy }));
     }
     const pods = podsOf(this.#context.cluster, { target, activation });
-    // An operator needs a shell most when no pod passes its probe.
+    // Fall back to any running pod, because an operator needs a shell most when no pod passes its probe.
     const pod = pods.find(isReady) ?? pods.find((one) => containerOf(one)?.state?.running && !isOnLostNode(one));
     if (pod === undefined) return refused(refusal('exec-not-serving', `No pod of ${target} runs.`));
-    // With overlap, the pod's own login outlasts the lease (P1).
+    // With overlap, the pod's own login outlasts the lease, so the command gets the lease holder's login (P1).
     const login = await holderLogin({ ...orders, requestId: orders.run }, this.#context.options);
     if (!login.ok) return login;
     const server = serverStoreOf(state);
@@ -56,7 +56,7 @@ export class PodExecs {
       if (cause !== null || !this.#running.has(running)) return;
       cause = why;
       ending.resolve(why);
-      // An interactive shell ignores SIGTERM.
+      // A terminal gets SIGHUP, because an interactive shell ignores SIGTERM.
       command.signal(command.hasTerminal ? 'SIGHUP' : 'SIGTERM');
       const kill = options.timers.after(GRACE_MS, () => command.signal('SIGKILL'));
       const giveUp = options.timers.after(2 * GRACE_MS, () => command.disconnect());

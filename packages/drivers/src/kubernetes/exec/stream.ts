@@ -11,13 +11,13 @@ import type { ClusterContext } from '../sets/context.ts';
 /** Each message begins with its channel. Only version 5, of Kubernetes 1.30, can close the input (KEP-4006). */
 const PROTOCOL = 'v5.channel.k8s.io';
 const CHANNEL = { stdin: 0, stdout: 1, stderr: 2, status: 3, resize: 4, close: 255 } as const;
-/** A load balancer drops an idle connection. */
+/** The interval between pings, which keep a load balancer from dropping the connection as idle. */
 const PING_MS = 15_000;
 
 export interface PodCommand extends ExecStreams {
-  /** `null` if the connection ended first. */
+  /** The exit code, or `null` if the connection ended before the command did. */
   readonly exit: Promise<number | null>;
-  /** The command's input ends, but Kubernetes does not stop it. */
+  /** Closes the connection. That ends the command's input, but Kubernetes does not stop the command. */
   disconnect(): void;
 }
 
@@ -27,7 +27,10 @@ interface ExitStatus {
   readonly details?: { readonly causes?: readonly { readonly reason?: string; readonly message?: string }[] };
 }
 
-/** If the runtime could not run the command, its reason goes to `errors`, and the code is that of a shell. */
+/**
+ * Reads the exit code from a status message. If the runtime could not run the command, the reason is written to
+ * `errors`, and the code is 126 or 127, as in a shell.
+ */
 function exitIn(said: string, errors: PassThrough): number {
   const { status, message = said, details } = (parseJsonOrNull(said) ?? {}) as ExitStatus;
   const code = status === 'Success' ? '0' : details?.causes?.find(({ reason }) => reason === 'ExitCode')?.message;

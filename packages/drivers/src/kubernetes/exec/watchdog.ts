@@ -2,10 +2,14 @@ import type { ExecOrders, RunningExec } from '../../runtime/supervisor/executing
 import type { ClusterContext } from '../sets/context.ts';
 import { firstLine, type PodCommand, runInPod } from './stream.ts';
 
-// Kubernetes can send a command no signal, and does not end it when its caller is gone. So a second command, the
-// keeper, does both. It reads a process group and then signals. Its input ends with the daemon's connection.
+// Kubernetes cannot signal a command, and does not end it when its caller is gone. A second command, the keeper, does
+// both. It reads the id of a process group, and then the names of signals to send to that group. When the daemon's
+// connection closes, the keeper's input ends and it kills the group.
 const KEEPER = 'echo ready; read group || exit; while read name; do kill -$name -$group; done; kill -KILL -$group';
-/** The runtime makes each command the leader of a process group. The operator's words are only arguments here. */
+/**
+ * Prints its pid and then runs the command. The pid is also the id of the process group, because the runtime makes each
+ * command a group leader. The operator's words are only arguments, never part of the script.
+ */
 const ANNOUNCER = 'echo $$; export IDUNN_ACTIVATION="$1"; [ -z "$2" ] || export TERM="$2"; shift 2; exec "$@"';
 // A login cannot be an argument, which the API server logs, or input, which a terminal echoes. So it passes through a
 // file in the pod's memory.
@@ -56,7 +60,7 @@ export async function startKept(
   if (terminal !== null) command.resize(terminal);
   const group = hasShell ? Number(await firstLine(context, command)) : 0;
   const tell = (line: string | number): void => void keeper.write(Buffer.from(`${line}\n`));
-  // The groups 0 and 1 would mean other processes.
+  // Signalling group 0 or 1 would reach other processes. Without a usable group, a signal only disconnects.
   if (!(group > 1)) return { ...command, signal: () => command.disconnect() };
   tell(group);
   return { ...command, signal: (name) => tell(name.slice('SIG'.length)) };

@@ -81,7 +81,7 @@ export function createPodCompanions(context: JoinedPodContext): PodCompanions {
 
   return {
     joined,
-    // The image's digest seals the program (K1).
+    // `sealed` is not needed here, because the image's digest seals the program (K1).
     async startCompanion({ run, sealed: _sealed, ...request }) {
       const owner = { target: request.target, activation: request.activation.activation, process: request.name };
       if (setOf(cluster, owner) === null) {

@@ -11,12 +11,15 @@ import { runOnce } from './run-once.ts';
 const ENDS_LIMIT = 1_024;
 
 interface Run {
-  /** As it was when it ended. A deleted Pod is in no cache. */
+  /** The Pod as last seen, up to its end. It is kept here because a deleted Pod leaves the cache. */
   pod: KubePod;
   isAskedToStop?: true;
 }
 
-/** A container that a webhook added may outlive the job. A Pod on a lost node is not over (K4). */
+/**
+ * Whether the job has ended. The end of its own container is enough, because a container that a webhook added may run
+ * on. A Pod on a lost node does not count as ended (K4).
+ */
 const isOver = (pod: KubePod): boolean => hasEnded(pod) || lastEndOf(pod) !== undefined;
 
 /** A Pod that was deleted or evicted before its end is cut off, so its run is repeated. */
@@ -28,7 +31,7 @@ function endOf({ pod, isAskedToStop }: Run): JobEnd {
 
 const keyOf = ({ activation, job }: JobProcess): string => `${activation}/${job}`;
 
-/** Each run is one Pod. It stays until its exit has been read, so the next daemon learns that too. */
+/** Runs each job as one Pod. The Pod stays until its exit has been read, so a restarted daemon can still read it. */
 export function createPodJobs(context: JoinedPodContext): JobPort {
   const { cluster } = context;
   const runs = new Map<string, Run>();

@@ -16,7 +16,10 @@ export interface PodJoin extends Omit<JobRequest, 'job'> {
   readonly environment?: Readonly<Record<string, string>>;
 }
 
-/** Makes the Secret and the pod template of a job or companion, and lets `create` start it. Its role is the lease's. */
+/**
+ * Makes the Secret and the pod template of a job or companion, and lets `create` start the pod. The pod logs in with
+ * the lease's database role.
+ */
 export async function joinPod(
   context: ClusterContext,
   asked: PodJoin,
@@ -34,7 +37,7 @@ export async function joinPod(
   const secret = await createSecret(context, owner, program.value);
   const created = secret.ok ? await create(owner, podTemplate(owner, program.value, image.value)) : secret;
   if (created.ok && setOf(cluster, { target, activation }) !== null) return ok('started');
-  // A stop of the activation may have come too early to find these objects.
+  // Delete the objects here, because a stop of the activation may have come too early to find them.
   await deleteAll(cluster, labelsOf(owner), 0);
   return created.ok ? closed : created;
 }

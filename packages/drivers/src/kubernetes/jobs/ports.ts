@@ -30,7 +30,7 @@ export function podTaskPorts(shared: ClusterContext, driver: SetDriver, lease: L
     jobs: createPodJobs(context),
     exec,
     lease: fencingJoined(lease, {
-      // The move itself locks out the role of a job or companion that is left (K5).
+      // If a job or companion survives the stop, moving the lease locks out its database role (K5).
       async withoutJoined(activation, graceMs, move) {
         const names = await companions.joined(activation);
         await Promise.all([exec.fence(activation), companions.stopCompanions(activation, names, graceMs)]);

@@ -16,7 +16,7 @@ import { containerOf, isDeleted, isOnLostNode, lastEndOf, obstacleOf, reasonOf }
 import type { ClusterContext } from '../sets/context.ts';
 import type { SetOwner } from '../sets/read.ts';
 
-/** The most lines of one container that are read at once, and of one process that are saved when it stops. */
+/** `read` limits the lines read from a container at once. `saved` limits the lines saved when a process stops. */
 const LINES = { read: 20_000, saved: 1_000 } as const;
 /** A node that has gone silent unnoticed delays a reader or a stop by no more than this. */
 const WAIT_MS = { read: 10_000, saved: 2_000 } as const;
@@ -75,7 +75,10 @@ export class PodLogs {
     }
   }
 
-  /** The unsaved lines of a process's pods, by time: up to `lines` of each container, and of its run before. */
+  /**
+   * Reads the unsaved lines of a process's pods, sorted by time. It takes up to `start.lines` from each container's
+   * current run, and as many from its previous run.
+   */
   async read(owner: SetOwner, process: string, start: Start, withinMs: number = WAIT_MS.read): Promise<PodLine[]> {
     const { cluster, options } = this.#context;
     const sinceMs = Math.max(start.sinceMs ?? 0, (notedSpans(this.#file(owner, process)).at(-1)?.toMs ?? 0) + 1);
@@ -88,7 +91,7 @@ export class PodLogs {
     };
     await sideBySide(pods.filter(hasLog), PODS_AT_ONCE, async (pod) => {
       const { state, lastState } = containerOf(pod) ?? {};
-      // While a container waits for its restart, its last run is the current one.
+      // While a container waits for its restart, its current log is that of the last run, so `previous` is skipped.
       const runs = lastState?.terminated && !state?.waiting ? ['true', 'false'] : ['false'];
       const signal = AbortSignal.timeout(withinMs);
       try {
@@ -108,7 +111,10 @@ export class PodLogs {
     return found.filter(({ toMs }) => toMs >= sinceMs).sort((one, other) => one.toMs - other.toMs);
   }
 
-  /** Pods crash alike, and their mixed lines would hide why. So a failed candidate shows one pod that has exited. */
+  /**
+   * The last lines of a process's pods. For a failed candidate, only one pod that has exited is shown: its pods crash
+   * in the same way, and their interleaved lines would hide the cause.
+   */
   async tail(owner: SetOwner, lines: number, process: string = MAIN): Promise<readonly string[]> {
     const { cluster, notes } = this.#context;
     const all = await this.read(owner, process, { lines, sinceMs: null });

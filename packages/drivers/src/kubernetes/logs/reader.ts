@@ -11,7 +11,7 @@ import type { ClusterContext } from '../sets/context.ts';
 import type { SetDriver } from '../sets/driver.ts';
 import { hasLog, type PodLogs } from './pod-logs.ts';
 
-/** A kubelet ends a stream with its container, and after some hours. This long afterwards it is opened again. */
+/** The pause before a log stream is reopened. A kubelet ends a stream when the container ends, or after some hours. */
 const REOPEN_MS = 1_000;
 
 const nameOf = (pod: KubeObject): LogName => ({

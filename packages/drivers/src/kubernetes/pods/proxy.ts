@@ -3,7 +3,7 @@ import { messageIn } from '../connection/api.ts';
 import type { Cluster } from '../connection/cluster.ts';
 import type { ApiTransport, ClusterCall, ClusterReply } from '../connection/transport.ts';
 
-/** Longer than any secret, so that none is cut before it is redacted. */
+/** How much of a response is read. It is more than any secret's length, so no secret is cut before it is redacted. */
 const BODY_BYTES = 262_144;
 
 /** The connections that are known to pass the Host header on. */
@@ -27,7 +27,7 @@ export async function askThrough(
   call: ClusterCall,
   withinMs: number,
 ): Promise<ClusterReply | string> {
-  // Resolved by itself first, so that no `..` in a recipe's path reaches another part of the API (I11).
+  // The path is normalized on its own first, so that no `..` in a recipe reaches another part of the API (I11).
   const { pathname, search } = new URL(`http://pod/${call.path.replace(/^\//, '')}`);
   const path = api.path(kind, address, 'proxy') + pathname + search;
   const { host, ...others } = call.headers ?? {};

@@ -4,7 +4,7 @@ import { literal, type PodAdditions } from './template.ts';
 
 /** A pod that is told to stop serves on for this long, until every proxy has dropped it. */
 export const PRE_STOP_SECONDS = 5;
-/** The kubelet never ends a slow start. The deployment's deadline does. */
+/** A failure threshold so high that the kubelet never ends a slow start. The deployment's deadline does that. */
 const NEVER = 2 ** 31 - 1;
 
 type HttpProbe = Extract<Probe, { kind: 'http' }>;
@@ -22,7 +22,7 @@ const isKubeletRequest = ({ method, statuses }: HttpProbe): boolean =>
 export const isKubeletProbe = ({ probe }: PodHealth): boolean =>
   probe.kind !== 'http' || (isKubeletRequest(probe) && probe.body === null);
 
-/** Without a name, the host is loopback as on one machine. Frameworks refuse a pod's address as an unknown host. */
+/** The Host header defaults to loopback, as outside a cluster. Frameworks refuse a pod's address as an unknown host. */
 export const probeHeaders = ({ headers }: Pick<HttpProbe, 'headers'>, port: number): Record<string, string> => ({
   host: `127.0.0.1:${port}`,
   ...headers,

@@ -9,7 +9,7 @@ import { authorityFileOf } from '../postgres/logins.ts';
 
 /** The activation directory, as a pod sees it. */
 export const POD_DIRECTORY = '/run/idunn';
-/** The user `nobody`, for an image whose own is root or only a name. */
+/** The uid of `nobody`. It is used if the image's user is root, or is given only by name. */
 const NOBODY = 65_534;
 /** How long a pod stays on a node that does not answer. Kubernetes' default is 300. */
 const LOST_NODE_SECONDS = 10;
@@ -24,7 +24,7 @@ export const RESTRICTED = {
 } as const;
 
 export interface PodImage {
-  /** By digest (K1). */
+  /** Names the image by its digest (K1). */
   readonly reference: string;
   /** `null` for an image of several architectures. */
   readonly architecture: string | null;
@@ -90,7 +90,8 @@ export function podTemplate(
   const scratch = [
     ...new Set([...(contract.writable ? ['/tmp'] : SCRATCH), ...contract.scratch, POD_DIRECTORY]),
   ].sort();
-  // A volume without items would show every key, so `activation` is always one. No pod starts without it (K6).
+  // A Secret volume without items would expose every key, so `activation` is always listed. No pod starts without that
+  // key (K6).
   const files = launch.secrets.map(({ name }) => ({ key: `file.${name}`, path: name }));
   const authority = authorityFileOf(program.login);
   const items = [{ key: 'activation', path: '.activation' }, ...files, ...(authority === null ? [] : [AUTHORITY])];
@@ -99,7 +100,8 @@ export function podTemplate(
     name: MAIN,
     image: image.reference,
     imagePullPolicy: 'IfNotPresent',
-    // Kubernetes takes an empty `command` for none, and would put the image's entrypoint before a task's words.
+    // Kubernetes treats an empty `command` as unset, and would then run the image's entrypoint. So if the launch sets
+    // an entrypoint, even an empty one, the whole command line goes into `command`.
     [entrypoint === undefined ? 'args' : 'command']: [...(entrypoint ?? []), ...command.argv.slice(1)].map(literal),
     env: variablesOf(program, image, secret),
     volumeMounts: [
@@ -113,7 +115,8 @@ export function podTemplate(
   };
   const spec = {
     ...RESTRICTED.spec,
-    // As process 1, a program without a handler would ignore SIGTERM, and nobody would reap its orphans.
+    // This keeps the program from being process 1. As process 1 it would ignore SIGTERM unless it has a handler, and
+    // nobody would reap its orphans.
     shareProcessNamespace: true,
     terminationGracePeriodSeconds: Math.ceil(contract.stopMs / 1_000),
     securityContext: securityOf(launch, image),

@@ -85,7 +85,7 @@ export function createPodMigrations(context: ClusterContext, logs: PodLogs, dire
     return lastWordsOf(await wholeLog(log));
   }
 
-  /** It waits for no Pod, because the lock-out of its role ends a run (K5). */
+  /** Ends a run without waiting for its Pods, because locking out the run's database role is what stops it (K5). */
   async function end(id: string): Promise<null> {
     prepared.delete(id);
     await remove(id);
@@ -101,7 +101,7 @@ export function createPodMigrations(context: ClusterContext, logs: PodLogs, dire
         await logs.save({ target, activation: id });
         if (!(await deleteAll(cluster, { [LABEL.activation]: id }, 1)).ok) return;
         const files = activationFiles(options.roots.runtime, id);
-        // All at once, because a log that is read with only some of its secrets would show the others (F30).
+        // The secrets are removed all at once: a log that is redacted with only some would show the others (F30).
         await removeAtOnce(files.keptSecrets);
         for (const path of [files.directory, files.own, join(directory, id)]) await removeTree(path);
       })

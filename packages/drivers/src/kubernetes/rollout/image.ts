@@ -8,7 +8,7 @@ import { notYet } from './services.ts';
 
 export type PushRouter = (files: readonly LayerFile[], signal: AbortSignal) => Promise<Outcome<PodImage>>;
 
-/** How long the result of a push counts. A registry may delete an image that nothing runs. */
+/** How long the result of a push is reused. It expires because a registry may delete an image that nothing runs. */
 const KEPT_MS = { pushed: 600_000, failed: 15_000 } as const;
 export const ROUTER_IN_IMAGE = `${INSIDE}/router.mjs`;
 

@@ -12,7 +12,10 @@ import { CONTROL_SOCKET } from './pod.ts';
 const NAME = { name: 'router pod', unreachable: 'router-unreachable', lost: 'router-answer-lost' } as const;
 const CALL_MS = 3_000;
 
-/** Joins its input and output to the control socket, once it has reached each address of its argument. */
+/**
+ * A script that runs in the router pod. It checks that it can reach each address in its argument, and then connects its
+ * input and output to the control socket.
+ */
 const RELAY = `
 const fail = (error) => { console.log(error.message); process.exit(1); };
 const reach = (address) => new Promise((resolve) => {
@@ -35,7 +38,10 @@ export class RouterLinks {
     this.#context = context;
   }
 
-  /** The pod must first have reached `sides`. kube-proxy may not know them yet, or a NetworkPolicy may bar them. */
+  /**
+   * Calls the router in a pod, after checking that the pod can reach the Services in `sides`. kube-proxy may not know
+   * those Services yet, or a NetworkPolicy may block them.
+   */
   async call<O extends Operation>(
     pod: KubePod,
     op: O,

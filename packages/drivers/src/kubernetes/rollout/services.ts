@@ -5,7 +5,7 @@ import { LABEL, labelOf, labelsOf, MAIN, ROUTER } from '../names.ts';
 import type { KubeObject, KubeService } from '../objects.ts';
 import type { SetKind } from '../sets/read.ts';
 
-/** The engine shows the reason, stops the window's clock, and asks again. */
+/** A temporary refusal. The engine shows the reason, stops the clock of the rollout's window, and asks again. */
 export const notYet = (reason: string): Outcome<never> => refused(refusal('router-unreachable', reason));
 
 const ownedBy = (apiVersion: string, kind: string, owners: readonly KubeObject[]): object => ({

@@ -17,8 +17,9 @@ import { addTallies } from './tally.ts';
 const ROUTERS = 2;
 
 /**
- * A Service can neither split by client nor count answers. So during a share it selects pods of Idunn's router. They
- * carry the incumbent's labels and serve the incumbent unless they have an order, and they end with it at the latest.
+ * Splits the traffic of a rollout. A Service can neither split by client nor count answers, so during a share it
+ * selects pods of Idunn's router. Those pods carry the incumbent's labels, so they end with the incumbent at the
+ * latest. Until they get an order, they send all requests to the incumbent.
  */
 export class PodShares implements SharePort {
   readonly #cluster: Cluster;
@@ -135,7 +136,7 @@ export class PodShares implements SharePort {
       .filter((set) => !isDeleted(set));
   }
 
-  /** Without the pods of a deleted set, which Kubernetes marks only a moment later. */
+  /** The route's router pods. Pods of a deleted set are left out, even before Kubernetes marks them as deleted. */
   #routers(service: KubeService): readonly KubePod[] {
     const sets = this.#sets(service).map(({ metadata }) => metadata.uid);
     const pods = this.#cluster.pods(labelOf(service, 'target'), undefined, ROUTER);

@@ -26,7 +26,8 @@ function addSides(one: SideTally, other: SideTally): SideTally {
     clientLeft: sum('clientLeft'),
     handedBack: sum('handedBack'),
     open: sum('open'),
-    // One client may reach both routers. Neither of these two figures lets a window pass on that account (I14).
+    // One client may reach both routers. So take the lowest possible number of clients and the highest possible count
+    // for one client: double counting must not let a window pass (I14).
     clients: Math.max(one.clients, other.clients),
     mostOfOneClient: sum('mostOfOneClient'),
     firstByte: [...buckets].toSorted(([a], [b]) => a - b),

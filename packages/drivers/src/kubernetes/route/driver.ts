@@ -22,7 +22,7 @@ export interface ServiceRouting {
   readonly shares?: SharePort;
 }
 
-/** A route is one Service, whose selector names one activation (K2). It holds and counts no request. */
+/** Serves each route by one Service, whose selector names one activation (K2). It cannot hold or count requests. */
 export function createServiceRoutes(routing: ServiceRouting): RoutePort {
   const { cluster, ids, shares } = routing;
   const { api, fleet } = cluster;
@@ -146,7 +146,8 @@ async function observe(
   const forwarded = contractIn(served.service)?.tls && { 'x-forwarded-proto': 'https' };
   const headers = probeHeaders({ headers: { ...(host !== undefined && { host }), ...forwarded } }, backend.port);
   const reply = await askThrough(cluster, ['services', `${name}:${MAIN}`], { path, headers }, OBSERVE_MS);
-  // A program that speaks only HTTP/2 cannot answer. As with any proxy, its 502 is enough if no path must pass.
+  // A program that speaks only HTTP/2 cannot answer this request, so its silence is reported as a 502. As with any
+  // proxy, a 502 is enough unless a certain path must pass.
   const isHttp2 = served.service.spec.ports?.some(({ appProtocol }) => appProtocol !== undefined);
   if (typeof reply === 'string' && !isHttp2) return unknown(reply);
   const { status, text } = typeof reply === 'string' ? { status: 502, text: reply } : reply;

@@ -6,7 +6,7 @@ import type { KubeKinds } from '../objects.ts';
 import { readOwn } from './own.ts';
 import type { ServiceOrder } from './service.ts';
 
-/** Lists the annotations that came from fleet.toml, so that one which leaves the file also leaves the Ingress. */
+/** This annotation lists the annotations from fleet.toml, so that removing one there removes it from the Ingress. */
 const FLEET_ANNOTATIONS = 'idunn/annotations';
 
 export type IngressSettings = Pick<ClusterSettings, 'ingressClass' | 'ingressAnnotations'>;

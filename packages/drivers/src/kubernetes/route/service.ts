@@ -19,7 +19,10 @@ export interface ServiceOrder {
   readonly before: KubeService | null;
 }
 
-/** Without a member it matches no pod. With no selector at all, Kubernetes would leave the old endpoints in place. */
+/**
+ * The Service's selector. Without a member, it matches no pod. The selector is never omitted, because Kubernetes would
+ * then leave the old endpoints in place.
+ */
 const selectorFor = (fleet: string, target: string, member: RouteMember | undefined): KubeLabels =>
   labelsOf({ fleet, target, activation: member?.activation ?? 'none' });
 

@@ -70,7 +70,10 @@ export class SetNotes {
     });
   }
 
-  /** It deletes the stored copy instead of changing it, which needs no key. So a lost key stops no retirement. */
+  /**
+   * Marks the activation as retiring. The encrypted copy is deleted instead of updated, because deleting needs no key.
+   * A lost key therefore cannot block a retirement.
+   */
   markRetiring(activation: string): Promise<void> {
     return this.#turns.take(activation, async () => {
       const note = this.of(activation);

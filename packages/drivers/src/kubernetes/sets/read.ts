@@ -28,7 +28,7 @@ export const annotationOf = ({ metadata }: KubeObject, name: keyof typeof ANNOTA
 export const isAtGate = (set: KubeSet): boolean =>
   annotationOf(set, 'gated') !== undefined && set.metadata.generation === 1;
 
-/** Kubernetes has given the pod's node up, but replaces no pod of a StatefulSet while that may still run. */
+/** Whether a StatefulSet's pod is stuck on a lost node. Kubernetes does not replace it while it may still run. */
 const isStranded = (pod: KubePod): boolean =>
   pod.metadata.ownerReferences?.[0]?.kind === 'StatefulSet' &&
   isDeleted(pod) &&
@@ -88,7 +88,7 @@ export function setReportOf(cluster: Cluster, owner: SetOwner): PodSetReport | n
   };
 }
 
-/** Only of the pod's `spec`, because versions of Kubernetes write a template's metadata differently. */
+/** The digest covers only the pod's `spec`, because versions of Kubernetes write a template's metadata differently. */
 export const templateDigest = ({ spec }: KubeSet): Digest => digestJson(spec.template.spec);
 
 const imageOf = ({ spec }: Pick<KubePod, 'spec'>): string =>
@@ -100,7 +100,7 @@ export function changeOf(set: KubeSet, pods: readonly KubePod[]): string | null 
   if (generation !== 1 && templateDigest(set) !== annotationOf(set, 'template')) {
     return `The pod template of ${name} was edited`;
   }
-  // An admission controller may put a mirror in place of the registry.
+  // Only the digests are compared, because an admission controller may replace the registry with a mirror.
   const digest = imageOf(set.spec.template).split('@')[1];
   const other = pods.find((pod) => imageOf(pod).split('@')[1] !== digest);
   return other === undefined ? null : `The pod ${other.metadata.name} runs ${imageOf(other)}`;

@@ -33,12 +33,13 @@ export async function stopSet(context: ClusterContext, owner: SetOwner, graceMs:
   const left = (): KubePod[] => cluster.pods(target, activation).filter((pod) => !hasEnded(pod));
   const note = notes.of(activation);
   if (!note?.isSpent) await notes.add(activation, { isSpent: true });
-  // A candidate that never passed has no requests to finish. One with a grant may have writes.
+  // A candidate that never passed its probe has no requests to finish, so it gets the shortest grace. A candidate with
+  // a grant keeps the full grace, because it may be writing.
   const isIdle = note !== null && !note.hasPassed && note.epoch === undefined;
   const pause = left().some(({ spec }) => spec.containers.some((one) => 'lifecycle' in one)) ? PRE_STOP_SECONDS : 0;
   const graceSeconds = isIdle || graceMs === 0 ? 1 : pause + Math.ceil(graceMs / 1_000);
   const deleted = await deleteAll(cluster, labels, graceSeconds);
-  // The cache may not have the newest pod yet.
+  // List the pods from the API server, because the cache may not have the newest pod yet.
   const listed = deleted.ok ? await cluster.api.list('pods', labels) : deleted;
   if (!listed.ok) return { kind: 'unknown', because: listed.refusal.reason };
   for (const pod of listed.value.items) await cluster.caughtUp('pods', pod);

@@ -26,14 +26,14 @@ function ownersOf(objects: readonly KubeObject[]): readonly SetOwner[] {
   return [...targets].map(([activation, target]) => ({ target, activation }));
 }
 
-/** Runs each activation as one set of pods. It lives as long as the set, whatever happens to the pods (K3). */
+/** Runs each activation as one set of pods. The activation lives as long as its set, even if pods die (K3). */
 export function createSetSupervisor(context: ClusterContext): Supervisor<SetHandle> {
   const { cluster, notes } = context;
   const events = new SetEvents(cluster);
-  /** A stop waits for a start that is under way. */
+  /** Makes a stop wait for a start that is under way. */
   const turns = new Turns();
 
-  /** Why nothing can be said about an activation from this namespace (I10); `null` if it belongs here. */
+  /** Why this namespace cannot tell the activation's state (I10), or `null` if the activation belongs here. */
   async function whyElsewhere({ target, activation }: SetOwner): Promise<string | null> {
     const note = await notes.load(activation);
     if (note !== null && note.target !== target) return `${activation} belongs to ${note.target}`;
@@ -100,7 +100,7 @@ export function createSetSupervisor(context: ClusterContext): Supervisor<SetHand
     },
     recall(activation) {
       const note = notes.of(activation);
-      // Only the cluster knows whether it runs.
+      // The status is unknown here, because only the cluster knows whether the set still runs.
       return note?.isSpent ? { status: 'unknown', logLimits: note.logLimits } : null;
     },
     forget: (activation) => notes.forget(activation),

@@ -5,7 +5,7 @@ import { PathTrust, removeTree } from '@idunn/kernel/ownership';
 import { followLink, makeFolder, makeLink } from '@idunn/release';
 import { namesIn } from '@idunn/system/files';
 
-/** `sun_path` of a Unix socket holds 108 bytes, the closing zero among them. */
+/** A Unix socket's `sun_path` has 108 bytes, including the terminating zero. */
 export const SOCKET_PATH_LIMIT_BYTES = 107;
 
 /**
@@ -15,7 +15,7 @@ export const SOCKET_PATH_LIMIT_BYTES = 107;
 export interface ActivationFiles {
   readonly directory: string;
   readonly own: string;
-  /** Leads to `directory`, if that is in the service's own root. */
+  /** A link to `directory`. It exists only if that directory is in the service's own root. */
   readonly rootLink: string;
   /** The signed launch document. It is written last, so its presence means that the activation is complete. */
   readonly launch: string;
@@ -48,7 +48,7 @@ const keysIn = (directory: string): KeyFiles => ({
   signer: `${directory}/signer.key`,
 });
 
-/** The directory's name is short because a socket's path is: 16 hexadecimal digits of the activation id's digest. */
+/** Names the directory by 16 hexadecimal digits of the id's digest, because a socket's path must be short. */
 export const directoryName = (activation: string): string => digestBytes(activation).slice(7, 23);
 
 export const activationFiles = (runtime: string, activation: string): ActivationFiles =>
@@ -75,7 +75,10 @@ export function filesNamed(runtime: string, name: string): ActivationFiles {
   };
 }
 
-/** Places an activation's directory in its service's own folder, and deletes those whose links a reboot has taken. */
+/**
+ * Places an activation's directory in its service's own folder. It also deletes the directories there whose links were
+ * lost in a reboot.
+ */
 export async function placeInRoot(runtime: string, activation: string, folder: string): Promise<Outcome<'placed'>> {
   // A reboot empties /tmp and /dev/shm, so another user may have made the path since it was planned.
   if ((await new PathTrust().check(folder)) === null) await makeFolder(folder);
@@ -109,5 +112,5 @@ export function checkSocketPath(socket: string): Outcome<'fits'> {
   );
 }
 
-/** A name that is one plain path segment; ids and secret names become file names only through this. */
+/** Whether a name is one plain path segment. Ids and secret names must pass this before they become file names. */
 export const isSegment = (name: string): boolean => /^[A-Za-z0-9][A-Za-z0-9._-]{0,127}$/.test(name);

@@ -114,7 +114,7 @@ export class Companions implements CompanionPort {
     };
     void ended
       .then((exit) => this.#turns.take(activation, () => note(exit)))
-      // On a full disk only the exit code is lost.
+      // Ignore a failed write: on a full disk only the exit code is lost.
       .catch(() => {})
       .then(() => this.#context.tell({ kind: 'companion-ended', target, activation }));
   }

@@ -112,7 +112,7 @@ export function createWorkloadDriver<Handle extends DriverHandle>(
     if (isStale && isFirst) await refreshSecrets(request, filesOf(activation), options);
     const compiled = request.launch.compiled === undefined ? undefined : await options.compiled?.(request);
     const filled = await prepareStart(options, request, logPath(request.target, activation), compiled);
-    // A repeat only finds the process, which keeps the login that it has.
+    // Only the first start needs a login. A repeated start finds the running process, which already has one.
     const prepared = filled.ok && isFirst ? await withServiceLogin(filled.value, options) : filled;
     return prepared.ok ? supervisor.start(prepared.value) : prepared;
   }
@@ -231,7 +231,7 @@ export function createWorkloadDriver<Handle extends DriverHandle>(
   };
 }
 
-/** Prepares the start of a process beside the service. Its login is the lease's. */
+/** Prepares the start of a process beside the service. The process gets the lease holder's database login. */
 export async function prepareJoin(
   options: WorkloadDriverOptions,
   { name, argv, environment, ...asked }: Omit<JoinRequest, 'stdio'>,

@@ -29,7 +29,7 @@ export interface BecomingWords {
   /** An interpreter, or the packaged file itself. */
   readonly program: string;
   readonly file: string;
-  /** Replaces the file in argv. */
+  /** A module name that stands in argv instead of the file. */
   readonly module?: string;
 }
 
@@ -46,8 +46,9 @@ export interface LaunchInput {
 
 const IS_ROOT = process.geteuid?.() === 0;
 /**
- * Root writes whatever the modes say, and Python's `__pycache__` would alter the release (I2). Any script may start
- * Python. With PYTHONPYCACHEPREFIX it would ignore the compiled files that exist, also those of its own library.
+ * Keeps Python from writing `__pycache__`. Root ignores file modes, so those writes would alter the release (I2), and
+ * any script may start Python. PYTHONPYCACHEPREFIX is not used: Python would then ignore all existing compiled files,
+ * even those of its standard library.
  */
 const NO_BYTECODE = { PYTHONDONTWRITEBYTECODE: '1' } as const;
 

@@ -76,7 +76,7 @@ function attended({ health, launch, state }: MintRequest, probe: ProbeWords | nu
     ...Object.entries(loginSecretNames(state)),
   ];
   const named = probe.kind === 'command' && bound.length > 0 ? { secretVariables: Object.fromEntries(bound) } : {};
-  // An older attendant ignores `socket`, and must not run the command outside the service.
+  // An older attendant ignores `socket` and would run the command outside the service, so it gets an empty argv.
   const withheld = 'socket' in probe ? { argv: [] } : {};
   const { manager } = launch;
   const relay = manager && 'port' in manager && manager.port !== undefined ? { hasPortRelay: true } : {};

@@ -17,10 +17,7 @@ export async function joinedLogs(logs: string, target: string, activation: strin
     .map((name) => join(logs, target, name));
 }
 
-/**
- * A container of a Compose project outlives activations, so it has a log of its own. This stands for the
- * activation.
- */
+/** The name that replaces the activation in the log of a Compose container, which outlives activations. */
 export const containerLaunch = (number: number, id: string): string => `container-${number}-${id.slice(0, 12)}`;
 
 export function containerOfLaunch(launch: string): { readonly number: number; readonly id: string } | null {

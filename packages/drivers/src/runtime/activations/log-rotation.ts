@@ -91,7 +91,7 @@ function writtenAt(log: string): number | undefined {
   }
 }
 
-/** Small, because the part of a chunk before each span’s end is redacted once more. */
+/** Chunks are small, because for each span that ends in a chunk, the text before that end is redacted again. */
 const CHUNK_BYTES = 32_768;
 
 /**

@@ -9,11 +9,12 @@ import { activationFiles } from './activation-directory.ts';
 import type { WorkloadDriverOptions } from './options.ts';
 import { loginSecretNames, rememberSecrets } from './secrets.ts';
 
-// A login to a server joins Idunn's private copy of the activation's secrets. There the redaction of logs and the
-// attendant find it. The program gets no file, because a plain `exec` could read that.
+// Gives programs their logins to a database server. A login is stored in Idunn's private copy of the activation's
+// secrets, where log redaction and the attendant find it. The program gets no file, because a plain `exec` could read
+// it.
 
 const LOGIN = 'idunn.login';
-/** Two processes of one activation may start at once, and would write the same file. */
+/** Serializes the writes, because two processes of one activation may start at once and write the same file. */
 const turns = new Turns();
 
 const secretOf = (name: string, text: string): SecretValue => ({ name, bytes: Buffer.from(text) });
@@ -36,7 +37,7 @@ export function withLogin<Request extends Pick<StartRequest, 'state' | 'command'
   return { ...request, login, command: { ...command, environment } };
 }
 
-/** Gives the main process its login. It is read at the start, so a spare activation has today's address. */
+/** Gives the main process its login. The URL is read at the start, so a spare activation gets the current address. */
 export async function withServiceLogin(
   request: StartRequest,
   options: WorkloadDriverOptions,
@@ -62,8 +63,8 @@ export async function withHolderLogin(
 }
 
 /**
- * Gives a plain `exec` a login that can only read. If the server is away, the command runs without. A server that
- * fences by login gives none, since opening one there changes the privileges of every table.
+ * Gives a plain `exec` a read-only login. If the server is unreachable, the command runs without a login. It also gets
+ * none from a server that fences by login, because opening a login there changes the privileges of every table.
  */
 export async function withReaderLogin(request: StartRequest, options: WorkloadDriverOptions): Promise<StartRequest> {
   const { state } = request;
@@ -72,7 +73,7 @@ export async function withReaderLogin(request: StartRequest, options: WorkloadDr
   return url?.ok ? withLogin(request, { url: url.value }) : request;
 }
 
-/** The lease's login, which the activation's logs hide from now on. There is none without a server. */
+/** Returns the lease holder's login, and has the activation's logs redact it. `undefined` without a server. */
 export async function holderLogin(
   request: Omit<LaunchRequest, 'start'>,
   options: WorkloadDriverOptions,
@@ -84,7 +85,8 @@ export async function holderLogin(
   if (!url.ok) {
     return refused(refusal('join-closed', `${requestId} cannot start in ${activation}. ${url.refusal.reason}`));
   }
-  // An activation that gets the lease again has another role, and its logs may show both.
+  // The secret is named by its role. An activation that gets the lease again has a new role, and its logs may show both
+  // logins.
   const role = digestBytes(new URL(url.value).username).slice(-8);
   const kept = await keep(request, [secretOf(`${LOGIN}.${role}`, url.value)], options);
   return kept.ok ? ok({ url: url.value }) : kept;

@@ -19,7 +19,10 @@ export type ProbeWords =
 /** Below these limits the probe server, a Node program, could starve the service. */
 const ROOM = { memoryBytes: 201_326_592, processes: 32, openFiles: 64 } as const;
 
-/** A manager's confinement must also hold for the probe command. That of an image or a preview can run nowhere else. */
+/**
+ * Whether the probe command runs inside the service. For an image or a preview, it can run nowhere else. Under a
+ * manager it runs inside to be confined too, unless the service's limits leave no room for the probe server.
+ */
 const runsInside = ({ manager, program, limits, isolated }: LaunchContract): boolean =>
   program.kind === 'image' ||
   isolated !== undefined ||

@@ -22,7 +22,7 @@ export class Redactors {
     this.#given = given;
   }
 
-  /** `null`: the activation had secrets, and the key to them is lost. */
+  /** The activation's redactor, or `null` if it had secrets and the key to them is lost. */
   async known(activation: string): Promise<Redactor | null> {
     const given = await this.#given?.of(activation);
     const kept = await keptValues(activationFiles(this.#runtime, activation).keptSecrets);
@@ -42,7 +42,7 @@ export class Redactors {
       const given = kept.length === 0 ? undefined : await this.#given?.of(activation);
       if (given?.ok === true && given.value.length === 0) await this.#given?.keep(target, activation, kept);
     };
-    // The next daemon tries again; until a reboot the runtime directory has the values.
+    // Ignore a failure: the next daemon tries again, and until a reboot the runtime directory has the values.
     this.#adopting = this.#adopting.then(remember).catch(() => null);
   }
 

@@ -27,7 +27,7 @@ export async function removeActivation(files: ActivationFiles, forget: () => Pro
   }
 }
 
-/** The program may have replaced the directory with a symbolic link. */
+/** Deletes a secrets directory. If the program has replaced it with a symbolic link, only the link is removed. */
 async function removeSecrets(directory: string): Promise<void> {
   if (!isDirectory(directory)) return unlinkIfThere(directory);
   for (const name of await namesIn(directory)) {

@@ -8,7 +8,10 @@ import { gatherSecrets, hurried, readSecret, type SecretSources, type SecretValu
 import { DRAFT, makeDirectory, namesIn, placePrivate } from '@idunn/system/files';
 import { type ActivationFiles, activationFiles, isSegment } from './activation-directory.ts';
 
-/** Begins the names of a login's variables. Most hold a host or a name, so logs hide only its URL and password. */
+/**
+ * The prefix of the secrets that store a login's variables. Most contain only a host or a name, so they are not
+ * redacted. Logs hide only the login's URL and password.
+ */
 export const LOGIN_VARIABLE = 'idunn.login-variable.';
 
 /** For each variable of a login, the name of the secret from which the attendant fills it for a probe command. */
@@ -93,7 +96,7 @@ export async function refreshSecrets(
   });
   const changed = (await Promise.all(reads)).flat();
   if (changed.length === 0 || !(await rememberSecrets(sources, target, activation, changed)).ok) return;
-  // A process of the program's user may have put a link here for root to follow.
+  // Pin the directory, because a process of the program's user may have put a link here for root to follow.
   await using given = await pin(files.secrets);
   if (given?.status.isDirectory() !== true) throw new Error(`${files.secrets} is not a directory`);
   const owner = launch.identity === undefined ? undefined : given.status;

@@ -16,7 +16,8 @@ export async function withDynamicUsers<Asked extends Pick<LaunchRequest, 'target
   const reserved = await supervisor.reserveUsers(asked.target, asked.launch, release);
   if (!reserved.ok || reserved.value === undefined) return reserved.ok ? ok(asked) : reserved;
   const { users } = reserved.value;
-  // A gated program may own undeclared files, and shared writers open each other's. Both keep one user.
+  // A gated program may own undeclared files, and shared writers open each other's files. In both cases all activations
+  // run as the same user.
   const { mayOverlap, sharesFiles } = traitsOf(asked.state);
   const keepsUser = asked.state?.lease === 'file' && (!mayOverlap || sharesFiles);
   const identity = keepsUser ? { ...reserved.value, users: [users[0]] as const } : reserved.value;

@@ -52,7 +52,7 @@ export function connectPrograms(workload: WiredWorkload, { attendant, log, ...sh
       async openGate(handle, grant) {
         if (workload.openGate === undefined) throw new TypeError('this supervisor has no gate');
         const opened = await workload.openGate(handle, grant);
-        // Asked second, so that a gated start reads no document during its pause.
+        // This is checked only after the gate failed to open, so that a gated start reads no document during its pause.
         return !opened.ok && (await workload.runsBeforeGrant?.(handle.activation)) ? ok('open') : opened;
       },
       log: (text) => log('attendant', text),

@@ -72,7 +72,7 @@ async function checkListener(reaching: Reaching, socket: Socket): Promise<Outcom
 const notListening = ({ main, path }: Reaching): Outcome<never> =>
   refused(refusal('channel-not-listening', `Process ${main.pid} does not listen on ${path}.`));
 
-/** `null` when the program does not accept just now. */
+/** Connects to the socket. Returns `null` if the program does not accept connections right now. */
 function connected(path: string): Promise<Socket | null> {
   return new Promise((resolve) => {
     const socket = connectPinned(path);

@@ -19,11 +19,11 @@ export const MANIFEST = 'manifest.json';
 export const BUILT = 'idunn.json';
 
 const builtSchema = z.object({
-  /** The image that the engine built, before any permission layer. */
+  /** The id of the image as Docker or Podman built it, before any permission layer was added. */
   id: z.string().refine(isDigest),
-  /** The bytes of the configuration and of each layer, by name. */
+  /** The sizes in bytes of the configuration and of each layer, by name. */
   sizes: z.record(z.string(), z.int()),
-  /** Otherwise they are in the release's artifact `IMAGE_LAYERS`. */
+  /** Whether the archive contains its layers. If not, they are in the release's artifact `IMAGE_LAYERS`. */
   hasLayers: z.boolean(),
 });
 export type BuiltArchive = z.infer<typeof builtSchema>;
@@ -89,7 +89,7 @@ export async function* layersOf(archive: ImageArchive): AsyncGenerator<readonly 
 
 export const nameOf = (path: string): string => posix.resolve('/', path).slice(1);
 
-/** `hash` takes the bytes of the file as they are read. */
+/** Yields the entries of a tar file, plain or gzipped. The file's bytes are fed to `hash` as they are read. */
 async function* entriesOf(file: string, hash?: Hash): AsyncGenerator<TarEntry> {
   async function* bytes(): AsyncGenerator<Buffer> {
     for await (const chunk of fileChunks(file, { highWaterMark: DOCUMENT_LIMIT_BYTES })) {

@@ -3,7 +3,7 @@ import { isMapped, RANGE_IDS } from '@idunn/system/user/id-range';
 import type { ContainerSpec } from './model.ts';
 
 export interface ContainerGrants {
-  /** `none`, `host`, or the name of one of the engine's networks. */
+  /** `none`, `host`, or the name of a Docker or Podman network. */
   readonly network: string;
   readonly mounts: readonly { readonly source: string; readonly destination: string; readonly writable: boolean }[];
   readonly devices: readonly string[];
@@ -17,15 +17,16 @@ export interface ContainerGrants {
 
 const CPU_PERIOD_MICROSECONDS = 100_000;
 
-/** The settings of a container that gets only what is granted and that the engine never restarts. */
+/** The settings of a container that gets only what is granted, and that Docker or Podman never restarts. */
 export function confined({ network, mounts, devices, limits }: ContainerGrants): ContainerSpec['HostConfig'] {
   const { memoryBytes = null, processes = null, openFiles = null, cpuMillis = null } = limits;
   return {
     NetworkMode: network,
     ReadonlyRootfs: true,
     CapDrop: ['ALL'],
-    // SELinux denies a labelled container the machine's files. Relabelling them would change the system's libraries and
-    // the operator's directories, and would still not open Idunn's sockets. Without SELinux the option does nothing.
+    // Labels are disabled, because SELinux denies a labelled container the machine's files. Relabelling those would
+    // change the system's libraries and the operator's directories, and would still not open Idunn's sockets. Without
+    // SELinux the option does nothing.
     SecurityOpt: ['no-new-privileges', ...(mounts.length === 0 ? [] : ['label=disable'])],
     RestartPolicy: { Name: 'no' },
     Tmpfs: { '/tmp': 'rw,exec,nosuid,nodev,mode=1777' },
@@ -46,8 +47,8 @@ export function confined({ network, mounts, devices, limits }: ContainerGrants):
 }
 
 /**
- * What an image needs to start as root and drop to a user: setuid programs, and the engine's default capabilities.
- * Those to forge packets, make devices and give files capabilities are left out.
+ * Grants what an image needs to start as root and drop to a user: setuid programs, and the container engine's default
+ * capabilities. The capabilities to forge packets, make devices and set file capabilities stay dropped.
  */
 export function withRoot(granted: ContainerSpec['HostConfig'], firstId: number): ContainerSpec['HostConfig'] {
   const ids = `0:${firstId}:${RANGE_IDS}`;
@@ -55,14 +56,19 @@ export function withRoot(granted: ContainerSpec['HostConfig'], firstId: number):
     ...granted,
     CapDrop: ['NET_RAW', 'MKNOD', 'SETFCAP'],
     SecurityOpt: granted.SecurityOpt.filter((option) => option !== 'no-new-privileges'),
-    // Where / is no shared mount, Podman cannot unmount its /dev/shm after a mapped container. So that has a tmpfs.
+    // Unless / is a shared mount, Podman cannot unmount the /dev/shm that it made for a container with mapped ids. So
+    // this turns that mount off, and /dev/shm is a plain tmpfs instead.
     IpcMode: 'none',
-    // Docker's API has no field for a mapping. Podman's `auto` allocates nothing if the given one has the whole size.
+    // Docker's API has no field for an id mapping, so it goes into Podman's `auto` mode. That mode allocates no further
+    // ids if the given mapping covers the whole size.
     ...(isMapped(firstId) && { UsernsMode: `auto:uidmapping=${ids},gidmapping=${ids},size=${RANGE_IDS}` }),
   };
 }
 
-/** Given one limit, Podman raises that of processes to its own maximum, which not every machine lets it do. */
+/**
+ * Limits open files, and sets the process limit too. Given only one limit, Podman would raise the process limit to its
+ * own maximum, which some machines forbid.
+ */
 function ulimits(openFiles: number): readonly object[] {
   const own = /^Max processes +\S+ +(\d+)/m.exec(readFileSync('/proc/self/limits', 'utf8'))?.[1];
   const processes = Math.min(Number(own ?? Infinity), Number(readFileSync('/proc/sys/kernel/pid_max', 'utf8')));

@@ -11,12 +11,12 @@ const spaceSchema = z.object({
 });
 
 /**
- * What an engine's images and build cache take, as `docker system df` counts it. If the engine does not say where they
- * are, they count as not measured, on the disk of `fallback`.
+ * The disk space of the container engine's images and build cache, as `docker system df` counts it. If their directory
+ * is unknown, they are reported as not measured, on the disk of `fallback`.
  */
 export async function enginePlaces(socket: string, fallback: string, signal: AbortSignal): Promise<DiskPlace[]> {
   const store = await new ContainerEngine(socket).storeDirectory();
-  // Without a type, the engine would also walk every volume and container.
+  // Without a type, the container engine would also walk every volume and container.
   const ask = async (type: string): Promise<z.infer<typeof spaceSchema> | null> => {
     if (store === null) return null;
     const request = { method: 'GET', path: '/system/df', query: { type }, signal } as const;
@@ -26,7 +26,7 @@ export async function enginePlaces(socket: string, fallback: string, signal: Abo
   const [images, cache] = [await ask('image'), await ask('build-cache')];
   // Some versions of Podman list images, and report no size of their layers.
   const isSized = images !== null && (images.LayersSize > 0 || !images.Images?.length);
-  // A shared record is a layer of an image.
+  // A shared record is also a layer of an image, so it is not counted again.
   const cacheBytes = cache && (cache.BuildCache ?? []).reduce((sum, one) => sum + (one.Shared ? 0 : one.Size), 0);
   const place = { target: null, path: store ?? fallback };
   return [

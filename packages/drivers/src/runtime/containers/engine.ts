@@ -22,11 +22,11 @@ import {
 /** Podman or Docker behind its Unix socket. It keeps no connection. A container is named by its name or its id. */
 export class ContainerEngine {
   readonly #socket: () => string;
-  /** By socket. Podman takes long to answer `/info`, and a restart should not wait for it. */
+  /** Cached by socket, because Podman is slow to answer `/info` and a restart should not wait for it. */
   readonly #security = new Map<string, EngineSecurity>();
   readonly #stores = new Map<string, string | null>();
 
-  /** A function is evaluated for each call. */
+  /** If `socket` is a function, it is asked for the path at each call. */
   constructor(socket: string | (() => string)) {
     this.#socket = typeof socket === 'string' ? () => socket : socket;
   }
@@ -51,7 +51,8 @@ export class ContainerEngine {
     const { socket } = this;
     const known = this.#security.get(socket);
     const security = known === undefined ? await this.security() : ok(known);
-    // Docker may restart without `userns-remap`. An old answer would then make an image the machine's root (I11).
+    // An answer with `userns-remap` is not cached. Docker may restart without that option, and the stale answer would
+    // then let an image run as the machine's root (I11).
     if (security.ok && security.value.remap === null) this.#security.set(socket, security.value);
     return security;
   }
@@ -62,7 +63,8 @@ export class ContainerEngine {
 
   /** Where the engine keeps its images; `null` if it does not say. */
   async storeDirectory(): Promise<string | null> {
-    // An engine whose directory has moved was restarted, and has made its socket anew.
+    // The cache key includes the socket's change time: moving the directory takes a restart, which recreates the
+    // socket.
     const socket = `${this.socket} ${statSync(this.socket, { throwIfNoEntry: false })?.ctimeMs}`;
     const info = this.#stores.has(socket) ? null : await this.#read({ method: 'GET', path: '/info' }, storeSchema);
     if (info?.ok) this.#stores.set(socket, info.value.DockerRootDir);
@@ -77,7 +79,7 @@ export class ContainerEngine {
     return security.ok ? ok(security.value.isRootless ? '0:0' : `${uid}:${gid}`) : security;
   }
 
-  /** By `NAME@sha256:…` or by its id; `null` if the engine does not have it. */
+  /** Finds an image by `NAME@sha256:…` or by its id. The value is `null` if the container engine does not have it. */
   image(reference: string): Promise<Outcome<ContainerImage | null>> {
     return this.#find(`/images/${reference}/json`, imageSchema);
   }
@@ -123,7 +125,7 @@ export class ContainerEngine {
     return listed.ok ? ok(listed.value.map(({ Id }) => Id)) : listed;
   }
 
-  /** Gives the tar stream of a route to `read`. */
+  /** Gets a tar stream from a path of the API, and passes it to `read`. */
   download(path: string, signal: AbortSignal, read: (tar: Readable) => Promise<void>): Promise<Outcome<void>> {
     return call(this.socket, { method: 'GET', path, signal }, read);
   }
@@ -133,7 +135,7 @@ export class ContainerEngine {
     return this.#fetch(name, { method: 'POST', path: '/images/load', body: archive, signal });
   }
 
-  /** Removes the name, and the image with its last name. */
+  /** Removes a name of an image. The image itself is deleted when it loses its last name. */
   removeImage(name: string): Promise<Outcome<unknown>> {
     return call(this.socket, { method: 'DELETE', path: `/images/${name}`, allow: [404] }, textOf);
   }
@@ -150,7 +152,8 @@ export class ContainerEngine {
       const remedy = 'Write network = "bridge" under [workload] in the binding. If the app listens, name service.port.';
       return refused(refusal('container-engine-refused', reason, { remedy }));
     }
-    // Of the two, `no-new-privileges` matters more: an image may have setuid programs.
+    // Where AppArmor conflicts with `no-new-privileges`, AppArmor is turned off. `no-new-privileges` matters more,
+    // because an image may have setuid programs.
     const stacks = stacksApparmor(security.value) && spec.HostConfig.SecurityOpt.includes('no-new-privileges');
     const SecurityOpt = [...spec.HostConfig.SecurityOpt, ...(stacks ? ['apparmor=unconfined'] : [])];
     const body = { ...spec, HostConfig: { ...spec.HostConfig, SecurityOpt, Tmpfs: ownedTmpfs(spec, security.value) } };
@@ -249,19 +252,22 @@ export class ContainerEngine {
   }
 }
 
-/** Both engines read the URL-safe alphabet, and only with its padding. */
+/** Encodes a registry login. Docker and Podman both need URL-safe base64, with its padding. */
 function authHeader(pair: string): string {
   const [username, ...rest] = pair.split(':');
   const json = JSON.stringify({ username, password: rest.join(':') });
   return Buffer.from(json).toString('base64').replaceAll('+', '-').replaceAll('/', '_');
 }
 
-/** I11: Podman joins paths and options into one text and splits it again, so `/a,source=/etc` would mount `/etc`. */
+/**
+ * Finds a path that Podman would misread (I11). Podman joins paths and options into one text and splits it again, so
+ * `/a,source=/etc` would mount `/etc`.
+ */
 const misreadPath = ({ HostConfig: { Mounts, Tmpfs, Devices } }: ContainerSpec): string | undefined =>
   Mounts.flatMap(({ Source, Target }) => [Source, Target]).find((path) => /[,"\n]/.test(path)) ??
   [...Object.keys(Tmpfs), ...Devices.map(({ PathOnHost }) => PathOnHost)].find((path) => path.includes(':'));
 
-/** Before 1.1.8, runc gives a tmpfs the mode of the image's directory below it. So the user must be its owner. */
+/** Makes the container's user own each tmpfs. Before 1.1.8, runc gives a tmpfs the mode of the directory it covers. */
 function ownedTmpfs({ User, HostConfig: { Tmpfs } }: ContainerSpec, { isPodman }: EngineSecurity) {
   const owner = isPodman ? 'U' : `uid=${Number.parseInt(User, 10) || 0}`;
   return Object.fromEntries(Object.entries(Tmpfs).map(([path, options]) => [path, `${options},${owner}`]));

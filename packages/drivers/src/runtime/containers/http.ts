@@ -81,7 +81,7 @@ function send(socketPath: string, { method, path, query, headers, body, signal }
   });
 }
 
-/** Output comes in frames: a byte for the stream, three empty ones, the length in four, and the bytes. */
+/** Reads Docker's framed output. A frame has one byte for the stream, three zeros, a 4-byte length, and the data. */
 export async function readFrames(answer: IncomingMessage, take: (bytes: Buffer) => void): Promise<void> {
   let held = Buffer.alloc(0);
   for await (const chunk of answer) {

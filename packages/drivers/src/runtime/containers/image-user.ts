@@ -8,7 +8,7 @@ export const ROOT_USER: ImageUser = { uid: 0, gid: 0, home: '/root' };
 
 export const isRootUser = (user: string): boolean => /^(?:root|0|)(?::|$)/.test(user);
 
-/** Resolves an image's `USER` as the engines do, by its /etc/passwd and /etc/group. `null` if a name is unknown. */
+/** Resolves an image's `USER` by its /etc/passwd and /etc/group, as Docker does. `null` if a name is unknown. */
 export function imageUserOf(written: string, passwd: string, groups: string): ImageUser | null {
   const [user = '', group] = written.split(':');
   const find = (text: string, name: string): readonly string[] | undefined => {

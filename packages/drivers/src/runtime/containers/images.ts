@@ -25,7 +25,7 @@ export const SCRATCH = ['/tmp', '/var/tmp', '/run'] as const;
 export interface ImagesOptions {
   readonly engine: ContainerEngine;
   readonly fleet: string;
-  /** Holds a marker file for each release whose archive was loaded into the engine. */
+  /** Contains a marker file for each release whose archive was loaded into the container engine. */
   readonly directory: string;
   readonly releaseDirectory: (release: Digest) => string;
   /** `USER:PASSWORD` for the pull of an image; `null` for none. */
@@ -102,7 +102,7 @@ export class ReleaseImages {
     if (!described.ok) return described;
     const request = { name, isPodman: described.value.startsWith('Podman') };
     let loaded = await engine.load(loadStream(archive, { ...request, heldLayers }), name, signal);
-    // No engine promises to load an archive that lacks layers.
+    // Neither Docker nor Podman promises to load an archive that lacks layers, so try again with all of them.
     if (heldLayers > 0 && !(loaded.ok && isSealed(loaded.value))) {
       loaded = await engine.load(loadStream(archive, { ...request, heldLayers: 0 }), name, signal);
     }
@@ -113,7 +113,7 @@ export class ReleaseImages {
     );
   }
 
-  /** How many of the image's lowest layers the engine has: from the build, or from the most similar release. */
+  /** How many of the image's lowest layers the container engine has, from the build or the most similar release. */
   async #heldLayers({ built, manifest, rootfs }: ImageArchive, artifact: string): Promise<number> {
     if (built === null) return 0;
     const { engine, releaseDirectory } = this.#options;
@@ -123,7 +123,7 @@ export class ReleaseImages {
     };
     let held = await sharedWith(built.id);
     for (const release of await this.#loadedReleases()) {
-      // An archive with its own layers takes too long to read.
+      // Skip a release whose archive contains its layers, because reading it would take too long.
       if ((await namesIn(join(releaseDirectory(release), IMAGE_LAYERS))).length === 0) continue;
       const other = await this.#archiveOf(release, artifact).catch(() => null);
       const shared = commonStart(manifest.Layers, other?.manifest.Layers ?? []);
@@ -169,7 +169,7 @@ function commonStart(one: readonly string[], other: readonly string[]): number {
   return differs === -1 ? one.length : differs;
 }
 
-/** Whether a volume has a mount. Otherwise the engine would create a directory that is deleted with the container. */
+/** Whether a volume has a mount. Otherwise its data would go to a directory that is deleted with the container. */
 const isPlaced = (path: string, { scratch, stores, mounts }: ContainerContract): boolean =>
   [
     ...SCRATCH,

@@ -8,11 +8,14 @@ import type { Container } from './model.ts';
 import { withUnstarted } from './unstarted.ts';
 import { placesOfData } from './written.ts';
 
-/** Ends the name of a container that has ended, and stays only for its files. */
+/** The name suffix of a container that has ended and is kept only for its files. */
 const KEPT = '-kept';
 /** Marks a rehearsal, a migration or an operator's command, whose files nobody expects to last. */
 export const PASSING = 'idunn.passing';
-/** Each holds on to its image. The one that ran longest stays too, so that restarts do not push data out. */
+/**
+ * How many of the newest containers are kept. The number is small, because each keeps its image on disk. The container
+ * that ran longest stays too, so that restarts do not push its data out.
+ */
 const NEWEST_KEPT = 2;
 const COPY_MS = 600_000;
 
@@ -43,14 +46,17 @@ export function keptContainers(
     return ok(all.toSorted((a, b) => Date.parse(a.State.StartedAt) - Date.parse(b.State.StartedAt)));
   }
 
-  /** `null` if the engine does not say (I10). */
+  /** The paths at which a container may have written data, or `null` if its diff cannot be read (I10). */
   async function placesOf({ Id, Mounts, HostConfig, Config }: Container): Promise<readonly string[] | null> {
     const changes = await engine.changes(Id);
     const mounts = [...(Mounts ?? []).map(({ Destination }) => Destination), ...Object.keys(HostConfig['Tmpfs'] ?? {})];
     return changes.ok ? placesOfData(changes.value ?? [], mounts, Config.WorkingDir ?? '/') : null;
   }
 
-  /** It judges all that are kept, so it also finishes the work of a daemon that died. */
+  /**
+   * Deletes the kept containers that have no data or are surplus. It checks all of them, so it also finishes the work
+   * of a daemon that died.
+   */
   async function tidy(target: string): Promise<void> {
     const all = await containersOf(target);
     const kept: Container[] = [];
@@ -90,7 +96,8 @@ export function keptContainers(
       const renamed = await engine.endAs(Id, `${Name.replace('/', '')}${KEPT}`);
       if (!renamed.ok) return renamed;
       const target = Config.Labels?.['idunn.target'] ?? '';
-      // A handover must not wait for the engine's diff, which walks the whole image. The next pass retries a failure.
+      // Tidy in the background: a handover must not wait for the diff, which walks the whole image. The next pass
+      // retries a failure.
       turns.take(target, () => tidy(target)).catch(() => {});
       return renamed;
     },

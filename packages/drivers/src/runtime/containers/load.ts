@@ -1,4 +1,4 @@
-// What the engine gets when it loads an image's archive.
+// Builds the tar stream from which Docker or Podman loads an image's archive.
 import { posix } from 'node:path';
 import type { Readable } from 'node:stream';
 import { digestBytes } from '@idunn/kernel';
@@ -12,9 +12,9 @@ import { blobName } from './store/blobs.ts';
 const NAMING = new Set([MANIFEST, 'repositories', 'index.json', 'oci-layout']);
 
 interface LoadRequest {
-  /** The image's only tag. The archive's own tags could overwrite other images in the engine (I11). */
+  /** The image's only tag. The archive's own tags could overwrite other images in the container engine (I11). */
   readonly name: string;
-  /** How many of the lowest layers the engine has. They are left out. */
+  /** How many of the lowest layers the container engine already has. They are left out of the stream. */
   readonly heldLayers: number;
   readonly isPodman: boolean;
 }
@@ -29,17 +29,20 @@ export function loadStream(archive: ImageArchive, { name, heldLayers, isPodman }
       if (!NAMING.has(path) && !omitted.has(path)) await add(header, header.type === 'file' ? content : '');
     }
     await add({ name: MANIFEST }, JSON.stringify([{ ...manifest, RepoTags: [name] }]));
-    // Podman wants a file for each layer, but reads none that it has.
+    // Podman needs a file for each layer, but does not read a layer that it already has. So an empty file is enough.
     if (isPodman) for (const path of omitted) await add({ name: path });
     else await addIndex(add, archive, name);
   });
 }
 
-/** containerd's store accepts a missing layer only in the OCI layout. Docker's own store ignores these files. */
+/**
+ * Adds the files of the OCI layout, because containerd's store accepts a missing layer only in that layout. Docker's
+ * own store ignores these files.
+ */
 async function addIndex(add: AddEntry, { built, manifest, rootfs }: ImageArchive, name: string): Promise<void> {
   if (built === null) return;
   const blobOf = (path: string) => ({ digest: `sha256:${posix.basename(path)}`, size: built.sizes[path] });
-  // containerd tells the kind of a compression from the content.
+  // Any compressed layer can be labelled gzip, because containerd detects the compression from the content.
   const layers = manifest.Layers.map(blobOf).map((blob, at) => ({
     mediaType: blob.digest === rootfs.diff_ids[at] ? OCI_LAYER : `${OCI_LAYER}+gzip`,
     ...blob,

@@ -66,8 +66,8 @@ export function createContainerManager(
   const users = imageUsers(engine, { ...ofFleet, 'idunn.daemon': daemon });
 
   /**
-   * Removes containers that a dead daemon requested. The engine may create one after the next daemon already found none
-   * (I6).
+   * Removes containers that a dead daemon requested and never started. The container engine may create such a container
+   * after the next daemon has already looked for it (I6).
    */
   async function removeUnstarted(): Promise<void> {
     const listed = await engine.list(ofFleet);
@@ -157,7 +157,7 @@ export function createContainerManager(
     return begun.ok ? made : begun;
   }
 
-  /** Waits for the launcher, because the engine may reply before its runtime has run `exec`. */
+  /** Waits for the launcher, because the container engine may reply before its runtime has run `exec`. */
   async function whenEntered({ name, words }: Start, pid: number): Promise<void> {
     const { opened } = managedFiles(runtime, name);
     for (let left = LOOKS; left > 0 && !existsSync(opened); left -= 1) {
@@ -233,7 +233,7 @@ export function signalNumber(written: string): number {
   return named ?? (realTime === undefined ? Number(name) || constants.signals.SIGTERM : SIGRTMIN + Number(realTime));
 }
 
-/** Engines report a signal as 128 plus its number, as a shell does. */
+/** Docker and Podman report a signal as 128 plus its number, as a shell does. */
 export function exitOf(code: number): Exit {
   const signal = Object.entries(constants.signals).find(([, number]) => number === code - 128)?.[0];
   return signal === undefined ? { code, signal: null } : { code: null, signal };

@@ -18,7 +18,7 @@ export interface OwnNode {
 export const emptyImage = (engine: ContainerEngine): Promise<Outcome<ContainerImage>> =>
   engine.ensureImported('localhost/idunn-empty:1', () => tarOf((add) => add({ name: 'tmp', type: 'directory' })));
 
-/** This Node with its loader and libraries, so that it runs in any image: also in an empty one, or one with musl. */
+/** The command and mounts that run this Node with its own loader and libraries, even in an empty or a musl image. */
 export function ownNode(): OwnNode {
   // Otherwise the report does a reverse DNS lookup for every open socket.
   Object.assign(process.report, { excludeNetwork: true });

@@ -35,7 +35,7 @@ export function rootOf(
   { isPodman, isRootless, remap }: Pick<EngineSecurity, 'isPodman' | 'isRootless' | 'remap'>,
   machine: MachineIds,
 ): Outcome<FileOwner | null> {
-  // Such an engine makes its own user the root of each container.
+  // Rootless Docker or Podman already maps the root of each container to its own user.
   if (isRootless) return ok(null);
   const without = (because: string, remedy: string): Outcome<null> => {
     const reason = `The image of ${target} starts as root, which cannot be kept apart from the machine’s: ${because}.`;

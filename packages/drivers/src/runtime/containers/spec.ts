@@ -76,12 +76,12 @@ export async function specOf(
   // Blank the image's variables for the launcher, which must not obey LD_PRELOAD or NODE_OPTIONS. The program still
   // gets them.
   const blanked = Object.fromEntries(Object.keys(variablesOf(image)).map((name) => [name, '']));
-  // Ignore errors here: the engine reports a device that disappeared since planning.
+  // Ignore errors here: the container engine reports a device that disappeared since planning.
   const groups = [runs?.stateGid ?? [], await groupsOf(contract.devices).catch(() => [])].flat();
   // Under `userns-remap`, the image's files have mapped owners even in a container without the mapping.
   const imageGroup = (remap?.gid ?? 0) + IMAGE_GROUP;
   const links = (hasOwnNetwork(request.launch) && request.launch.links) || [];
-  // musl compares the names of /etc/hosts by case, and a URL's host is in lower case.
+  // Each name is also listed in lower case: musl matches /etc/hosts case-sensitively, and a URL's host is lower case.
   const hosts = links.flatMap(({ name }, at) => [name, name.toLowerCase()].map((one) => `${one}:${linkHost(at)}`));
   return ok({
     Image: image.Id,
@@ -94,12 +94,12 @@ export async function specOf(
     Healthcheck: { Test: ['NONE'] },
     HostConfig: {
       ...granted,
-      // With a mapped id, the service's user could not open its own state.
+      // Opt out of `userns-remap`: with a mapped id, the service's user could not open its own state.
       ...(remap !== null && !hasRoot && { UsernsMode: 'host' }),
       Tmpfs: Object.fromEntries(scratch.map((path) => [path, 'rw,exec,nosuid,nodev,mode=1777'])),
       GroupAdd: [...groups, ...(contract.writable === true && !hasRoot ? [imageGroup] : [])].map(String),
       ...((copy !== null || request.launch.isolated) && { OomScoreAdj: KILLED_FIRST }),
-      // An engine's shares are about ten times a control group's weight.
+      // A container's CPU shares are about ten times a control group's weight.
       ...(request.launch.isolated && { CpuShares: PREVIEW_WEIGHT * 10 }),
       ReadonlyRootfs: contract.writable !== true,
       // Many images listen on port 80. That is safe, because the container has its own network namespace.
@@ -115,8 +115,8 @@ export const variablesOf = ({ Config }: Pick<SealedImage, 'Config'>): Readonly<R
   Object.fromEntries((Config.Env ?? []).map((line) => [line.split('=', 1)[0], line.slice(line.indexOf('=') + 1)]));
 
 /**
- * The engine would follow a symbolic link at a store's path and mount its target. So links are refused, and each store
- * is also mounted over itself, which stops the program from creating one.
+ * The container engine would follow a symbolic link at a store's path and mount its target. So links are refused, and
+ * each store is also mounted over itself, which stops the program from creating one.
  */
 async function storeMounts(
   { contract, runs, attached }: ManagedStart<ContainerContract>,

@@ -18,7 +18,7 @@ const LABELS = { owner: 'idunn.probe', process: 'idunn.prober' } as const;
 const THIS_PROCESS = randomUUID();
 /** What a container was denied, by the probe's exit code. */
 const DENIED: Readonly<Record<number, string>> = { 70: 'open a socket', 71: 'signal its own child' };
-/** Its arguments start another Node. */
+/** The test container's script. It opens a socket and signals a child Node, whose command is in its arguments. */
 const PROBE = `require('net').createServer().on('error', () => process.exit(70)).listen(0, '127.0.0.1', () => {
   const [, node, ...words] = process.argv;
   const child = require('child_process').spawn(node, [...words, '-e', 'setTimeout(() => {}, 20000)']);
@@ -27,8 +27,8 @@ const PROBE = `require('net').createServer().on('error', () => process.exit(70))
 })`;
 
 /**
- * Starts a container: an engine that answers may still lack a runtime or control groups, or be denied by AppArmor.
- * `owner` tells this fleet's test containers from those of others on the same engine.
+ * Checks Docker or Podman by starting a container. An API that answers is not enough: a runtime or control groups may
+ * be missing, or AppArmor may interfere. `owner` tells this fleet's test containers from those of other fleets.
  */
 export async function tryContainers(socket: string, owner = ''): Promise<DriverTrial> {
   const engine = new ContainerEngine(socket);
@@ -55,7 +55,7 @@ export async function tryContainers(socket: string, owner = ''): Promise<DriverT
   return { kind: 'usable', version: described.value, proves: PROVES, ...limit };
 }
 
-/** A daemon that dies during the probe leaves its container behind (I6). */
+/** Removes the test containers of daemons that died during the probe (I6). */
 async function removeLeftovers(engine: ContainerEngine, owner: string): Promise<void> {
   const listed = await engine.list({ [LABELS.owner]: owner });
   for (const { Id, Labels } of listed.ok ? listed.value : []) {
@@ -72,7 +72,7 @@ async function runProbe(engine: ContainerEngine, owner: string): Promise<Outcome
     Image: image.value.Id,
     Entrypoint: [...words, '-e', PROBE, '--', ...words],
     Env: [],
-    // The only user that every engine maps. It has no capabilities.
+    // Root is the only user that every container engine maps. Here it has no capabilities.
     User: '0:0',
     Labels: { [LABELS.owner]: owner, [LABELS.process]: THIS_PROCESS },
     Healthcheck: { Test: ['NONE'] },

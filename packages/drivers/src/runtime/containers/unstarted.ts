@@ -7,7 +7,10 @@ import type { ContainerEngine } from './engine.ts';
 const READ_MS = 60_000;
 const TEXT_LIMIT_BYTES = 2 ** 20;
 
-/** The engines show an image's files only in a container. This makes one that never starts. It throws on failure. */
+/**
+ * Lets `read` look at an image's files through a container that never starts, because Docker and Podman show those
+ * files only in a container. Throws on failure.
+ */
 export async function withUnstarted<T>(
   engine: ContainerEngine,
   made: { readonly Image: string; readonly Labels: Readonly<Record<string, string>> },

@@ -49,7 +49,7 @@ export function imageUsers(engine: ContainerEngine, Labels: Readonly<Record<stri
     if (!first.ok) {
       // Most Dockerfiles name no `USER` and need no root. Their last layer opens their files to the service's user.
       const isBuilt = isBuiltImage(launch.program);
-      // The operator may now change the engine.
+      // The operator is told about this and may reconfigure Docker or Podman, so forget the cached settings.
       if (!isBuilt || warn) engine.forgetSecurity();
       if (!isBuilt) return first;
       const { reason, remedy } = first.refusal;

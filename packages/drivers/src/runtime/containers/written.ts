@@ -8,12 +8,13 @@ export const isPassing = (path: string): boolean =>
   path.split('/').some((name) => PASSING_DIRECTORY.test(name));
 const PLACES_LIMIT = 5;
 
-/** The engines' kinds of change. */
+/** The values of `Kind` in a container's diff. */
 const [CHANGED, ADDED] = [0, 1];
 
 /**
- * Where a container's diff may hold data: each topmost added directory, or else the directory of a written file. A file
- * directly in `workingDirectory` or at the top is named itself. The engine makes the way to each mount by itself.
+ * Finds the paths in a container's diff that may contain data: each topmost added directory, or else the directory of a
+ * written file. A file directly in `workingDirectory` or in / is listed itself. The directories above a mount do not
+ * count, because the container engine creates them.
  */
 export function placesOfData(
   changes: readonly { readonly Path: string; readonly Kind: number }[],

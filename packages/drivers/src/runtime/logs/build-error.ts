@@ -19,11 +19,14 @@ const NO_CAUSE: readonly RegExp[] = [
   /did not complete successfully|returned a non-zero code|while running runtime: exit status/,
 ];
 
-/** The kinds of error lines, the most telling first. Later errors of a kind follow from the first, unless `isLast`. */
+/**
+ * The kinds of error lines, the most telling first. Within a kind the first match is taken, because later errors follow
+ * from it. With `isLast`, the last match is taken.
+ */
 const KINDS: readonly { readonly pattern: RegExp; readonly isLast?: true }[] = [
   // A compiler names a place: C and javac, Go, Maven, TypeScript, Rust.
   { pattern: /^\S+:\d+: (?:fatal )?error\b|^\S+\.(?:go|mod):\d+(?::\d+)?: |^\S+:\[\d+,\d+\] |\berror(?: TS|\[E)\d+/ },
-  // An exception. Python prints those that it has handled first.
+  // An exception. The last one counts, because Python first prints the exceptions that it has handled.
   { pattern: /^[\w.:]*[a-z](?:Error|Exception|NotFound)(?: \[\w+\])?: \S/, isLast: true },
   // Ruby names the exception last. A build script of Cargo panics.
   { pattern: / \((?:[\w:]+Error|Errno::\w+)\)$|^thread .* panicked at / },
@@ -57,7 +60,7 @@ export function buildErrorIn(output: readonly string[]): string | undefined {
   return line && (goesOn ? `${line} ${next}` : line).slice(0, LINE_CHARACTERS).toWellFormed();
 }
 
-/** An instruction that succeeded may have printed errors too. */
+/** Keeps only the failed instruction's lines, because an instruction that succeeded may have printed errors too. */
 function ofFailedInstruction(lines: readonly string[]): readonly string[] {
   const [number] = lines.flatMap((line) => FAILED_INSTRUCTION.exec(line)?.[0] ?? []);
   const own = number === undefined ? lines : lines.filter((line) => line.startsWith(number));

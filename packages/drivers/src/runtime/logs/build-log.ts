@@ -18,11 +18,12 @@ export const withBuildLogs = (logs: string, port: ReleaseService): ReleaseServic
     return await port.planAny({ ...order, progress: output.progress }, signal);
   },
   async seal(plan, signal, progress) {
-    // A reused build must not push out the output of the one that ran. Idunn's own `install` notes only a digest.
+    // Only a step's output starts a log file, so that a reused build does not push out the log of the real build. A
+    // bare digest does not count, since that is all that Idunn's own `install` step notes.
     const isOfStep = ({ step, text }: Note): boolean => plan.steps.some(({ id }) => id === step) && !isDigest(text);
     await using output = outputFile(join(logs, plan.target), progress, isOfStep);
     const sealed = await port.seal(plan, signal, output.progress);
-    // The log of a failure must be the newer file.
+    // Finish the output file first, because the log of a failure must be the newer file.
     await output[Symbol.asyncDispose]();
     const detail = sealed.ok || signal.aborted ? {} : fieldsOf(sealed.refusal.detail);
     if (sealed.ok || typeof detail['log'] !== 'string') return sealed;

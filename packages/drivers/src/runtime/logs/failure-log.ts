@@ -13,10 +13,10 @@ export type FailedPart = 'build' | 'rehearsal';
 
 /** A longer log is cut in the middle to this size. */
 export const FAILURE_LOG_BYTES = 4 * 1_048_576;
-/** Kept for each target and part. */
+/** How many failure logs are kept for each target and part. */
 export const KEPT_FAILURE_LOGS = 5;
 const FIRST_LINES = 10;
-/** The command line shows no more of a refusal's last lines. */
+/** The most lines of a refusal's `lastLines` that the command line shows. */
 const SHOWN_LAST_LINES = 30;
 const LINE_CHARACTERS = 2_000;
 /** The highest `log_files` that a binding allows. */

@@ -8,7 +8,7 @@ import { readSecretFile } from '@idunn/kernel/ownership';
 import type { ZodType } from 'zod';
 
 const ANSWER_MS = 10_000;
-/** How long Nomad may hold a blocking query. It adds up to a sixteenth. */
+/** How long Nomad may delay its answer to a blocking query. Nomad adds up to a sixteenth to this time. */
 const BLOCK_MS = 60_000;
 
 export interface NomadAsk {

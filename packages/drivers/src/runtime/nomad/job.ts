@@ -45,7 +45,7 @@ export function jobOf({ id, target, node, argv: [command, ...args], user, limits
   };
   return ok({
     ID: id,
-    // A drain migrates the allocations of a service, and leaves those of a batch job until its deadline.
+    // A node drain migrates the allocations of a service job, but leaves those of a batch job until its deadline.
     Type: 'batch',
     Datacenters: ['*'],
     NodePool: node.NodePool,

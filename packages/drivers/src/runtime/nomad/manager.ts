@@ -32,7 +32,10 @@ const RECEIPT = '.receipt';
 /** Polling for a start: the interval and the number of attempts. Every tenth attempt also queries Nomad. */
 const LOOK_MS = 20;
 const LOOKS = 3_000;
-/** Nomad frees the resources of a predecessor a moment after its end, and then tries the placement again. */
+/**
+ * For this many attempts, a failed placement is tolerated. Nomad frees a predecessor's resources only a moment after
+ * its end, and then tries the placement again.
+ */
 const LOOKS_FOR_ROOM = 100;
 const END_MS = 15_000;
 /** The pause between two blocking queries, and after a failed one. */

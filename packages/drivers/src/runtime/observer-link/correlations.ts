@@ -30,7 +30,7 @@ export class Correlations {
     const { incarnation, activation, state, epoch, presenceSequence, fresh, disagreements } = statement;
     const held = this.get(incarnation);
     const before = held?.ready ?? null;
-    // The word that a presence has gone stale is no sign of life.
+    // A statement that a presence has gone stale is no sign of life, so the earlier time is kept.
     const lapsed = !fresh && held?.activation === activation && held.present?.sequence === presenceSequence;
     const observedAtMs = (lapsed ? held.present?.observedAtMs : undefined) ?? atMs;
     const stands = fresh && state === 'active' && disagreements.length === 0;

@@ -81,7 +81,10 @@ export class ObserverSession {
   /** The last sequence of the observer; `null` before its welcome. */
   #heard: number | null = null;
   #requestSequence = 0;
-  /** Receipts from before the roster, by digest; `null` after it. Only one that the roster names counts (I5). */
+  /**
+   * The receipts that arrived before the roster, by digest, or `null` once the roster is complete. Such a receipt
+   * counts only if the roster names it (I5).
+   */
   #resent: Map<Digest, Envelope> | null = new Map();
 
   constructor(socket: SessionSocket, options: SessionOptions, hear: (word: ObserverWord) => void) {
@@ -122,7 +125,7 @@ export class ObserverSession {
         );
       case 'receipt':
         return then(this.#verify('receipt', envelope, readyReceiptSchema), (receipt) => {
-          // Its form was checked when it was opened.
+          // The cast is safe, because `#verify` has checked the envelope's form.
           const word = {
             kind: 'receipt',
             receipt,

@@ -1,3 +1,4 @@
+// Checks from a running interpreter's command line that a start script has run the sealed program.
 import { readFileSync, realpathSync, statSync } from 'node:fs';
 import { isAbsolute, normalize, resolve, sep } from 'node:path';
 import { digestBytes } from '@idunn/kernel';

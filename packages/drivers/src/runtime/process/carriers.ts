@@ -9,7 +9,7 @@ interface Carrier {
 }
 type Carriers = ReadonlyMap<string, readonly Carrier[]>;
 
-/** Environments that are read at once. */
+/** How many processes' environments are read at once. */
 const READERS = 32;
 /** After this age a process has run its `exec`, so its activation variable is final and can be cached. */
 const SETTLED_TICKS = 1_000n;
@@ -62,8 +62,8 @@ export function carrierScan(machine: typeof MACHINE = MACHINE): () => Promise<Ca
 const scan = carrierScan();
 
 /**
- * Processes that carry an activation's public id in their environment. They can be found so; their absence proves
- * nothing, because a program may overwrite its own environment.
+ * Finds the processes that have an activation's public id in their environment. An empty result proves nothing, because
+ * a program may overwrite its own environment.
  */
 export async function carriersOf(activation: string, from: Standpoint): Promise<readonly ProcessIdentity[]> {
   const carriers = (await scan()).get(activation) ?? [];

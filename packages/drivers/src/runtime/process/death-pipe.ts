@@ -38,7 +38,7 @@ export function watchPipe(fifo: string, onEnd: () => void): () => void {
     setImmediate(onEnd);
     return () => {};
   }
-  // A fifo that had no writer when it was opened never reports its end to poll; a read does.
+  // If the fifo had no writer when it was opened, polling never reports its end. A read does, so try one first.
   if (hasEnded(descriptor)) {
     closeSync(descriptor);
     setImmediate(onEnd);

@@ -45,7 +45,7 @@ export function moveToScope(delegated: string | null, pid: number): void {
   try {
     for (const { hierarchy, path } of helperGroups(delegated)) enter(hierarchy, path, pid);
   } catch {
-    // The helper also works in its current group.
+    // Ignore the failure, because the helper also works in its current group.
   }
 }
 

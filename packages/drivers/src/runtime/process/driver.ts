@@ -59,7 +59,7 @@ export interface ProcessDriver
 type MigrationContext = ProcessContext & Pick<SeparateUsers, 'reserveUsers'>;
 
 export function createProcessDriver(options: ProcessDriverOptions): ProcessDriver {
-  // The supervisor uses the fleet's name for control groups alone.
+  // The supervisor uses the fleet's name only to name control groups, so `groupName` can replace it.
   const fleet = options.groupName ?? options.fleet;
   const supervisor = createProcessSupervisor({ ...options, fleet }, (): Ports => driver.ports);
   const driver = createWorkloadDriver(options, supervisor);
@@ -241,7 +241,7 @@ export function createProcessSupervisor(
     lastExit,
     async wasOutOfMemory(activation) {
       if (!deaths.hasRecentOomKill()) return false;
-      // The exit of another daemon's child is unknown. A shell reports its child's SIGKILL as 137.
+      // An unknown exit counts too, as for another daemon's child. So does 137, a shell's code for SIGKILL.
       const exit = await lastExit(activation);
       return exit === null || exit.signal === 'SIGKILL' || exit.code === 137;
     },

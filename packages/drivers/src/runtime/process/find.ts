@@ -61,7 +61,7 @@ async function findWithoutTicket(search: Search): Promise<Evidence<FoundProcess>
   if (isDirectory(search.files.own) || existsSync(search.files.gone)) return absent;
   if (search.expectedGroup !== null) {
     const found = await inGroup(search, search.expectedGroup, null);
-    // An earlier daemon may have had its groups elsewhere.
+    // Search the environments too, because an earlier daemon may have had its control groups elsewhere.
     return found.kind === 'absent' ? (eldest(await carriersOf(search.activation, search.from)) ?? found) : found;
   }
   return byEnvironment(search, null, `its directory ${search.files.own} is missing`);

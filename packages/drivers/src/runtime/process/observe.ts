@@ -80,7 +80,8 @@ async function look(
     if (before.kind !== 'seen') return before;
     const { standing, words } = before.value;
     if (standing === 'program' && ticket.image !== undefined) {
-      // An image's entrypoint may exec any program in the image. The manager reports a replaced container.
+      // The executable is not checked, because an image's entrypoint may exec any program in the image. The manager
+      // reports a replaced container.
       const alive = vital(identity, from);
       return alive.kind === 'seen'
         ? seen({ identity, entry: null, executable: ticket.image, argv: ticket.argv })
@@ -89,7 +90,7 @@ async function look(
     const entryPath = standing === 'waiting' && ticket.gate !== undefined ? ticket.gate.launcher.entry : ticket.entry;
     const [executable, entry] = await Promise.all([
       digests.of(executablePath),
-      // systemd or a container may give the process other mounts than the daemon has.
+      // Under a manager, read the entry through the process's root, because its mounts may differ from the daemon's.
       entryPath === null ? null : digests.of(`${ticket.manager ? `/proc/${identity.pid}/root` : ''}${entryPath}`),
     ]);
     const still = await stat(executablePath, { bigint: true });

@@ -1,3 +1,4 @@
+// Finds the members of a process tree, and kills stray processes.
 import { join } from 'node:path';
 import { pause, type Timers } from '@idunn/kernel';
 import type { ProcessIdentity } from '@idunn/readiness';
@@ -50,7 +51,7 @@ export function descendants(identity: ProcessIdentity, from: Standpoint): readon
   });
 }
 
-/** Also true of the ancestor itself. */
+/** Whether `pid` is `ancestor` or one of its descendants. */
 export function descendsFrom(pid: number, ancestor: number): boolean {
   for (let at = pid; at > 1; ) {
     if (at === ancestor) return true;

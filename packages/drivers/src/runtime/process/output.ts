@@ -53,7 +53,7 @@ export async function openOutput(files: Files, log: string, options: RelayOption
 }
 
 /**
- * The same for a process that opens `files.output` itself, as the launcher in a container does. With
+ * Starts a log relay for a process that opens `files.output` itself, as the launcher in a container does. With
  * `journalIdentifier`, systemd's journal gets a copy under that name.
  */
 export async function offerOutput(

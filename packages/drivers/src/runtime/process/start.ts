@@ -111,7 +111,7 @@ async function startFirst(
   const { groups, wrapper } = prepared.value;
   const become = userWords(runs);
   const probe = isIsolated ? probeOrders(words, files, options.probeServer) : undefined;
-  // In a network of its own, the launcher starts the relay and the probe server.
+  // An isolated program also needs the launcher, which starts the relay and the probe server in its network.
   const hasLauncher = isIsolated || request.start === 'gated';
   const ordered = hasLauncher ? await orderLauncher(request, words, wrapper, files, runs, undefined, probe) : ok(null);
   if (!ordered.ok) {
@@ -168,7 +168,8 @@ export function prepareGroups(
   if (!isSegment(activation)) throw new TypeError('an activation id is one plain path segment');
   const unified = machine.room === null || group === null ? null : { hierarchy: machine.room.hierarchy, path: group };
   if (unified !== null) makeGroup(unified.hierarchy, unified.path);
-  // Between control groups the kernel shares by weight. Without the controller, `nice` counts.
+  // Lower a preview's weights, by which the kernel divides CPU and disk time between control groups. If the controller
+  // is missing, `nice` applies instead.
   for (const file of unified !== null && launch.isolated ? ['cpu.weight', 'io.weight'] : []) {
     ifAllowed(() => unified && setGroup(unified.hierarchy, unified.path, file, PREVIEW_WEIGHT));
   }

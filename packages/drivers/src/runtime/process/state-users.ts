@@ -14,7 +14,7 @@ interface StateUsers extends Pick<SeparateUsers, 'openState' | 'runsAs'> {
    * there (I1). Then it calls `start`.
    */
   readonly startOnState: <T>(request: StartRequest, start: () => Promise<Outcome<T>>) => Promise<Outcome<T>>;
-  /** Revokes access to the state. If that fails, it happens before the next start. */
+  /** Revokes access to the state. If that fails, the access is revoked before the next start. */
   readonly closeState: (activation: string) => Promise<void>;
 }
 

@@ -7,7 +7,7 @@ import { searchFor, strayWarning, treeOf } from '../rehearsal/start/outside-stor
 import type { ProcessDriverOptions } from './options.ts';
 import { processFiles } from './process-files.ts';
 
-/** A deployment waits for the search, within `deadlines.route_ms`. */
+/** The time limit of the search. It is short, because a deployment waits for it within `deadlines.route_ms`. */
 const SEARCH_MS = 1_000;
 
 /**

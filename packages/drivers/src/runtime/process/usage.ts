@@ -17,7 +17,7 @@ export interface TreeUsage {
 /** The kernel's interface fixes the unit of a process's times at 100 ticks per second. */
 const TICK_MS = 10;
 
-/** Reads the kernel's accounts of these activations, with their workers. What has ended is left out. */
+/** Reads the CPU and memory usage of these activations and their workers. Processes that have ended are left out. */
 export async function usageOfActivations(runtime: string, activations: readonly string[]): Promise<TreeUsage[]> {
   if (activations.length === 0) return [];
   const mount = parseHierarchies(kernelFile('/proc/self/mountinfo')).find(({ name }) => name === 'unified')?.mount;
@@ -56,7 +56,7 @@ export function usageOfTree(
   const group = join(mount, controlGroup);
   const [cpu, charged] = [read(join(group, 'cpu.stat')), read(join(group, 'memory.current'))];
   if (cpu === '') return null;
-  // As `docker stats` counts. A group has no such account unless the memory controller is on.
+  // Count memory as `docker stats` does. Without the memory controller, add up the processes' resident memory.
   const memoryBytes =
     charged === ''
       ? members(group).reduce((sum, one) => sum + residentBytes(one), 0)

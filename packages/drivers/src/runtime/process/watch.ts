@@ -35,7 +35,7 @@ export class DeathWatch {
   readonly #listeners: ((event: WorkloadEvent) => void)[] = [];
   #withdrawSweep: (() => void) | null = null;
   #sweeps = 0;
-  /** The kernel's count of kills for memory at the last two sweeps, the older first. */
+  /** The kernel's count of out-of-memory kills at each of the last two sweeps, the older first. */
   #kills = [oomKills(), oomKills()];
 
   constructor(from: Standpoint, timers: Timers, repairMs: number, unified: Hierarchy | null = null) {
@@ -49,7 +49,7 @@ export class DeathWatch {
     this.#listeners.push(listener);
   }
 
-  /** A managed process inherits no fifo, so its group and its manager give the hints. */
+  /** Starts watching. A managed process inherits no fifo, so its control group and its manager signal its exit. */
   watch(handle: ProcessHandle, fifo: string): void {
     if (this.#watched.has(handle.activation)) return;
     const watched: Watched = { handle, close: NOTHING, cancelLook: NOTHING, isUntold: false };

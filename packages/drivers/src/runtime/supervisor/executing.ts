@@ -13,7 +13,7 @@ export interface ExecOrders extends Omit<LaunchRequest, 'requestId' | 'start'> {
   readonly run: string;
   /** Empty for a shell. */
   readonly command: readonly string[];
-  /** The container of a Compose project. There a command may always write, and joins nothing. */
+  /** Names a container of a Compose project. A command there may always write, and joins no activation. */
   readonly container?: string;
   /** Runs the machine's client of the state's server, such as psql. `command` then has its arguments. */
   readonly psql?: true;

@@ -93,7 +93,7 @@ export interface ManagedStart<Contract extends ManagerContract> {
   readonly binds?: readonly Bind[];
   /** Replaces `binds` unless the manager `isolates`: an argv prefix that enters a mount namespace with them. */
   readonly enter?: readonly string[];
-  /** Of an operator's command: its streams take the place of the fifo `output`. */
+  /** Set for an operator's command, whose streams replace the fifo `output`. */
   readonly attached?: Attached;
   /** Set for a migration or a rehearsal. */
   readonly isolation?: Isolation;

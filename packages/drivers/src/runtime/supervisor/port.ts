@@ -37,7 +37,7 @@ export interface Supervisor<Handle extends DriverHandle = DriverHandle>
   collectLogs?(activation: string, last: boolean): Promise<void>;
   /** Reads local records synchronously; `null` if no start is recorded. */
   recall(activation: string): RecalledStart | null;
-  /** Runs in place of `find` before an activation's secrets are deleted. If it answers `seen`, they stay. */
+  /** Runs instead of `find` before an activation's secrets are deleted. If it answers `seen`, the secrets stay. */
   beginRetirement?(target: string, activation: string): Promise<Evidence<Handle>>;
   /** Deletes the record of a start. `found` is the latest result of `find`, which must not change afterwards. */
   forget(activation: string, found: 'absent' | 'unknown'): Promise<void>;

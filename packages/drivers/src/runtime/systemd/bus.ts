@@ -86,7 +86,7 @@ export class Bus {
 
   /** Calls a method that queues a job, and returns the job's result, such as `done`. */
   async job(member: string, signature: string, ...body: readonly unknown[]): Promise<string> {
-    // The job may end before its path is known here.
+    // Collect the results of all jobs, because this job may end before its path is known here.
     const results = new Map<string | null, string>();
     let wake = (): void => {};
     const listener = (job: string | null, result: string): void => {
@@ -156,7 +156,7 @@ export class Bus {
     };
     client.connection.on('error', lose).on('end', () => lose(new Error('the bus closed the connection')));
     client.connection.on('message', ({ type, destination, member, path, body = [] }: BusMessage) => {
-      // Anybody may address a signal to this connection; only broadcasts have passed the matches.
+      // Accept only broadcasts, which have passed `MATCHES`. Anybody may address a signal directly to this connection.
       if (type !== SIGNAL || destination !== undefined) return;
       if (member !== 'JobRemoved') this.#onChange(path);
       else for (const listener of this.#onJob) listener(String(body[1]), String(body[3]));

@@ -14,7 +14,7 @@ const ALWAYS: readonly UnitProperty[] = [
 
 const PROPERTIES: Readonly<Record<Protection, readonly UnitProperty[]>> = {
   'protect-system': [['ProtectSystem', ['s', 'strict']]],
-  // Unlike `yes`, an empty file system can take the mounts of admitted paths.
+  // With `tmpfs`, unlike `yes`, granted paths can still be mounted below the hidden directories.
   'protect-home': [['ProtectHome', ['s', 'tmpfs']]],
   'protect-kernel': ['ProtectKernelTunables', 'ProtectKernelModules', 'ProtectKernelLogs', 'RestrictRealtime'].map(on),
   'protect-proc': [['ProtectProc', ['s', 'invisible']]],

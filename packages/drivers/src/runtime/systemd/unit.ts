@@ -31,7 +31,10 @@ const OFFLINE = ['PrivateNetwork', 'PrivateIPC'].map((name): UnitProperty => [na
 const KEPT_IN_ISOLATION: readonly Protection[] = ['protect-system', 'private-tmp'];
 /** The socket by which a program learns the name of its dynamic user. */
 const USER_DATABASE = '/run/systemd/userdb';
-/** Any user can name a socket, and systemd writes these paths unescaped into the unit's file. */
+/**
+ * Paths with these characters are left out. Any user can name a socket, and systemd writes the paths unescaped into the
+ * unit's file.
+ */
 const UNSAFE_IN_UNIT = /[\p{Cc}\\]/u;
 
 const relaxedFor = ({ contract, isolation }: Start): readonly Protection[] =>
@@ -43,7 +46,7 @@ export function unitProperties(start: Start, context: UnitContext): readonly Uni
   return [
     ['Description', ['s', `${request.target} (Idunn, ${name})`]],
     ['Type', ['s', 'exec']],
-    // `ExecStartEx` needs no escape, but systemd 252 cannot read it back at a reload.
+    // `$` is escaped here. `ExecStartEx` would need no escape, but systemd 252 cannot read it back at a reload.
     ['ExecStart', ['a(sasb)', [[words.argv[0], words.argv.map((word) => word.replaceAll('$', '$$$$')), false]]]],
     ['WorkingDirectory', ['s', words.cwd]],
     ['EnvironmentFiles', ['a(sb)', [[context.environmentFile, false]]]],
@@ -82,7 +85,7 @@ function user({ runs, contract, request }: Start): readonly UnitProperty[] {
   const { identity } = request.launch;
   const own = identity?.users.find(({ uid }) => uid === runs?.uid);
   if (runs === null || identity === undefined || own === undefined) throw new TypeError('a unit never runs as root');
-  // The plan has pinned the numbers of a bound user. A dynamic one exists only by its name.
+  // A user from the binding is given by the ids that the plan pinned. A dynamic user exists only by its name.
   const [name, group] = contract.dynamicUser ? [own.name, identity.group.name] : [runs.uid, runs.gid].map(String);
   return [
     ['DynamicUser', ['b', contract.dynamicUser]],
@@ -123,7 +126,7 @@ function view(start: Start, { unit, files, hiddenDirectories = [] }: UnitContext
   const lists: readonly (readonly [string, string, readonly unknown[]])[] = [
     ['LoadCredential', 'a(ss)', secrets],
     ['ReadWritePaths', 'as', paths.write],
-    // The binding may have relaxed protect-system.
+    // A read-only command needs these paths listed, because the binding may have relaxed protect-system.
     ['ReadOnlyPaths', 'as', attached?.isReadOnly === true ? paths.read : []],
     ['BindPaths', 'a(ssbt)', [...uncovered(paths.write), ...mounted(true), ...admitted.map((path) => bind(path))]],
     [
@@ -135,7 +138,7 @@ function view(start: Start, { unit, files, hiddenDirectories = [] }: UnitContext
     ['InaccessiblePaths', 'as', hidden.filter((path) => !emptied.includes(path)).map((path) => `-${path}`)],
     ['DeviceAllow', 'a(ss)', admitted.map((path) => [path, 'rw'])],
   ];
-  // Omit empty lists: one resets the property, and systemd keeps both mount lists in a single one.
+  // Omit empty lists. An empty list resets its property, and systemd stores both lists of bind mounts as one.
   return lists.filter(([, , list]) => list.length > 0).map(([name, signature, list]) => [name, [signature, list]]);
 }
 

@@ -108,7 +108,7 @@ function createWith({ program, commandLine, environmentBlock, cwd }: Creation, s
   const created = Buffer.alloc(24);
   const attempt = (flags: number): boolean =>
     calls().CreateProcessW(program, line, null, null, 1, flags, block, cwd, startup, created) !== 0;
-  // A process that ignores Ctrl+C passes that on to its children.
+  // Stop ignoring Ctrl+C, because the child would inherit that setting.
   calls().SetConsoleCtrlHandler(null, 0);
   // Break away from the agent's own job if that job allows it. Otherwise the new job is nested in it.
   const isCreated =

@@ -8,9 +8,12 @@ import { commandLine } from './command-line.ts';
 const ANSWER_MS = 30_000;
 const RESTART_MS = 2_000;
 const PARENT_LOOK_MS = 100;
-/** `ERROR_FILE_NOT_FOUND` and `ERROR_PATH_NOT_FOUND` as `/HRESULT` reports them. The messages are translated. */
+/**
+ * `ERROR_FILE_NOT_FOUND` and `ERROR_PATH_NOT_FOUND` as `/HRESULT` reports them. The codes are compared because Windows
+ * translates the messages.
+ */
 const NOT_FOUND = [0x8007_0002, 0x8007_0003];
-/** `SCHED_S_TASK_RUNNING`, the last result of a task that runs. Its status is translated, and this number is not. */
+/** `SCHED_S_TASK_RUNNING`, the last result of a running task. Unlike the status text, Windows does not translate it. */
 const RUNNING = '"267009"';
 
 interface TaskAnswer {
@@ -35,11 +38,11 @@ export async function taskState(ask: Scheduler, name: string): Promise<Evidence<
   if (code !== null && NOT_FOUND.includes(code)) return seen('missing');
   if (code !== 0) return unknown(text);
   if (!text.includes('</Task>')) return unknown('schtasks did not describe it');
-  // Triggers have an `Enabled` of their own.
+  // Look only inside `Settings`, because triggers have an `Enabled` of their own.
   return seen(/<Settings>[^]*<Enabled>false<\/Enabled>[^]*<\/Settings>/.test(text) ? 'disabled' : 'enabled');
 }
 
-/** Disabling a task does not end an instance that runs. */
+/** Whether a disabled task still runs. Disabling a task does not end a running instance. */
 async function stateOfDisabled(ask: Scheduler, name: string): Promise<Evidence<'running' | 'disabled'>> {
   const { code, text } = await ask('/Query', '/TN', name, '/V', '/FO', 'CSV', '/NH');
   return code === 0 ? seen(text.includes(RUNNING) ? 'running' : 'disabled') : unknown(text);
@@ -62,7 +65,7 @@ export async function checkTasksOff(ask: Scheduler, names: readonly string[]): P
 
 export interface LogonTask {
   readonly name: string;
-  /** A SID: `USERDOMAIN` names no account in an ssh session. */
+  /** The user's SID. A name is not used, because `USERDOMAIN` names no account in an ssh session. */
   readonly user: string;
   readonly systemRoot: string;
   readonly argv: readonly string[];

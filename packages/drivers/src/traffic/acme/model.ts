@@ -35,7 +35,7 @@ export interface IssuedCertificate {
   readonly expiresAtMs: number;
   /** How the certificate was obtained. `null` for a file that Idunn did not write. */
   readonly origin: { readonly directory: string; readonly challenge: ChallengeType; readonly atMs: number } | null;
-  /** Takes the place of `origin` for a wildcard, because older daemons refuse an agent's answer with its challenge. */
+  /** Replaces `origin` for a wildcard, because older daemons refuse an agent's answer whose `origin` has `dns-01`. */
   readonly dnsOrigin?: { readonly directory: string; readonly challenge: 'dns-01'; readonly atMs: number };
 }
 

@@ -3,9 +3,9 @@ import type { OrderFault } from './model.ts';
 const HOUR_MS = 3_600_000;
 /** The longest window of Let's Encrypt's rate limits. A longer wait is treated as a mistake. */
 const LONGEST_WAIT_MS = 168 * HOUR_MS;
-/** Let's Encrypt asks for a one-minute wait with every 500 response. */
+/** The waits for a busy authority. The longest is a minute, which Let's Encrypt asks for with every 500 response. */
 const BUSY = { usualMs: 2_000, longestMs: 60_000 };
-/** Room for the signed link by which Let's Encrypt lets a paused name be ordered again. */
+/** The longest detail that is kept. It fits the signed link that Let's Encrypt sends to unpause a name. */
 const DETAIL_LIMIT = 1_000;
 
 /** Aborts an order, with a message for the operator. */

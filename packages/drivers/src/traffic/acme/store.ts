@@ -58,7 +58,7 @@ export class AcmeStore {
     return { certificate, failure: isOver ? null : failure, openOrder };
   }
 
-  /** `null` also for an order whose certificate is stored already. */
+  /** The name's unfinished order. `null` if there is none, or if its certificate is stored already. */
   async openOrder(name: string): Promise<OpenOrder | null> {
     const files = this.filesOf(name);
     const order = parsed(openOrderSchema, await readIfThere(files.order));

@@ -28,7 +28,7 @@ export function allowing(port: MembershipPort, keeper: FirewallKeeper): Membersh
       return seen({ ...served.value, firewall: keeper.fault?.reason ?? true });
     },
     async stage(target, contract, members) {
-      // The router refuses fields that it does not use.
+      // Leave out `firewall`, because the router refuses fields that it does not use.
       const { firewall: _, ...carried } = contract;
       const staged = await port.stage(target, carried, members);
       if (!staged.ok) return staged;

@@ -75,7 +75,7 @@ function withoutMap(statement: Tree, packet: Packet): readonly Tree[] {
   return [{ match }, compare(match, packet) === true ? tree(verdict) : { anyVerdict: null }];
 }
 
-/** Returns `null` if the result cannot be determined. */
+/** Whether the packet passes a statement's condition, or `null` if that cannot be determined. */
 function holds(statement: Tree, packet: Packet): boolean | null {
   if ('match' in statement) return compare(tree(statement['match']), packet);
   const { type, name } = tree(statement['xt']);

@@ -8,7 +8,7 @@ import type { ListenAddress, RouteContract } from '@idunn/config';
 export const ALLOW_MARK = 0x0100_0000;
 const MARK = '0x01000000';
 export const ACCEPT_RULE = `meta mark & ${MARK} == ${MARK} accept`;
-/** Before the chains of mangle (-150) and filter (0). */
+/** This priority puts Idunn's chain before the mangle (-150) and filter (0) chains. */
 export const ALLOW_PRIORITY = -160;
 
 /** The allowed endpoints, by route. */
@@ -29,7 +29,7 @@ export function replaceTable(fleet: string, allows: Allows): readonly string[] {
         `comment "${route}";`,
     ),
   );
-  // Deleting a table that is not there would fail the transaction.
+  // Add the table first, because deleting a missing table would fail the transaction.
   const deleted = [`add table ${table};`, `delete table ${table};`];
   if (rules.length === 0) return deleted;
   const chain = `add chain ${table} allow { type filter hook input priority ${ALLOW_PRIORITY}; policy accept; };`;

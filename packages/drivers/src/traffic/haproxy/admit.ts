@@ -19,7 +19,7 @@ export async function admitContract(
   const own = new Set(served.flatMap((one) => placesOf(one.contract)).map(({ address }) => address.port));
   for (const { address, text } of placesOf(contract)) {
     const fault = own.has(address.port) ? null : await tryListening(address);
-    // HAProxy may bind a low port that this user may not.
+    // EACCES is no obstacle, because HAProxy may bind a low port that this user may not.
     if (fault === null || isErrno(fault, 'EACCES')) continue;
     return refused(refusal('route-listener-unavailable', `HAProxy cannot listen on ${text}: ${fault.message}.`));
   }

@@ -82,7 +82,7 @@ export function withRegion(haproxy: HaproxyDriver, { router, port, directory }: 
       if (front === undefined) {
         const record = haproxy.records().find((one) => one.staged?.stage === stage && isBehind(one.route));
         const published = await haproxy.publish(staged);
-        // The route's service has left the region.
+        // The route's service has left the region, so the router no longer carries the route.
         if (published.ok && record !== undefined) await router.remove(record.route);
         return published;
       }

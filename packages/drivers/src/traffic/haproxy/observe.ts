@@ -31,7 +31,7 @@ async function note(
   return reply.ok ? ok(processes.value.current) : reply;
 }
 
-/** HAProxy names the server in its answer to the request that has our nonce. */
+/** Sends one request through the route. HAProxy names the server in its answer if the request has our nonce. */
 export async function observeRequest(
   { timers, ids, redact }: ProxyOptions,
   observed: Observed,

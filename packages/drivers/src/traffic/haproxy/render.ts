@@ -68,7 +68,7 @@ export const serverLine = ({ serviceProtocol, proxyProtocol, limits }: RouteCont
 function backend(context: HaproxyContext, contract: RouteContract): readonly string[] {
   const { name, holdMs, idleMs } = contract;
   const variables = variablesOf(context, name);
-  // A stream's rule would wait for `date` to change, so it reads the time from a variable.
+  // In a TCP rule, HAProxy would wait for `date` to change. So that rule reads the time from a variable.
   const isHeld = `{ ${contract.protocol === 'tcp' ? 'var(txn.now)' : 'date(0,ms)'},sub(${variables}_until) lt 0 }`;
   const hold = `lua.${stemOf(context)}_hold ${variables} ${holdMs} ${contract.holdRequests} if ${isHeld}`;
   const head = [
@@ -135,7 +135,10 @@ function stripping({ stripPrefix, prefixes = [] }: RouteContract): readonly stri
   ];
 }
 
-/** HAProxy has no rule that waits for a variable. Lua runs only during a hold, which ends by HAProxy's own clock. */
+/**
+ * The Lua script that holds requests, since HAProxy has no rule that waits for a variable. A hold ends by HAProxy's own
+ * clock.
+ */
 export const holdScript = (
   context: HaproxyContext,
 ): string => `-- Written by Idunn: holds requests while a route switches.

@@ -18,7 +18,7 @@ const total = (rows: readonly StatRow[], ...columns: readonly string[]): number 
 const backendIn = (rows: readonly StatRow[]): readonly StatRow[] => rows.filter((row) => !isServer(row));
 const faultsIn = (rows: readonly StatRow[]): number => total(backendIn(rows), 'econ', 'eresp');
 
-/** Holds, flips and counts in the running worker. Nothing here needs a reload. */
+/** Holds requests, switches servers and counts the results in HAProxy's running worker, all without a reload. */
 export class Switches {
   readonly #context: HaproxyContext;
   readonly #master: Master;

@@ -39,7 +39,7 @@ export async function tryHaproxy(settings: HaproxySettings, timers: Timers): Pro
   return { kind: 'usable', version: processes.value.version, proves: PROVES };
 }
 
-/** If the master's arguments are not visible, assume yes. The first reload then shows the truth. */
+/** Whether HAProxy reads this directory. If its arguments are hidden, assume so: the first reload will show. */
 async function reads(master: number, directory: string): Promise<boolean> {
   const words = (await readFile(`/proc/${master}/cmdline`, 'utf8').catch(() => '')).split('\0');
   const real = (path: string): Promise<string | null> => realpath(path).catch(() => null);

@@ -41,7 +41,7 @@ export async function isStopped({ settings }: NginxPlaces, { listen }: RouteCont
   return (await nobodyListens({ host: '127.0.0.1', port: settings.status_port })) && nobodyListens(listen);
 }
 
-/** nginx keeps no idle connection to a member, so each one that the kernel lists is an open request or stream. */
+/** Counts the connections to a member. nginx keeps no idle connection, so each is an open request or stream. */
 export async function connectionsTo({ port }: ListenAddress): Promise<number> {
   const remote = port.toString(16).toUpperCase().padStart(4, '0');
   // States 01 and 02: established, and being opened.

@@ -48,7 +48,7 @@ export async function createNginxDriver(options: ProxyOptions, settings: NginxSe
   const { directory, clock, timers, ids, log } = options;
   const places = nginxPlaces(options.fleet, settings);
   const [bookFile, tokenFile] = [join(directory, 'routes.json'), join(directory, 'token')];
-  // Only the daemon may send an observation, because it bypasses holds and prefixes.
+  // Observations bypass holds and prefixes, so they need this token, which keeps other clients from sending them.
   const token = readOwnIfThere(tokenFile) ?? ids.fresh('observe');
   await writeDurably(tokenFile, token, 0o600);
   const [fragments, holds, turns] = [new Fragments(places, timers), new Holds(places, options), new Turns()];

@@ -10,9 +10,9 @@ import type { NginxPlaces } from './places.ts';
 import { CONTEXTS, validate } from './program.ts';
 import type { Rendered } from './render.ts';
 
-/** nginx retries an address in use for 2.5 s before it abandons a reload. */
+/** How long to wait for a reload. nginx retries an address in use for 2.5 s before it gives up. */
 const ADOPT_MS = 5_000;
-/** Old workers go on accepting for 100 ms beside the new ones. */
+/** The pause before a reload is checked again. Old workers accept connections for 100 ms beside the new ones. */
 const STEADY_MS = 150;
 const LOOK_MS = 10;
 

@@ -15,8 +15,8 @@ interface Hold {
 }
 
 /**
- * A worker that found no hold mark connects to the member immediately, but may be descheduled in between. Its request
- * is invisible until it connects.
+ * The wait after a hold begins, before requests are counted. A worker that just found no hold mark may be descheduled
+ * before it connects to the member, and its request is invisible until then.
  */
 const SETTLE_MS = 20;
 

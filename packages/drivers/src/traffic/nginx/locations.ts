@@ -95,7 +95,7 @@ function passOn(places: NginxPlaces, contract: RouteContract): string[] {
     `if ($idunn_held = ${TURNED_AWAY}) ${nobody}`,
     `if ($idunn_member = "") ${nobody}`,
     'proxy_pass http://$idunn_member$idunn_uri; proxy_http_version 1.1;',
-    // A buffered request would already have its member chosen, but would not be counted as open.
+    // Buffering is off, because a buffered request would have its member chosen without being counted as open.
     'proxy_request_buffering off; proxy_buffering off;',
     `proxy_read_timeout ${contract.idleMs}ms; proxy_send_timeout ${contract.idleMs}ms;`,
     ...Object.entries(headers).map(([header, value]) => `proxy_set_header ${header} ${value};`),

@@ -28,7 +28,7 @@ export function includeRemedy(settings: NginxSettings, context: NginxContext): s
 /** Runs `nginx -t` on the operator's whole configuration plus these fragments, before they are installed. */
 export async function validate(places: NginxPlaces, rendered: Rendered): Promise<Outcome<'valid'>> {
   const { settings, name } = places;
-  // Trial files go beside the main file, because relative paths start from its directory.
+  // The test files go beside the main file, because relative paths start from its directory.
   const trial = (part: string): string => join(dirname(settings.configuration), `.${name}.${part}.trial`);
   try {
     let main = await readFile(settings.configuration, 'utf8');
@@ -47,7 +47,7 @@ export async function validate(places: NginxPlaces, rendered: Rendered): Promise
     }
     await writeFile(trial('main'), main, { mode: 0o600 });
     const tried = await runProxy(settings, '-t', '-c', trial('main'));
-    // If two servers have the same name, nginx only warns and ignores the second.
+    // If two servers have the same name, nginx only warns and ignores the second. So that warning counts as a failure.
     const heads = (rendered.http ?? '').match(/listen .*\n.*/g) ?? [];
     const twice = [...tried.said.matchAll(/conflicting server name "([^"]+)" on \S+:(\d+)[^;]*/g)].find(
       ([, host, port]) => heads.some((head) => head.includes(`:${port}`) && head.endsWith(`server_name ${host};`)),

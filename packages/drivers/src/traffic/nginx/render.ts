@@ -43,7 +43,7 @@ export function render(places: NginxPlaces, snapshots: readonly Snapshot[], toke
   return { digest, http: signed([...servers, ...status]), stream: streams.length === 0 ? null : signed(streams) };
 }
 
-/** Short enough for nginx's default `server_names_hash_bucket_size`. */
+/** The status server's name. It is short enough for nginx's default `server_names_hash_bucket_size`. */
 export const statusName = ({ name }: NginxPlaces): string => `idunn-${shortDigest(name).slice(0, 12)}`;
 
 const signed = (lines: readonly string[]): string => withHeading(`${lines.join('\n')}\n`);

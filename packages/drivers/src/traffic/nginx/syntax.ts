@@ -14,7 +14,7 @@ function checked(text: string, isSafe: boolean): string {
 export const word = (text: string): string => checked(text, /^[\w.~*:/[\]-]+$/.test(text));
 export const quoted = (path: string): string => `"${checked(path, isNginxPath(path))}"`;
 export const address = (at: ListenAddress): string => word(addressText(at));
-/** `*` stands for one label, as in the router. */
+/** Turns a name or prefix into a regular expression. `*` stands for one label, as in the router. */
 export const pattern = (text: string): string => word(text).replaceAll('.', '\\.').replace('*', '[^.]+');
 
 export const block = (head: string, lines: readonly string[]): string[] => [

@@ -13,6 +13,6 @@ export const NGINX_STREAM: RouteCapabilities = { ...NGINX_HTTP, holdsRequests: f
 export const nginxCapabilities = ({ protocol }: RouteContract): RouteCapabilities =>
   protocol === 'http' ? NGINX_HTTP : NGINX_STREAM;
 
-/** For a route whose driver is loaded on another machine. `undefined`: the driver has every capability. */
+/** A route's capabilities, for when its driver is loaded on another machine. `undefined` means all of them. */
 export const routeCapabilities = (route: RouteContract): RouteCapabilities | undefined =>
   carrierFor(route) === 'nginx' ? nginxCapabilities(route) : undefined;

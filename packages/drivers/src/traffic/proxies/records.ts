@@ -83,7 +83,7 @@ export function withStaged(table: ProxyRoutes, request: StageRequest): Outcome<R
   return ok({ table: withRecord(table, record), snapshot: staged.value });
 }
 
-/** Returns the same `book` object if the stage is already served. */
+/** Marks a stage as served. Returns the same `table` object if it is served already. */
 export function withPublished(table: ProxyRoutes, { stage, generation }: Staged): Outcome<RoutesChange> {
   for (const record of table.routes) {
     const decision = decidePublish(record, stage);

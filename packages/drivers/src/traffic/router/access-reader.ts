@@ -27,7 +27,7 @@ interface Reading {
   readonly file: FileHandle;
   rest: string;
   position: number;
-  /** When the reading began. */
+  /** The file's size when the reading began. */
   size: number;
 }
 
@@ -45,7 +45,7 @@ export async function* readAccessLog(
     // Between the two opens, the current file may have become the earlier one.
     const isOne = live !== null && (await before?.file.stat())?.ino === (await live.file.stat()).ino;
     const readings = [isOne ? null : before, live].filter((one) => one !== null);
-    // What is appended from here on belongs to no count of lines.
+    // Note the sizes now, so that lines appended later do not count among the last lines.
     for (const reading of readings) reading.size = (await reading.file.stat()).size;
     if (last !== undefined) await skipToLast(readings, last);
     for (const reading of readings) {
@@ -109,7 +109,7 @@ async function skipToLast(readings: readonly Reading[], count: number): Promise<
   const chunk = Buffer.allocUnsafe(CHUNK_BYTES);
   let left = count;
   for (const reading of readings.toReversed()) {
-    // The first line end from the back closes the last line, and each further one begins a line.
+    // Counted from the end, the first line break closes the last line. Each further break marks the start of a line.
     let ends = 0;
     for (let end = reading.size; end > 0 && ends <= left; end -= CHUNK_BYTES) {
       const from = Math.max(0, end - CHUNK_BYTES);

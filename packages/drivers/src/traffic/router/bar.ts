@@ -1,3 +1,4 @@
+// Finds what would keep the router from listening on an address: a privileged port, or another program.
 import { readdir, readFile } from 'node:fs/promises';
 import { createServer } from 'node:net';
 import type { Bar, ListenAddress } from '@idunn/config';

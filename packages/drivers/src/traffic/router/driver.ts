@@ -43,13 +43,13 @@ export interface RouterDriverOptions {
   /** Redacts an activation's secrets from a text that goes into messages and history (F30). */
   readonly redact: (activation: string, text: string) => Promise<string>;
   /**
-   * The process that must own an activation's listener. Without this, the router sends to any process that listens
-   * there. It does so too for `null`, which is a container with a network of its own.
+   * Returns the process that must own an activation's listener. If this option is absent or returns `null`, the router
+   * sends to any process that listens there. `null` is for a container with its own network.
    */
   readonly processOf?: (activation: string) => Promise<MemberProcess | null>;
   /**
-   * True if idle connections to an activation block no health check, as they would of a program that serves one
-   * connection at a time. The router then connects to it before the switch.
+   * Whether the router may open idle connections to an activation before the switch. They would block the health checks
+   * of a program that serves one connection at a time.
    */
   readonly takesIdleConnections?: (activation: string) => Promise<boolean>;
   readonly clock: Clock;
@@ -89,7 +89,10 @@ export interface RouterDriver extends Omit<RoutePort, Offered>, Required<Pick<Ro
    * Like `ensure`, but for status queries. Returns within two seconds, while the attempt continues in the background.
    */
   look(): Promise<Outcome<RouterStatus>>;
-  /** Tells the router that a member without a known process has ended. If that is lost, the next connection does. */
+  /**
+   * Tells the router that a member without a known process has ended. If the message is lost, the router is told at the
+   * next connection.
+   */
   markEnded(activation: string): Promise<void>;
   /** Reads every certificate file of every route again. */
   reloadCertificates(): Promise<Outcome<'reloaded'>>;
@@ -181,7 +184,10 @@ export function createRouterDriver(options: RouterDriverOptions): RouterDriver {
     return process === null ? member : { ...member, process };
   }
 
-  /** This only shortens the pause, so nobody waits for the answer, and an earlier build may refuse it. */
+  /**
+   * Asks the router to connect to the members before the switch. That only shortens the pause, so nobody waits for the
+   * answer, and a router of an earlier build may refuse.
+   */
   async function connectAhead(route: string, members: readonly RouteMember[]): Promise<void> {
     for (const { activation } of members) if ((await options.takesIdleConnections?.(activation)) !== true) return;
     await link.call('connect-ahead', { route }, ANSWER_MS);

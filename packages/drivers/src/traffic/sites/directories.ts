@@ -79,7 +79,7 @@ export async function makeRelease(
     let altered: string | undefined;
     await atOnce(FILES_AT_ONCE, artifact.files, async (file) => {
       signal.throwIfAborted();
-      // A web server would follow a virtual environment's link out of the site.
+      // Skip absolute links, as in a Python virtual environment. A web server would follow them out of the site.
       if (file.link?.startsWith('/') === true) return;
       const [from, to] = [join(path, file.path), join(tree, file.path)];
       if (await share(file, to)) return;

@@ -5,13 +5,13 @@ const PAGE = /\.html?$/;
 const HASHED_DIRECTORY = /(?:^|\/)(?:_astro|_app\/immutable|_next\/static\/(?:chunks|css|media|[\w-]{21}))\//;
 /** An image that Hugo has processed. */
 const HUGO_IMAGE = /_hu_?[0-9a-f]{14,}[^/]*$/;
-/** webpack, Parcel and Hugo. A date or a word such as `facade` is no hash. */
+/** A hexadecimal hash, as of webpack, Parcel and Hugo. It needs a digit and a letter, unlike a date or `facade`. */
 const HEXADECIMAL = /[-._](?=\d*[a-f])(?=[a-f]*\d)[0-9a-f]{8,128}(?:\.chunk|\.min|\.bundle)?\.\w+$/;
 /** A bare hash counts only at webpack's length, because other such names are usually ids. */
 const BARE = /(?:^|\/)(?=\d*[a-f])[0-9a-f]{20}\.\w+$/;
 const NEXT_STATIC = /(?:^|\/)_next\/static\//;
 const UUID = /[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}/;
-/** Vite, Rollup and esbuild, in their directories. Only Nuxt puts no name in front. */
+/** The 8-character hash of Vite, Rollup and esbuild, in their directories. Only Nuxt puts no name before it. */
 const SHORT = /(?:^|\/)(?:_nuxt\/|(?:assets|_nuxt|chunks)\/.*[-.])([\w-]{8})\.\w+$/;
 /**
  * Names that look written by a person: in a single case, or made of words and numbers, such as `v2-final`, `IMG_1234`,

@@ -36,7 +36,10 @@ export function readLink(plan: StaticPlan): Linked | { readonly kind: 'foreign';
   return { kind: 'foreign', what: `a link to ${directory}, which is no release directory of ${plan.target}` };
 }
 
-/** Root publishes a file only if no other user could swap it for one of root's own. */
+/**
+ * Reads the carried file. Under root, its path must be safe from other users, who could otherwise have one of root's
+ * own files published.
+ */
 export async function readCarry(source: string): Promise<Outcome<Buffer>> {
   const unusable = (why: string): Outcome<never> =>
     refused(refusal('site-carry-unusable', `The carried file ${source} cannot be copied: ${why}.`));

@@ -25,7 +25,7 @@ export const ACTIVATION_PREFIX = 'files';
 export const isFileServer = (activation: string): boolean => activation.startsWith(`${ACTIVATION_PREFIX}-`);
 
 /**
- * The server answers this path with the id of the linked release. The status is not 2xx, because an observation keeps
- * only other bodies. It is not an error either, whose body a proxy may replace.
+ * The server answers this path with the id of the linked release. The status is 300, because an observation drops the
+ * body of a 2xx response, and a proxy may replace the body of an error.
  */
 export const OBSERVATION = { path: (activation: string): string => `/.idunn-${activation}`, status: 300 } as const;

@@ -46,7 +46,7 @@ export class SiteRoutes {
       this.#followed = activation;
       this.resume();
     });
-    // A router may come back without its routes.
+    // Publish the routes again on each connection, because a router may come back without them.
     options.port.subscribe?.((event) => event.kind === 'link' && event.state === 'up' && this.resume());
   }
 

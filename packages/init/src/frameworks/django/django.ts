@@ -37,7 +37,8 @@ export const django: Framework = {
     isTracked(facts, 'manage.py') && djangoSettings(facts) !== null ? 'manage.py and its settings are there' : null,
   starts: (facts) =>
     served(facts).map((start) =>
-      // One worker would let one slow request stall all others. With --preload, no worker would have the app's threads.
+      // Gunicorn gets two workers, so that one slow request does not stall all others. --preload is not used, because
+      // the workers would then lack the threads that the app starts.
       'argv' in start && start.argv[0] === 'gunicorn'
         ? { ...start, argv: ['WEB_CONCURRENCY=2', ...start.argv] }
         : start,
@@ -49,7 +50,7 @@ export const django: Framework = {
   },
 };
 
-/** An image has the project's settings as they are, so they only lead to questions and to a database's login. */
+/** An image uses the project's settings unchanged, so they are read only for warnings and the database's login. */
 function inImage(facts: Facts, settings: DjangoSettings, wishes: Wishes): FrameworkSettings {
   const postgres = djangoDatabase(facts, settings, wishes);
   const { migrates, ...state } = djangoState(facts, settings, postgres !== null);
@@ -78,7 +79,8 @@ function forProduction(facts: Facts, settings: DjangoSettings, wishes: Wishes): 
   const health = healthOf(facts, settings);
   const hasStatic = settings.files.some(({ text }) => text.includes('django.contrib.staticfiles'));
   const root = settingOf(settings, 'STATIC_ROOT');
-  // A project that commits what it has collected may not have the sources built, so collecting again would lose files.
+  // collectstatic is skipped if its output is committed. The sources of those files may not be built here, so
+  // collecting again would lose files.
   const isCollected = root !== null && isTracked(facts, `${pathOf(settings, root)}/staticfiles.json`);
   const parts: Production[] = [
     { lines: postgres?.lines ?? [] },
@@ -99,11 +101,11 @@ function forProduction(facts: Facts, settings: DjangoSettings, wishes: Wishes): 
   const given = [...generatedSecrets, ...[...variables, ...(postgres?.variables ?? [])].map(({ name }) => name)];
   const url = (name: string): string => (isLoginOf(postgres, name) ? BUILD_URL : 'sqlite://');
   const text = settings.files.map((file) => file.text).join('\n');
-  // A value would turn on a feature that the settings use only if its variable is set.
+  // A variable that the settings test with `in` gets no placeholder, because any value would turn its feature on.
   const required = [...text.matchAll(REQUIRED)]
     .map(([, a, b]) => a ?? b ?? '')
     .filter((name) => !new RegExp(`["']${name}["'] in `).test(text));
-  // Loading the project may open its databases.
+  // collectstatic loads the project, which may open its databases. So their folders must exist in the build.
   const folders = new Set(
     state.stores.flatMap(({ kind, mount = '.' }) => (kind === 'sqlite' ? posix.dirname(mount) : [])),
   );
@@ -116,7 +118,7 @@ function forProduction(facts: Facts, settings: DjangoSettings, wishes: Wishes): 
   return {
     variables,
     generatedSecrets,
-    // collectstatic loads the settings, but uses none of these values.
+    // These values are placeholders: collectstatic loads the settings, but uses none of them.
     buildVariables: {
       ...Object.fromEntries([...given, ...required].map((name) => [name, name.endsWith('_URL') ? url(name) : '0'])),
       DJANGO_SETTINGS_MODULE: MODULE,
@@ -140,7 +142,7 @@ function forProduction(facts: Facts, settings: DjangoSettings, wishes: Wishes): 
   };
 }
 
-/** The login page of the admin site, unless a language comes before each path. */
+/** Uses the admin site's login page as the health path, unless the URLs have a language prefix. */
 function healthOf(facts: Facts, settings: DjangoSettings): { readonly path: string; readonly because: string } | null {
   const file = `${settingOf(settings, 'ROOT_URLCONF')?.value.slice(1, -1).replaceAll('.', '/')}.py`;
   const urls = facts.texts.filter(({ path, text }) => path === file && !text.includes('i18n_patterns'));

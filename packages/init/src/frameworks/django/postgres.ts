@@ -7,9 +7,9 @@ import { type DjangoSetting, type DjangoSettings, settingOf, valuesAfter, variab
 
 export const ENGINE = /["']ENGINE["']\s*[:\]]\s*=?\s*/g;
 export const BY_URL = /\bdj_database_url\.(?:config|parse)\(|\benv\.(?:db|db_url|dj_db_url)\(/g;
-/** The settings take the URL apart themselves. */
+/** Matches settings that parse DATABASE_URL themselves. */
 const BY_HAND = /\burlparse\((?=.*\bDATABASE_URL\b)/gi;
-/** The settings leave SQLite as soon as the URL is set. */
+/** Matches settings that switch from SQLite to the URL's database as soon as the URL is set. */
 const PREFERS_URL = /\bif\b.*\bdatabase_url\b|\bDATABASES\[["']default["']\]\.update\(|^DATABASES\[/im;
 /** A host name or address that is not the developer's own machine. */
 const ELSEWHERE = /^["'](?!127\.0\.0\.1["'])[\w-]+\./;
@@ -22,7 +22,9 @@ export interface DjangoDatabase extends FoundDatabase {
 const keyOf = (part: LoginPart): string => (part === 'database' ? 'NAME' : part.toUpperCase());
 const fromEnvironment = (parts: readonly LoginPart[]): string =>
   parts.map((part) => `${keyOf(part)}=os.environ['${libpqLogin(part).name}']`).join(', ');
-/** With `own_database` the variable is not set, and the project's value holds. */
+/**
+ * Python that reads one part of the login. With `own_database` the variable is unset, and the project's value stays.
+ */
 const unlessUnset = (part: LoginPart): string =>
   `${keyOf(part)}=os.environ.get('${libpqLogin(part).name}', DATABASES['default'].get('${keyOf(part)}'))`;
 
@@ -30,7 +32,7 @@ const unlessUnset = (part: LoginPart): string =>
 export function djangoDatabase(facts: Facts, settings: DjangoSettings, wishes: Wishes): DjangoDatabase | null {
   if (wishes.postgres === false) return null;
   const found = asWritten(facts, settings) ?? (wishes.postgres === true ? replaced(settings) : null);
-  // An image has the project's settings as they are.
+  // An image uses the project's settings unchanged, so a login that needs added lines cannot work there.
   return wishes.builder === 'dockerfile' && found?.lines.length !== 0 ? null : found;
 }
 

@@ -26,7 +26,10 @@ export const keyVariable = ({ files }: DjangoSettings): string | null =>
     .flatMap((one) => variableOf(one) ?? [])
     .at(-1) ?? null;
 
-/** The key never comes from the repository, and never changes with a start, which would end all sessions. */
+/**
+ * Takes the key from a generated secret. A key in the repository is public, and a new key at each start would end all
+ * sessions.
+ */
 export function secretKey(settings: DjangoSettings): Production {
   const [found, read] = [settingOf(settings, 'SECRET_KEY'), keyVariable(settings)];
   const name = read ?? 'SECRET_KEY';
@@ -35,7 +38,7 @@ export function secretKey(settings: DjangoSettings): Production {
     what: `the SECRET_KEY in ${found?.where} is public, so a random one replaces it`,
     remedy: 'If existing data is signed or encrypted with the old key, store that first with idunn secret set.',
   };
-  // The wrapping module comes too late for a setting that copies the key.
+  // A setting that copies SECRET_KEY keeps the public value, because Idunn's module replaces the key only afterwards.
   const copy = read === null ? evidence(settings.files, /[=:][ \t]*SECRET_KEY\b/) : null;
   return {
     lines: [`SECRET_KEY = os.environ['${name}']`],
@@ -62,7 +65,8 @@ export function allowedHosts(facts: Facts, settings: DjangoSettings, { domains =
     what: 'Django accepts any host name, and links in its emails trust the name that a client sends',
     remedy: `Publish it with idunn domain add NAME, or set ${name} with idunn env set.`,
   };
-  // A declared value has the separator that the project expects, and Idunn's own has commas. Probes use local names.
+  // A declared value uses the project's separator, so the list that the project parsed from it is kept. Idunn's own
+  // value uses commas. The local names are added for the health probes.
   const declared = deploymentOf(facts).server?.service?.environment.get(name);
   const parsed = declared?.text ? "*globals().get('ALLOWED_HOSTS', []), " : '';
   const value = settled(declared) || domains.join() || '*';

@@ -30,7 +30,10 @@ const DEPTH = 8;
 const fileOf = (facts: Facts, path: string): string | null =>
   firstTracked(facts, [`${path}.py`, `${path}/__init__.py`]);
 
-/** The declared settings, else the production module beside those that a file names, else the usual ones. */
+/**
+ * Finds the settings for production. In order of preference: the module that a deployment file declares, a production
+ * module beside the one that the code names, and then the named or conventional module.
+ */
 export function djangoSettings(facts: Facts): DjangoSettings | null {
   const entries = ['wsgi.py', 'asgi.py', 'manage.py'].flatMap((name) =>
     facts.texts.filter(({ path }) => posix.basename(path) === name),
@@ -89,7 +92,7 @@ export const valuesAfter = (files: readonly SourceText[], before: RegExp): reado
     })),
   );
 
-/** The last assignment wins. */
+/** A setting's last assignment, which is the one that applies. `null` if it has none. */
 export const settingOf = ({ files }: DjangoSettings, name: string): DjangoSetting | null =>
   valuesAfter(files, new RegExp(`^[ \\t]*${name}[ \\t]*(?::[^=\\n]+)?=(?!=)\\s*`, 'gm')).at(-1) ?? null;
 

@@ -9,7 +9,7 @@ import { emptyState, type SettingsState, withStore } from '../settings-state.ts'
 import { BY_URL, ENGINE } from './postgres.ts';
 import { type DjangoSetting, type DjangoSettings, pathOf, settingOf, valuesAfter, variableOf } from './settings.ts';
 
-/** Password validators have a NAME too. */
+/** Matches the NAME of a database. Password validators have a NAME too, and are excluded. */
 const NAME = /["']NAME["']\s*:\s*(?!\s|["'][\w.]*Validator["'])/g;
 const LOGIN = /["'](?:HOST|USER|PASSWORD)["']\s*:\s*/g;
 /** The database of a library, such as a task queue. */
@@ -53,7 +53,7 @@ export function djangoState(
     const what = 'a model has a file field and MEDIA_ROOT is not set, so uploads would go into the read-only release';
     state.doubts.push({ what, remedy: 'Set MEDIA_ROOT = BASE_DIR / "media", commit it, and run idunn init again.' });
   }
-  // Beside a database that Idunn keeps, other engines are options.
+  // If Idunn keeps a database, any other ENGINE in the settings is an alternative, and gets no warning.
   if (!migrates) state.doubts.push(...[...servers].map(([name, because]) => serverDoubt({ name, because })));
   const login = !migrates && [...servers.keys()].join() === 'MySQL' ? valuesAfter(settings.files, LOGIN) : [];
   const asked = [...new Set(login.flatMap((one) => variableOf(one) ?? []))].map((name) => ({

@@ -23,7 +23,10 @@ export const isPostgres = ([, { adapter, url }]: DatabaseEntry): boolean => (ada
 export const urlVariable = ([name, { url }]: DatabaseEntry): string =>
   /^\$(\w+)$/.exec(url ?? '')?.[1] ?? (name === 'primary' ? 'DATABASE_URL' : `${name.toUpperCase()}_DATABASE_URL`);
 
-/** `null` unless Idunn can keep all of these entries. A release command would migrate the others too. */
+/**
+ * Returns `null` unless Idunn can keep all of these databases. Otherwise the release command would also migrate
+ * databases that Idunn does not keep.
+ */
 export function railsDatabase(
   entries: readonly DatabaseEntry[],
   because: string,
@@ -43,7 +46,7 @@ export function railsDatabase(
     variables: [
       ...[primary, ...further.filter(isSame)].map((one) => ({
         ...login(urlVariable(one), 'url', `its database ${one[0]}`),
-        // The scheme of a URL overrides the adapter.
+        // A URL's scheme overrides the adapter, so PostGIS needs its own scheme.
         ...(one[1].adapter === 'postgis' && { value: `postgis://${LOGIN_AND_PLACE}?sslmode=${loginSlot('sslmode')}` }),
       })),
       ...apart.map((one) => ({
@@ -55,7 +58,10 @@ export function railsDatabase(
   };
 }
 
-/** `db:prepare` creates databases but no schemas. Rake runs the action that is defined first before Rails' own. */
+/**
+ * The release command. `db:prepare` creates no schemas, so an action that creates them is added to the task. Rake runs
+ * that action before Rails' own, because it is defined first.
+ */
 export function prepareCommand(schemas: readonly string[]): readonly string[] {
   if (schemas.length === 0) return ['rails', 'db:prepare'];
   const create = schemas.map((name) => `CREATE SCHEMA IF NOT EXISTS ${name}`).join('; ');

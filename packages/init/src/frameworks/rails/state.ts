@@ -16,7 +16,7 @@ const Table = z.record(z.string(), z.unknown());
 const Text = z.string().nullish();
 const Database = z.object({ adapter: Text, database: Text, url: Text, host: Text });
 const Service = z.object({ service: z.string(), root: z.string().optional() });
-/** Every new project has a disk for Active Storage, but few use it. */
+/** Matches code that uses Active Storage. Its configuration proves nothing, because every new project has one. */
 const ATTACHES = /^[^#\n]*\b(?:has_(?:one|many)_attached|has_rich_text|active_storage_blobs)\b/m;
 /** Other gems for uploads, and where they usually keep them. */
 const UPLOADERS = [
@@ -68,7 +68,7 @@ function databasesOf(facts: Facts): readonly DatabaseEntry[] {
   const areNamed = Object.values(production).every((value) => Table.safeParse(value).success);
   return Object.entries(areNamed ? production : { primary: production }).flatMap(([name, value]): DatabaseEntry[] => {
     const { data } = Database.safeParse(value);
-    // ERB chooses among several adapters, and a URL leads to PostgreSQL.
+    // If ERB chooses among adapters and the app shows signs of PostgreSQL, the URL is taken to be PostgreSQL's.
     if (
       data?.url?.startsWith('$') &&
       /<%-? *elsif/.test(textOf(facts, DATABASES) ?? '') &&

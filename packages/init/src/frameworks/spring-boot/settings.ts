@@ -12,7 +12,10 @@ import { mavenModule } from '../../stacks/java/maven.ts';
 import { emptyState, type SettingsState, withStore } from '../settings-state.ts';
 
 type Property = readonly [key: string, value: string];
-/** `name` is the variable that replaces the value: that of its placeholder, or else that of relaxed binding. */
+/**
+ * Spring's properties by key. `name` is the variable that overrides a property: the one in its placeholder, or else the
+ * one that Spring's relaxed binding derives from the key.
+ */
 export type SpringSettings = ReadonlyMap<string, Readonly<Record<'value' | 'file' | 'name', string>>>;
 
 const ENDINGS = ['yaml', 'yml', 'properties'];
@@ -53,7 +56,7 @@ function settingsWith(facts: Facts, profiles: readonly string[]): SpringSettings
 }
 
 function documentsOf(file: string, text: string): readonly (readonly Property[])[] {
-  // deploymentFiles names a malformed file.
+  // Malformed YAML is skipped here, because `deploymentFiles` reports it.
   if (!file.endsWith('.properties')) return yamlOrNone(text).map((one) => flattened('', one));
   return text
     .split(/^[#!]---\s*$/m)
@@ -103,7 +106,7 @@ export function springState(facts: Facts, settings: SpringSettings): SettingsSta
 const UPLOAD_KEY = /^(?!spring\.|.*te?mp).*(?:upload|attachment).*(?:dir|directory|folder|path|location)$/;
 const UPLOAD_PATH = /^(?:[a-z]:|\.|\/(?:opt|var|srv|home|data|usr|mnt))[/\\].*(?:upload|attachment)[\w/\\]*$/i;
 
-/** A store for the directory that a property names for uploads. Declared volumes come first. */
+/** Proposes a store for the upload directory that a property names, unless the deployment declares volumes. */
 export function springUploads(facts: Facts, settings: SpringSettings): SettingsState {
   const state = emptyState();
   const found = [...settings].find(([key, { value }]) => UPLOAD_KEY.test(key) || UPLOAD_PATH.test(value));
@@ -116,7 +119,10 @@ export function springUploads(facts: Facts, settings: SpringSettings): SettingsS
   return state;
 }
 
-/** Not that of a committed key store, nor one in a list, which a variable would replace as a whole. */
+/**
+ * Matches properties that hold a secret. It excludes the password of a committed key store, and items of a list,
+ * because a variable would replace the whole list.
+ */
 const SECRET = /^(?!server\.ssl|.*\.\d+\.|.*store\.?password)[\w.]*(?:password|secret|(?:secret|signing|cipher)key)$/;
 
 /** The literal passwords and keys of the files, except those of a disabled feature or an embedded database. */
@@ -132,7 +138,7 @@ export function springSecrets(settings: SpringSettings): readonly AskedVariable[
 /** The PostgreSQL database of spring.datasource.url, unless that names a server on another machine. */
 export function springDatabase(facts: Facts, settings: SpringSettings, { postgres }: Wishes): FoundDatabase | null {
   const url = settings.get('spring.datasource.url')?.value ?? '';
-  // A placeholder leaves the server to the deployment, and then the driver shows its kind.
+  // If the URL is a placeholder, the deployment chooses the server. The JDBC driver then shows that it is PostgreSQL.
   const isOpen = /^(?:jdbc:postgresql:\/\/)?\$\{/.test(url) && findDependency(facts, /^postgresql$/) !== null;
   const isLocal = isOpen || /^jdbc:postgresql:\/\/(?:127\.0\.0\.1|[^./:]+)[:/]/.test(url);
   if (!(postgres ?? isLocal)) return null;

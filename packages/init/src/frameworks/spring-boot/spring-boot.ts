@@ -19,7 +19,7 @@ export const springBoot: Framework = {
   language: 'java',
   reads: /(?:^|\/)src\/main\/resources\/application(?:-[\w-]+)?\.(?:properties|ya?ml)$/,
   detect: (facts) => dependencySign(facts, /^spring-boot-starter/),
-  // Maven or Gradle knows the jar.
+  // No start is proposed here, because the Maven or Gradle stack knows which jar to run.
   starts: () => [],
   settings(facts, wishes) {
     const profile = springProfile(facts, wishes);

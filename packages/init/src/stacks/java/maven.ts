@@ -8,7 +8,10 @@ const FLAGS = ['--batch-mode', '--no-transfer-progress'];
 const pomOf = (facts: Facts, module = ''): string =>
   (textOf(facts, `${module}pom.xml`) ?? '').replaceAll(/<!--[^]*?-->|<pluginManagement>[^]*?<\/pluginManagement>/g, '');
 
-/** The module that makes a jar which runs, with a final slash. Empty for a project without modules. */
+/**
+ * The module that builds a runnable jar, with a final slash. Empty for a project without modules, and `null` if no
+ * single module can be chosen.
+ */
 export function mavenModule(facts: Facts): string | null {
   const below = (parent: string): string[] =>
     [...pomOf(facts, parent).matchAll(/<module>\s*(\w[\w/-]*)/g)].flatMap(([, name]) => [

@@ -91,7 +91,8 @@ function headers(facts: Facts): Readonly<Record<string, string>> {
 
 function scriptCommand(facts: Facts, manager: PackageManager, name: string, command: string): BuildStep['argv'] {
   const words = plainWords(command);
-  // On Vercel the build also migrates. Here it has no database, and the release command does that.
+  // A build script for Vercel also migrates. That part is removed, because here the build has no database and the
+  // release command migrates.
   const parts = command.split(/\s*&&\s*/);
   const own = parts.filter((part) => !/\b(?:prisma (?:migrate|db)|drizzle-kit (?:migrate|push))\b/.test(part));
   if (own.length < parts.length || scriptOf(facts, name) === null)

@@ -4,7 +4,10 @@ import { imageInstalls, needed } from './requirements.ts';
 const SERVERS = ['gunicorn', 'uvicorn', 'waitress', 'daphne', 'hypercorn'];
 /** `init` knows no command for these, so they count only if a Procfile starts the program. */
 const OTHER_SERVERS = ['granian'];
-/** What images often install beside the project's packages. Any other word may be the value of an option. */
+/**
+ * Packages that a Dockerfile often installs beside the project's own. Only known names match, because any other word
+ * may be an option's value.
+ */
 const OF_IMAGES =
   /(?<=\s["']?)(gunicorn|uvicorn|gevent|eventlet|psycopg2-binary|pymysql|redis)(\[[\w,]+\])?(==[\d.]+)?(?![\w./-])/g;
 
@@ -19,7 +22,7 @@ const added = (name: string, version: string): Added => ({ name, requirement: `$
 /** The packages that the build installs in addition to the project's own. */
 export function addedPackages(facts: Facts): readonly Added[] {
   const own = needed(facts);
-  // Of a package that the project lists, only the extras count.
+  // If the project already lists a package, only the extras that the Dockerfile asks for are added.
   const declared = [...imageInstalls(facts).toLowerCase().matchAll(OF_IMAGES)]
     .filter(([, name = '', extras]) => extras !== undefined || !own.includes(name))
     .map(([whole, name = '', extras]) => ({ name, requirement: own.includes(name) ? `${name}${extras}` : whole }));

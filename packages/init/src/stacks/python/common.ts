@@ -55,7 +55,7 @@ function resolve(facts: Facts, place: Place, argv: readonly string[], follow: Fo
   const known = [...installed(facts), ...(isModule ? [] : projectScripts(facts))];
   if (isTracked(facts, name) || !known.includes(PACKAGES[name] ?? top.toLowerCase())) return null;
   const at = posix.join(installedIn(facts), place);
-  // The path of a module in a virtual environment depends on the version of Python.
+  // A module's path in a virtual environment depends on Python's version, so pyvenv.cfg stands in for its file.
   const file = place === '.venv' ? 'pyvenv.cfg' : `${name.replaceAll('.', '/')}/__main__.py`;
   const service = isModule
     ? { path: `${at}/${file}`, interpreterArgs: ['-m'], module: name }
@@ -71,8 +71,8 @@ function resolve(facts: Facts, place: Place, argv: readonly string[], follow: Fo
 }
 
 /**
- * The shebang lines of a virtual environment's scripts contain the path where it was built. Only a shell uses that line
- * to start them.
+ * Rewrites the shebangs of a virtual environment's scripts, which contain the path where it was built. This is needed
+ * only if a shell starts them.
  */
 const RELOCATE = buildStep('relocate', [
   'python3',
@@ -94,8 +94,9 @@ const PYTHON = buildStep('python', [
 ]);
 
 /**
- * Hides the machine's packages from the app, in every Python that has its variables. As in an official image, the
- * installers stay. Python reads the `.pth` files of a user base by itself, but not those on `PYTHONPATH`.
+ * A script that writes a startup hook for every Python process with the app's variables. The hook hides the machine's
+ * packages, except for the installers, which an official image has too. It also loads the `.pth` files of `packages/`,
+ * because Python reads those of a user base but not those on `PYTHONPATH`.
  */
 const isolation = (isVenv: boolean): string => `import glob, os
 file = ${isVenv ? "glob.glob('.venv/lib/*/site-packages')[0] + '/usercustomize.py'" : "'packages/sitecustomize.py'"}

@@ -27,7 +27,7 @@ const SERVERS: readonly (readonly [name: string, serves: RegExp, ...command: str
   ['hypercorn', ASGI, 'hypercorn', ...BIND],
 ];
 
-/** The options that tell a server where to listen, unless it has one. */
+/** The options that tell a server where to listen. Empty if `args` already has such an option. */
 export function listening(program: string, args: readonly string[]): readonly string[] {
   const [, , , ...own] = SERVERS.find(([name]) => name === program.replace('fastapi', 'uvicorn')) ?? [];
   return args.some((word) => /^(?:-[bp]|--(?:bind|port|listen))/.test(word)) ? [] : own;
@@ -53,7 +53,7 @@ export function served(facts: Facts): readonly StartCandidate[] {
     const factory = server === 'gunicorn' && kind === WSGI ? evidence(code, FACTORY) : null;
     const found = evidence(code, serves) ?? (serves === kind ? evidence(code, BY_FACTORY) : null) ?? factory;
     if (found === null) return [];
-    // Channels and middleware wrap what Django makes.
+    // A variable named `application` is preferred, because Channels or middleware may wrap Django's own object.
     const name = /^application\s*=/m.test(found.match.input) ? 'application' : found.match[1];
     const application = `${moduleOf(facts, found.path)}:${name}${found === factory ? '()' : ''}`;
     const because = `${found.where} makes the application, and ${server} serves it`;

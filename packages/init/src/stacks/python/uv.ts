@@ -8,8 +8,8 @@ export const uv = pythonStack('.venv', {
   programs: ['python3', 'uv'],
   isUsed: (facts) => isManagedBy(facts, 'uv'),
   install(facts) {
-    // An editable package would point to the directory of the build.
-    // --locked would refuse a lockfile that lacks only the project's own new version.
+    // The sync uses --no-editable, because an editable package would point into the build directory. It uses --frozen,
+    // because --locked would refuse a lockfile that lacks only the project's own new version.
     const locked = isTracked(facts, 'uv.lock') ? ['--frozen'] : [];
     const member = isUvMember(facts) ? ['--package', pyprojectOf(facts).project?.name ?? ''] : [];
     const more = productionSets(facts).flatMap(({ kind, name }) => [`--${kind}`, name]);

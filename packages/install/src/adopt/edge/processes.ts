@@ -4,7 +4,7 @@ import type { AdoptedStore } from '@idunn/client';
 import { isWithin } from '@idunn/kernel';
 import type { Listen } from '../service.ts';
 
-/** A process may exit at any moment, or be hidden from this user. */
+/** Returns `otherwise` if reading fails, because a process may exit at any moment or be hidden from this user. */
 function orElse<T>(read: () => T, otherwise: T): T {
   try {
     return read();

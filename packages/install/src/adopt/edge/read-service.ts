@@ -42,8 +42,8 @@ export async function readService(unit: UnitName, properties: Properties): Promi
 }
 
 /**
- * The process has the exact arguments, unless it has overwritten them with a title. The unit's arguments are joined by
- * spaces.
+ * The service's argv. The running process has the exact one, unless it replaced that with a title. Only then is the
+ * unit's used, because systemd prints it joined by spaces.
  */
 function commandOf(running: readonly string[], { ExecStart = '' }: Properties): readonly string[] {
   const declared = /argv\[\]=(.*?) ; ignore_errors=/.exec(ExecStart)?.[1]?.split(' ') ?? running;

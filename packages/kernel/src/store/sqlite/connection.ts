@@ -45,7 +45,10 @@ export async function connect(data: ThreadData, thread: URL = storeThread()): Pr
     else one?.reject(new StoreFault(answer.fault.code, answer.fault.message));
   };
 
-  /** Requests that were sent may have taken effect. Queued ones have not. */
+  /**
+   * Settles all requests when the thread is gone. A commit that was already sent may have taken effect, so its result
+   * is `unknown`. All other requests fail.
+   */
   const lose = (because: string): void => {
     gone = because;
     const unknown: CommitResult = { kind: 'unknown', because };

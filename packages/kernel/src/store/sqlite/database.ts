@@ -48,7 +48,7 @@ export interface Database {
   close(): void;
 }
 
-/** More pages than any database has: they are copied in one step. */
+/** More pages than any database has, so that SQLite's backup copies everything in one step. */
 const ALL_PAGES = 2 ** 31 - 1;
 
 /** Entries that are verified before a waiting commit gets its turn: a few milliseconds of work. */

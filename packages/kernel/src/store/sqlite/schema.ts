@@ -12,7 +12,9 @@ const BUSY_TIMEOUT_MS = 2_000;
 
 /** Migrates a store to the next format. It runs inside a transaction, and must not commit or roll back. */
 export type StoreMigration = (database: DatabaseSync) => void;
-/** The first leads from format 1 to 2, and so on. The list only grows, and each format has a golden store. */
+/**
+ * The first migration leads from format 1 to 2, and so on. Only append to this list. Each format has a golden store.
+ */
 const MIGRATIONS: readonly StoreMigration[] = [];
 
 /** Format 1. A new store runs the migrations too, so it cannot differ from a migrated one. */

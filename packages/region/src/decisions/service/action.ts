@@ -27,7 +27,7 @@ export type ServiceAction =
       readonly dataUntilMs: number | null;
       readonly jobs?: JobProgress;
     }
-  /** With `after`, it is enough that the bucket has the data as it was when the migration to that release ended. */
+  /** Uploads the data. With `after`, the bucket needs it only up to the end of the migration to that release. */
   | { readonly kind: 'flush'; readonly after?: Digest }
   | { readonly kind: 'leave' }
   | { readonly kind: 'finish'; readonly mark: Mark }

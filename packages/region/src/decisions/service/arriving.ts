@@ -1,3 +1,5 @@
+// Decides the steps of a machine that has taken a claim: installing the data, then starting the program.
+
 import type { Digest } from '@idunn/kernel';
 import { type Claim, isPinned, unpinned } from '../../model/claim.ts';
 import type { Tenure } from '../../model/tenure.ts';
@@ -40,7 +42,8 @@ export function decideInstalling(e: ServiceEvidence, claim: Claim): ServiceDecis
   }
   if (source.from !== e.me.member && e.memory.prepared !== release) return { kind: 'prepare', release };
   const { copy, marker, how } = source;
-  // The copy may be from before a migration, so neither that migration nor its build may go on with it.
+  // The copy may be from before a migration. Stop the service first, so that neither that migration nor its build
+  // continues on the copy.
   const local = known(e.local);
   const isInUse = local?.state === 'admitted' || local?.busy === true || local?.isMigrating === true;
   if (how === 'rebooted' && marker === null && isInUse && e.memory.done.left === undefined) return { kind: 'leave' };
@@ -60,7 +63,10 @@ export function releasesFor(e: ServiceEvidence, claim: Claim): readonly Digest[]
   return [...new Set([known(e.mark)?.release ?? claim.release, claim.release])];
 }
 
-/** Only the first start of a planned move is cut short. Any other is the service's last resort, however slow it is. */
+/**
+ * The action that starts the program. Only the first start of a planned move gets a short deadline, because the service
+ * can still go back. Any other start is its last resort, and gets the long deadline.
+ */
 export function arrive(e: ServiceEvidence, claim: Claim, release: Digest): ServiceAction {
   const plannedMs = claim.startMs === undefined ? UNKNOWN_START_MS : Math.max(LEAST_START_MS, 2 * claim.startMs);
   const isMove = claim.source?.how === 'released' && claim.source.from !== e.me.member && !claim.settled;
@@ -70,7 +76,10 @@ export function arrive(e: ServiceEvidence, claim: Claim, release: Digest): Servi
   return { kind: 'arrive', stamp: claim.stamp, release, withinMs, ...past };
 }
 
-/** A copier that cannot start does not stop the program from serving. */
+/**
+ * Starts copying to the bucket. Returns `null` if that already runs or is in backoff, so that a copier that cannot
+ * start does not keep the program from serving.
+ */
 export function sendIfNeeded(e: ServiceEvidence, { stamp, source, release }: Claim): ServiceAction | null {
   const isSent = e.sending?.stamp === stamp && e.memory.sent === release;
   if (isSent || e.resting.includes('send')) return null;
@@ -98,7 +107,7 @@ export function giveUp(e: ServiceEvidence, tenure: Tenure, claim: Claim): Servic
 export const avoiding = (claim: Claim, member: string): readonly string[] =>
   [...new Set([...claim.avoid, member])].slice(-64);
 
-/** Where one release failed, and how fast it started, says nothing about another. */
+/** Sets the claim's release. A new release drops `avoid` and `startMs`, which only describe the old one. */
 export function withRelease(claim: Claim, release: Digest): Claim {
   const { startMs: _, ...unmeasured } = claim;
   return release === claim.release ? claim : { ...unmeasured, release, avoid: [] };

@@ -24,7 +24,7 @@ export interface ServiceEvidence {
   readonly pinOutlivedMs?: number;
   /** The end proof for the run that the claim names. */
   readonly proof: EndProof | null;
-  /** For how long that run's machine has been missed. The default is 0. */
+  /** How long the home's machine has sent no beat. The default is 0. */
   readonly homeMissedForMs?: number;
   /** The highest stamp that another router has named. */
   readonly heardStamp: number;

@@ -13,7 +13,8 @@ export function decideFollowing(e: ServiceEvidence, claim: Claim): ServiceDecisi
   if (!claim.settled) {
     return e.following?.pace === 'close' ? { kind: 'follow', stamp: e.following.stamp, pace: 'warm' } : IDLE;
   }
-  // Without the bucket every member looks silent, and a copy would be dropped for no reason.
+  // Change nothing while the bucket is slow or away. Every member then looks silent, and this member would drop its
+  // copy for no reason.
   if (!e.isBucketQuick) return IDLE;
   const pace = paceOf(e, claim);
   if (pace === null) return e.following === null ? IDLE : { kind: 'halt' };
@@ -24,7 +25,10 @@ export function decideFollowing(e: ServiceEvidence, claim: Claim): ServiceDecisi
   return isFollowed && failuresOf(e, 'follow') === 0 ? IDLE : { kind: 'follow', stamp: claim.stamp, pace };
 }
 
-/** A member that has a copy keeps it, so that a change of headroom does not move gigabytes. */
+/**
+ * How closely this member should follow the service's data, or `null` if it should keep no copy. Members that already
+ * have a copy are preferred, so that a change in free room does not move gigabytes.
+ */
 export function paceOf(e: ServiceEvidence, claim: Claim): FollowPace | null {
   const me = e.me.member;
   if (claim.next === me) return 'close';

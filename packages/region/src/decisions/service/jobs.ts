@@ -3,17 +3,26 @@ import { type Claim, lossOfTake, type Source } from '../../model/claim.ts';
 import { FORMAT_3 } from '../../model/member.ts';
 import { known, peerOf, type ServiceEvidence } from './evidence.ts';
 
-/** A store that has not changed has an old copy, but lacks nothing before the loss begins. */
+/**
+ * The time up to which the taken data is complete. The start of the loss is preferred to the copy's time, because the
+ * copy of an unchanged store is old but lacks nothing.
+ */
 export const dataUntilMs = (claim: Claim): number | null =>
   lossOfTake(claim)?.fromMs ?? claim.source?.copy?.untilMs ?? null;
 
-/** What a home reports of its jobs. Until the service has run here, its own record may be from an earlier stay. */
+/**
+ * The progress of jobs that a home reports. Until the service has settled here, it comes from the claim, because this
+ * machine's own record may be from an earlier time as its home.
+ */
 export function ownJobs(e: ServiceEvidence, claim: Claim): Pick<Source, 'jobs'> {
   const jobs = claim.settled ? known(e.local)?.jobs : claim.source?.jobs;
   return jobs === undefined || (e.floor ?? 1) < FORMAT_3 ? {} : { jobs };
 }
 
-/** What the last beat of a home said of its jobs. A run that ended after `untilMs` may have lost its writes. */
+/**
+ * The progress of jobs from the old home's last beat. A run that ended after `untilMs` counts as unfinished, because
+ * its writes may be lost.
+ */
 export function survivingJobs(e: ServiceEvidence, claim: Claim, untilMs: number): Pick<Source, 'jobs'> {
   const services = peerOf(e, claim.home?.member ?? null)?.beat?.services;
   const reported = services?.find(({ service, stamp }) => service === claim.service && stamp === claim.stamp)?.jobs;

@@ -43,7 +43,7 @@ export interface ServiceMemory {
   readonly sent: Digest | null;
   /** Packages whose program did not get ready under this stamp. */
   readonly tried: readonly Digest[];
-  /** Those of them whose build is revoked. */
+  /** The packages in `tried` whose build is revoked. */
   readonly revoked?: readonly Digest[];
   readonly arrival: { readonly startMs: number; readonly bytes: number } | null;
   readonly arrivalMs: number | null;
@@ -90,7 +90,8 @@ export function afterSuccess(before: ServiceMemory, action: ServiceAction, resul
       return { ...did({ arrived: true }), prepared: null, tried: [], arrival, arrivalMs };
     }
     case 'leave': {
-      // The build may have been admitted and deployed since, and must then come back if the flush fails.
+      // Forget which builds were revoked. Such a build may have been admitted and deployed since, and must then start
+      // again if the flush fails.
       const { revoked: _revoked, ...rest } = did({ left: true });
       return rest;
     }
@@ -126,8 +127,8 @@ export function afterFailure(before: ServiceMemory, action: ServiceAction, why: 
  */
 export function restMs(kind: ActionKind, count: number): number {
   if (kind === 'finish') return Math.min(10_000 * 2 ** (count - 1), 600_000);
-  // Cloudflare R2 refuses a write to the claim for one second after the release, and the old home takes the claim back
-  // after two.
+  // Retry quickly. Cloudflare R2 refuses writes to the claim for one second after its release, and the old home takes
+  // the claim back after two.
   if (kind === 'write-claim' && count <= 10) return Math.min(50 * 2 ** (count - 1), 200);
   if (kind === 'write-claim' || kind === 'record' || kind === 'leave') return Math.min(50 * 2 ** (count - 1), 1_000);
   return Math.min(500 * 2 ** (count - 1), 30_000);

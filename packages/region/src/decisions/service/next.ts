@@ -1,3 +1,5 @@
+// Decides which member a service moves to next, and whether its home may release it yet.
+
 import type { Claim } from '../../model/claim.ts';
 import { isSameRun } from '../../model/field-schemas.ts';
 import { choose, FRESH_BEAT_MS } from '../choose.ts';
@@ -8,7 +10,7 @@ import { copyOn, peerOf, type ServiceEvidence } from './evidence.ts';
 export const DEPARTURES_AT_ONCE = 2;
 
 const COPY_LAG_MS = 5_000;
-/** One copy of many files, with the writing of their list, may take as long as this many scans. */
+/** Copying many files once, and writing their list, may take as long as this many scans of the files. */
 export const SCANS_PER_COPY = 4;
 
 /** The change to `next` that a drain or a move needs. Returns `null` if `next` is already right. */
@@ -43,7 +45,10 @@ export function isNextReady(e: ServiceEvidence, claim: Claim): boolean {
   return isFresh && copy?.state === 'ready' && copy.stamp === claim.stamp && copy.release === claim.release;
 }
 
-/** Releasing while the bucket is unreachable would stop the service until the bucket is back. */
+/**
+ * Whether the home may release the claim now. The bucket and the copy must be healthy: a release while the bucket is
+ * unreachable would stop the service until the bucket is back.
+ */
 export function mayRelease(e: ServiceEvidence): boolean {
   const { sending } = e;
   if (e.claim.kind !== 'seen' || e.standing !== 'present' || !e.isBucketQuick) return false;

@@ -1,3 +1,6 @@
+// Decisions for a pinned claim. During a migration, the claim pins the copy from before it, which is the only copy
+// known to fit the claim's release (R10).
+
 import { type Claim, isPinned, unpinned } from '../../model/claim.ts';
 import { FORMAT_2 } from '../../model/member.ts';
 import { type ActionKind, IDLE, type ServiceDecision, troubled, writeClaim } from './action.ts';
@@ -22,7 +25,10 @@ export function mayUnpin(e: ServiceEvidence, claim: Claim): boolean {
   return local.writer !== undefined || claim.pinned !== null;
 }
 
-/** The claim for a taker of the pinned copy. A database server does not go back, so no release may fit (R10). */
+/**
+ * The claim for a member that takes over from the pinned copy. A database server cannot go back to that copy, so
+ * perhaps no release fits its data. Such a service is marked as half migrated, and stays down (R10).
+ */
 export function abandonPin(claim: Claim): Claim {
   if (!isPinned(claim) || claim.needs.hasServer !== true) return unpinned(claim);
   return { ...unpinned(claim), halfMigrated: true, wanted: claim.wanted === 'running' ? 'down' : claim.wanted };
@@ -41,7 +47,10 @@ export function isAccountedFor(e: ServiceEvidence, { pinned = null }: Claim): bo
   return pinned === null || local?.isMigrating === true || local?.writer !== undefined;
 }
 
-/** The claim with the schemas of the local data. If those are unknown, another release drops the old ones. */
+/**
+ * Sets the claim's schemas to those of the local data. If those are unknown, the claim keeps its old schemas only if
+ * `release` is unchanged.
+ */
 export function withSchemas(e: ServiceEvidence, claim: Claim, release: Claim['release']): Claim {
   const schemas = (e.floor ?? 1) < FORMAT_2 ? undefined : known(e.local)?.schemas;
   if (schemas !== undefined) return { ...claim, schemas };

@@ -1,3 +1,5 @@
+// Decides how often a member reads a service's claim from the bucket.
+
 import { type Claim, isRemoved } from '../../model/claim.ts';
 import { isSameRun } from '../../model/field-schemas.ts';
 import { known, peerOf, type ServiceEvidence } from './evidence.ts';
@@ -19,7 +21,7 @@ export function readEveryMs(e: ServiceEvidence, readyForMs: number): number | nu
   if (claim === null) return e.claim.kind === 'unknown' ? UNSETTLED_READ_MS : null;
   if (isRemoved(claim)) return null;
   const isTaken = isSameRun(claim.home, e.me);
-  // The home acts on an earlier beat, so it may release the claim while this copy has briefly fallen behind.
+  // Keep reading even if this copy has briefly fallen behind. The home acts on an earlier beat, and may release.
   if (claim.next === e.me.member && e.following?.pace === 'close' && !isTaken) {
     // Once the claim is open, further reads only delay the take.
     const awaitsRelease = followedOf(e)?.state === 'ready' && claim.home !== null && readyForMs < HURRY_MS;

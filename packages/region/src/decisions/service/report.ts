@@ -16,9 +16,9 @@ type Trouble = NonNullable<Idle['trouble']>;
 
 /** A copy that is further behind is an incident. */
 const STALLED_MS = 60_000;
-/** Nothing ends a loss, so its incident closes after this time. `status` goes on showing the loss. */
+/** A loss of writes is never resolved, so its incident closes after this time. `status` still shows the loss. */
 const LOSS_REPORTED_MS = 3_600_000;
-/** A pin that outlives its migration by more is an incident, whatever the cause. */
+/** A pin that outlives its migration by more than this is an incident, whatever the cause. */
 const PIN_OUTLIVED_MS = 5_000;
 /** A refused action becomes an incident after this many repeats. */
 const REPEATS = 3;
@@ -32,7 +32,9 @@ function refusalOf(e: ServiceEvidence, kinds: readonly ActionKind[], least = 1):
 const reasonOf = (e: ServiceEvidence, kinds: readonly ActionKind[], least = 1): string | null =>
   refusalOf(e, kinds, least)?.detail ?? null;
 
-/** A stuck tenure blocks everything else that this machine does for the service. */
+/**
+ * The repeated failure that keeps a tenure from advancing. It blocks all else that this machine does for the service.
+ */
 const whyStuck = (e: ServiceEvidence): Trouble | null =>
   e.tenure === null || e.tenure.phase === 'gone'
     ? null
@@ -119,7 +121,7 @@ function whyNotCopied(e: ServiceEvidence): string | null {
   const claim = known(e.claim);
   const isStaying = claim?.settled === true && claim.next === null;
   const kinds: ActionKind[] = ['send', 'write-mark', 'store-package'];
-  // The home repeats a flush only while the claim is pinned, so nothing would clear another flush's failure.
+  // Report a failed flush only while the claim is pinned. Other flushes are not retried, so it would never clear.
   if (claim !== null && isPinned(claim)) kinds.push('flush');
   const behindMs = e.wallMs - (e.sending?.dueMs ?? e.sending?.untilMs ?? e.wallMs);
   const stall = behindMs > STALLED_MS ? (e.sending?.problem ?? 'The copy has stood still for over a minute.') : null;

@@ -14,7 +14,7 @@ export function decideServing(e: ServiceEvidence, tenure: Tenure, claim: Claim):
   if (wanted === 'removed') return giveUp(e, tenure, claim);
   const send = sendIfNeeded(e, claim);
   if (send !== null) return send;
-  // Only the bucket says whether the claim is pinned: the tenure's copy may be older.
+  // The tenure's copy of the claim may be older than the pin in the bucket, so a local migration counts too.
   if (isPinned(claim) || local?.isMigrating === true) return decidePinned(e, claim, wanted);
   if (e.local.kind === 'unknown' || local?.busy === true) return IDLE;
   const isAdmitted = local?.state === 'admitted';
@@ -33,7 +33,8 @@ export function wantedHere(e: ServiceEvidence, tenure: Tenure, claim: Claim): Cl
   const local = known(e.local);
   if (e.local.kind === 'unknown' || local?.busy === true) return claim.wanted;
   if (local?.state === 'admitted') return local.wanted;
-  // No other member may start a revoked build either. The data stays here for the next deployment (I13).
+  // Keep the service down here, because no other member may start a revoked build either (I13). Its data stays for the
+  // next deployment.
   if (local?.wanted === 'running' && e.memory.revoked?.includes(claim.release)) return 'down';
   if (local?.wanted === 'running' && claim.halfMigrated === true) return 'down';
   if (tenure.ran) return local?.wanted ?? 'removed';

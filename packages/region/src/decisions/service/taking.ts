@@ -10,8 +10,8 @@ import { abandonPin, isAccountedFor } from './pinned.ts';
 import { wantedHere } from './serving.ts';
 
 /**
- * When the home that released an open claim may take it back, and when any member may take it. These times only choose
- * who tries (R9).
+ * How long a released claim must have been open before its old home may take it back, and before any member may take
+ * it. These times only choose who tries (R9).
  */
 export const TAKE_BACK_MS = 2_000;
 export const TAKE_OPEN_MS = 30_000;
@@ -23,12 +23,15 @@ export const LATE_UPLOAD_MS = 5_000;
 /** A first copy that lands even later is better than none, so the bucket is checked once more after this time. */
 export const LAST_UPLOAD_MS = 60_000;
 export const ARRIVALS_AT_ONCE = 4;
-/** Four missed beats. This time only chooses when to try: the database decides who writes (R9). */
+/**
+ * How long a home must be silent before a member tries to take its service: four missed beats. This time only chooses
+ * when to try, and the database decides who writes (R9).
+ */
 export const TAKE_SILENT_MS = 20_000;
 
 /**
- * A claim leaves its home by a release, an end proof, the home's own reboot or the fence of a database, and in no other
- * way (R2, R4).
+ * Decides whether this member takes the claim, and returns `null` if taking is out of the question. A home loses its
+ * claim only by its release, an end proof, its own reboot, or the fence of a database (R2, R4).
  */
 export function decideTaking(e: ServiceEvidence, claim: Claim): ServiceDecision | null {
   const { home } = claim;
@@ -40,7 +43,10 @@ export function decideTaking(e: ServiceEvidence, claim: Claim): ServiceDecision 
   return mayTakeFromSilent(e, claim) ? takeOver(e, claim, home, null) : null;
 }
 
-/** The home may still run. So it keeps a service that it is migrating, or that has yet to be admitted in the region. */
+/**
+ * Whether the service may be taken from a silent home without an end proof. That home may still be running, so it keeps
+ * a service that it is migrating, or that has never been admitted in the region.
+ */
 export const mayTakeFromSilent = ({ homeMissedForMs = 0 }: ServiceEvidence, claim: Claim): boolean =>
   claim.needs.failsOverOnSilence === true &&
   claim.wanted === 'running' &&
@@ -49,8 +55,8 @@ export const mayTakeFromSilent = ({ homeMissedForMs = 0 }: ServiceEvidence, clai
   homeMissedForMs >= TAKE_SILENT_MS;
 
 /**
- * A take needs the region's restrictions (R11). So does getting ready for one, or a home would stop its program for a
- * member that then may not take it.
+ * Which check of the region's restrictions an action needs (R11), or `null` for none. Following closely is checked like
+ * a take. Otherwise a home would stop its program for a member that then may not take the service.
  */
 export function restrictedStepOf(action: ServiceAction, before: Claim | null): RestrictedStep | null {
   if (action.kind === 'follow') return action.pace === 'close' ? 'take' : null;
@@ -81,7 +87,10 @@ function takeOpen(e: ServiceEvidence, claim: Claim): ServiceDecision {
   return prepared(e, claim) ?? take(e, claim, {});
 }
 
-/** Without a proof, the arrival's fence in the database takes its place. */
+/**
+ * Takes the claim of a home that has ended or is silent. If `proof` is `null`, the home is only silent, and the arrival
+ * fences it in the database instead.
+ */
 function takeOver(e: ServiceEvidence, claim: Claim, home: Run, proof: EndProof | null): ServiceDecision {
   const me = e.me.member;
   const takers = takersOf(e, claim);
@@ -109,8 +118,8 @@ function takeOver(e: ServiceEvidence, claim: Claim, home: Run, proof: EndProof |
 }
 
 /**
- * Such a service uploads nothing, so this makes no survey. One would be remembered for the whole stamp, although the
- * home may come back and deploy a release with more stores (R5).
+ * Takes the claim of a silent home. Its service uploads no data, so the bucket is not surveyed. A survey would be
+ * remembered for the whole stamp, although the home may come back and deploy a release with more stores (R5).
  */
 function takeFromSilent(e: ServiceEvidence, claim: Claim, home: Run): ServiceAction {
   const copy: Copy = { stamp: claim.stamp, positions: {}, untilMs: e.wallMs };
@@ -118,7 +127,10 @@ function takeFromSilent(e: ServiceEvidence, claim: Claim, home: Run): ServiceAct
   return take(e, claim, { source: { ...source, ...survivingJobs(e, claim, e.wallMs), atMs: e.wallMs } });
 }
 
-/** The new boot is the proof. The machine's own data counts if it is the claim's and not behind the bucket (R7). */
+/**
+ * Takes back the claim of this machine's earlier boot, whose end the new boot proves. The local data is used if it
+ * belongs to the claim and is not behind the bucket (R7).
+ */
 function takeAfterReboot(e: ServiceEvidence, claim: Claim, home: Run): ServiceDecision {
   const wanted = e.tenure?.claim.stamp === claim.stamp ? wantedHere(e, e.tenure, claim) : claim.wanted;
   const bare: Source = { how: 'rebooted', from: home.member, copy: null, marker: null, proof: null, atMs: e.wallMs };
@@ -146,7 +158,7 @@ function takeAfterReboot(e: ServiceEvidence, claim: Claim, home: Run): ServiceDe
   return take(e, abandonPin({ ...claim, wanted }), { source, losses: withLoss(e, claim, copy, e.wallMs) });
 }
 
-/** Whatever is newer than a pinned copy may be half migrated (R10). */
+/** The copy to start from. A pinned copy wins, because any newer one may be half migrated (R10). */
 const copyToTake = ({ pinned, source }: Claim, newest: Copy | null): Copy | null =>
   pinned === undefined ? (newest ?? source?.copy ?? null) : pinned;
 
@@ -166,13 +178,16 @@ function take(e: ServiceEvidence, claim: Claim, changes: Partial<Claim>): Servic
 const prepared = (e: ServiceEvidence, { release }: Claim): ServiceAction | null =>
   e.memory.prepared === release ? null : { kind: 'prepare', release };
 
-/** A member on which the program once failed is better than none. */
+/**
+ * The members that may take the service, best first. If there are none, those on which the program once failed count
+ * too.
+ */
 function takersOf(e: ServiceEvidence, claim: Claim): readonly string[] {
   const takers = choose(claim, e.peers, e.claims);
   return takers.length > 0 ? takers : choose({ ...claim, avoid: [] }, e.peers, e.claims);
 }
 
-/** A failed arrival does not block others from starting. */
+/** Whether this machine has reached its limit of arrivals. Failed ones do not count, so they block no others. */
 function isFull(e: ServiceEvidence): boolean {
   const hosted = peerOf(e, e.me.member)?.beat?.services ?? [];
   const isFailing = (name: string): boolean =>

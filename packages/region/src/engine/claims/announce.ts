@@ -43,7 +43,8 @@ export async function announce(
   const withdrawn = await withdrawSilentFailover(context, state, service, stored.value);
   if (!withdrawn.ok) return withdrawn;
   if (migrates) {
-    // The mark stays, because the data does not fit the new release yet. What is uploaded now delays no request later.
+    // Leave the mark unchanged, because the data does not fit the new release yet. Flush now, so that fewer uploads
+    // delay requests later.
     const held = await heldClaim(state, service);
     const flushed = held.ok && held.value.claim.pinned !== null ? await flush(state, held.value.claim) : held;
     return flushed.ok ? ok({ stamp }) : flushed;
@@ -55,7 +56,10 @@ export async function announce(
   return marked.ok ? ok({ stamp }) : marked;
 }
 
-/** A release that the database alone does not fence may write only once no member can take it on silence (R2). */
+/**
+ * Removes `failsOverOnSilence` from the claim if the next release lacks it. The database alone does not fence such a
+ * release, so it may write only once no member can take the service on silence (R2).
+ */
 async function withdrawSilentFailover(
   { ports }: ClaimsContext,
   state: ServiceState,

@@ -60,8 +60,9 @@ export function createClaims(ports: ClaimsPorts, { member }: { readonly member: 
   }
 
   /**
-   * Positions and jobs may change all the time, so they wait for the next beat. All else is reported at once, or when
-   * the move that holds requests is over: no step of it waits for a beat, and each one would delay it.
+   * Updates what this member's beats report. Positions and jobs change all the time, so they wait for the next regular
+   * beat. Any other change triggers a beat at once, unless a move is holding requests. It then waits until that move is
+   * over, because the move needs no beat, and each beat would delay it.
    */
   function report(): void {
     reporting = null;

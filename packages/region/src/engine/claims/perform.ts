@@ -25,7 +25,7 @@ export async function perform(
   unpinning: Unpinning,
 ): Promise<Performed> {
   const { copies, services, packages } = ports;
-  // A flush waits for the copy that is being made, and then makes its own.
+  // Extra time for two copies of the files: a flush waits for the copy in progress, and then makes its own.
   const filesMs = (): number => Math.round(2 * SCANS_PER_COPY * (copies.sending(service)?.scanMs ?? 0));
   switch (action.kind) {
     case 'record': {

@@ -11,7 +11,8 @@ import type { SealedRef, StoredPackage } from '../../ports/services.ts';
 import type { ClaimsContext } from './context.ts';
 import type { ServiceState } from './service-state.ts';
 
-// Each of these takes one turn of the service's actor. So no migration begins between the flush and the write.
+// Pins and unpins a claim's copy around a migration. Each of the two runs in one turn of the service's actor, so no
+// migration can begin between its flush and its write of the claim.
 
 /** Implements `HomePort.pin`. It always writes the claim, so that an earlier write that is still on its way fails. */
 export async function pin(context: ClaimsContext, state: ServiceState, service: string): Promise<Outcome<unknown>> {
@@ -29,7 +30,7 @@ export async function pin(context: ClaimsContext, state: ServiceState, service: 
   return matched.ok ? write(context, state, { ...matched.value.claim, pinned: matched.value.copy }, version) : matched;
 }
 
-/** One write names the new release and frees the newer copies, once the bucket has the migration's result. */
+/** Waits until the bucket has the migration's result. One write then names the new release and removes the pin. */
 export async function unpin(context: ClaimsContext, state: ServiceState, service: string): Promise<void> {
   const held = await heldClaim(state, service);
   if (!held.ok || !mayUnpin(state.evidence(), held.value.claim)) return;
@@ -37,7 +38,7 @@ export async function unpin(context: ClaimsContext, state: ServiceState, service
   if (matched.ok) await write(context, state, unpinned(matched.value.claim), held.value.version);
 }
 
-/** An older member could not read a pinned claim. */
+/** Refuses unless the region has format 2 or later, because an older member could not read a pinned claim. */
 export function mayPin({ ports: { roster } }: ClaimsContext, service: string): Outcome<unknown> {
   if (roster.floor() >= FORMAT_2) return ok(null);
   if (roster.standing() === 'unknown') return refused(refusal('bucket-unreachable', 'The region is not read yet.'));
@@ -53,7 +54,10 @@ export async function flush(state: ServiceState, claim: Claim, when?: 'after-mig
   return flushed.ok ? ok(flushed.value.copy as Copy) : flushed;
 }
 
-/** Reads this machine's records afresh, because the engine does not report each step of a deployment. */
+/**
+ * Returns the claim if this machine holds it. It reads the local records again first, because the engine does not
+ * report each step of a deployment.
+ */
 export async function heldClaim(
   state: ServiceState,
   service: string,

@@ -100,7 +100,7 @@ export class ServiceState {
     if (claim !== null && isPinOutlived(this.evidence(), claim)) this.unpinning.begin();
   }
 
-  /** `over`: the version of the claim that the decision saw. */
+  /** Performs an action and remembers its result. `over` is the version of the claim that the decision saw. */
   async act(action: ServiceAction, over: string | null): Promise<Outcome<ActionResult>> {
     const { ports } = this.#context;
     const stamp = known(this.view.claim)?.stamp;
@@ -165,7 +165,8 @@ export class ServiceState {
     const claim = known(this.view.claim);
     if (claim?.pinned === undefined || claim.stamp !== before?.stamp) this.unpinning.reset();
     if (claim !== null && before !== null && claim.stamp !== before.stamp) {
-      // A service that comes back to the region may have been removed from this machine too.
+      // A claim without a source means that the service enters the region anew. It may have been removed from this
+      // machine too, so forget its packages as well.
       this.#memory = claim.source === null ? NO_MEMORY : forNewStamp(this.#memory);
       this.#restUntilMs.clear();
     }

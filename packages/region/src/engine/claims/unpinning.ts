@@ -26,14 +26,14 @@ export class Unpinning {
     this.#sinceMs ??= this.#ports.clock.monotonicMs();
   }
 
-  /** Call this when the pin is gone, and before another migration, whose result no earlier upload has. */
+  /** Call this when the pin is gone. Also call it before another migration, because earlier uploads lack its result. */
   reset(): void {
     [this.#sinceMs, this.#upload] = [null, null];
   }
 
   /**
-   * Waits for the flush that the first attempt began. A new one would ask for the newest writes too, which uploads that
-   * stay behind never reach in time.
+   * Starts a flush, or waits for the one that an earlier attempt started. A new flush would include the newest writes
+   * too, so lagging uploads would never finish it in time.
    */
   async flush(release: Digest, withinMs: number): Promise<Outcome<Copy>> {
     const { copies, timers } = this.#ports;

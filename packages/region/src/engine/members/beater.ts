@@ -11,8 +11,8 @@ import { attemptWrite, openRecord, type RecordWrite, readRecord } from '../write
 
 export const BEAT_EVERY_MS = 5_000;
 /**
- * Cloudflare R2 refuses a second write to a key within one second. The gap slows moves, so only a failed beat turns it
- * on.
+ * The least gap between beats, and how long it applies. Cloudflare R2 refuses a second write to a key within one
+ * second. The gap slows moves, so it applies only after a beat has failed.
  */
 const SPACING = { gapMs: 1_100, forMs: 3_600_000 };
 const RETRY_MS = 500;
@@ -137,7 +137,7 @@ export class Beater {
     const object = await this.#ports.bucket.get(key);
     if (object.kind !== 'seen') return object.kind === 'absent' ? { version: null, number: 0 } : null;
     const read = openRecord(key, object.value, beatSchema);
-    // A newer Idunn wrote this before a downgrade. A beat grants nothing, so it may be replaced.
+    // An unreadable beat comes from a newer Idunn, before a downgrade. A beat grants nothing, so it may be replaced.
     if (read.kind !== 'seen') return { version: object.value.version, number: 0 };
     const { record, version } = read.value;
     if (this.#hasBeaten && record.run !== this.#ports.clock.bootId) await this.#displaceByBeat();

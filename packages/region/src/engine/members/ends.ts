@@ -24,9 +24,9 @@ export interface SeenEnd {
 }
 
 /**
- * Writes the end proof for each run, keeping any existing one. The member's own run, which is first in the list, is
- * written last. Its proof makes the machine show as ended, and no incident would be raised for a service that still
- * waits.
+ * Writes the end proof for each run, keeping any existing one. The member's own run is first in the list, but is
+ * written last. Its proof makes the machine show as ended, after which a service that still waited for another run's
+ * proof would raise no incident.
  */
 export async function writeProofs(ports: ChangePorts, { machine, runs, ended }: SeenEnd): Promise<Outcome<'ended'>> {
   for (const run of runs.toReversed()) {
@@ -183,7 +183,7 @@ export class EndAsker {
     const over = this.#members.reader.end(about)?.version ?? null;
     const result = await attemptWrite(bucket, { key: KEYS.ended(about), schema: endedSchema, record, over });
     if (result.kind !== 'won') return;
-    // A stopped instance is asked about for as long as it is stopped.
+    // The question about a stopped EC2 instance repeats for as long as it is stopped, so repeats emit no event.
     const isRoutine = open !== null && this.#options.end?.driver.how === 'aws-ec2';
     if (!isRoutine) this.#emit({ event: 'end-asked', machine: member.name });
     await announceChange(this.#ports);

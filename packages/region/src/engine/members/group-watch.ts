@@ -5,7 +5,7 @@ import type { SeenMember } from '../../ports/roster.ts';
 const SURVEY_EVERY_MS = 30_000;
 const AFTER_FAILURE_MS = 5_000;
 const LOOK_EVERY_MS = 500;
-/** A throttled or lost request raises no incident. */
+/** This many failures in a row are ignored, so that a throttled or lost request raises no incident. */
 const FAILURES_EXCUSED = 2;
 const UNCHECKED = { kind: 'unchecked', because: 'is not yet confirmed by the Auto Scaling group' } as const;
 
@@ -32,7 +32,7 @@ export class GroupWatch {
     return verdict.kind === 'confirmed' ? undefined : verdict;
   }
 
-  /** Asks if a member is new or the answers are old. Returns the delay before the next round. */
+  /** Queries the provider if a member is new or the answers are old. Returns the delay before the next round. */
   async round(members: readonly GroupMember[]): Promise<number> {
     const nowMs = this.#clock.monotonicMs();
     const areKnown = members.every((member) => this.#verdicts.has(keyOf(member)));

@@ -20,7 +20,10 @@ const LIST_EVERY_MS = 60_000;
 const LIST_IN_SILENCE_EVERY_MS = 10_000;
 /** A beat that has not been read for this long is no evidence about its member. */
 const UNREAD_MS = 5_000;
-/** The bucket may have been unreachable for the member too, so the member gets this long for its next beat. */
+/**
+ * After a gap in this machine's reads, a member gets this long for its next beat. The bucket may have been unreachable
+ * for that member too.
+ */
 const EXCUSED_MS = 5_000;
 
 interface Heard {
@@ -154,7 +157,8 @@ export class RegionReader {
   #hear(last: Heard | undefined, beat: Beat | null, run: string): Heard {
     const readMs = this.#clock.monotonicMs();
     const fresh = { beat, run, changedMs: readMs, readMs, excusedUntilMs: readMs };
-    // A machine that died long ago must not look fresh to a daemon that has just started. The next beat corrects it.
+    // Date the first beat that is read by its wall-clock time, so that a machine that died long ago does not look fresh
+    // to a daemon that has just started. The next beat corrects any error.
     if (last === undefined) {
       return { ...fresh, changedMs: readMs - Math.max(0, beat === null ? 0 : this.#clock.wallMs() - beat.atMs) };
     }

@@ -115,7 +115,7 @@ export class Upkeep {
 
   async #drainOutsiders(): Promise<void> {
     const { members } = this.#parts;
-    // Note a standby before its drain, which looks like that of a spare machine.
+    // Record the standbys before draining them, because their drain looks like that of a spare machine.
     const standbys = members.peers().flatMap(({ member, doubt }) => (doubt?.kind === 'standby' ? member.name : []));
     if (standbys.length > 0 && !(await this.#changeStandbys(standbys, [])).ok) return;
     for (const { member, doubt } of outsidersToDrain(members.self, members.peers())) {
@@ -123,13 +123,16 @@ export class Upkeep {
       // AWS may list a new instance late, so one survey is not enough to drain it.
       if (doubt?.kind === 'foreign' && this.#heldMs(`foreign ${machine}`) < SCALE_AFTER_MS) continue;
       const detail = `${machine} ${doubt?.because}.`;
-      // Once it is back from standby, scaling ends this drain.
+      // Mark a standby as spare, so that scaling ends its drain once it is back.
       const isSpare = doubt?.kind === 'standby';
       if (await this.#want(member, 'draining', isSpare)) this.#emit({ event: 'machine-drained', machine, detail });
     }
   }
 
-  /** Reads the record, and writes it if that changes it. Only then are the names of former members dropped. */
+  /**
+   * Adds and drops names in the bucket's record of standbys. With nothing to change, an existing record is only read.
+   * Each write also removes the names of former members.
+   */
   async #changeStandbys(add: readonly string[], drop: readonly string[]): Promise<Outcome<unknown>> {
     const { members, ports } = this.#parts;
     const changed = await changeRecord(ports, KEYS.standbys, standbysSchema, (found) => {
@@ -149,7 +152,7 @@ export class Upkeep {
     const next = (): ForgetStep | null =>
       members.reader.unreadable().length > 0 ? null : forgetStep(members.peers(), claims.all(), members.reader.ends());
     if (next() === null) return;
-    // The local copy may lack a claim that the machine took just before it ended.
+    // Read the bucket again: the local copy may lack a claim that the machine took just before it ended.
     const isRead = (await members.refresh()) && (await claims.refresh());
     const step = isRead ? next() : null;
     if (step?.step === 'delete') {
@@ -163,7 +166,8 @@ export class Upkeep {
     const { members, ports } = this.#parts;
     const next = (): ScaleStep | null =>
       scaleStep(members.self, least, members.peers(), members.claims, this.#standbys);
-    // Another member may have noted a standby, or dropped its own name before it drained itself.
+    // Read the standbys again before deciding about a spare machine. Another member may have added one, or dropped its
+    // own name before it drained itself.
     const isAboutSpare = 'survey' in driver && ['drain', 'keep', 'shrink'].includes(next()?.step ?? '');
     if (isAboutSpare && !(await this.#changeStandbys([], [])).ok) return;
     const step = next();

@@ -57,8 +57,8 @@ export class Cutter {
   }
 
   /**
-   * Detects a write from outside SQLite, such as by `cp`. SQLite does not write to the file while nothing before our
-   * reader is left to checkpoint.
+   * Detects a write from outside SQLite, such as by `cp`. Once every frame before our read transaction is checkpointed,
+   * SQLite does not write to the database file. A new modification time then means that something else did.
    */
   async #isOverwritten(): Promise<boolean> {
     const { database, index } = this;
@@ -101,8 +101,8 @@ export class Cutter {
   }
 
   /**
-   * Ends our read transaction. A full copy needs no old frames, so the log must not grow while that copy cannot be
-   * made.
+   * Ends our read transaction, so that the log does not keep growing while a full copy cannot be made. The full copy
+   * needs none of the old frames.
    */
   #letLogGo(database: OpenDatabase): void {
     this.#endReading?.();
@@ -140,7 +140,10 @@ export class Cutter {
     return (this.#isUnbroken && log.frames === 0) || (await holds(files, log, index.pageBytes)) ? log.frames : null;
   }
 
-  /** A program may create its database late. A database that has vanished keeps its last copy. */
+  /**
+   * Handles a missing database file. If the program has not created it yet, an empty piece is spooled. If the file has
+   * vanished, this throws, so that its last copy stays the newest.
+   */
   async #cutNothing(fullAt: number | null, untilMs: number): Promise<void> {
     if (this.cursor.inode !== null) throw new Error('it is missing');
     if (this.cursor.log !== null) return;

@@ -111,7 +111,7 @@ export async function* changedPages(
     }
     yield batch.filter(isFirst);
   }
-  // A log restart appears in the index before any frame is overwritten.
+  // Check that the log was not restarted during the read. A restart shows in the index before any frame is overwritten.
   const isSame = (await readIndex(files)).salts === index.salts && (await holds(files, index, index.pageBytes));
   if (!isSame) throw new LogLost();
 }

@@ -1,3 +1,6 @@
+// Keeps a database's write-ahead log short: it checkpoints frames that are already in pieces, and lets SQLite restart a
+// log that has grown too long.
+
 import { pause, type Timers } from '@idunn/kernel';
 import { isBusy } from '@idunn/kernel/state-files';
 import type { Cutter } from './cutter.ts';
@@ -32,7 +35,7 @@ export async function tidyLog(cutter: Cutter, limitBytes: number, timers: Timers
     if ((held.frames - held.copiedBack) * held.pageBytes > HOLD.mostBytes) return false;
     await cutter.cut(null);
     database.checkpoint();
-    // Cut again, so that our new read transaction does not pin the log.
+    // Cut again to replace our read transaction with one that began after the checkpoint, and so does not pin the log.
     await cutter.cut(null);
     return true;
   } finally {

@@ -99,7 +99,8 @@ export class OpenDatabase {
   /** True if the database file was moved away without its log, and nobody has opened the file now at its path. */
   get hasLeftLog(): boolean {
     if (this.#names('', this.files.database) || !this.#names('-wal', this.files.log)) return false;
-    // Every connection in WAL mode holds a lock. The list is unreliable if it lacks our own.
+    // Every connection in WAL mode holds a lock, so `/proc/locks` shows whether the new file is open. That list is
+    // trusted only if it shows our own lock.
     const locks = readFileSync('/proc/locks', 'utf8');
     return locks.includes(`:${this.inode} `) && !locks.includes(`:${this.#inodeAt('')} `);
   }

@@ -21,7 +21,10 @@ export interface HoldOrder extends HeldStore {
 }
 
 export interface CutOrder extends HoldOrder {
-  /** The newest position that the bucket can restore under `stamp`, and the highest that any of its pieces names. */
+  /**
+   * `stored` is the newest position that the bucket can restore under `stamp`. `highest` is the highest position that
+   * any piece there names.
+   */
   readonly stored: number;
   readonly highest: number;
   /** If true, the WAL reader may checkpoint and restart the log after spooling it. */

@@ -16,7 +16,7 @@ const ANSWER_MS = 1_000;
  * to keep the log short.
  */
 const ALONE_MS = 5_000;
-/** Minimum time between two blocks of the writers. */
+/** The minimum time between two log restarts that block the program's writers. */
 const HOLD_EVERY_MS = 1_000;
 /** A database without writes for this long is fully checkpointed. */
 const QUIET_MS = 5_000;

@@ -8,7 +8,7 @@ import { lateWrites } from './server.ts';
 import type { RegionViolation } from './violation.ts';
 import { wishes } from './wishes.ts';
 
-/** A run with fewer acknowledged writes has shown nothing. */
+/** A run with fewer acknowledged writes than this proves nothing, so it fails as `too-little`. */
 const LEAST_WRITES = 20;
 
 /** What happened in a run. */
@@ -41,7 +41,7 @@ export function* check(world: RegionWorld, { services, server }: RegionScenario)
   for (const service of Object.keys(services)) {
     const own = facts.filter((fact) => !('service' in fact) || fact.service === service);
     const found = [
-      // A silent home may still run its program, but must not get a write through.
+      // With failover on silence, the old home may still run its program. `lateWrites` checks that it commits nothing.
       server === 'silence' ? [] : oneWriter(own),
       lateWrites(own),
       takes(own),

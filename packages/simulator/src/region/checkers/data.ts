@@ -5,7 +5,10 @@ import type { RegionViolation } from './violation.ts';
 
 type Write = Extract<Dated, { readonly kind: 'wrote' }>;
 
-/** What is fetched is exactly what the claim names (R5); what is kept or started is the claim's own (R7). */
+/**
+ * Checks that a machine fetches exactly the copy that the claim names (R5), and starts a service only on data with the
+ * claim's stamp (R7).
+ */
 export function* sources(facts: readonly Dated[]): Iterable<RegionViolation> {
   const uploads = new Map<string, Commit>();
   let claim: Claim | null = null;
@@ -47,7 +50,7 @@ export function* losses(facts: readonly Dated[], skewMs: number): Iterable<Regio
   for (const fact of facts) {
     if (fact.kind === 'uploaded') uploads.set(String(fact.position), fact.data);
     if (fact.kind === 'claim') {
-      // Of a pinned claim, a taker owes only the pinned copy (R10).
+      // A machine that takes a pinned claim needs only the pinned copy, not later uploads (R10).
       if (pinned !== undefined && fact.claim.source?.copy?.untilMs === pinned?.untilMs) {
         copied = uploads.get(Object.values(pinned?.positions ?? {}).join()) ?? null;
       }
@@ -91,6 +94,8 @@ export function* losses(facts: readonly Dated[], skewMs: number): Iterable<Regio
   }
 }
 
-/** The ends of a span may come from the clocks of two machines. */
+/**
+ * Whether a reported loss includes the write. The loss's two ends may come from different clocks, so skew is allowed.
+ */
 const covers = ({ machine, fromMs, untilMs }: Loss, { run, wallMs }: Write, skewMs: number): boolean =>
   machine === run.member && fromMs - skewMs <= wallMs && wallMs <= untilMs + skewMs;

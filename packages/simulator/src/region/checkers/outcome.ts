@@ -2,7 +2,7 @@ import { isSameRun } from '@idunn/region';
 import type { RegionWorld } from '../world/world.ts';
 import type { RegionViolation } from './violation.ts';
 
-/** What is wrong with a service now. Some time after the faults have stopped, nothing may be. */
+/** Lists what is wrong with a service now. The list must become empty some time after the faults have stopped. */
 export function* amiss(world: RegionWorld, service: string): Iterable<RegionViolation> {
   const atMs = world.time.nowMs;
   const claim = world.store.claims.get(service);

@@ -2,7 +2,7 @@ import { type Claim, isSameRun, type Run } from '@idunn/region';
 import { type Dated, nameOf } from '../world/ledger.ts';
 import type { RegionViolation } from './violation.ts';
 
-/** Never two programs of one service, and none on a run that the claim in the bucket does not name (R1). */
+/** Checks that a service never runs on two machines at once, and runs only in the boot that its claim names (R1). */
 export function* oneWriter(facts: readonly Dated[]): Iterable<RegionViolation> {
   const running = new Map<string, Run>();
   let home: Run | null = null;
@@ -19,7 +19,10 @@ export function* oneWriter(facts: readonly Dated[]): Iterable<RegionViolation> {
   }
 }
 
-/** A claim leaves its home by its release, by a proof for exactly that run, or by a chosen fence (R2). */
+/**
+ * Checks that a home loses its claim only by releasing it, by an end proof for exactly its boot, or by a database fence
+ * that the operator has allowed (R2).
+ */
 export function* takes(facts: readonly Dated[]): Iterable<RegionViolation> {
   const ended = new Set<string>();
   const proven = new Set<string>();
@@ -58,7 +61,7 @@ export function whyNot(
   return runs.proven.has(home) ? null : `takes from ${home} without a proof of its end`;
 }
 
-/** Only the home of a stamp writes beneath it (R3). */
+/** Checks that only the home of a stamp uploads to that stamp's path in the bucket (R3). */
 export function* onePath(facts: readonly Dated[]): Iterable<RegionViolation> {
   const homes = new Map<number, Run>();
   for (const fact of facts) {

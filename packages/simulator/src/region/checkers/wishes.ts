@@ -21,7 +21,8 @@ export function* wishes(facts: readonly Dated[]): Iterable<RegionViolation> {
     const isTakenAway =
       fact.kind === 'claim' && fact.claim.source?.how === 'fenced' && fact.claim.stamp !== claim?.stamp;
     if (fact.kind === 'claim') claim = fact.claim;
-    // What a former home is asked before it learns of the take does not reach the region.
+    // A former home may accept a command before it learns that its claim was taken. The region never sees that command,
+    // so it is not checked.
     if (
       isTakenAway ||
       (wishedOn !== null && claim?.source?.how === 'fenced' && claim.home && wishedOn !== nameOf(claim.home))
@@ -29,7 +30,7 @@ export function* wishes(facts: readonly Dated[]): Iterable<RegionViolation> {
       wishedOn = null;
     }
     if (fact.kind === 'run-ended' && claim?.home?.run === fact.run.run) {
-      // Its last writes may be lost, and the mark of its release among them.
+      // The home's last writes may be lost, including the mark that names its release. So any release may start next.
       releases = [];
       if (claim.wanted !== wanted) wishedOn = null;
     }

@@ -1,3 +1,4 @@
+// Applies members' actions to an explored state. An action that breaks a guarantee throws `BrokenPromise`.
 import {
   type ActionResult,
   type Claim,
@@ -63,7 +64,7 @@ export function start(state: ExploredState, member: ExploredMember): void {
   member.isRunning = true;
 }
 
-/** Applies a write whose condition holds. Every other write in flight has lost. */
+/** Applies a conditional write of the claim that succeeds. All other writes in flight now fail, so they are dropped. */
 export function land(state: ExploredState, by: Run, claim: Claim): void {
   const before = state.claim;
   const home = before.home === null ? [] : [nameOf(before.home)];

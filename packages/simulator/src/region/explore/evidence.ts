@@ -6,7 +6,8 @@ import { type ExploredMember, type ExploredState, PREPARED, RELEASE, runOf } fro
 const LONG_MS = 3_600_000;
 
 /**
- * What a member knows. Beats grant nothing, so each makes the strongest statement: that its member is ready to take.
+ * Builds the evidence for a member's decision. A heartbeat grants nothing, so the explorer uses only the strongest one:
+ * every member says that it is ready to take the service.
  */
 export function evidenceOf(state: ExploredState, member: ExploredMember, freshId: string): ServiceEvidence {
   const { claim, tenure, data, local, copier } = member;

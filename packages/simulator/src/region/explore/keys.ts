@@ -4,7 +4,7 @@ import type { ExploredState } from './state.ts';
 
 const ID = /#\d+/g;
 
-/** A value without its random ids, as a number, and those ids. */
+/** A value split in two: `shape` numbers its text without the random ids, and `ids` lists those ids. */
 interface Part {
   readonly shape: number;
   readonly ids: readonly string[];

@@ -7,11 +7,11 @@ export interface RegionBudget {
   readonly deaths: number;
   readonly powerCuts: number;
   readonly lostAnswers: number;
-  /** Of a flush or an arrival. */
+  /** Failed flushes and failed arrivals. */
   readonly failures: number;
 }
 
-/** Each start of the program writes one letter. */
+/** A service's data. Each start of the program appends one letter to `rows`. */
 export interface ExploredData {
   readonly rows: string;
   readonly mark: Mark;
@@ -27,9 +27,9 @@ export interface ExploredMember {
   isSynced: boolean;
   local: 'admitted' | 'stopped' | null;
   isRunning: boolean;
-  /** The stamp under which it copies. */
+  /** The stamp under which the member uploads its data, or `null` if no copier runs. */
   copier: number | null;
-  /** As its daemon last read it. */
+  /** The claim as the member's daemon last read it. `null` until a new daemon has read it. */
   claim: Claim | null;
   memory: ServiceMemory;
 }
@@ -39,21 +39,21 @@ export interface ExploredState {
   claim: Claim;
   /** Writes of the claim that are in flight. */
   late: readonly { readonly by: Run; readonly claim: Claim }[];
-  /** By stamp; the position is the place in the list. */
+  /** The uploaded copies of each stamp. A copy's position is its place in the list, counted from 1. */
   uploads: Readonly<Record<number, readonly ExploredData[]>>;
   lateUploads: readonly { readonly stamp: number; readonly data: ExploredData }[];
   proven: readonly string[];
   /** The stamp that a move was asked for. */
   moveOf: number;
   starts: number;
-  /** The rows that were released, or in the bucket while their run lived. */
+  /** The rows that must never be lost: they were released, or reached the bucket before their home's boot ended. */
   safe: string;
   budget: RegionBudget;
 }
 
 export const RELEASE: Digest = digestJson('release');
 export const NEEDS: Claim['needs'] = { memoryBytes: 0, interpreters: [], users: [], warmCopies: 0, group: null };
-/** Packages are no part of this world: each machine has the only one. */
+/** The explorer does not model packages. There is one release, and every machine already has it. */
 export const PREPARED: Pick<ServiceMemory, 'stored' | 'prepared'> = {
   stored: { release: RELEASE, needs: NEEDS, sealed: { plan: RELEASE, release: RELEASE } },
   prepared: RELEASE,
@@ -91,7 +91,7 @@ export function beginning(budget: RegionBudget): ExploredState {
   return { members, claim, late: [], uploads, lateUploads: [], proven: [], moveOf: 0, starts: 2, safe: 'A', budget };
 }
 
-/** A step changes only the fields of a state and of its members, never what they hold. */
+/** A shallow copy is enough: a step replaces fields of the state and of its members, and never mutates their values. */
 export const copied = (state: ExploredState): ExploredState => ({
   ...state,
   members: state.members.map((member) => ({ ...member })),

@@ -48,7 +48,7 @@ export function* stepsOf(
     yield { name: 'restarts what is admitted', take: start };
   }
   const decision = decide(evidence);
-  // No explored service migrates.
+  // No explored service migrates, so there is nothing to unpin.
   if (decision.kind !== 'idle' && decision.kind !== 'unpin') yield* waysOf(state, member, decision);
   if (home?.run === run && state.claim.settled && state.moveOf !== state.claim.stamp) {
     yield { name: 'is asked to move it', spends: 'moves', take: (s) => (s.moveOf = s.claim.stamp) };

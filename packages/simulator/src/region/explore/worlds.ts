@@ -9,14 +9,14 @@ export const budgetOf = (some: Partial<RegionBudget>): RegionBudget => ({
   ...some,
 });
 
-/** What the tests explore. */
+/** The fault budgets that the tests explore. */
 export const SMALL: readonly RegionBudget[] = [
   budgetOf({ moves: 1, deaths: 1, lostAnswers: 1 }),
   budgetOf({ moves: 1, failures: 1 }),
   budgetOf({ powerCuts: 1, lostAnswers: 1 }),
 ];
 
-/** What `--explore` does. */
+/** The larger fault budgets that `--explore` uses. */
 export const WHOLE: readonly RegionBudget[] = [
   budgetOf({ moves: 1, deaths: 2, lostAnswers: 2 }),
   budgetOf({ moves: 1, deaths: 1, failures: 1 }),

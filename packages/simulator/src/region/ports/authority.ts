@@ -148,7 +148,7 @@ export class FakeAuthority {
     return life.call(`adopt ${service}`, () => server.adopt(machine, service));
   }
 
-  /** Fences, pins and migrates. Each state lasts long enough to be copied. */
+  /** Stops the program, pins the copy and migrates. Each intermediate state lasts long enough to be uploaded. */
   async #migrate(service: string, succeeds: boolean, isAtWork: () => boolean): Promise<boolean> {
     const life = this.#life;
     life.machine.stopProgram(service);
@@ -219,7 +219,7 @@ export class FakeAuthority {
     return this.#begin(service, { kind: 'arrive', sealed: { plan: release, release }, stamp, untilMs });
   }
 
-  /** A leave replaces any work in progress, which notices that at its next step. */
+  /** Starts a transaction. A leave replaces any transaction in progress, which notices that at its next step. */
   async #begin(service: string, work: Work): Promise<Outcome<Arrived>> {
     const target = this.#target(service);
     this.#change(service, { work });

@@ -5,7 +5,7 @@ import type { MachineWorld } from '../world/machine.ts';
 
 /** The deadline of one request. */
 const DEADLINE_MS = 5_000;
-/** A late write lands within this. */
+/** The longest time that a delayed write takes to reach the bucket. */
 export const LATEST_MS = 40_000;
 const NO_ANSWER = 'The bucket did not answer.';
 
@@ -13,7 +13,7 @@ const NO_ANSWER = 'The bucket did not answer.';
 export const wayMs = ({ dice, weather }: MachineWorld): number =>
   dice.hits(weather.slow) ? dice.between(200, 1_500) : dice.between(2, 20);
 
-/** A reset comes at once, a timeout after the deadline. */
+/** How long a request takes to fail. A connection reset comes quickly, and a timeout comes at the deadline. */
 const failureMs = ({ dice }: MachineWorld): number => (dice.hits(0.7) ? dice.between(5, 50) : DEADLINE_MS);
 
 /** Reads the bucket at one instant, and replies later. */
@@ -79,7 +79,7 @@ export function fakeBucket(life: DaemonLife): Bucket {
       }),
     put(key, bytes, condition) {
       const sent = (): Promise<PutAnswer> => send(() => store.put(run, key, bytes, condition));
-      // Beats are not crash points, or they would be nearly all of them. Timed faults still hit them.
+      // Heartbeats get no crash points, because they would outnumber all others. Timed faults still hit them.
       if (key.startsWith('beats/')) return sent();
       const name = new TextDecoder().decode(bytes).includes('"home":null') ? `release ${key}` : `put ${key}`;
       return life.call(name, async () => {

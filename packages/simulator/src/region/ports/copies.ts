@@ -15,7 +15,7 @@ const copyOf = (stamp: number, { position, untilMs }: StoredUpload): Copy => ({
   untilMs,
 });
 
-/** One database for each service. What a driver keeps in memory dies with the daemon. */
+/** The simulated copy driver, with one database for each service. Its in-memory state is lost when the daemon dies. */
 export function fakeCopies(life: DaemonLife): Copies {
   const { machine } = life;
   const { world, run, disk } = machine;

@@ -5,7 +5,10 @@ import type { DaemonLife } from '../world/life.ts';
 const PREFIX = 'maintenance/';
 const OFF = 'null';
 
-/** Like the daemon, has an entry for each service that is in maintenance here, or ever was in the region. */
+/**
+ * Lists the maintenance entries as the real daemon does: one for each service that is in maintenance on this machine,
+ * or has ever been in maintenance in the region.
+ */
 export function fakeMaintenance(life: DaemonLife, shared: SharedRestrictions): readonly OwnEntry[] {
   const { maintenance } = life.machine.disk;
   const ever = Object.keys(shared).flatMap((name) => (name.startsWith(PREFIX) ? name.slice(PREFIX.length) : []));

@@ -3,7 +3,7 @@ import type { Copies, Copy, Following, Mark } from '@idunn/region';
 import { committed } from '../world/data.ts';
 import type { DaemonLife } from '../world/life.ts';
 
-/** The copies of services whose only store is in a server. Nothing is uploaded, and only the mark lies on the disk. */
+/** The copy driver for services whose only store is a database server. It uploads nothing, and stores only the mark. */
 export function noCopies(life: DaemonLife): Copies {
   const { machine } = life;
   const sent = new Map<string, number>();

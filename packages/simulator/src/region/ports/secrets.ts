@@ -6,7 +6,7 @@ const EXCHANGE_EVERY_MS = 1_000;
 /** The one secret of each service. Every machine's binding names it, and nobody edits those of the other machines. */
 export const SECRET = 'token';
 
-/** Exchanges the names of stored secrets with the bucket, by the real decisions. It rolls no dice. */
+/** Exchanges the names of stored secrets with the bucket, using the real decisions. It draws no random numbers. */
 export function exchangeSecrets(life: DaemonLife): void {
   const { world, disk, name } = life.machine;
   for (const [service, { home }] of world.reachesBucket(life.machine) ? world.store.claims : []) {

@@ -1,10 +1,11 @@
+// A region's smaller fake ports: packages, traffic and the power switch.
 import { ok, seen, unknown } from '@idunn/kernel';
 import type { MachineEnd, Needs, Packages, Traffic } from '@idunn/region';
 import type { DaemonLife } from '../world/life.ts';
 import { no } from '../world/no.ts';
 import { readBucket } from './bucket.ts';
 
-/** A package has the digest of its release. */
+/** The simulated package store. A package is identified by the digest of its release. */
 export function fakePackages(life: DaemonLife, needs: Needs): Packages {
   const { world, disk } = life.machine;
   return {

@@ -8,7 +8,7 @@ export interface Commit {
   readonly before: Commit | null;
   readonly length: number;
   readonly mark: Mark | null;
-  /** How often the data was migrated. A fraction is half a migration. */
+  /** The number of migrations that the data has had. A fraction means that a migration is unfinished. */
   readonly schema: number;
 }
 

@@ -26,7 +26,7 @@ export interface Target {
 
 export interface Disk {
   readonly store: FakeStore;
-  /** `synced`: so many commits survive a power cut. */
+  /** Each service's database. `synced` is the number of commits that are sure to survive a power cut. */
   readonly databases: Map<string, { readonly data: Commit; readonly synced: number }>;
   readonly targets: Map<string, Target>;
   readonly packages: Set<Digest>;

@@ -14,7 +14,10 @@ export interface GroupScenario {
   /** The machines that run at first. The group launches the others when it needs them. */
   readonly launched: number;
   readonly least: number;
-  /** What the provider does unasked. It replaces the machine if it can. `retire` waits for the lifecycle hook. */
+  /**
+   * What the provider does to machines on its own. It launches a replacement if it can. `retire` first waits for the
+   * lifecycle hook.
+   */
   readonly events?: readonly { atMs: number; what: 'terminate' | 'retire' | 'detach' | 'standby'; machine: string }[];
 }
 

@@ -35,7 +35,10 @@ export type Fact =
       readonly data: Commit;
       readonly wallMs: number;
     }
-  /** A database server took a write; refused it for a locked role; refused a machine with an old stamp. */
+  /**
+   * A database server accepted a write (`committed`), refused a locked role (`locked-out`), or refused a machine with
+   * an old stamp (`superseded`).
+   */
   | { readonly kind: 'committed' | 'locked-out' | 'superseded'; readonly run: Run; readonly service: string }
   /** The server's row got a home's stamp. */
   | { readonly kind: 'adopted'; readonly run: Run; readonly service: string; readonly stamp: number }
@@ -81,7 +84,7 @@ export class RegionLedger {
     if (fact.kind !== 'wrote' && fact.kind !== 'committed') this.say(() => inWords(fact));
   }
 
-  /** For the trace of a replay only. */
+  /** Adds a line to the trace, if tracing is on. It records no fact. */
   say(line: () => string): void {
     this.#trace?.(`${(this.#nowMs() / 1_000).toFixed(3).padStart(9)}  ${line()}`);
   }

@@ -108,7 +108,9 @@ export class SimulatedMachine {
     this.resume();
   }
 
-  /** `isAbrupt`: each database may lose what was committed since it was last synced, although the bucket has it. */
+  /**
+   * Turns the machine off. With `isAbrupt`, each database may lose its unsynced commits, even if the bucket has them.
+   */
   powerOff(isAbrupt: boolean): void {
     if (!this.isOn) return;
     const { ledger, dice } = this.world;
@@ -163,6 +165,6 @@ export class SimulatedMachine {
 export interface Copier {
   readonly stamp: number;
   isFlushing: boolean;
-  /** The last upload that it saw the bucket accept. */
+  /** The last upload that the copier saw the bucket accept. */
   sent: { readonly data: Commit; readonly position: number; readonly untilMs: number } | null;
 }

@@ -14,7 +14,7 @@ interface Host {
   write(service: string): void;
 }
 
-/** A request goes to the home that its first router knows, and that one may pass it on once. */
+/** The most times that a request is forwarded: to the home that the first router knows, and once more from there. */
 const PASSES = 2;
 
 /** One machine's router for one boot. */
@@ -23,7 +23,7 @@ export class SimulatedRouter {
   /** The highest stamp of each service, from its edge or from another router. */
   readonly stamps = new Map<string, number>();
   peers: readonly string[] = [];
-  /** The daemon that listens. */
+  /** Tells the daemon that a peer has reported a higher stamp. */
   onHeard: (heard: { readonly service: string; readonly stamp: number }) => void = () => {};
   readonly #machine: Host;
 

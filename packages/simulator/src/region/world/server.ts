@@ -11,7 +11,7 @@ interface Database {
   stamp: number;
   /** The run whose roles are open. */
   holder: Run | null;
-  /** How often it was migrated. A fraction is half a migration. */
+  /** The number of migrations that the database has had. A fraction means that a migration is unfinished. */
   schema: number;
 }
 

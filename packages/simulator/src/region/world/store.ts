@@ -60,7 +60,7 @@ export class ObjectStore {
     return object && (decoded(object.bytes) as RegionMember);
   }
 
-  /** In the order of their positions. */
+  /** The uploads under one stamp, sorted by position. */
   uploads(service: string, stamp: number): readonly StoredUpload[] {
     return this.#paths.get(KEYS.data(service, stamp)) ?? [];
   }

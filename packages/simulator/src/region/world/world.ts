@@ -17,7 +17,7 @@ export class RegionWorld implements MachineWorld {
   readonly store: ObjectStore;
   readonly machines: readonly SimulatedMachine[];
   readonly ids: Ids = { fresh: (prefix) => `${prefix}-${(this.#ids += 1)}` };
-  /** With it, every service has its only store there. */
+  /** The database server. If it is set, every service keeps its only store there. */
   server: SimulatedServer | null = null;
   weather: Weather;
   /** The number of active bucket outages. */

@@ -3,12 +3,15 @@ import canonicalize from 'canonicalize';
 
 type Entries = readonly HistoryEntryAnswer[];
 
-/** The result of the page's own check. `gaps` counts neighbouring entries between which the page lacks others. */
+/** The result of checking the history's hash chain. `gaps` counts links that span entries which are not loaded. */
 export type Chain =
   | { readonly kind: 'broken'; readonly sequence: number; readonly because: string }
   | { readonly kind: 'holds'; readonly digests: number; readonly links: number; readonly gaps: number };
 
-/** `entries` are newest first. `subtle` is missing when the page comes from another machine without TLS. */
+/**
+ * Checks each entry's digest and its link to the entry before it. `entries` are newest first. A remote page without TLS
+ * has no `subtle`, and then only the links are checked.
+ */
 export async function checkChain(entries: Entries, subtle: typeof crypto.subtle | undefined): Promise<Chain> {
   let links = 0;
   for (const [index, entry] of entries.entries()) {

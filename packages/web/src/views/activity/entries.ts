@@ -7,7 +7,8 @@ import { withNewest } from './chain.ts';
 const HELD_LIMIT = 3_000;
 
 /**
- * The history from its newest entry, or from `before`, back as far as `older` has read.
+ * Loads the history backwards from its newest entry, or from `before`. The returned `older` loads one more page, and is
+ * `null` if that would exceed `HELD_LIMIT`.
  */
 export function useEntries(subject: string | null, before: string | null, size: number) {
   const query = new URLSearchParams({ limit: `${size}`, ...(subject && { subject }) });

@@ -33,7 +33,7 @@ async function backUp(target: string, report: ReportProgress): Promise<TaskState
   return { tone: notes.length > 0 ? 'warn' : 'good', text };
 }
 
-/** Without an id the daemon tries the newest backup, and compares its off-site copy too. */
+/** Runs a test restore. Without `file`, the daemon tests the newest backup and also compares its off-site copy. */
 async function testRestore(target: string, file: string | undefined, report: ReportProgress): Promise<TaskState> {
   report('Restoring to a copy, and starting the app on it. The live data is not touched…');
   const tried = await post<BackupTrial>('/v1/backups/try', { target, file });
@@ -69,7 +69,7 @@ export default function Backups({ status, version }: TabProps) {
 function BackupList(props: TabProps) {
   const { target, server, admitted } = props.status;
   const session = useSession();
-  // A running server is copied only in a backup of its app.
+  // A running database server is backed up only with its app, so "Back up now" must back up that app.
   const taker = (admitted && server?.backedUpWith) ?? target;
   const isSqlServer = Boolean(PRODUCTS[server?.kind ?? '']?.store);
   const key = backupTask(target);

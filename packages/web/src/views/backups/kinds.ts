@@ -18,7 +18,7 @@ export function whyTaken({ kind, afterFailure, isUploaded }: Origin): string {
 const isFromEmptyStart = ({ kind, contentBytes, migratedBy }: Origin): boolean =>
   kind === 'deployment' && contentBytes === 0 && migratedBy?.length === 0;
 
-/** The backups of the attempts before a first version went live. `all` are newest first. */
+/** Picks the backups from deployment attempts before the service first went live. `all` must be newest first. */
 export function ofFirstAttempts<T extends Origin>(all: readonly T[]): readonly T[] {
   const isAttempt = (one: T): boolean =>
     !one.isUploaded && (isFromEmptyStart(one) || (one.kind === 'replaced' && one.afterFailure === true));

@@ -30,7 +30,7 @@ export function Trial({ trial }: { readonly trial: BackupAnswer['trial'] }) {
 export const offsiteText = ({ offsite }: BackupAnswer, { hasOffsite }: Backups): string =>
   offsite === undefined ? (hasOffsite ? 'not checked yet' : 'not set up') : offsite ? 'yes' : 'no';
 
-/** `own` leaves out the backups of another fleet that shares the directory. */
+/** Fetches a service's backups. `own` leaves out those of another fleet that shares the backup directory. */
 export function useBackups({ status, version }: TabProps, refreshKey?: string) {
   const listed = useAnswer<Backups>(
     `/v1/targets/${status.target}/backups`,
@@ -70,7 +70,8 @@ function BackupFacts(props: TabProps) {
     `An admin sets up off-site backups ${MARKS.underSettings}.`
   );
   const loss = { 'Could be lost': possibleLoss && <Loss {...possibleLoss} advice={lacksBucket && setUp} /> };
-  // An app's data may all be in its parts, and a silent machine lists no backups.
+  // Show the possible loss even without backups: an app's data may all be in its parts, and a silent machine lists
+  // none.
   if (listed === null || (lease === null && own.length === 0)) {
     return (
       possibleLoss && (

@@ -24,7 +24,7 @@ export function RestoreDialog({ onClose, ...first }: Restore & { readonly onClos
   const isOtherCode = admitted === null || codeVersionOf(admitted) !== revision;
   const request = { ...first, withCode: wantsCode && isOtherCode, withParts };
   const flags = [...(request.withCode ? ['--with-code'] : []), ...(withParts ? ['--with-parts'] : [])];
-  // Whoever closes the dialog during the checks has withdrawn the request.
+  // This ref becomes `null` if the user closes the dialog during the checks. The restore then does not start.
   const shown = useRef<HTMLParagraphElement>(null);
   return (
     <FormDialog

@@ -13,7 +13,7 @@ export interface ChartData {
 export interface Metric {
   readonly title: string;
   readonly field: keyof Figures;
-  /** A canvas cannot follow the theme, so each colour suits both. */
+  /** A canvas cannot follow the theme, so each colour must suit both the light and the dark theme. */
   readonly colour: string;
   readonly format: (value: number) => string;
   /** What the figure above the chart is. */
@@ -44,7 +44,7 @@ export function headlineOf({ field, kind }: Metric, { points, total }: ChartData
     : (total[field] ?? null);
 }
 
-/** The top of an axis whose half is a round figure too. */
+/** The axis's maximum: the capacity if there is one, or else a round number whose half is also round. */
 export function axisTop({ kind, top }: Pick<Metric, 'kind' | 'top'>, highest: number): number {
   if (top !== undefined) return Math.max(top, highest);
   const least = Math.max(highest, kind === 'size' ? 2_048 : 2);
@@ -53,5 +53,5 @@ export function axisTop({ kind, top }: Pick<Metric, 'kind' | 'top'>, highest: nu
   return Math.ceil(least / power / 2) * 2 * power;
 }
 
-/** A database server answers no HTTP requests. */
+/** The metrics for a database server. It answers no HTTP requests, so the request metrics are left out. */
 export const SERVER_METRICS = METRICS.filter(({ field }) => !['requests', 'errors', 'p95Ms'].includes(field));

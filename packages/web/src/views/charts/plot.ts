@@ -62,7 +62,7 @@ export function plot(element: HTMLElement, chart: ChartProps, onPoint: (index: n
 function seriesOf({ kind, field, colour }: Metric, values: readonly (number | null)[]): uPlot.Series {
   const bars = uPlot.paths.bars?.({ size: [0.75] });
   if (kind === 'count' && bars) return { paths: bars, fill: colour, width: 0, points: { show: false } };
-  // A line cannot show a reading between two gaps.
+  // A line cannot show a single reading between two gaps, so such readings are drawn as dots.
   const lone = [...values.keys()].filter(
     (at) => values[at] !== null && (values[at - 1] ?? values[at + 1] ?? null) === null,
   );
@@ -70,7 +70,8 @@ function seriesOf({ kind, field, colour }: Metric, values: readonly (number | nu
     stroke: colour,
     fill: `${colour}22`,
     width: 1.5,
-    // The data is measured only twice an hour. Any other gap means that nothing ran or was asked.
+    // Bridge gaps only for the data size, which is measured twice an hour. In other charts a gap means that nothing ran
+    // or that no request came.
     spanGaps: field === 'dataBytes',
     points: { show: false, filter: lone, size: 4, fill: colour },
   };

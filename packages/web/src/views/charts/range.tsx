@@ -8,7 +8,7 @@ const RANGES = [
   { name: 'month', title: '30 days', rangeMs: 30 * 24 * HOUR_MS, stepMs: 12 * HOUR_MS },
 ] as const;
 
-/** The charts' range of time, which the page's address holds. */
+/** The charts' time range, which is stored in the URL's `range` parameter. */
 export function useRange(): (typeof RANGES)[number] {
   const [query] = useSearchParams();
   return RANGES.find(({ name }) => name === query.get('range')) ?? RANGES[0];

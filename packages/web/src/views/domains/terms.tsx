@@ -10,7 +10,7 @@ export const Terms = () => (
   </label>
 );
 
-/** Asks only if the server has no certificate authority yet. */
+/** Shows the terms checkbox only if the server has no certificate authority yet. */
 export function TermsIfNeeded() {
   const answer = useAnswer<{ readonly hasAuthority: boolean }>('/v1/wildcards');
   return answer === null || (answer.ok && answer.value.hasAuthority) ? null : <Terms />;

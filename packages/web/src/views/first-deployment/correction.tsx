@@ -26,7 +26,7 @@ interface Props {
   readonly onSent: () => void;
 }
 
-/** Offers what may mend a service that has never been live, and deploys it with that. */
+/** A form that corrects the settings and variables of a service that has never been live, and then deploys it. */
 export function Correction({ first, isPasted, onSent }: Props) {
   const { target, stage, unusedVariables } = first;
   const trial = useTrial(target, first.trial !== null);
@@ -37,7 +37,7 @@ export function Correction({ first, isPasted, onSent }: Props) {
   const { isPending, refusal, submit } = useSubmit();
   const form = useRef<HTMLFormElement>(null);
   const isApplied = useRef(false);
-  // The user has asked for this deployment already, and the trial has nothing to show.
+  // Submit the form automatically if the trial passed without findings, because the user has already asked to deploy.
   const goesOn = stage === 'waiting' && found?.works === true && found.findings.length === 0;
   useEffect(() => void (goesOn && form.current?.requestSubmit()), [goesOn]);
 

@@ -26,12 +26,15 @@ const TITLES = {
   deployed: 'is deployed',
 } as const;
 
-/** Follows a new service to its address. The daemon knows where it stands, so the view survives a reload. */
+/**
+ * Shows a new service's first deployment, and finally its address. The daemon keeps the progress, so the view survives
+ * a reload.
+ */
 export default function FirstDeployment() {
   const { target = '' } = useParams();
   const status = useTarget(target);
   const [turn, refresh] = useReducer((count: number) => count + 1, 0);
-  // A short deployment can begin and end between two messages of the status.
+  // Watch the history too, because a short deployment can begin and end between two status messages.
   const head = useHistoryHead(({ kind, subject }) => kind === 'transaction.outcome' && subject === target);
   const version = [status?.transaction?.id, head].join();
   return (
@@ -110,8 +113,8 @@ function OwnError({ id }: { readonly id: string }) {
   const answer = useAnswer<TransactionAnswer>(`/v1/transactions/${id}`);
   const refusal = answer?.ok ? answer.value.result?.refusal : null;
   if (!refusal) return null;
-  // The reason's further lines are cut, because they repeat the log, or are about data that a new service does not
-  // have.
+  // If the refusal includes the log, show only the reason's first line. The other lines repeat the log, or concern data
+  // that a new service does not have.
   const isLogged = outputIn({ ...refusal, reason: '' }).length > 0;
   return (
     <Failure

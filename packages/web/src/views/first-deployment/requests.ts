@@ -11,7 +11,9 @@ export async function deployIfReady(first: Answer<FirstDeploymentAnswer>): Promi
   return post('/v1/commands', { kind: 'up', target, ref, operationId: newOperationId() });
 }
 
-/** The daemon ends the trial when `signal` aborts. */
+/**
+ * Runs a trial, and passes each line of its progress to `onProgress`. The daemon ends the trial when `signal` aborts.
+ */
 export async function requestTrial(
   target: string,
   onProgress: (line: string) => void,

@@ -84,7 +84,7 @@ function AppHealth({ app: { status, health, elsewhere } }: { readonly app: Liste
   return <ServiceHealth status={{ ...status, health }} />;
 }
 
-/** What is wrong with each part, or happens to it. A part that only shares its app's fate says nothing. */
+/** Shows the problems and activity of each part. It skips a part that is only stopped or silent along with its app. */
 function PartNotes({ app: { status, parts } }: { readonly app: ListedApp }) {
   return parts.map((part) => {
     const isAtRest = ['down', 'never-run'].includes(part.health) && !isNotUp(part) && part.incidents.length === 0;

@@ -8,7 +8,7 @@ export interface ListedApp {
   readonly health: TargetHealth;
   readonly parts: readonly TargetStatus[];
   readonly previews: readonly TargetStatus[];
-  /** Set if another member of the region runs it. `word` is its state there. */
+  /** Set if another member of the region runs the service. `word` is the service's state there. */
   readonly elsewhere?: { readonly home: string; readonly word: string };
 }
 
@@ -16,7 +16,7 @@ const FAILING: readonly TargetHealth[] = ['unhealthy', 'degraded', 'unknown', 'd
 
 export const isFailing = ({ health }: TargetStatus): boolean => FAILING.includes(health);
 
-/** Puts parts and previews into their apps. One whose app the person cannot see stands alone. */
+/** Groups parts and previews under their apps. If the user cannot see the app, its part or preview is listed alone. */
 export function appsOf(services: readonly TargetStatus[], region?: RegionAnswer): ListedApp[] {
   const names = new Set(services.map(({ target }) => target));
   const inside = Map.groupBy(services, ({ partOf, previewOf }) =>
@@ -38,7 +38,9 @@ export function appsOf(services: readonly TargetStatus[], region?: RegionAnswer)
   return (inside.get(undefined) ?? []).map(appOf);
 }
 
-/** `shop-redis` is `redis` inside `shop`. A preview also loses the digest that ends its name. */
+/**
+ * The short name of a part or preview: `shop-redis` becomes `redis` in `shop`. A preview's digest suffix is cut too.
+ */
 export function nameInside(app: string, { target, previewOf, partOf }: TargetStatus): string {
   const name = target.startsWith(`${app}-`) ? target.slice(app.length + 1) : target;
   return previewOf && !partOf ? name.replace(/-[0-9a-f]{6}$/, '') : name;

@@ -13,7 +13,7 @@ import { Needs } from './needs.tsx';
 import { FleetNotices } from './notices.tsx';
 import { aheadIn, HEALTHS, isFleetWide, isListed, listed, OBSERVER } from './order.ts';
 
-/** A phone shows no filters above so few apps. */
+/** With at most this many apps, a phone hides the filters. */
 const FEW_APPS = 5;
 
 export default function Fleet() {

@@ -37,7 +37,9 @@ export function LastDeployment({ status, deployment }: LastDeploymentProps) {
   );
 }
 
-/** Shows the live commit from the status. It is used until the summary arrives, and for a deployment of long ago. */
+/**
+ * Shows the live commit from the status. It stands in until the summary arrives, or if the last deployment is too old.
+ */
 function LiveCommit({ status: { admitted, static: site, commitSubject } }: { readonly status: TargetStatus }) {
   const [commit, since] = [(admitted ?? site)?.revision, admitted?.admittedAt ?? site?.flippedAt];
   if (!commit || !since) return <div className="last-deployment" />;

@@ -9,7 +9,10 @@ import { useSummaries } from './summaries.ts';
 const CARD_PX = 104;
 /** A list of up to this length is drawn whole, so the browser's search finds all of it. */
 const DRAWN_WHOLE = 16;
-/** One request covers the visible cards and their neighbours. Its range moves in steps, and not with each card. */
+/**
+ * One request fetches `count` summaries, for the visible cards and their neighbours. The range moves by `step` cards,
+ * so that scrolling does not send a request for each card.
+ */
 const SUMMARIES = { count: 48, step: 8 };
 
 /** Renders only the visible cards. The page itself scrolls, so a phone has no scrolling box inside it. */

@@ -7,7 +7,7 @@ import { seesAll, useSession } from '../../session.ts';
 import type { Layout, Point } from './layout.ts';
 import { type Ahead, relationsOf } from './order.ts';
 
-/** A larger graph is unreadable, and too slow to draw. */
+/** The most dependencies that the graph shows. A larger graph is unreadable, and too slow to draw. */
 const RELATION_LIMIT = 60;
 
 type NeedsProps = Readonly<Record<'targets' | 'shown', readonly TargetStatus[]>> & { readonly ahead: Ahead };
@@ -30,7 +30,7 @@ export const Needs = memo(function Needs(props: NeedsProps) {
   );
 });
 
-/** The last layout stays until the next has come. */
+/** Computes the graph's layout in a worker. It returns the previous layout meanwhile, or `null` before the first. */
 function useLayout(relations: string): Layout | 'failed' | null {
   const [layout, setLayout] = useState<Layout | 'failed' | null>(null);
   const worker = useRef<Worker>(null);
@@ -45,7 +45,7 @@ function useLayout(relations: string): Layout | 'failed' | null {
   return layout;
 }
 
-/** `relations` is text, so that equal ones are not laid out again. */
+/** Draws the graph. `relations` is JSON text, so that `memo` skips a new layout when the relations are unchanged. */
 const Graph = memo(function Graph({ relations }: { readonly relations: string }) {
   const layout = useLayout(relations);
   if (layout === null) return null;

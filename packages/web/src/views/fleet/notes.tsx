@@ -22,7 +22,7 @@ interface NoteProps {
   readonly children?: ReactNode;
 }
 
-/** The list shortens ids, and its titles say since when. The service's own view has the whole text. */
+/** Shortens ids and drops "since" times, which a note's title already gives. The service's view shows the full text. */
 const brief = (text: string): string =>
   text.replaceAll(/ \(since \S+Z\)/g, '').replaceAll(/(act-|sha256:)([0-9a-f]{8})[0-9a-f]{24,}/g, '$1$2');
 
@@ -71,8 +71,8 @@ const timed = (before: string, at: string, after = '', bare = false) => (
 );
 
 /**
- * The notes for a service's card, the worst first. A batch deploys `first` before it. `shownFailure` is a failed
- * transaction that the card shows already.
+ * The notes for a service's card, the worst first. `first` names the services that a batch deploys before this one.
+ * `shownFailure` is a failed transaction that the card already shows.
  */
 export function notesOf(status: TargetStatus, first?: string, shownFailure?: string): readonly ReactNode[] {
   const { target, machine, transaction, continuity, down, away, adoption, hold, replicas, pods } = status;

@@ -71,7 +71,7 @@ export function listed(apps: readonly ListedApp[], ahead: Ahead, text: string, h
 
 export interface Relation {
   readonly dependent: string;
-  /** A service, or the capability where no service of the fleet provides it. */
+  /** The providing service's name, or the capability in parentheses if no service of the fleet provides it. */
   readonly provider: string;
   readonly kind: string;
   readonly ready: boolean;
@@ -92,7 +92,7 @@ export function relationsOf(
   const place = new Map(wanted.map(({ target }, index) => [target, index]));
   const placeOf = ({ dependent, provider }: Relation): number =>
     Math.min(place.get(dependent) ?? place.size, place.get(provider) ?? place.size);
-  // An app's card shows its parts, so the graph leaves out what lies inside one app.
+  // The graph omits dependencies within one app, because the app's card already shows its parts.
   const owners = new Map(targets.map(({ target, partOf }) => [target, partOf ?? target]));
   const all = targets
     .flatMap(({ target: dependent, dependencies = [] }): Relation[] => [

@@ -5,14 +5,17 @@ import { useReadingTurn } from '../../asking.ts';
 import { after } from '../../clock.ts';
 import { useIsStale } from '../../live/index.ts';
 
-/** Scrolling and typing change the services quickly, so the page pauses between two requests. */
+/** The pause between two requests. Without it, scrolling or typing a filter would send requests in quick succession. */
 const PAUSE_MS = 250;
 
 /** Changes when a deployment of the service begins, moves on or ends. */
 const versionOf = ({ transaction, admitted, static: site, asked, failed }: TargetStatus): string =>
   [transaction?.phase, admitted?.admittedAt, site?.flippedAt, asked?.since, failed?.at].join();
 
-/** The charts and last deployments of these services, from one request at a time. `null`: it could not be read. */
+/**
+ * Fetches the charts and last deployments of these services, one request at a time. A service maps to `null` if its
+ * summary could not be read, and has no entry until an answer for it arrives.
+ */
 export function useSummaries(services: readonly TargetStatus[]): ReadonlyMap<string, ServiceSummary | null> {
   const [summaries, setSummaries] = useState<ReadonlyMap<string, ServiceSummary | null>>(new Map());
   const [answered, setAnswered] = useState('');

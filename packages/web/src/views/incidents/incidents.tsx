@@ -83,7 +83,10 @@ function Open({ incident }: { readonly incident: OpenIncident }) {
   );
 }
 
-/** Closed incidents cost the daemon a history search, so they are fetched only when the open ones change. */
+/**
+ * Lists the closed incidents. The daemon must search its history for them, so they are fetched again only when the open
+ * incidents change.
+ */
 function Over({ openIds }: { readonly openIds: string | null }) {
   const answer = useAnswer<Recorded>('/v1/incidents?all=true', openIds);
   const over = answer?.ok ? answer.value.incidents.filter(({ closedAt }) => closedAt !== null).toReversed() : null;

@@ -17,8 +17,8 @@ export function openOnes(live: readonly OpenIncident[], recorded: readonly OpenI
 }
 
 /**
- * The catalogue's remedy points to `idunn status` for the command that clears the hold. The page already has that
- * command.
+ * The remedy to show for an incident. For a hold, the catalogue's remedy sends the user to `idunn status` to find the
+ * command that clears it. The page already knows that command, so it shows the command instead.
  */
 export const remedyOf = ({ code, remedy }: OpenIncident, hold: TargetStatus['hold'] | undefined): string =>
   code === 'continuity-held' && hold ? hold.clearedBy : remedy;
@@ -29,7 +29,7 @@ const OF_FLEET = /^(?:doctor|status|certificate list)$/;
 /** The command, the word after it, and its options with their placeholders. */
 const NAMED =
   /\bidunn ((?:certificate )?[a-z]+)(?: (\w(?:[\w:.-]*\w)?))?((?: --[a-z-]+(?: [A-Z]{3,}| [0-9a-f]{12,})?)*)/g;
-/** Commands that work only together. They end the remedy, which shows them whole. */
+/** Matches commands joined by `&&` at the end of a remedy. They work only together, so none is offered on its own. */
 const CHAIN = /: idunn [^&]* && .*/;
 
 /** The commands that a remedy names, with the subject filled in. A command that would lack an argument is omitted. */

@@ -7,7 +7,7 @@ export interface Rail {
   readonly lane: number;
 }
 
-/** The highest rank is at the top, so that code moves upwards. */
+/** Assigns a row to each environment and a lane to each edge. The highest rank is at the top, so code moves upwards. */
 export function layOut({ nodes, edges }: Pick<LadderAnswer['topology'], 'nodes' | 'edges'>) {
   const rungs: readonly RungAnswer[] = nodes.toSorted((a, b) => b.rank - a.rank);
   const rowOf = (name: string): number => rungs.findIndex((rung) => rung.name === name);

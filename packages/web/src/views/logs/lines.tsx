@@ -92,7 +92,8 @@ export function Lines({ lines, label, searched }: LinesProps) {
       aria-label={label}
       tabIndex={0}
       onScroll={({ currentTarget: { scrollHeight, scrollTop, clientHeight } }) => {
-        // A wrapped line moves the end away once it is measured, so only scrolling up stops the following.
+        // Stop following only if the user scrolls up. Being away from the end proves nothing, because the list grows
+        // when a wrapped line is measured.
         isAtEnd.current &&= scrollTop >= lastTop.current;
         isAtEnd.current ||= scrollHeight - scrollTop - clientHeight < LINE_PX;
         lastTop.current = scrollTop;

@@ -50,7 +50,7 @@ interface LogViewProps {
   readonly isAccess?: boolean;
   /** The query of the API's call. Without `until`, the log is followed. */
   readonly query: Readonly<Record<string, string>>;
-  /** A new value reads the log again. */
+  /** A refresh key: the log is read again whenever it changes. */
   readonly turn?: string;
 }
 
@@ -78,7 +78,8 @@ export function LogView({ target, label, isAccess = false, query, turn }: LogVie
       });
       if (gone.signal.aborted) return;
       setEnded(end);
-      // A log comes to exist when its process first starts.
+      // Retry after a lost connection. A followed log also retries a refusal, because it exists only once its process
+      // starts.
       if (end === 'cut' || (end !== 'whole' && follows && !isAccess)) after(RETRY_MS, () => void read());
     }
     if (isOn) void read();

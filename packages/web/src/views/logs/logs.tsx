@@ -7,12 +7,12 @@ import { mayOperate, useSession } from '../../session.ts';
 import { serviceLink, type TabProps } from '../service/bits.tsx';
 import { LogView } from './log-view.tsx';
 
-/** Stands for the access log where a process is named. No process can have this name. */
+/** The value of the `process` filter that selects the access log. No real process can have this name. */
 const REQUESTS = '_requests';
 const FILTERS = ['process', 'text', 'status', 'since', 'until', 'minutes', 'errors', 'checks'];
 const PRESETS = { 15: 'Last 15 minutes', 60: 'Last hour', 1440: 'Last day', 10080: 'Last week', other: 'From… until…' };
 
-/** The filters of the page's address or of the form, with times in UTC. */
+/** Reads the log filters from the URL or from the form, and converts times to UTC. */
 function filtersOf(source: URLSearchParams | FormData): Record<string, string> {
   const pairs = FILTERS.map((name) => {
     const text = ((source.get(name) as string | null) ?? '').trim();
@@ -21,7 +21,7 @@ function filtersOf(source: URLSearchParams | FormData): Record<string, string> {
   return Object.fromEntries(pairs.filter(([, value]) => value));
 }
 
-/** A time as an input of the type `datetime-local` takes it. */
+/** Formats a time as the value of a `datetime-local` input. */
 const localTime = (at: string | undefined): string =>
   at ? new Date(Date.parse(at) - new Date(at).getTimezoneOffset() * 60_000).toISOString().slice(0, 19) : '';
 
@@ -41,7 +41,7 @@ const Switch = ({ name, label, isOn }: { readonly name: string; readonly label: 
 export default function Logs({ status: { target, admitted, lease, jobs = [], static: site, project } }: TabProps) {
   const [address, setAddress] = useSearchParams();
   const form = useRef<HTMLFormElement>(null);
-  // The address is the truth, also after “Clear” or the browser's back button.
+  // Reset the inputs to the URL's values whenever the URL changes, as after “Clear” or the browser's back button.
   useEffect(() => {
     for (const input of form.current?.querySelectorAll('input') ?? []) input.value = input.defaultValue;
   }, [address]);
@@ -59,7 +59,8 @@ export default function Logs({ status: { target, admitted, lease, jobs = [], sta
     ...(admitted?.companions ?? []).map(({ name }) => name),
     ...jobs.map(({ job }) => job),
   ];
-  // With `since` the daemon reads every kept deployment, and with `text` it limits the lines of all together.
+  // A search always sends `since` and `text`. `since` makes the daemon read the logs of every kept deployment, and
+  // `text`, even if empty, makes it apply the line limit to all of them together.
   const query = {
     ...(isSearch && { since, text: '' }),
     ...filters,

@@ -4,7 +4,7 @@ import { Ago, dateTimeText, Health } from '../../components/index.ts';
 import { Subject } from '../../components/subject.tsx';
 import { useLive } from '../../live/index.ts';
 
-/** Worst first. */
+/** The health icon for each machine state. The order of the keys also sorts the machines, worst first. */
 const LOOKS = { silent: 'unknown', invited: 'waiting', attached: 'healthy', removed: 'down' } as const satisfies Record<
   MachineAnswer['state'],
   TargetHealth

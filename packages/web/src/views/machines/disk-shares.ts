@@ -12,7 +12,10 @@ export function shareOf(contents: readonly Content[], kind?: Content['kind']): D
   return { bytes: own.reduce((sum, { bytes }) => sum + bytes, 0), isPartial: own.some(({ isPartial }) => isPartial) };
 }
 
-/** The kinds that take space. `rest` is missing if files share blocks, and so add up to more than the disk holds. */
+/**
+ * The disk's usage by kind of data, without empty kinds. `rest` is omitted if the measured sizes exceed the used space,
+ * which happens when files share blocks.
+ */
 export function sharesByKind({ contents, totalBytes, freeBytes }: MeasuredDisk) {
   const known = ([...APP_KINDS, 'images', 'build-cache'] as const).map((kind) => ({
     kind,
@@ -22,7 +25,7 @@ export function sharesByKind({ contents, totalBytes, freeBytes }: MeasuredDisk) 
   return [...known, rest].filter(({ bytes, isPartial }) => bytes > 0 || isPartial);
 }
 
-/** What each app keeps with its parts and previews, the largest first. The app `null` is Idunn itself. */
+/** The disk's usage by app, including its parts and previews, largest first. An `app` of `null` is Idunn itself. */
 export function sharesByApp({ contents }: MeasuredDisk, appOf: (target: string) => string) {
   const owned = contents.filter(({ kind }) => APP_KINDS.some((one) => one === kind));
   return [...Map.groupBy(owned, ({ target }) => target && appOf(target))]

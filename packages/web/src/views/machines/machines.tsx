@@ -18,7 +18,7 @@ const SEPARATIONS = {
   'user-per-target': 'Each service runs as its own user, which its old and new versions may share.',
   'user-per-workload': 'Each version of a service runs as its own user.',
 } as const;
-/** The worst first. */
+/** The health icon for each verdict. The order of the keys also sorts the checks, worst first. */
 const VERDICTS = { bad: 'unhealthy', unknown: 'unknown', note: 'degraded', good: 'healthy' } as const;
 const severity = (verdict: string): number => Object.keys(VERDICTS).indexOf(verdict);
 
@@ -48,7 +48,7 @@ export default function Machines() {
 function ThisMachine({ fleet: { machine, daemon, directory, separation } }: { readonly fleet: FleetStatus }) {
   const answer = useAnswer<Version>('/v1/version', `${daemon.startedAt} ${useHistoryHead()}`);
   const { node, outdated = [] } = answer?.ok ? answer.value : {};
-  // Without a service, the daemon reports the weakest separation, which describes no program.
+  // Show the isolation only if a service runs. Without one, the daemon reports the weakest level, which would mislead.
   const hasService = useLive(({ targets }) => targets.some((one) => one.target !== 'observer' && one.admitted));
   return (
     <section className="card" aria-labelledby="machine">

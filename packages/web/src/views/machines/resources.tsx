@@ -74,7 +74,10 @@ function Load({ machine }: { readonly machine: string }) {
   );
 }
 
-/** A step keeps its highest reading, so only the last of short steps tells what is used now. */
+/**
+ * The metrics of a machine. Each step of a chart keeps its highest reading, so the last step shows current usage only
+ * if steps are short. Otherwise the caption calls it a recent peak.
+ */
 function metricsOf(capacity: MachineHistory['capacity'], hasShortSteps: boolean): readonly Metric[] {
   const sizeOf = (top: number | null | undefined): Omit<Metric, 'title' | 'field' | 'colour'> => ({
     kind: 'size',

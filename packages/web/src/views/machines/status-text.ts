@@ -9,7 +9,9 @@ export interface RegionStanding {
   readonly next?: readonly [string, string];
 }
 
-/** Silence proves nothing (R4): only an end proof makes a machine "off". */
+/**
+ * Describes a region member's state. A machine is "off" only with an end proof, because silence proves nothing (R4).
+ */
 export function standingOf(member: RegionMachineAnswer, { bucket, machine }: RegionAnswer): RegionStanding {
   const { name, state, end, services, routerAnswers, wanted } = member;
   if (end?.ended && state !== 'alive') {
@@ -50,7 +52,10 @@ const SERVICE_LOOKS: Readonly<Record<RegionServiceAnswer['state'], TargetHealth>
   unknown: 'unknown',
 };
 
-/** Another home's status arrives through the bucket, so it is stale while the bucket is unreachable. */
+/**
+ * Describes a service's state in the region. Another home's status arrives through the bucket, so it is shown as
+ * unknown while the bucket is unreachable.
+ */
 export function serviceStanding(
   { state, home }: RegionServiceAnswer,
   { bucket, machine }: RegionAnswer,
@@ -59,7 +64,7 @@ export function serviceStanding(
   return { health: SERVICE_LOOKS[word], word };
 }
 
-/** `null`: the old data was seen again, and no write is missing. */
+/** Describes a possible loss of writes. Returns `null` if the old data was examined later and no write is missing. */
 export function lossText({ machine, fromMs, untilMs, exact }: RegionServiceAnswer['losses'][number]): string | null {
   if (exact && untilMs <= fromMs) return null;
   const end = exact ? 'its old data was last touched' : 'it was seen off';

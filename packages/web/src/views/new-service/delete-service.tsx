@@ -3,7 +3,7 @@ import { useLocation } from 'wouter';
 import { post } from '../../api.ts';
 import { FormDialog } from '../../components/form.tsx';
 
-/** The daemon refuses unless the page added the service, and it has never been live. */
+/** A button that deletes a service. The daemon allows that only if the page added the service and it was never live. */
 export function DeleteService({ target }: { readonly target: string }) {
   const [, navigate] = useLocation();
   const [isOpen, setOpen] = useState(false);

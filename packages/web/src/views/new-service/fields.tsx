@@ -64,7 +64,7 @@ export const AskedFields = ({ asked, required = false }: Readonly<{ asked: Asked
 
 type MoreProps = Readonly<Record<'isImage' | 'isProject' | 'isSaid' | 'isOpen', boolean>>;
 
-/** `isSaid`: a committed recipe already sets these fields. */
+/** The form's optional fields. `isSaid` means that a committed recipe sets some of them, so those are disabled. */
 export const MoreFields = ({ isImage, isProject, isSaid, isOpen }: MoreProps) => (
   <details open={isOpen}>
     <summary>More options</summary>

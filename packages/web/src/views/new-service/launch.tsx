@@ -40,7 +40,7 @@ export function Launch({ target, isWebsite, disabled = false, add }: Props) {
     const added = isAdded.current ? null : await add(setStep);
     if (added?.ok === false) return added;
     isAdded.current = true;
-    // The address comes before the first start, at which some apps save it.
+    // Set the address before the first deployment, because some apps save their address when they first start.
     const address = audience === 'domain' ? { add: [domain], agreeToTerms } : { openPort: audience === 'port' };
     const named = isWebsite ? await post(`/v1/targets/${target}/domains`, { ...address, deploys: false }) : null;
     if (named?.ok === false) return named;

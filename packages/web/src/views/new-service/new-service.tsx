@@ -23,7 +23,9 @@ import { PasteFields, RunWith, WebsiteField } from './project-fields.tsx';
 import { addChecked, type CheckedSource, checkForm } from './requests.ts';
 import { type ServiceSource, SourceChoice } from './source-choice.tsx';
 
-/** The form of each service that this tab has added, to change it after a failed deployment. */
+/**
+ * The form values of each service that this tab has added, so that the user can edit them after a failed deployment.
+ */
 const added = new Map<string, FormData>();
 
 type CheckedForm = CheckedSource & { readonly fields: FormData };
@@ -76,7 +78,7 @@ function SourceForm({ source, again, may }: Readonly<{ source: ServiceSource; ag
       'The compose file uses this variable.',
     );
     setSsh({ ...ssh, ...detail });
-    // A field stays once it is filled in, although the daemon then asks no more.
+    // Keep the fields that were asked for earlier. The daemon stops asking for a value once it is filled in.
     setAsked([...asked, ...[...needed, ...optional].filter(({ name }) => !asked.some((one) => one.name === name))]);
     if (answer.ok && needed.length === 0) setSeen({ ...answer.value, fields });
   }

@@ -16,7 +16,10 @@ export type CheckedSource =
   | Readonly<{ kind: 'service'; wishes: ServiceWishes; draft: ServiceDraft }>
   | Readonly<{ kind: 'project'; request: PasteProjectRequest; project: PastedProject }>;
 
-/** `onLook` gets the ways to run a repository, with the chosen one as `files`, even if that one is then refused. */
+/**
+ * Asks the daemon how it would run the form's source. For a repository, `onLook` receives the possible sets of compose
+ * files, with the chosen set as `files`. It is called even if the daemon then refuses that set.
+ */
 export async function checkForm(
   fields: FormData,
   onLook: (look: RepositoryLook) => void,
@@ -36,7 +39,7 @@ export async function checkForm(
     ...repository
   } = wishes;
   const project = {
-    // Compose fills in no braces, so such values are literal too.
+    // Compose does not fill in placeholders such as {port}, so values with them are passed as ordinary variables.
     variables: [...variables, ...Object.entries(settings).map(([name, value]) => ({ name, value, secret: false }))],
     health,
     website: textIn(fields, 'website') || undefined,
@@ -49,7 +52,7 @@ export async function checkForm(
     const look = await post<RepositoryLook>('/v1/services/look', repository);
     if (!look.ok) return look;
     const isChosen = (one: readonly string[]): boolean => JSON.stringify(one) === fields.get('files');
-    // Only a recipe uses a start command or a store.
+    // Only a recipe uses a start command or a store. If the user gave either, default to no compose files.
     const usual = (wishes.start ?? wishes.store) ? [] : look.value.files;
     const files = [[], ...look.value.choices].find(isChosen) ?? usual;
     onLook({ ...look.value, files });

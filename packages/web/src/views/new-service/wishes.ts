@@ -1,3 +1,4 @@
+// Turns the form for a new service into the request that the daemon expects.
 import type { Answer, ServiceWishes } from '@idunn/client';
 import { looksSecret, splitWords } from '@idunn/client/words';
 import { listIn, nameIn, textIn } from '../../components/typed.ts';
@@ -46,7 +47,7 @@ export function variablesIn(form: FormData): Answer<NonNullable<ServiceWishes['v
       ? ({ ok: true, value: textIn(form, field) ? [{ name, value: textIn(form, field) }] : [] } as const)
       : readPasted(textIn(form, field), list);
     if (!read.ok) return read;
-    // A field that was asked for by its name may get an address with a password.
+    // A field for one named variable may receive a URL with a password, so check whether its value looks secret.
     given.push(
       ...read.value.map((one) => ({
         ...one,

@@ -5,7 +5,7 @@ import { Field, FormDialog } from '../../components/form.tsx';
 import { TextField } from '../../components/text-field.tsx';
 import { listIn, nameIn, textIn } from '../../components/typed.ts';
 
-/** The title of each kind, what it calls its secret address, and an example. */
+/** For each kind of channel: its title, the label of its secret address, and an example of that address. */
 const KINDS = {
   slack: ['Slack', 'Webhook URL', 'https://hooks.slack.com/services/…'],
   discord: ['Discord', 'Webhook URL', 'https://discord.com/api/webhooks/…'],
@@ -25,7 +25,7 @@ export function AddChannel(props: { readonly onDone: (answer: unknown) => void; 
     const body = { kind, name, from, url: textIn(form, 'url'), deployments: form.has('deployments') };
     const answer = await post('/v1/notify', { ...body, ...(form.has('to') && { to: listIn(form, 'to') }) });
     if (answer.ok) return answer;
-    // The daemon's remedies name the options of the command.
+    // The daemon's remedies name command-line options, so replace them with advice about the form's fields.
     const remedy = answer.refusal.remedy.replace(/.* --\w.*/, `Check the fields. “${label}” looks like ${example}`);
     return { ok: false, refusal: { ...answer.refusal, remedy: remedy.replace(', in quotes', '') } };
   }

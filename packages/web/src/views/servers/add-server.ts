@@ -5,7 +5,7 @@ import { after } from '../../clock.ts';
 
 const LOOK_EVERY_MS = 500;
 
-/** The table of servers, for a kind that the API gives as any text. */
+/** `SERVERS` with a wider key type, because the API gives a server's kind as a plain string. */
 export const PRODUCTS: Readonly<Record<string, ProductRow>> = SERVERS;
 
 /** Resolves once the server runs and the app is linked to it. The daemon goes on if the page is closed. */

@@ -35,9 +35,9 @@ export function Servers({ status, version }: TabProps) {
         <Part target={partOf} />
       </Section>
     );
-  // A Compose project has its databases in its compose file.
+  // Hide the section where no database can be added. A Compose project declares its databases in its compose file.
   if ((site || status.project || status.server) && parts.length === 0) return null;
-  // A newer commit is needed only if it brings a changed recipe.
+  // Deploy the live commit again. If the recipe had to change, deploy the newest commit, which must bring that change.
   const ref = added?.recipe ? undefined : admitted?.revision;
   const deploy = (): void => (has('empty') ? setDialog('empty') : openAction({ kind: 'up', target: app, ref }));
   return (

@@ -1,3 +1,4 @@
+// Small components and helpers that the tabs of a service share.
 import type { TargetStatus } from '@idunn/client';
 import type { ReactNode } from 'react';
 
@@ -14,7 +15,7 @@ export const Tag = ({ tone = '', children }: { readonly tone?: string; readonly 
   <span className={`tag ${tone}`}>{children}</span>
 );
 
-/** A name and its value. Those whose value is `null`, `undefined` or `false` are left out. */
+/** A list of names and their values. It omits entries whose value is `null`, `undefined` or `false`. */
 export const Facts = ({ of }: { readonly of: Readonly<Record<string, ReactNode>> }) => (
   <dl className="facts">
     {Object.entries(of).flatMap(([name, value]) =>

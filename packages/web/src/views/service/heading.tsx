@@ -19,7 +19,8 @@ export function Heading({ status, version }: TabProps) {
   const { target, admitted, static: site, commitSubject, machine, partOf, previewOf, isImage } = status;
   const app = useTarget(partOf ?? '');
   const [revision, since] = [(admitted ?? site)?.revision, admitted?.admittedAt ?? site?.flippedAt];
-  // The status has only the time of the last change, which may be one of settings.
+  // Find in the timeline when the commit went live. The status has only the last change, which may be a settings
+  // change.
   const { entries, refusal } = useTimeline(target, version, LINES_SEARCHED);
   const deployed = entries?.find(({ liveAtMs, isOfSettings }) => liveAtMs && !isOfSettings);
   const liveAt = deployed?.commit === revision ? deployed?.at : undefined;

@@ -1,3 +1,4 @@
+// Lists a service's builds with their state: admitted, retired or revoked.
 import type { BuildLife, LifeList, RefusalAnswer } from '@idunn/client';
 import { nameOfActor } from '@idunn/client/timeline';
 import { ActionButton } from '../../actions/action-button.tsx';

@@ -82,7 +82,7 @@ function Stages({ rollout }: { readonly rollout: StagedStatus }) {
   const { rules, stage, state, window, decisions } = rollout;
   const wordOf = (number: number): string => {
     if (decisions.some((one) => one.stage === number && one.verdict === 'pass')) return 'passed';
-    // The record keeps only its newest decisions.
+    // The record keeps only its newest decisions, so the verdict of an earlier stage is unknown.
     if (number < (decisions[0]?.stage ?? 0)) return 'over';
     if (number < stage || state.startsWith('promot')) return 'advanced';
     return number === stage ? state : isInStages(rollout) ? 'to come' : 'not reached';

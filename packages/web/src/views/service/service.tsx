@@ -24,7 +24,10 @@ const TABS = [
   { name: 'details', title: 'Details', View: lazy(() => import('./details.tsx')) },
 ] as const;
 
-/** Released links name the tabs `history` and `releases`, or only a transaction. */
+/**
+ * The tab that the URL selects. Links from earlier versions name `history`, `releases` or only a transaction, and all
+ * of these open the timeline.
+ */
 function tabOf(query: URLSearchParams): (typeof TABS)[number] {
   const named = query.get('tab') ?? (query.has('transaction') ? 'timeline' : null);
   const name = named === 'history' || named === 'releases' ? 'timeline' : named;
@@ -43,7 +46,10 @@ export default function Service() {
   );
 }
 
-/** The tabs that would be empty for this service. What it has is known only while it is up. */
+/**
+ * The tabs to hide, because they would be empty or the user lacks the role. Whether a service has data or a route is
+ * known only while it is up, so those tabs stay visible while it is down.
+ */
 function emptyTabs(status: TargetStatus, mayChange: boolean, isOperator: boolean): Readonly<Record<string, boolean>> {
   const { admitted, static: site, lease, parts, url, previewOf } = status;
   const hasData = lease !== null || serverStoreOf(status) !== undefined || parts !== undefined;
@@ -51,7 +57,7 @@ function emptyTabs(status: TargetStatus, mayChange: boolean, isOperator: boolean
     log: !mayChange,
     terminal: site !== null || !isOperator,
     file: status.hasNoRepository !== true || !isOperator,
-    // Idunn writes a preview's binding anew at each push.
+    // A preview's variables cannot be edited, because Idunn rewrites its binding at each push.
     variables: site !== null || !mayChange || previewOf !== undefined,
     domains:
       previewOf !== undefined || (admitted !== null && (status.route === null || url?.startsWith('tcp') === true)),

@@ -9,7 +9,7 @@ import { Silence } from '../../components/silence.tsx';
 /** Shows everything that blocks the target or needs an operator, each with its remedy. */
 export function Troubles({ status, showsFailure }: { readonly status: TargetStatus; readonly showsFailure: boolean }) {
   const { target, machine, freezes, hold, down, away, adoption, continuity } = status;
-  // Some tabs show the failed deployment themselves. The rest shares one box, because it usually has one cause.
+  // Omit a failed deployment if the tab shows it. The other incidents share one box, as they usually have one cause.
   const incidents = besideSilence(status).filter(
     ({ code }) => code !== 'deployment-failed' || !showsFailure || !status.failed,
   );

@@ -82,7 +82,9 @@ interface ChangeDialogProps extends SettingsDialogProps {
   readonly children: ReactNode;
 }
 
-/** Shows the fields, and then their effect. It saves exactly the request whose effect it has shown. */
+/**
+ * A dialog in two steps: the fields, and then a review of their effect. It saves exactly the edit that was reviewed.
+ */
 export function ChangeDialog({ title, settings, read, onRefusal, onClose, children }: ChangeDialogProps) {
   const [review, setReview] = useState<{ edit: SettingsEdit; change: SettingsChange } | null>(null);
   async function ask(form: FormData): Promise<Answer<SettingsChange>> {

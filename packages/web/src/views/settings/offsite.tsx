@@ -85,7 +85,10 @@ function requestOf(form: FormData): OffsiteInitRequest {
 function BucketDialog({ settings: { offsite }, onClose }: SettingsDialogProps) {
   const [bucket, setBucket] = useState(offsite?.bucket ?? '');
   const [checked, setChecked] = useState<Checked | null>(null);
-  /** Without a recipient, the daemon tests a first bucket and saves nothing. The secret key stays in this browser. */
+  /**
+   * Tests the bucket. For a first bucket, a request without a recipient saves nothing and gets `offsite-key-needed`.
+   * The browser then generates the key pair, and the secret key never reaches the server.
+   */
   async function check(form: FormData): Promise<Answer<unknown>> {
     const request = requestOf(form);
     const tested = await post('/v1/offsite', request);

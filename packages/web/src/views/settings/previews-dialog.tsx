@@ -123,8 +123,8 @@ export function PreviewsDialog(props: SettingsDialogProps) {
 }
 
 /**
- * The fields for the SQL that scrubs a preview's data. The daemon takes new statements only for a project, whose
- * databases run them in a container.
+ * The fields that scrub a preview's data. The daemon accepts new SQL statements only for a Compose project, where they
+ * run inside the database's container.
  */
 function Scrub({ before, isProject }: { readonly before: Previews; readonly isProject: boolean }) {
   const statements = [...before.neutralise.map(({ statement }) => statement), ...(isProject ? [''] : [])];

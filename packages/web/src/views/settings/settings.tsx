@@ -55,7 +55,7 @@ export default function Settings({ status, version }: TabProps) {
       {label}
     </button>
   );
-  // A failure is long. It stands beside Undo, because it would cover the cards if it floated.
+  // Show a failure beside Undo. Its message is long, and would cover the cards if it floated like the other notices.
   const hasFailed = task?.tone === 'bad';
   const card = { settings, status, button };
   const onClose = (): void => {

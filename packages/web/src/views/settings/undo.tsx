@@ -12,7 +12,7 @@ import {
   sendEdit,
 } from './change-dialog.tsx';
 
-/** While a deployment runs, its steps say what it waits for. */
+/** While a deployment runs, this shows its steps instead of Undo, because they say what it is waiting for. */
 export function UndoNotice({
   settings,
   status,
@@ -45,7 +45,8 @@ async function editBackToLive(settings: ServiceSettings): Promise<SettingsEdit> 
   if (live === null) return {};
   const { limits, healthPath } = live;
   if (!sections.includes('healthPath')) return { limits };
-  // The live path may be the app's own. Saving it would override the repository, and make a project's check stricter.
+  // A dry run tells whether the live health path is the app's own. If so, leave it unset: saving it would override the
+  // repository, and make a Compose project's check stricter.
   const own = await sendEdit(settings, { limits, healthPath: null }, true);
   const isOwn = own.ok && !own.value.difference?.changes.some(({ setting }) => setting.startsWith('health'));
   return { limits, healthPath: isOwn ? null : healthPath };

@@ -4,7 +4,10 @@ import { post, request } from '../../api.ts';
 import { readJsonLines } from '../../json-lines.ts';
 import { inputQueue } from './input.ts';
 
-/** The page reports after showing this much output. That is a quarter of what the daemon sends before it waits. */
+/**
+ * The page acknowledges output each time it has shown this many bytes. The daemon pauses after four times as many
+ * unacknowledged bytes.
+ */
 const REPORT_BYTES = 32 * 1024;
 
 export type ShellChoice = Pick<TerminalRequest, 'container' | 'withLease'> & { readonly target: string };
@@ -17,7 +20,7 @@ export type ShellEnd =
 const utf8Of = (text: string): string =>
   Array.from(new TextEncoder().encode(text), (byte) => String.fromCharCode(byte)).join('');
 
-/** Connects a terminal to a new shell until that ends. Aborting `signal` ends the shell. */
+/** Connects a terminal to a new shell, and resolves when the shell ends. Aborting `signal` ends the shell. */
 export async function runShell(
   terminal: Terminal,
   { target, ...choice }: ShellChoice,

@@ -12,7 +12,7 @@ export interface InputQueue {
   reportShown(bytes: number): void;
 }
 
-/** Sends a terminal's input in order. What is typed during a request goes into the next. */
+/** Sends a terminal's input in order. Keys that are typed during one request go into the next request. */
 export function inputQueue(send: (input: TerminalInput) => Promise<void>): InputQueue {
   let typed = '';
   let size: TerminalInput | null = null;
@@ -25,7 +25,8 @@ export function inputQueue(send: (input: TerminalInput) => Promise<void>): Input
     typed = typed.slice(PIECE_BYTES);
     return { kind: 'stdin', data };
   });
-  // A report must not wait behind a paste: the program may read on only once its output is shown.
+  // Reports of shown output get their own queue. Behind a paste they could block forever, because the program may read
+  // more input only once its output is shown.
   const sendReport = oneAtATime(send, () => {
     const next = report;
     report = null;
@@ -34,7 +35,8 @@ export function inputQueue(send: (input: TerminalInput) => Promise<void>): Input
   return {
     type(bytes) {
       if (bytes === CTRL_C && typed.length > PIECE_BYTES) {
-        // A program that has read the start of a paste waits for its end.
+        // Drop the unsent input, but keep the end marker of a paste that has begun, because the program is waiting for
+        // it.
         typed = typed.split(PASTE_START)[0]?.includes(PASTE_END) ? PASTE_END : '';
       }
       typed += bytes;

@@ -16,7 +16,7 @@ interface ScreenProps {
   readonly onEnd: (end: ShellEnd) => void;
 }
 
-/** The browser keeps the keys that copy, paste, and move the focus out of the terminal. */
+/** Whether the browser handles a key instead of the terminal: the keys that copy, paste, or move the focus out. */
 function isForBrowser({ key, ctrlKey, shiftKey, altKey }: KeyboardEvent, terminal: Terminal): boolean {
   if (key === 'Tab') return shiftKey;
   if (!ctrlKey || altKey || navigator.userAgent.includes('Mac')) return false;
@@ -38,7 +38,7 @@ export default function Screen({ choice, onStarted, onEnd }: ScreenProps) {
     terminal.open(box.current);
     // Clear the selection after a copy, so that the next Ctrl-C interrupts again.
     terminal.element?.addEventListener('copy', () => terminal.clearSelection());
-    // The browser would also put the text into xterm's hidden field, where a long one freezes the page.
+    // Stop the browser from also pasting into xterm's hidden field, where a long text freezes the page.
     terminal.textarea?.addEventListener('paste', (event) => event.preventDefault());
     const resizes = new ResizeObserver(() => fit.fit());
     resizes.observe(box.current);

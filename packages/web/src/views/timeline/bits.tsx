@@ -1,3 +1,4 @@
+// Small components and helpers that the timeline's views share.
 import './timeline.css';
 import { type ReactNode, useLayoutEffect, useRef, useState } from 'react';
 
@@ -22,7 +23,7 @@ export const Sign = ({ tone }: { readonly tone: keyof typeof SIGNS }) => (
   </svg>
 );
 
-/** Renders its content only while it is open, because that may send requests. */
+/** A collapsible section. It renders its content only while open, because the content may send requests. */
 export function Disclosure(props: {
   readonly summary: ReactNode;
   readonly isOpen?: boolean;

@@ -19,12 +19,12 @@ const STARTS_CODE = /^(?:deploy|rollback|restart|continuity|takeover|arrive)$/;
 
 interface DeploymentProps {
   readonly id: string;
-  /** No entry of the timeline stands above it. */
+  /** Set if no timeline entry is shown above the deployment, which then needs its own title. */
   readonly isAlone?: boolean;
-  /** The view shows its failure further up. */
+  /** Set if the view already shows the failure, so that it is not repeated here. */
   readonly isExplained?: boolean;
   readonly isOfSettings?: boolean | undefined;
-  /** Stands below the steps. */
+  /** Content to show below the steps. */
   readonly children?: ReactNode;
   readonly details?: ReactNode;
 }

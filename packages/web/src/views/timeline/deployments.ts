@@ -5,9 +5,15 @@ import { get } from '../../api.ts';
 
 const DAY_MS = 86_400_000;
 const RECENT_LINES = 30;
-/** A deployment has about six entries in a brief history. */
+/**
+ * How many history entries one request fetches for each timeline line, and at most. A deployment's line takes about six
+ * entries of a brief history.
+ */
 const PAGE = { perLine: 12, limit: 1_000 } as const;
-/** Each read may make the daemon search weeks of a frequent job's runs. */
+/**
+ * Limits the requests to one for every `linesEach` lines, or to `ofMonth` if only a time span is asked for. Each
+ * request may make the daemon search weeks of a frequent job's runs.
+ */
 const READS = { linesEach: 15, ofMonth: 4 } as const;
 
 /** The timeline of one subject or of all, with at least `lines` entries, and back to `sinceMs`. */
@@ -39,7 +45,7 @@ export function useTimeline(subject: string | undefined, version: unknown, lines
   return { entries, hasMore, refusal: answer?.ok === false ? answer.refusal : null };
 }
 
-/** A service's newest entries. `codeOf` names a commit, with its subject if one of them has it. */
+/** A service's newest timeline entries. `codeOf` formats a commit, and adds its subject if an entry has that commit. */
 export function useRecentCode(target: string, version = '') {
   const { entries } = useTimeline(target, version, RECENT_LINES);
   const codeOf = (commit: string): string => commitText(entries?.find((one) => one.commit === commit) ?? { commit });
@@ -52,7 +58,7 @@ export function useDeployments(
   sinceMs: number,
   version: string,
 ): readonly { atMs: number; label: string }[] {
-  // Whole days, so that a moving window does not read the history again.
+  // Round down to whole days, so that small changes of `sinceMs` do not fetch the history again.
   const { entries } = useTimeline(target, version, 0, (Math.floor(sinceMs / DAY_MS) - 1) * DAY_MS);
   const live = (entries ?? [])
     .filter(({ liveAtMs = -1, isOfSettings }) => liveAtMs >= sinceMs && !isOfSettings)

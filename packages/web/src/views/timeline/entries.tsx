@@ -15,7 +15,7 @@ interface EntryProps {
   readonly entry: TimelineEntry;
   readonly namesService?: boolean;
   readonly isLive?: boolean;
-  /** Opens or closes it in place. Without this, a deployment links to its service's timeline. */
+  /** Expands or collapses the entry in place. Without it, a deployment's title links to its service's timeline. */
   readonly onToggle?: (() => void) | undefined;
   readonly children?: ReactNode;
 }

@@ -39,7 +39,7 @@ export function useTransaction(id: string) {
         log.push(data as EventAnswer);
         tx &&= withEvent(tx, data as EventAnswer);
       }
-      // A build may print thousands of lines a second.
+      // Batch the redraws, because a build may print thousands of lines a second.
       if (!isDue) after(name === 'output' ? 0 : DRAW_EVERY_MS, draw);
       isDue = true;
     };

@@ -14,7 +14,7 @@ import { Release } from './release.tsx';
 
 type EntryProps = TabProps & { readonly entry: TimelineEntry };
 
-/** An entry's steps, and the ways back to it. */
+/** An expanded timeline entry: its steps, and the buttons that go back to its code or data. */
 export function OpenEntry({ isLive, ...props }: EntryProps & { readonly isLive: boolean }) {
   const { entry, status } = props;
   if (entry.transaction === undefined) return <BackToData {...props} />;
@@ -33,7 +33,10 @@ export function OpenEntry({ isLive, ...props }: EntryProps & { readonly isLive: 
   );
 }
 
-/** The daemon checks each release as a rollback would, which takes time. So only what shows one asks. */
+/**
+ * Finds the kept release of an entry. Listing releases is slow, because the daemon checks each one as a rollback would.
+ * So only components that show a release call this.
+ */
 function useRelease({ entry, status, version }: EntryProps) {
   const listed = useAnswer<Releases>(`/v1/targets/${status.target}/releases`, version);
   const ofCommit = listed?.ok ? listed.value.releases.filter(({ commit }) => commit === entry.commit) : [];

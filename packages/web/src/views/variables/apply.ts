@@ -4,7 +4,7 @@ import { runCommand, startTask, type TaskState } from '../../actions/task.tsx';
 import { post } from '../../api.ts';
 import { showTask } from '../../components/tasks.ts';
 
-/** A command for any service of the fleet invalidates the preconditions of an attempt. */
+/** How often the deployment is attempted. A command for any service in the fleet can invalidate its preconditions. */
 const DEPLOY_ATTEMPTS = 8;
 const STARTING = 'Saved. Starting the app with the change…';
 const LATER: TaskState = { tone: 'warn', text: 'Saved, and not live yet. The next deployment or restart applies it.' };
@@ -23,7 +23,8 @@ export async function saveVariables(target: string, request: ChangeVariablesRequ
     const remedy = 'Try again when that has ended, or untick “Apply now”.';
     return saved.refusal.code === 'deployment-under-way' ? { ok: false, refusal: { ...saved.refusal, remedy } } : saved;
   }
-  // Another command may bring a newer commit. The same request then changes nothing, and names that commit.
+  // Deploys the saved change. After `state-changed`, another command may have deployed a newer commit. Saving again
+  // changes nothing, but returns that commit and fresh preconditions for the next attempt.
   async function deploy({ ref, expect }: VariableChanges, attempt = 1): Promise<TaskState> {
     if (ref === null || !request.deploys) return LATER;
     const ended = await runCommand({ kind: 'up', target, ref, expect });
@@ -39,7 +40,7 @@ export async function saveVariables(target: string, request: ChangeVariablesRequ
   return saved;
 }
 
-/** For a secret that the app reads from a file. */
+/** Saves a secret that the app reads from a file. With `restarts`, it also restarts the app if the secret is in use. */
 export async function saveSecret(
   target: string,
   name: string,

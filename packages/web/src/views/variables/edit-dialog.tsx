@@ -12,7 +12,7 @@ export interface VariableEdit {
   readonly row?: VariableRow | undefined;
 }
 
-/** A spelling checker may send what is typed to its maker. */
+/** Turns off spell checking and completion. A spelling checker may send the typed secrets to its vendor. */
 const VERBATIM = { className: 'mono', spellCheck: false, autoCapitalize: 'none', autoComplete: 'off' };
 
 const NAME = { pattern: '\\s*[A-Za-z_]\\w*\\s*', title: 'Letters, digits and underscores, with no digit first' };
@@ -40,7 +40,7 @@ export function EditDialog({
   const plain = pasted.filter(({ isSecret }) => !isSecret).map(({ key }) => key);
   function send(fields: FormData): Promise<Answer<unknown>> {
     const deploys = fields.has('deploys');
-    // A pasted key often brings its line's end along.
+    // Strip the trailing newline of a one-line value, which is often copied along with a key.
     const text = value.replace(/^(.+)\n$/, '$1');
     if (kind === 'unused') return deleteSecret(target, name);
     if (kind === 'file') return saveSecret(target, name, text, deploys);

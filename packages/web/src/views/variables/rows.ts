@@ -3,7 +3,10 @@ import { missingVariablesOf } from '@idunn/client/words';
 
 export interface VariableRow {
   readonly name: string;
-  /** `file`: a secret that is no variable. `unused`: a stored secret that nothing reads. `new`: it has no setting. */
+  /**
+   * `file` is a secret that the app reads from a file, not from a variable. `unused` is a stored secret that nothing
+   * reads. `new` is a variable that has no setting.
+   */
   readonly kind: 'text' | 'slots' | 'secret' | 'file' | 'unused' | 'new';
   readonly value?: string | undefined;
   readonly state: VariableList['variables'][number]['state'] | 'missing' | 'stored';
@@ -20,7 +23,8 @@ export function rowsOf(
   for (const name of unset) rows.set(name, { name, kind: 'new', state: 'missing' });
   const others = new Set(secrets);
   for (const { name, setting, state, locked } of variables) {
-    // Idunn adds PATH for the languages that it installs.
+    // Skip a variable without a setting if it is already listed as missing, or is locked. An example is PATH, which
+    // Idunn adds for the languages that it installs.
     if (setting === null && (locked || rows.has(name))) continue;
     const secret = secrets.find((one) => setting?.kind === 'secret' && one.name === setting.value);
     if (secret) others.delete(secret);

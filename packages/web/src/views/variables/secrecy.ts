@@ -1,6 +1,9 @@
 import { looksSecret } from '@idunn/client/words';
 
-/** A form errs further towards secret, because one click undoes that: an address or a long word may hold a token. */
+/**
+ * Guesses whether a variable is secret, more eagerly than `looksSecret`, because the user can undo a wrong guess with
+ * one click. A URL or a long word counts too, because it may contain a token.
+ */
 export const seemsSecret = (name: string, value: string): boolean =>
   looksSecret(name, value) || /SECRET|PASS|PWD|TOKEN|KEY/i.test(name) || /=|:\/\/.*[@/].|[\w+/]{20}|\n./.test(value);
 

@@ -37,11 +37,11 @@ function VariableTable({ status, version }: TabProps) {
     `/v1/targets/${target}/variables`,
     [version, useHistoryHead(), task?.tone, edit?.verb].join(),
   );
-  // Only the next deployment's plan knows what the repository requires.
+  // Fetch the next deployment's plan, because only planning reveals which variables the repository requires.
   useEffect(() => void post('/v1/plan', { target, ref: null }).then(setPlan), [target]);
   if (!listed?.ok) return listed && <Refusal refusal={listed.refusal} />;
   const rows = rowsOf(listed.value, plan);
-  // A later deployment has applied what was only saved.
+  // Hide the "not live yet" notice once a later deployment has applied the saved change.
   const isOutdated = task?.tone === 'warn' && status.admitted && rows.every(({ state }) => state !== 'pending');
   const button = (verb: VariableEdit['verb'], row?: VariableRow, label: string = verb) => (
     <button

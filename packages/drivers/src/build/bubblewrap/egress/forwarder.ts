@@ -22,6 +22,6 @@ server.listen({ host: '127.0.0.1', port: Number(port) }, () => {
     console.error(`${program}: ${message}`);
     process.exit(127);
   });
-  // Pass on the exit status. Encode a signal as shells and bubblewrap do.
+  // Pass on the exit status. SIGKILL becomes 137, as in shells and bubblewrap. Any other signal becomes 128.
   child.once('exit', (code, signal) => process.exit(code ?? (signal === 'SIGKILL' ? 137 : 128)));
 });

@@ -31,7 +31,7 @@ export const throughEgress: readonly string[] = [
 
 const proxy = `http://127.0.0.1:${PORT}`;
 
-/** By these names npm, pip, Go, cargo and curl find their proxy. */
+/** The variables in which npm, pip, Go, cargo and curl look for their proxy. */
 const EGRESS_ENVIRONMENT: Readonly<Record<string, string>> = {
   HTTP_PROXY: proxy,
   HTTPS_PROXY: proxy,
@@ -44,13 +44,17 @@ const JAVA_OPTIONS = [
   '-Daether.connector.http.useSystemProperties=true',
 ].join(' ');
 
-/** A preview's recipe was written for a direct network, so it also gets the names that Node, Yarn and Java read. */
+/**
+ * The proxy variables of a step. A preview's recipe was written for a direct network and configures no proxy, so a
+ * preview also gets the variables that Node, Yarn and Java read.
+ */
 export function egressEnvironment(
   { preview }: NetworkProfile,
   { JAVA_TOOL_OPTIONS: options = '' }: Readonly<Record<string, string>>,
 ): Readonly<Record<string, string>> {
   if (preview === undefined) return EGRESS_ENVIRONMENT;
-  // A step's tests may start servers of their own. The operator's exceptions apply outside, in the proxy.
+  // Loopback bypasses the proxy, because a step's tests may start their own servers. The operator's `no_proxy` is
+  // applied outside the sandbox, by Idunn's proxy.
   const direct = ['localhost', '127.0.0.1', '::1'].filter((name) => preview.mirrors.every(({ host }) => host !== name));
   return {
     ...EGRESS_ENVIRONMENT,

@@ -3,7 +3,7 @@ import type { NetworkProfile } from '@idunn/config';
 import { PUBLIC_PORTS, pinnedTo, type Resolver, reachOf } from '@idunn/release';
 import { type Destination, isAdmitted } from './destination.ts';
 
-/** How the proxy connects: to the judged addresses, or through the operator's proxy. */
+/** How the egress proxy connects: directly to the addresses that were checked, or through the operator's proxy. */
 export interface EgressWay {
   readonly lookup?: LookupFunction;
   readonly upstream?: URL;
@@ -20,11 +20,12 @@ export async function previewWay(
   const isListed = isAdmitted(profile, destination);
   if (!isListed && !(isOpen && PUBLIC_PORTS.includes(destination.port))) return null;
   const addresses = await resolver.resolve(destination.host).catch(() => []);
-  // Behind a proxy, the machine often cannot resolve public names.
+  // Behind the operator's proxy, the machine often cannot resolve public names, so leave them to that proxy.
   if (addresses.length === 0)
     return upstream && (isListed || /\.[a-z]{2,}$/.test(destination.host)) ? { upstream } : null;
   const reach = reachOf(addresses, resolver.ownAddresses());
-  // A network's table may list a port of production. On this machine, only a mirror is meant for previews too.
+  // The network's list of hosts may include a production port on this machine. So of this machine's addresses, a
+  // preview may reach only mirrors.
   const isMirror = isAdmitted({ ...profile, hosts: mirrors }, destination);
   if (reach === 'machine' ? !isMirror : reach === 'private' && !isListed) return null;
   return upstream && reach !== 'machine' ? { upstream } : { lookup: pinnedTo(addresses) };

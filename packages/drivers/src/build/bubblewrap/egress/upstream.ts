@@ -18,7 +18,10 @@ export function upstreamOf(environment: Readonly<Record<string, string>>, scheme
 export const loginAt = ({ username, password }: URL): Readonly<Record<string, string>> =>
   username === '' ? {} : { 'proxy-authorization': `Basic ${btoa(unescape(`${username}:${password}`))}` };
 
-/** Joins the step only to an open tunnel. After a refusal, it could ask the operator's proxy for anything. */
+/**
+ * Opens a tunnel through the operator's proxy, and calls `join` only on success. A step that was connected after a
+ * refusal could send its own requests to that proxy.
+ */
 export function tunnelThrough(upstream: URL, destination: Destination, outside: Socket, join: () => void): void {
   const path = placeOf(destination);
   const headers = { host: path, ...loginAt(upstream) };

@@ -3,12 +3,15 @@ import { pause, type Timers } from '@idunn/kernel';
 import { z } from 'zod';
 import { call, textOf } from '../../../runtime/containers/http.ts';
 
-/** BuildKit lets go of a cancelled build's records a moment later, and sends no event for that. */
+/** The waits before each attempt to prune. BuildKit releases a cancelled build's cache late, and without an event. */
 const WAITS_MS = [0, 500, 2_000, 5_000];
 
 const usageSchema = z.object({ BuildCache: z.array(z.object({ ID: z.string(), CreatedAt: z.string() })).nullish() });
 
-/** Removes what BuildKit has cached since then. Its records name no build, but it spares those that are in use. */
+/**
+ * Removes the cache records that BuildKit created since `sinceMs`. They are chosen by time, because a record does not
+ * name its build. BuildKit keeps the records that are in use.
+ */
 export async function pruneCacheSince(socket: string, sinceMs: number, timers: Timers): Promise<void> {
   for (const waitMs of WAITS_MS) {
     await pause(timers, waitMs);
@@ -16,7 +19,7 @@ export async function pruneCacheSince(socket: string, sinceMs: number, timers: T
     const usage = await call(socket, listing, async (answer) => usageSchema.parse(await json(answer)).BuildCache);
     const made = ((usage.ok && usage.value) || []).filter(({ CreatedAt }) => Date.parse(CreatedAt) >= sinceMs);
     if (made.length === 0) return;
-    // The engine takes one id, as a regular expression.
+    // Docker accepts only one id filter, but reads it as a regular expression.
     const filters = JSON.stringify({ id: [made.map(({ ID }) => ID).join('|')] });
     await call(socket, { method: 'POST', path: '/build/prune', query: { all: 'true', filters } }, textOf);
   }

@@ -12,7 +12,7 @@ const MODE_OF_TYPE: Readonly<Record<string, number>> = { directory: 2 ** 31, sym
 
 type Entry = Parameters<AddEntry>;
 
-/** Answers one transfer of what `fill` adds. */
+/** Serves one file transfer to BuildKit. `fill` adds the files that are offered. */
 export async function* sendFiles(
   fill: (add: AddEntry) => Promise<void>,
   requests: AsyncIterable<Buffer>,
@@ -55,7 +55,8 @@ function statOf([{ name, type, mode = 0o644, size, mtime, linkname }, content]: 
     [STAT.path]: name,
     [STAT.mode]: (MODE_OF_TYPE[type ?? ''] ?? 0) + mode,
     [STAT.size]: size ?? Buffer.byteLength(text),
-    // BuildKit keeps its copy of a file with the same size and time. So a text's time follows from its content.
+    // BuildKit reuses its copy of a file if size and time are unchanged. So a generated text gets a time that is
+    // derived from its content.
     [STAT.modified]: BigInt(mtime?.getTime() ?? crc32(text)) * 1_000_000n,
     [STAT.link]: linkname ?? '',
   });

@@ -20,10 +20,10 @@ const HEALTH = '/grpc.health.v1.Health/Check';
 const METHODS = [COPY_FILES, GET_SECRET, HEALTH];
 const STATUS = { ok: '0', unknown: '2', unimplemented: '12' } as const;
 const SERVING = 1;
-/** A transfer has a header for each path that the Dockerfile copies. */
+/** The maximum number of HTTP/2 headers. It is high, because a transfer has one for each path that is copied. */
 const HEADER_LIMIT = 4_096;
 
-/** Builds with the engine's BuildKit, on a machine that lacks Docker's plugins. */
+/** Builds with Docker's BuildKit through the API, for a machine that lacks Docker's CLI plugins. */
 export async function buildInSession(
   socket: string,
   order: BuildOrder,
@@ -66,7 +66,7 @@ async function openSession(socketPath: string, order: BuildOrder, signal: AbortS
       stream.on('error', () => {});
       answer(stream, call, order).catch(() => stream.destroy());
     })
-    // Given the socket itself, the server would read past the bytes that came with the upgrade.
+    // Wrap the socket. With the raw socket, the server would miss the bytes that came with the upgrade.
     .emit(
       'connection',
       Duplex.fromWeb(Duplex.toWeb(socket)).on('error', () => {}),
@@ -108,7 +108,7 @@ async function addRequested(add: AddEntry, call: IncomingHttpHeaders, order: Bui
     await add({ name: 'Dockerfile' }, order.dockerfile);
     return add({ name: 'Dockerfile.dockerignore' }, '# The client leaves out the ignored files.\n');
   }
-  // An older BuildKit requests the context's ignore file all the same, in a transfer of its own.
+  // An older BuildKit still requests the context's `.dockerignore` in a separate transfer. Send only that file then.
   const isForRules = call['followpaths'] === '.dockerignore';
   return addContext(add, order, (name) => isForRules && name !== '.dockerignore');
 }

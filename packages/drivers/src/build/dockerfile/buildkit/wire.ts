@@ -1,16 +1,16 @@
 // As much of protocol buffers and of gRPC's framing as BuildKit's messages need.
 
-/** A gRPC message follows a flag and its length. */
+/** Each gRPC message is prefixed with a one-byte flag and a four-byte length. */
 const PREFIX_BYTES = 5;
 const LENGTH_DELIMITED = 2;
 
-/** By number, counted from 1. */
+/** A message's values by field number. The numbers start at 1. */
 type MessageFields = Readonly<Record<number, number | bigint | string | Buffer>>;
 
 const varint = (value: bigint): number[] =>
   value < 128n ? [Number(value)] : [Number(value % 128n) + 128, ...varint(value / 128n)];
 
-/** Every field's number must be below 16. */
+/** Encodes a message. Field numbers must be below 16, because each key is written as a single byte. */
 export const encode = (fields: MessageFields): Buffer =>
   Buffer.concat(
     Object.entries(fields).flatMap(([number, value]) => {

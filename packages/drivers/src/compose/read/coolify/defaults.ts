@@ -1,4 +1,5 @@
-// Coolify makes a variable of each default, so `${DB:-shop}` in one service gives `$DB` its value in all. Pure.
+// Finds the variables that a template implies. Coolify turns each default into a variable, so `${DB:-shop}` in one
+// service sets `$DB` for all services. Pure.
 import type { TemplateService } from './service.ts';
 import { labelOf } from './sites.ts';
 

@@ -1,4 +1,4 @@
-// Finds a template in a project's tree, and writes the files that its mounts spell out.
+// Finds a Coolify template in a project's tree, and writes the files whose content its mounts give inline.
 import { mkdir, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import type { ProjectFiles } from '@idunn/config';

@@ -30,7 +30,9 @@ export function overrideFor(services: readonly TemplateService[], declaredVolume
   return { services: Object.fromEntries(additions), volumes: Object.fromEntries(undeclared.map((name) => [name, {}])) };
 }
 
-/** An empty value stands for the variable of that name, and the path of a site for its whole address. */
+/**
+ * Fills in a value as Coolify does. An empty value means the variable of that name. A site's path means its address.
+ */
 function filledIn(name: string, value: string | null): readonly (readonly [string, string])[] {
   const site = addressVariableOf(name);
   if (site !== null && (value === '' || value?.startsWith('/')))

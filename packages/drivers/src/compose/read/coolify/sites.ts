@@ -22,7 +22,10 @@ export const labelOf = (service: string): string => service.replaceAll(/\W/g, '_
 const declaresSite = (name: string, value: string | null): boolean =>
   addressVariableOf(name) !== null && /^(?:\/[\w./~-]*|\$\{?SERVICE_(?:URL|FQDN)_\w+\}?)?$/.test(value ?? '');
 
-/** `names` are the variables that the file uses, and `mainPort` comes from its comment `# port:`. */
+/**
+ * Lists a template's sites, the likeliest website first. `names` are the variables that the file uses, and `mainPort`
+ * comes from its comment `# port:`.
+ */
 export function sitesOf(
   services: readonly TemplateService[],
   names: readonly string[],
@@ -35,7 +38,7 @@ export function sitesOf(
       return variable === null ? [] : { ...variable, service, path };
     }),
   );
-  // A mere reference declares a site too, if it has the name of a service.
+  // A variable that is only referred to also declares a site, if its label matches a service's name.
   const referred = names.flatMap((name) => {
     const variable = addressVariableOf(name);
     const service = services.find((one) => labelOf(one.name) === variable?.label)?.name;

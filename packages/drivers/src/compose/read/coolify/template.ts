@@ -37,7 +37,7 @@ interface TemplateFile {
 
 /**
  * Parses a template. Returns `null` for ordinary compose files, and for invalid YAML, which Compose explains better.
- * `isInDotEnv` tells the variables that the repository sets itself.
+ * `isInDotEnv` says whether the repository sets a variable itself.
  */
 export function parseTemplate(
   texts: ReadonlyMap<string, string>,
@@ -54,7 +54,8 @@ export function parseTemplate(
   const addresses = addressNames(sites, names).filter((name) => !isInDotEnv(name));
   const generated = [...new Set(names.flatMap(withSigningKey))];
   const cleaned = new Map(files.flatMap((file) => (file.cleaned === null ? [] : [[file.path, file.cleaned] as const])));
-  // An ordinary file may well refer to a SERVICE_USER_ID, to the SERVICE_URL_API of another machine, or have a default.
+  // A `SERVICE_*` name alone does not prove a template. An ordinary file may use SERVICE_USER_ID or another machine's
+  // SERVICE_URL_API, or give such a variable a default.
   const hasDefault = (name: string): boolean => [...texts.values()].some((text) => text.includes(`{${name}:-`));
   const isTemplate =
     cleaned.size > 0 ||

@@ -19,7 +19,7 @@ import {
 const REMOTE = /^(?:[a-z][a-z\d+.-]*:\/\/|git@|github\.com\/)/i;
 
 const IMAGE = /^(?:docker-image:\/\/|service:)/;
-/** Newer versions of Compose hand a build to `buildx bake`, which evaluates such expressions after the judgement. */
+/** Expressions that `buildx bake` would evaluate after Idunn's check. Newer versions of Compose build through it. */
 export const TEMPLATE = /[$%]\{/;
 const KEYS_WITH_PATHS = ['context', 'dockerfile', 'additional_contexts', 'cache_from', 'secrets'];
 
@@ -27,7 +27,7 @@ const source: GrantRule = (value, who, trackedAt) => {
   const text = textOf(value);
   if (text.startsWith('oci-layout://')) return named('build', 'reads the machine’s')(value, who, trackedAt);
   if (REMOTE.test(text)) {
-    // Remove the login from the URL, because a grant is shown and stored. Remove the branch, because it holds for all.
+    // Remove the login, because a grant is shown and stored. Remove the branch, because the grant covers all branches.
     const url = text.replace(/\/\/[^/]*@/, '//').replace(/[?#].*/, '');
     return [{ grant: `remote-context:${url}`, because: `${who} takes its sources from ${url}` }];
   }
@@ -81,7 +81,8 @@ export const build: GrantRule = (value, service, trackedAt) => {
 };
 
 /**
- * `buildx bake` gets a secret as the CSV line `id=TARGET,type=file,src=FILE`, so either text could name another file.
+ * Refuses special characters in a build secret's target or file. `buildx bake` gets the secret as the CSV line
+ * `id=TARGET,type=file,src=FILE`, so such characters could make it read another file.
  */
 export const buildSecretFaults = ({ services, secrets = {} }: ComposeModel): readonly GrantFinding[] =>
   Object.values(services)

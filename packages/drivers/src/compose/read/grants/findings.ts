@@ -43,7 +43,10 @@ const isEmpty = (value: unknown): boolean =>
   value === '' ||
   (typeof value === 'object' && Object.keys(value).length === 0);
 
-/** Judges a table by its list of allowed keys. A later Compose's key may reach anything, so it needs a grant (I11). */
+/**
+ * Checks a table against the rules for its keys. A key without a rule needs a grant, because a later Compose may add
+ * keys that reach anything (I11).
+ */
 export const byRules =
   (rules: GrantRules, prefix = ''): GrantRule =>
   (table, who, trackedAt) =>
@@ -67,7 +70,9 @@ export const named =
       ? []
       : [{ grant: `${kind}:${textOf(value)}`, because: `${who} ${does} ${textOf(value)}` }];
 
-/** Compose and Idunn find a project's containers by these labels, so a forged one would pass for another project's. */
+/**
+ * Refuses the labels by which Compose and Idunn find containers. A container could otherwise pose as another project's.
+ */
 export const labels: GrantRule = (value, who) =>
   Object.keys(tableOf(value))
     .filter((label) => /^(?:idunn|com\.docker\.compose)\./.test(label))
@@ -86,12 +91,12 @@ export function pathFindings(value: unknown, who: string, isWritable: boolean, t
     const fault = `${who} uses ${place.inTree}, where a link leads out of the repository.`;
     return trackedAt(place.inTree) === 'outside' ? [{ fault }] : [];
   }
-  // The kernel follows a link before `..`, so the path could lead elsewhere than it seems to.
+  // Refuse `..`, because the kernel follows a link first, so the path could lead elsewhere than it seems to.
   if (textOf(value).split('/').includes('..'))
     return [{ fault: `${who} names a path of the machine with "..". Write it as ${path}.` }];
-  // A grant covers no path below its own: a container could plant a link there.
+  // A grant covers only its exact path, because a container could plant a link below that path.
   const grant = `host-path:${path}`;
-  // A socket works the same on a read-only mount.
+  // Docker's socket always needs the full grant, because a socket also works on a read-only mount.
   if (ENGINE_SOCKET.test(path))
     return [{ grant, because: `${who} mounts the engine’s socket, and so controls the whole machine` }];
   if (!isWritable)

@@ -66,11 +66,11 @@ const distinct = (texts: readonly (string | undefined)[]): string[] =>
 function asGranted(written: ComposeModel, grants: readonly string[]): ComposeModel {
   const model = structuredClone(written);
   for (const [name, service] of Object.entries(model.services)) {
-    // A provider has no image, and Compose would run its program on the machine.
+    // Drop a provider service. It has no image, and Compose would run its program on the machine.
     if (service['provider'] !== undefined) delete model.services[name];
     service.ports &&= service.ports.flatMap((port) => {
       const asked = publicationOf(name, port);
-      // The engine publishes each port whose protocol is not exactly `tcp`, and it understands `TCP` too.
+      // Lower-case the protocol. Any port that is not exactly `tcp` is left to Docker, which would publish `TCP` too.
       const protocol = port.protocol !== undefined && { protocol: asked.protocol };
       if (asked.protocol === 'tcp') return asked.published === null ? [] : [{ ...port, ...protocol }];
       const open = asked.published === null ? null : openedBy(asked, grants);

@@ -13,7 +13,7 @@ export interface Publication {
   readonly port: number;
   readonly protocol: string;
   readonly host: string;
-  /** The port on the machine, or the first of a range. `null` if the engine would choose one. */
+  /** The port on the machine, or the first of a range. `null` if Docker would choose one. */
   readonly published: number | null;
 }
 
@@ -31,7 +31,7 @@ export function publicationOf(
   };
 }
 
-/** Lists the published ports. The engine ignores the ports of a container that is in the machine's network. */
+/** Lists the published ports. Docker ignores the ports of a container that is in the machine's network. */
 export const publicationsOf = ({ services }: ComposeModel): readonly Publication[] =>
   Object.entries(services).flatMap(([name, { ports = [], network_mode: mode }]) =>
     mode === 'host' ? [] : ports.map((port) => publicationOf(name, port)),
@@ -62,7 +62,7 @@ export function openedBy(
   return narrowed === undefined ? null : { grant: narrowed, host: LOOPBACK };
 }
 
-/** One need for each run of consecutive ports. Compose has split every range. */
+/** Returns one needed grant for each run of consecutive ports, because Compose splits a range into single ports. */
 export function portNeeds(
   publications: readonly Publication[],
 ): readonly (GrantNeed & { readonly narrower?: string })[] {

@@ -15,7 +15,7 @@ import {
 } from './findings.ts';
 import { service } from './service.ts';
 
-/** Names become parts of paths, and Compose's own pattern admits `..`. */
+/** The allowed names. They become parts of paths, so `.` and `..` are excluded. Compose's own pattern allows `..`. */
 const NAME = /^(?!\.\.?$)[\w.-]{1,128}$/;
 
 /** Judges each entry of a top-level table. Without `kind`, an entry is called by its name alone. */

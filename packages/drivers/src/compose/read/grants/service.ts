@@ -7,7 +7,7 @@ const USUAL_CAPABILITIES = new RegExp(
   '^(?:AUDIT_WRITE|CHOWN|DAC_OVERRIDE|FOWNER|FSETID|KILL|MKNOD|NET_BIND_SERVICE|NET_RAW|' +
     'SETFCAP|SETGID|SETPCAP|SETUID|SYS_CHROOT)$',
 );
-/** These sysctls belong to the container's own namespaces. The engine refuses them in a namespace of the machine. */
+/** These sysctls belong to the container's own namespaces. Docker refuses them in a namespace of the machine. */
 const OWN_SYSCTLS = /^(?:net\.|fs\.mqueue\.|kernel\.(?:msg|sem$|shm|domainname$))/;
 
 const privileged: GrantRule = (_, who) => [
@@ -22,7 +22,7 @@ const namespace =
   (name: string): GrantRule =>
   (value, who) => {
     const mode = textOf(value);
-    // As a network mode, any other word names a network of the engine.
+    // As a network mode, any other word names a Docker network.
     const own = name === 'network' ? /^(?:service:.*|none)$/ : /^(?:service:.*|none|private|shareable)$/;
     if (own.test(mode)) return [];
     if (mode.startsWith('container:')) return [otherContainer(mode.slice('container:'.length), who)];
@@ -67,7 +67,10 @@ const localLogOptions = byRules(
   'logging.options.',
 );
 
-/** Without a driver, the options go to the engine's default one. That may take an address or a path of the machine. */
+/**
+ * Without a driver, only local log options are allowed. The options then go to Docker's default driver, which may
+ * accept an address or a path of the machine.
+ */
 const logging: GrantRule = (value, ...rest) => {
   const options = tableOf(value)['driver'] ? harmless('options') : { options: localLogOptions };
   return byRules({ ...options, driver: logDriver }, 'logging.')(value, ...rest);

@@ -23,7 +23,7 @@ export interface ImageBlob {
   readonly file: string;
 }
 
-/** With a `digest` that a store has, the content is not read. */
+/** A file to store as a blob. If the store already has its `digest`, `content` is not read. */
 export interface BlobSource {
   readonly name: string;
   readonly digest: Digest | null;
@@ -32,7 +32,7 @@ export interface BlobSource {
 
 export const hexOf = (digest: Digest): string => digest.slice('sha256:'.length);
 
-/** The name of a content in an image's archive. */
+/** The path of a blob in an image's archive. */
 export const blobName = (digest: Digest): string => `blobs/sha256/${hexOf(digest)}`;
 
 /** The blobs among these files. */
@@ -70,7 +70,10 @@ export async function matchesItsName({ file, digest, bytes }: ImageBlob, signal:
   return read === bytes && hash.digest('hex') === hexOf(digest);
 }
 
-/** Throws if the content does not match its digest. A directory takes one write at a time. */
+/**
+ * Stores a blob, and throws if its content does not match its digest. Only one write may run in a directory at a time,
+ * because all writes use the same draft file.
+ */
 export async function writeBlob(
   directory: string,
   { name, digest, content }: BlobSource,

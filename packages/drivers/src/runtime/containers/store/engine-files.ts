@@ -1,5 +1,6 @@
-// Reads an image from the engine's own files. `docker save` always reads every layer, but here the store can skip those
-// that it has. The layouts are no promise of the engine, so each content must match its digest.
+// Reads an image straight from the files of Docker or Podman. `docker save` always reads every layer, but this way
+// Idunn's store can skip the layers that it has. These file layouts are no stable interface, so each blob must match
+// its digest.
 import { existsSync, lstatSync, readFileSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -37,7 +38,7 @@ const partSchema = z.object({
   payload: z.string().nullish(),
 });
 
-/** The files of the image's archive. `null` if the engine's store is of another kind. */
+/** The files of the image's archive, or `null` if the container engine's store has an unknown layout. */
 export async function engineFiles(root: string, id: Digest): Promise<readonly ArchiveFile[] | null> {
   const config = join(root, 'image/overlay2/imagedb/content/sha256', hexOf(id));
   if (existsSync(config)) return unpackedFiles(id, await readFile(config), (_, chain) => dockerLayer(root, chain));
@@ -56,7 +57,7 @@ const document = (name: string, value: unknown): ArchiveFile => {
 const manifestOf = (config: Digest, layers: readonly Digest[]): ArchiveFile =>
   document('manifest.json', [{ Config: blobName(config), Layers: layers.map(blobName) }]);
 
-/** `chain` names a layer together with those below it. */
+/** The archive's files, from a store of unpacked layers. `chain` identifies a layer together with those below it. */
 function unpackedFiles(
   id: Digest,
   config: Buffer,
@@ -88,7 +89,7 @@ async function* podmanLayer(root: string, layer: Digest): AsyncGenerator<Buffer>
   yield* layerTar(join(root, 'overlay', id, 'diff'), join(root, 'overlay-layers', `${id}.tar-split.gz`));
 }
 
-/** Both engines keep a layer unpacked, and all other bytes of its tar in `splitFile`. */
+/** Rebuilds a layer's tar. Docker and Podman keep its files unpacked, and all its other bytes in `splitFile`. */
 async function* layerTar(unpacked: string, splitFile: string): AsyncGenerator<Buffer> {
   // The callback ignores an error, because the loop receives it.
   const split = pipeline(fileChunks(splitFile), createGunzip(), () => {}).setEncoding('utf8');
@@ -105,7 +106,7 @@ async function* layerTar(unpacked: string, splitFile: string): AsyncGenerator<Bu
   }
 }
 
-/** The image chose the path, so it must not make the daemon wait at a pipe or read a device. */
+/** Reads only a regular file. The image chose the path, and must not make the daemon read a pipe or a device. */
 async function* contentOf(path: string, size: number): AsyncGenerator<Buffer> {
   await giveWay();
   const found = lstatSync(path);
@@ -114,12 +115,12 @@ async function* contentOf(path: string, size: number): AsyncGenerator<Buffer> {
   else yield* fileChunks(path, { highWaterMark: READ_BYTES });
 }
 
-/** There, an id is the digest of a manifest or of an index of manifests. */
+/** The archive's files, from containerd's store. An image's id there is the digest of a manifest or of an index. */
 async function containerdFiles(blobs: string, id: Digest): Promise<readonly ArchiveFile[]> {
   const pathOf = (one: Digest): string => join(blobs, hexOf(one));
   const top = await readFile(pathOf(id));
   const { mediaType, manifests } = documentSchema.parse(JSON.parse(top.toString()));
-  // An index may list platforms that the engine never had.
+  // An index may list platforms that were never pulled, so missing manifests are skipped.
   const documents = [id, ...manifests.map((one) => one.digest).filter((one) => existsSync(pathOf(one)))];
   const all = new Set(documents);
   const images: ArchiveFile[] = [];

@@ -5,7 +5,10 @@ import { engineFiles } from './engine-files.ts';
 import type { ArchiveFile, ImageStore } from './store.ts';
 import { IncompleteLayer } from './unmapped-files.ts';
 
-/** Copies an image into the store. `saved` means that the engine had to export all of its layers. */
+/**
+ * Copies an image into the store. Returns `read` if the container engine's files could be read directly, and `saved` if
+ * all layers had to be exported.
+ */
 export async function keepImage(
   engine: ContainerEngine,
   store: Pick<ImageStore, 'keep'>,
@@ -21,7 +24,7 @@ export async function keepImage(
     }
   } catch (error) {
     if (signal.aborted) return refused(refusal('work-aborted', messageOf(error)));
-    // An export would lack the same files.
+    // Other errors fall back to an export. This one does not, because an export would lack the same files.
     if (error instanceof IncompleteLayer) return refused(refusal('image-unusable', error.message));
   }
   const saved = await engine.download(`/images/${id}/get`, signal, (tar) => store.keep(id, savedFiles(tar), signal));

@@ -19,7 +19,7 @@ const listSchema = z.array(
 );
 type FileList = z.infer<typeof listSchema>;
 
-/** Keeps the archives of images, with each content once. Only one `keep` or `prune` may run at a time. */
+/** Keeps the archives of images, and stores equal blobs once. Only one `keep` or `prune` may run at a time. */
 export class ImageStore {
   readonly #lists: string;
   readonly #blobs: string;
@@ -64,7 +64,7 @@ export class ImageStore {
     });
   }
 
-  /** Deletes every other image, and what only those have. */
+  /** Deletes every image that is not in `used`, and the blobs that no remaining image needs. */
   async prune(used: ReadonlySet<Digest>): Promise<void> {
     const needed = new Set<string>();
     for (const hex of await namesIn(this.#lists)) {

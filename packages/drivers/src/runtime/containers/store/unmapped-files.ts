@@ -3,7 +3,7 @@ import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { giveWay } from '@idunn/release';
 
-/** The engine runs this layer with a file that no copy of the layer has. */
+/** Thrown if Docker runs a layer with a file that every copy of that layer would lack. */
 export class IncompleteLayer extends Error {}
 
 /**

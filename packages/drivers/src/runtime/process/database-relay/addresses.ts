@@ -41,7 +41,7 @@ export async function throughLoopback(database: DatabaseAccess, network: 'own' |
   return { ...database, url: url.href };
 }
 
-/** Every port that the inner relay opens. Of two with one address, the store's server has it. */
+/** Every port that the inner relay opens. If a link has the database server's address, the server wins. */
 export function forwardsOf({ login, forwards = [] }: Pick<StartRequest, 'login' | 'forwards'>): readonly Forward[] {
   const all = [...(login?.socket === undefined ? [] : [{ ...addressOf(login.url), path: login.socket }]), ...forwards];
   return all.filter((one, at) => at === all.findIndex(({ host, port }) => host === one.host && port === one.port));
@@ -58,7 +58,10 @@ export const ownSocketsOf = (request: StartRequest): string[] => forwardsOf(requ
 export const passwordOf = ({ secret }: ProgramLink, files: ProcessFiles): string | undefined =>
   (secret && readOwnIfThere(join(files.keptSecrets, secret))) || undefined;
 
-/** Where a program calls a link. `null` in the container that listens on that port itself. */
+/**
+ * The address at which a program reaches a link. `null` if nothing is forwarded, as when the service's container
+ * listens on that port itself.
+ */
 export function forwardOf(launch: LaunchContract, link: ProgramLink, files: ProcessFiles, role: 'service' | 'task') {
   if (!hasOwnNetwork(launch)) return isLoopback(link.address.host) ? { ...link.address, link: link.name } : null;
   if (role === 'service' && link.port === containerOf(launch)?.port) return null;
@@ -67,8 +70,9 @@ export function forwardOf(launch: LaunchContract, link: ProgramLink, files: Proc
 }
 
 /**
- * A container in a network of its own has its own loopback, and so has a task that is `isOffline`. Two relays then
- * carry the ports of the store's server and of the links into it, and each server sees a local client.
+ * Adds relays for a program that cannot see the machine's loopback: a container with its own network, or a task with
+ * `isOffline`. An outer and an inner relay forward the ports of the database server and of the links, so each server
+ * sees a local client.
  */
 export async function withRelays(
   request: StartRequest,
@@ -92,7 +96,8 @@ export async function withRelays(
   const wanted = all.map((link) =>
     standIns.some((one) => one.link === link.name) ? null : forwardOf(launch, link, files, role),
   );
-  // A rehearsal gets no socket but those that it uses (P5). An activation's workers may use more than its service.
+  // A rehearsal gets only the sockets that it uses (P5). An activation gets all of them, because its workers may use
+  // more links than its service.
   const links = all.map((link, at) => (request.forwards !== undefined && wanted[at] === null ? null : link));
   if (server === undefined && links.every((one) => one === null)) return ok(request);
   const destinations = { ...(server && addressOf(server.url)), ...(links.length > 0 && { links }) };

@@ -11,11 +11,11 @@ import { forwardingTo } from './pipe.ts';
  */
 const [file = '', path = '', alive = ''] = process.argv.slice(2);
 const LOOK_MS = 1_000;
-/** For each socket. The relay's memory counts against no limit of the program that connects. */
+/** The limit for each socket. It is needed because the relay's memory does not count against the program's limits. */
 const CONNECTION_LIMIT = 4_096;
 
 const { host, port, links = [] } = JSON.parse(readFileSync(file, 'utf8')) as Destinations;
-// At a shutdown the program needs its database for its last requests.
+// Ignore SIGTERM, because at a shutdown the program needs its database for its last requests.
 process.on('SIGTERM', () => {});
 setInterval(() => existsSync(file) || process.exit(0), LOOK_MS);
 

@@ -38,7 +38,7 @@ export function openOuterRelay(
   return turns.take(activation, async () => {
     await makeDirectory(files.directory);
     await letPass(files.directory);
-    // A command without a login must not take the server from the others.
+    // Merge with the earlier destinations, so that a command without a login does not remove the server's address.
     const before = JSON.parse(readOwnIfThere(files.address) ?? '{}') as Destinations;
     await placePrivate(files.address, JSON.stringify({ ...before, ...destinations }));
     const link = await reachOrStart(files, options);
@@ -62,7 +62,7 @@ export async function superviseOuterRelay(activation: string, options: Options, 
   supervised.delete(activation);
 }
 
-/** The relay then exits by itself. */
+/** Removes the relay's files. The relay notices that, and exits by itself. */
 export async function removeOuterRelay(activation: string, options: Options): Promise<void> {
   const files = filesOf(activation, options);
   const { address, directory } = files;

@@ -14,7 +14,10 @@ export const forwardingTo = (address: NetConnectOpts, password?: string): Server
     client.pipe(server);
   });
 
-/** Redis answers in order, so its first line is the answer to this `AUTH`. After a refusal the client gets `NOAUTH`. */
+/**
+ * Logs in to Redis and drops the answer to `AUTH`, which is the first line because Redis answers in order. If the login
+ * is refused, the client's own commands get `NOAUTH`.
+ */
 function logIn(server: Socket, password: string, then: () => void): void {
   server.write(`*2\r\n$4\r\nAUTH\r\n$${Buffer.byteLength(password)}\r\n${password}\r\n`);
   const skip = (chunk: Buffer): void => {
@@ -27,14 +30,15 @@ function logIn(server: Socket, password: string, then: () => void): void {
   server.on('data', skip).once('end', then);
 }
 
-/** Opens the forwards of a launcher's orders. Prints a line once they listen, for which the launcher waits. */
+/** Opens the forwarded ports in a launcher's orders, and then prints the line that the launcher waits for. */
 export async function relayLoopback(ordersFile: string): Promise<NonNullable<GateOrders['forwards']>> {
   const { forwards = [] } = JSON.parse(readFileSync(ordersFile, 'utf8')) as GateOrders;
   for (const { host, port, path, password } of forwards) {
     const listen = (address: string): Promise<unknown> =>
       once(forwardingTo({ path }, password).listen(port, address), 'listening');
     await listen(host === 'localhost' ? '127.0.0.1' : host);
-    // Some clients try only one address of localhost. A namespace may lack IPv6.
+    // Listen on ::1 too, because some clients try only one address of localhost. That may fail, since a namespace may
+    // lack IPv6.
     if (host === 'localhost') await listen('::1').catch(() => {});
   }
   console.log('listening');

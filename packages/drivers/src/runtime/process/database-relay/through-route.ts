@@ -9,7 +9,7 @@ export function throughRoute(
   address: ProgramLink['address'],
   { domain, prefix, tls }: NonNullable<ProgramLink['http']>,
 ): Server {
-  // The caller asked for plain HTTP, and the route's certificate may be private or not issued yet.
+  // The certificate is not verified: it may be private or not issued yet, and the caller asked only for plain HTTP.
   const createConnection = () =>
     tls ? connectTls({ ...address, servername: domain, rejectUnauthorized: false }) : connect(address);
   const pass = ({ method, url, headers }: IncomingMessage) =>

@@ -12,7 +12,7 @@ type Command = Pick<ExecOrders, 'run' | 'command' | 'terminal'>;
 /** The command gets its own activation id, so that neither Idunn nor the SDK mistakes it for the service. */
 const ownVariables = ({ run, terminal }: Command) => ({
   IDUNN_ACTIVATION: run,
-  // A release's path would fill a whole line of bash's prompt.
+  // PROMPT_DIRTRIM shortens bash's prompt, where a release's path would fill a whole line.
   ...(terminal === null ? {} : { TERM: terminal.type, PROMPT_DIRTRIM: '1' }),
 });
 
@@ -23,7 +23,7 @@ export const imageCommandWords = (request: Command, own: LaunchWords): LaunchWor
   environment: { ...own.environment, ...ownVariables(request) },
 });
 
-/** The words of a task that runs `command` in the place of its launch's program, if there is one. */
+/** The command line of a task. If `command` is given, it replaces the launch's own program. */
 export function withCommand(
   command: readonly string[] | undefined,
   run: string,
@@ -39,7 +39,7 @@ export function withCommand(
 export function commandWords(request: Command, { argv: [own], environment, cwd }: LaunchWords): Outcome<LaunchWords> {
   const path = environment['PATH'] ?? `${dirname(own)}:${DEFAULT_PATH}`;
   const [name = findProgram('bash') ?? '/bin/sh', ...args] = request.command;
-  // `node` is the release's own Node, wherever PATH leads.
+  // The name of the service's own program, such as `node`, always means that very file, whatever PATH says.
   const program = name.includes('/') ? resolve(cwd, name) : name === basename(own) ? own : findProgram(name, path);
   if (program === null) {
     return refused(refusal('exec-command-missing', `No directory of the release’s PATH (${path}) has ${name}.`));

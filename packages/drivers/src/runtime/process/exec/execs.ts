@@ -53,7 +53,8 @@ export class Execs implements Executing {
 
   async clearExec(run: string, activation: string): Promise<void> {
     if (!(await this.#endGroups(run, activation))) throw new Error(`processes of ${run} outlive SIGKILL`);
-    // Looking at them removes the files of those that have ended. One under a manager stands in none of those groups.
+    // Listing the joined processes removes the files of those that have ended. A command under a manager is in none of
+    // the groups that were just killed, so it is stopped here.
     const left = (await this.#context.joins.joined(activation)).find(({ name }) => name === run);
     const stopped = await left?.stop(0);
     if (stopped?.kind === 'unknown') throw new Error(`${run} may live on: ${stopped.because}`);

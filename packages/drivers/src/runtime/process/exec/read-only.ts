@@ -28,7 +28,7 @@ export async function readOnlyWords(
   const prefix = sandboxCommand(bubblewrap, {
     ...around,
     namespaces: ['pid', ...around.namespaces],
-    // Another user loses its capabilities by becoming that user.
+    // A command that runs as another user loses its capabilities when it switches to that user.
     capabilities: runs === null ? NO_CAPABILITIES : CONFINED_ROOT,
     mounts: [...around.mounts, OWN_PROC, ...paths.map((path) => readOnly(path))],
   });

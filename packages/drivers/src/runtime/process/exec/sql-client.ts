@@ -21,9 +21,9 @@ export interface DatabaseClientStart {
 }
 
 /**
- * The start of the machine's client of a server, since few images have one. It can run programs and read files, and
- * whoever may `exec` in a container must not get the machine by that. So it sees only the system's programs, and is
- * never root.
+ * Prepares the start of a database client, such as psql. It uses the machine's client, because few images have one. A
+ * client can run programs and read files, and the right to `exec` in a container must not give access to the machine.
+ * So the client sees only the system's programs, and never runs as root.
  */
 export async function prepareClient(
   { run, state, activation: { activation }, command, withLease, terminal }: ExecOrders,

@@ -127,7 +127,10 @@ export async function startCommand(
   return ok({ ...started.value, streams, isJoined });
 }
 
-/** A client needs no running program, and joins none: the server ends its session before the lease moves (P1). */
+/**
+ * Starts a database client. It needs no running service and does not join the activation, because the server ends its
+ * session before the lease moves (P1).
+ */
 async function startClient(
   request: ExecOrders,
   serviceRuns: RunsAs | null,
@@ -180,7 +183,7 @@ async function confine(
     const opened = pid.ok ? networkOf(pid.value) : pid;
     if (!opened.ok) return opened;
     undo.push(() => opened.value[Symbol.dispose]());
-    // Not the stores' real paths: the service could link a store to any directory.
+    // The stores' real paths are not mounted, because the service could link a store to any directory.
     const paths = [request.state?.root ?? [], directory].flat().flatMap(namesOf);
     const words = await readOnlyWords(bubblewrap, paths, runs, { ...files.value, namespaces: ['ipc'] });
     return words.ok ? ok([...opened.value.words(), ...words.value]) : words;
@@ -202,7 +205,7 @@ async function joinTree(request: JoinStart, context: ExecContext): Promise<Outco
   const joined = await context.joins.startJoined(request);
   if (!joined.ok) return joined;
   const { pid, ended } = joined.value;
-  // A managed command has fifos.
+  // A command under a manager has fifos instead of pipes.
   const pipes = joined.value.pipes ?? { stdin: null, stdout: null, stderr: null };
   return ok({ pid, pipes, exit: ended, leader: () => pid });
 }

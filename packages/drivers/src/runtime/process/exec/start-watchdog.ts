@@ -18,7 +18,7 @@ export interface KeeperOrders {
    * `-shm` files.
    */
   readonly databases: readonly string[];
-  /** The stores of files. The keeper also holds the databases that it finds there, as in an image's volume. */
+  /** The directories of file stores. The keeper also keeps open any database in them, as in an image's volume. */
   readonly directories: readonly string[];
   readonly runs: RunsAs | null;
 }

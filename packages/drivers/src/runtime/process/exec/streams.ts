@@ -11,7 +11,7 @@ import type { Attached, Pipes, StandardStream } from '../../supervisor/joining.t
 export interface OpenedStreams {
   readonly hasTerminal: boolean;
   readonly stdio: readonly [StandardStream, StandardStream, StandardStream];
-  /** Where a command that is no child of the daemon opens them. Pipes have no paths. */
+  /** The paths at which a command opens the streams if it is not the daemon's child. Pipes have no paths. */
   readonly paths?: Attached['streams'];
   /** Call after the command is spawned. */
   attach(pipes: Pipes): ExecStreams;
@@ -51,7 +51,10 @@ export async function openFifos(stem: string): Promise<OpenedStreams> {
   return { ...streams, paths, close };
 }
 
-/** A command that inherits nothing opens its ends later. Until it has ended, the daemon keeps those open too. */
+/**
+ * Builds the streams from three pipes. A command that does not inherit its ends opens them later by path, so the daemon
+ * keeps those ends open too until the command has ended.
+ */
 function streamsOver([input, output, errors]: readonly [Pipe, Pipe, Pipe], isInherited: boolean): OpenedStreams {
   const theirs = [input?.read, output?.write, errors?.write];
   const ours = [input?.write, output?.read, errors?.read];

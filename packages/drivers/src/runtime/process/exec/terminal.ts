@@ -9,7 +9,7 @@ import { giveDescriptor, type OpenedStreams } from './streams.ts';
 
 /** `TIOCSWINSZ` of Linux. */
 const SET_WINDOW_SIZE = 0x5414n;
-/** Between two tries to write to a terminal that is full. */
+/** The pause before writing again to a terminal whose buffer is full. */
 const RETRY_MS = 10;
 /** An upper bound on a terminal's buffer. */
 const REST_LIMIT_BYTES = 262_144;

@@ -12,7 +12,7 @@ const orders = JSON.parse(process.argv[2] ?? '') as KeeperOrders;
 
 /** The busy timeout for a locked database. */
 const PATIENCE_MS = 1_000;
-/** A store may hold millions of uploads, and the command waits for the search. */
+/** Limits the search for databases: a store may contain millions of uploads, and the command waits for the search. */
 const SEARCHED_FILES = 1_000;
 
 /**

@@ -9,9 +9,10 @@ const NOT_EXECUTABLE = 126;
 
 /** Makes fifos or a terminal the standard streams. A terminal also becomes the controlling one of this session. */
 export function takeStreams(paths: readonly [string, string, string]): void {
-  // Fails if the daemon has gone, where the opens below would wait for ever.
+  // This open fails if the daemon has gone. Without it, the opens below would block for ever.
   const probe = openSync(paths[1], constants.O_WRONLY | constants.O_NONBLOCK);
-  // The daemon may have ended the input already, and a fifo opens for reading only while it has a writer.
+  // Act as the input's writer for now: a fifo opens for reading only while it has a writer, and the daemon may have
+  // closed its end already.
   const writer = openSync(paths[0], constants.O_RDWR);
   for (const [descriptor, path] of paths.entries()) {
     closeSync(descriptor);
@@ -23,14 +24,14 @@ export function takeStreams(paths: readonly [string, string, string]): void {
 }
 
 /**
- * Runs an operator's command as a child, and exits as it does. The first process of a container gets only the signals
- * that it catches, so Ctrl-C would not end the command in that place.
+ * Runs an operator's command as a child, and exits with its status. The command must not be the container's first
+ * process, which gets only the signals that it catches: Ctrl-C would not end it.
  */
 export function runAsParent(program: string, { argv: [argv0, ...args], environment }: GateOrders): void {
-  // These are sent to the whole process group, so the command gets them itself.
+  // Ignore these signals. They are sent to the whole process group, so the command gets them itself.
   for (const name of ['SIGINT', 'SIGTERM', 'SIGQUIT', 'SIGUSR1'] as const) process.on(name, () => {});
   const child = spawn(program, args, { argv0, env: { ...environment }, stdio: 'inherit' });
-  // An interactive shell has left the group.
+  // Forward SIGHUP, because an interactive shell has left the process group.
   process.on('SIGHUP', () => child.kill('SIGHUP'));
   child.on('error', ({ message }) => {
     console.error(`idunn: ${message}`);

@@ -17,7 +17,7 @@ import { type GateOrders, SECRETS_INSIDE } from './orders.ts';
 
 /** The exit code of a shell for "command not found". */
 const NOT_FOUND = 127;
-/** A task that is ended before its program runs has not succeeded. */
+/** The exit code of a task that gets SIGTERM before its program runs. Such a task must not count as a success. */
 const ENDED_BY_SIGTERM = 143;
 
 /** Sets up the launcher inside a container. Returns the path of the program in the image. */
@@ -39,7 +39,10 @@ export function enterContainer(
   return process.exit(NOT_FOUND);
 }
 
-/** The entrypoint may drop to a user who cannot enter the activation's directory. */
+/**
+ * Copies the secrets for all of the container's users, because the entrypoint may drop to a user who cannot enter the
+ * activation's directory.
+ */
 function shareSecrets(own: string): void {
   for (const name of existsSync(SECRETS_INSIDE) && existsSync(own) ? readdirSync(own) : []) {
     copyFileSync(`${own}/${name}`, `${SECRETS_INSIDE}/${name}`);
@@ -51,7 +54,7 @@ function takeLog(log: string): void {
   // A container that someone restarts by hand has no log relay. Fail here, because the opens below would block for
   // ever.
   const relayed = openSync(log, constants.O_WRONLY | constants.O_NONBLOCK);
-  // Output bypasses the engine, so no line is lost while the daemon or the engine is down.
+  // Output bypasses the container engine, so no line is lost while that or the daemon is down.
   for (const descriptor of [1, 2]) {
     closeSync(descriptor);
     if (openSync(log, 'a') !== descriptor) throw new Error('the log did not take the place of the output');

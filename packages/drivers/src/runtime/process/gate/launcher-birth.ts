@@ -1,3 +1,4 @@
+// Prepares the start of a launcher: writes its orders, and builds its command line.
 import { fileURLToPath } from 'node:url';
 import { digestJson, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { placePrivate, readOwnIfThere } from '@idunn/system/files';
@@ -23,7 +24,7 @@ const innerFile = import.meta.url.endsWith('.ts')
   : '../database-relay/inner-relay.js';
 const INNER_RELAY = fileURLToPath(new URL(innerFile, import.meta.url));
 const NODE_WORDS = ['--no-warnings', '--v8-pool-size=0'] as const;
-/** Outside a container, nothing else would end a helper when its program ends. */
+/** An argv prefix that kills a helper when its program ends. Outside a container, nothing else would. */
 const WITH_PARENT = [SETPRIV, '--pdeathsig=KILL', '--'] as const;
 
 type Inside = ImagePrograms['inside'];
@@ -158,7 +159,7 @@ function nativeHelpers(
   };
 }
 
-/** The command of a task in a sandbox. If it needs a relay, that is a launcher, which starts both. */
+/** The command of a task in a sandbox. If the task needs a relay, this is a launcher that starts relay and task. */
 export async function behindRelay(
   request: StartRequest,
   words: LaunchWords,

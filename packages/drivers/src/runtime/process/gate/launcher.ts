@@ -20,7 +20,7 @@ const program = orders.log === undefined ? orders.argv[0] : enterContainer(order
 
 /** How long to retry reading the lease row while its database recovers. */
 const PATIENCE_MS = 2_000;
-/** Connections at once; a daemon needs one. */
+/** The limit on open connections. A daemon needs only one. */
 const CONNECTION_LIMIT = 8;
 
 // Node ignores these signals, and ignored signals survive `exec`. Caught ones are reset to the default.
@@ -49,7 +49,7 @@ if (orders.streams !== undefined) runAsParent(program, orders);
 else if (orders.lease === null) throw new Error(takeGate(0) ?? becomeProgram());
 else server.listen(orders.socket, loadSqlite);
 
-/** The first query loads much of SQLite from the disk. Requests would wait for that after the grant. */
+/** Warms SQLite up. Its first query loads much code from disk, and after the grant requests would wait for that. */
 function loadSqlite(): void {
   const database = new DatabaseSync(':memory:');
   database.exec(CREATE_TABLES);
@@ -65,7 +65,7 @@ function answer(socket: Socket, line: string): void {
 
 /** Returns only if this Node has no `execve`. */
 function becomeProgram(): string {
-  // Not before the gate opens, because a probe command can write the state (I1).
+  // The probe server starts only after the gate has opened, because a probe command can write the state (I1).
   const [node, ...args] = orders.probe?.server ?? [];
   if (node !== undefined) spawn(node, args, { stdio: ['ignore', 'ignore', 'inherit'], env: {} });
   // systemd adds variables such as CREDENTIALS_DIRECTORY. In a container, the launcher's variables are blanked.

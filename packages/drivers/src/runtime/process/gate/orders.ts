@@ -19,7 +19,7 @@ export interface GateOrders {
   readonly portRelay?: readonly [string, ...string[]];
   /** The command of the relay to the database and the links. The launcher waits until it listens. */
   readonly databaseRelay?: readonly [string, ...string[]];
-  /** That relay reads these itself, because a password may stand in no argument. */
+  /** The relay reads its forwards from these orders, because a password must not appear in an argument. */
   readonly forwards?: readonly Forward[];
   /** The command of the probe server, which reads the other fields of this object itself. */
   readonly probe?: { readonly server: readonly [string, ...string[]] };

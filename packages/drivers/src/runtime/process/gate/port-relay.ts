@@ -41,7 +41,7 @@ async function whenListening(): Promise<string> {
 
 function listening(): readonly { readonly host: string; readonly port: number }[] {
   const rows = (table('tcp') + table('tcp6')).matchAll(/^ *\d+: (\w+):(\w+) \w+:0000 0A /gm);
-  // Docker's resolver listens in every container of a named network, at 127.0.0.11.
+  // Skip 127.0.0.11, where Docker's resolver listens in every container of a named network.
   const own = [...rows].filter(([, address]) => address !== '0B00007F');
   return own.map(([, address = '', hex = '']) => ({ host: hostOf(address), port: Number.parseInt(hex, 16) }));
 }
@@ -62,7 +62,7 @@ function hostOf(address: string): string {
   return Buffer.from(address.slice(-8), 'hex').toReversed().join('.');
 }
 
-/** Resolves when the program refuses a connection. */
+/** Forwards connections from the socket to the program, until the program refuses one. */
 async function carry(host: string): Promise<void> {
   const { promise: refused, resolve } = Promise.withResolvers<void>();
   const both = [
@@ -79,7 +79,8 @@ async function carry(host: string): Promise<void> {
     });
     outside.pipe(inside).pipe(outside);
   });
-  // Between bind and listen the kernel refuses connections, which a probe takes for the death of this relay.
+  // Listen under a temporary name first. Between bind and listen the kernel refuses connections, which a probe would
+  // take for the death of this relay.
   const unready = `${socket.slice(0, -1)}~`;
   rmSync(unready, { force: true });
   await once(server.listen({ path: unready, backlog: BACKLOG }), 'listening');

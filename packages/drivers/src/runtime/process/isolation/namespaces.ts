@@ -7,8 +7,9 @@ import { type Namespace, openNamespace, unisolated } from '../writable/namespace
 type Options = Pick<ProcessDriverOptions, 'bubblewrap'>;
 
 /**
- * Idunn tracks programs by the machine's pids, so they get no pid namespace, but a /proc without other users. Before
- * Linux 5.8 the option would change the machine's own /proc, and those kernels refuse this spelling.
+ * Mounts a /proc that hides other users' processes. Programs get no pid namespace, because Idunn tracks them by the
+ * machine's pids. Before Linux 5.8, `hidepid` would change the machine's own /proc, but those kernels refuse the value
+ * `invisible`.
  */
 const HIDE_PROCESSES = '/bin/mount -n -t proc -o hidepid=invisible,nosuid,nodev,noexec proc /proc'.split(' ');
 

@@ -1,4 +1,5 @@
-// What a preview's programs see. No path follows from a command, because a script's first line can name any file.
+// Decides which files a preview's programs see. No path is derived from a command, because a script's first line can
+// name any file.
 
 import { realpathSync } from 'node:fs';
 import { dirname } from 'node:path';

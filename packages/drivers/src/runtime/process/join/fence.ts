@@ -27,7 +27,7 @@ export function fencingJoined(lease: LeasePort, workload: Pick<Joining, 'without
       // Requests are held meanwhile, so joined processes get only half of the handover's deadline.
       const moved = await workload.withoutJoined(holder, request.deadlineMs / 2, () => lease.swap(state, request));
       if (moved.kind === 'seen') return moved.value;
-      // The server locks out a process that cannot be killed (P1).
+      // The lease may still move here, because the database server locks out a process that cannot be killed (P1).
       if (state.fence === 'sessions-ended') return lease.swap(state, request);
       return { kind: 'unknown', because: moved.kind === 'unknown' ? moved.because : 'its joined processes live on' };
     },

@@ -4,7 +4,7 @@ import { type ProcessFiles, processFiles } from '../process-files.ts';
 
 const TICKET = '.ticket.json';
 
-/** Below the activation's control group; each joined process has a group of its name in it. */
+/** The control group of the joined processes, below the activation's. Each process has its own group inside. */
 export const JOINED = 'joined';
 
 export const joinedDirectory = ({ own }: ProcessFiles): string => join(own, JOINED);

@@ -94,7 +94,7 @@ export class Joins implements Joining {
     if (readTicket(files) === null) return null;
     const { from, room } = this.#context.machine;
     const search = { activation, files, from, unified: room?.hierarchy ?? null, expectedGroup: null };
-    // A damaged ticket would lead to a search by environment, which finds the main process.
+    // Skip the search if the ticket is damaged: it would go by the environment, and find the main process.
     const found = this.#isManaged(activation)
       ? await (await this.#context.managed()).joins.find(activation, name)
       : ticketIn(files) && (await findProcess(search));

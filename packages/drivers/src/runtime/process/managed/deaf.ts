@@ -1,3 +1,4 @@
+// Tells from /proc whether a container's first process would react to a stop signal.
 import { readFileSync } from 'node:fs';
 import { members } from '@idunn/system';
 import { descendsFrom } from '../others.ts';
@@ -7,7 +8,10 @@ const SIGTERM = 15;
 const handles = (status: string, signal: number, kinds: RegExp): boolean =>
   [...status.matchAll(kinds)].some(([, mask]) => ((BigInt(`0x${mask}`) >> BigInt(signal - 1)) & 1n) === 1n);
 
-/** Whether a process catches a signal, or waits for it as tini does. Such a wait unblocks the signal. */
+/**
+ * Whether a process catches or blocks a signal, or waits for signals as tini does. The wait is checked separately,
+ * because it unblocks the signal.
+ */
 export function hears(pid: number, signal: number): boolean {
   try {
     const status = readFileSync(`/proc/${pid}/status`, 'utf8');

@@ -26,8 +26,8 @@ export class ManagedJoins {
   }
 
   /**
-   * `mayBegin` is asked once the ticket is on the disk. A quick job may end before it can be identified: then its exit
-   * is the answer.
+   * Starts a joined process. `mayBegin` is called once the ticket is on disk. A quick job may end before it can be
+   * identified, and then its exit is returned instead of an identity.
    */
   async start(
     request: JoinStart,

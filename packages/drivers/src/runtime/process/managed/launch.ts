@@ -27,7 +27,7 @@ export interface LaunchOrder extends Pick<ManagedStart<ManagerContract>, 'attach
   };
 }
 
-/** It may hold a mount namespace open. Dispose of it once the process has been identified. */
+/** A prepared launch, which may keep a mount namespace open. Dispose of it once the process has been identified. */
 export interface ManagedLaunch extends Disposable {
   /** The program's own argv and environment, and what its ticket keeps to recognise it. */
   readonly words: LaunchWords;

@@ -22,7 +22,7 @@ export function ownProgram(
   { images }: Pick<ProcessManager, 'images'>,
 ): { readonly argv: LaunchWords['argv']; readonly read: readonly string[] } {
   const directory = packageOf(args.at(-1) ?? '');
-  // An installed package has bundled programs. In a checkout they import the other packages.
+  // An installed package has bundled programs. In a checkout they import other packages, so they need its whole tree.
   const root = basename(dirname(directory)) === 'packages' ? dirname(dirname(directory)) : directory;
   return images
     ? { argv: [...images.inside.node, ...args], read: [root] }
@@ -41,7 +41,7 @@ export function pathsOf(
   options: Pick<WorkloadDriverOptions, 'artifactFile' | 'observerEndpoint'>,
 ): Paths {
   const release = options.artifactFile(request.release, '', '');
-  // The whole directory, because each observer makes a new socket.
+  // The process gets the whole directory of the observer's socket, because each observer makes a new socket.
   const observer = speaksForItself(files) ? options.observerEndpoint(request.target) : null;
   const programs = [argv[0], request.command.argv[0], becomes?.program, launcher?.argv[0]];
   const tools = toolsDirectory(dirname(release));

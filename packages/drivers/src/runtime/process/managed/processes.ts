@@ -156,7 +156,8 @@ export class ManagedProcesses {
     // If the daemon may not signal the processes, the removal below makes the manager stop them.
     const stopSignal = this.names.read(name)?.stopSignal;
     const waitMs = isDeaf(identity.pid, directory, stopSignal) ? 0 : graceMs;
-    // A shell that handles no signal passes none on, so then all its children are asked.
+    // Signal the first process alone only if it handles the stop signal. A shell without a handler would not pass the
+    // signal on, so then the whole group gets SIGTERM.
     const isAskedAlone = stopSignal !== undefined && hears(identity.pid, stopSignal);
     const ask = isAskedAlone ? () => signal(identity, stopSignal, from) : undefined;
     const stopped = await stopGroup(directory, waitMs, this.#context, ask).catch(() => null);

@@ -160,7 +160,10 @@ export class ManagedSupervisor {
     return outcome;
   }
 
-  /** A program may outlive its runtime directory, and then it still serves. */
+  /**
+   * Whether a name's activation has ended. A missing ticket is not enough, because a program may outlive its runtime
+   * directory and still serve.
+   */
   async #isOver({ activation, bootId }: ManagedName): Promise<boolean> {
     const { from } = this.#context.machine;
     if (bootId !== from.bootId) return true;

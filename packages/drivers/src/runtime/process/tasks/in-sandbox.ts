@@ -12,7 +12,7 @@ import { type TaskSandbox, withTaskSandbox } from './sandbox.ts';
 import type { RunTask, Task } from './task.ts';
 
 interface Confinement {
-  /** `null`: the machine has none, and only the task's user and limits confine it. */
+  /** `null` if the machine has no usable bubblewrap. Only the task's user and limits then confine it. */
   readonly bubblewrap: string | null;
   /** The directory that the task sees as /tmp. */
   readonly temporary: string;

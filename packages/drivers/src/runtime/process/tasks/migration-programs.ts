@@ -115,7 +115,7 @@ export class MigrationPrograms implements MigrationTasks {
     const release = await this.#deps.installed(change.release);
     if (!release.ok) return release;
     const sandbox = manager ? ok(null) : await this.#deps.sandbox();
-    // If the machine has broken the sandbox since it was found, the migration must not be blamed.
+    // Probe the sandbox again: if it has broken since it was found, the migration must not be blamed.
     const probed = manager === null && sandbox.ok && copy ? await this.#deps.sandbox({ again: true }) : ok(null);
     if (!probed.ok) return probed;
     if (!sandbox.ok && launch.writable !== undefined) return unavailable(sandbox.refusal.reason);
@@ -156,7 +156,7 @@ export class MigrationPrograms implements MigrationTasks {
       const context = { ...shown, launch: step.launch, activation: activationOf(change, id), artifactFile };
       const filled = launchWords(context);
       if (!filled.ok) return filled;
-      // The engine runs an image by the id that was checked when it was loaded.
+      // An image needs no check here, because it runs by the id that was checked when it was loaded.
       const sealed = manager?.images ? ok(null) : await checkSealed(context, filled.value, release.value, digests);
       const passable = sealed.ok ? await openWay(context, runs) : sealed;
       if (!passable.ok) return passable;
@@ -165,7 +165,8 @@ export class MigrationPrograms implements MigrationTasks {
       if (!words.ok) return words;
       const command = words.value;
       const request = withLogin({ ...shared, launch: step.launch, activation: context.activation, command }, login);
-      // With a store's server the live run has the network, and so a hosted Redis.
+      // With a database server, the live migration has the network and can reach a hosted Redis. So the run on a copy
+      // needs a stand-in for that Redis.
       const replacesHosted = login?.socket !== undefined && confined.bubblewrap !== null;
       const order = { role: 'task', files, runs, isOffline: sandbox.ok, hasSiblings: false, replacesHosted } as const;
       const standIns = isOnCopy ? await withStandIns(request, order) : null;

@@ -62,7 +62,7 @@ export async function startAsChild(
   return ok({ pid: child.value.pid, ...follow(child.value) });
 }
 
-/** Runs such a child to its end, with its output in the request's log. `null`: it was aborted. */
+/** Runs a task as a child of the daemon to its end, with its output in the request's log. `null`: it was aborted. */
 export async function runAsChild(
   { request, files, ...order }: ChildOrder & Pick<LaunchOrder, 'request' | 'files'>,
   context: Context,
@@ -96,7 +96,7 @@ export async function runUnderManager(
   return signal.aborted ? ok(null) : exit;
 }
 
-/** Ends every process of a task, and checks in /proc that they have ended. Returns why they have not. */
+/** Ends every process of a task, and checks that in /proc. Returns `null` on success, or else the reason. */
 export async function endTask(id: string, place: TaskPlace, { options, machine }: Context): Promise<string | null> {
   const { from, hierarchies } = machine;
   const context = { from, timers: options.timers, killMs: options.killMs ?? KILL_MS };

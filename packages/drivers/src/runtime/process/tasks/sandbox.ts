@@ -42,7 +42,10 @@ export interface TaskSandbox {
   readonly cwd: string;
 }
 
-/** Calls `run` with the argv prefix of the sandbox, which is valid until `run` ends, and what has no overlay. */
+/**
+ * Calls `run` with the sandbox's argv prefix and the directories that have no overlay. The prefix is valid until `run`
+ * ends.
+ */
 export function withTaskSandbox<T>(
   bubblewrap: string,
   task: TaskSandbox,
@@ -67,7 +70,8 @@ async function mountsOf(task: TaskSandbox, overlays: readonly Shown[]): Promise<
     case 'copy':
       return machineFiles({ ...files, hidden, overlays, sockets: await socketsExcept(task.ownSockets) });
     case 'live':
-      // No socket is masked: bubblewrap fails if one has gone by its start, and the service is stopped by now.
+      // Single sockets are not masked here. Bubblewrap fails if one has vanished by its start, and that failure would
+      // come while the service is stopped.
       return machineFiles({ ...files, hidden });
     case 'granted': {
       const write = { ...Object.fromEntries(TEMPORARY.map((path) => [path, path])), ...files.write };

@@ -11,7 +11,7 @@ export interface CopySandbox {
   readonly exposed: readonly string[];
 }
 
-/** Runs a program in the very sandbox of a rehearsal, for `doctor`. */
+/** Runs a test program in the same sandbox that a rehearsal gets, for `idunn doctor`. */
 export async function tryCopySandbox(find: FindSandbox, hidden: readonly string[]): Promise<Outcome<CopySandbox>> {
   const bubblewrap = await find();
   if (!bubblewrap.ok) return bubblewrap;

@@ -24,7 +24,7 @@ export function underManager(
   options: ProcessDriverOptions,
 ): RunTask {
   const hidden = reach === 'granted' ? [] : [...SOCKET_DIRECTORIES, ...fleetPaths];
-  // A container does not see the machine's files.
+  // A container needs no overlays, because it does not see the machine's files.
   const isOverlaid = reach === 'copy' && manager.images === undefined;
   const machine = { directory: join(order.files.own, 'machine'), covered: realPaths([...TEMPORARY, ...hidden]) };
   if (isOverlaid) makeMountPoints(order.request.launch, machine.covered);
@@ -42,7 +42,7 @@ export function underManager(
     });
 }
 
-/** systemd creates the missing destination of a binding's mount on the machine, but cannot in a read-only overlay. */
+/** Creates the missing destinations of the binding's mounts, which systemd cannot do in a read-only overlay. */
 function makeMountPoints({ manager }: LaunchContract, covered: readonly string[]): void {
   for (const { source, destination } of manager && 'mounts' in manager ? manager.mounts : []) {
     if (existsSync(destination) || !existsSync(source) || covered.some((over) => isBelow(destination, over))) continue;
@@ -54,7 +54,7 @@ function makeMountPoints({ manager }: LaunchContract, covered: readonly string[]
   }
 }
 
-/** The daemon's umask would close new directories to the service's user. */
+/** Creates directories with mode 755, because the daemon's umask would close them to the service's user. */
 function makePassable(directory: string): void {
   if (existsSync(directory)) return;
   makePassable(dirname(directory));

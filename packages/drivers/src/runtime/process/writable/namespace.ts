@@ -16,7 +16,10 @@ type Network = 'own' | number;
 /** A mount namespace without processes. Open descriptors keep it alive until a program enters it. */
 export interface Namespace extends Disposable {
   readonly descriptors: readonly number[];
-  /** The argv prefix for a child that inherits the descriptors from `first` on. Any other process opens ours. */
+  /**
+   * The argv prefix that enters the namespace. A child that inherits the descriptors has them from number `first` on.
+   * Without `first`, the process opens the daemon's descriptors through /proc.
+   */
   words(first?: number): readonly string[];
 }
 

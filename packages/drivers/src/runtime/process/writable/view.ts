@@ -72,7 +72,10 @@ export async function namespaceFor(
   return openNamespace(bubblewrap, [WHOLE_MACHINE, ...sandboxMounts(view.value)], cwd);
 }
 
-/** A program that is given a directory expects it to exist, as a volume does. A mounted store is filled first. */
+/**
+ * Creates the directories of file stores, because a program expects them to exist, like a volume. Mounted stores are
+ * skipped here, because they are filled first.
+ */
 function makeUnmounted(root: string, { stores }: StateContract, mounts: readonly { readonly store: string }[]): void {
   const isMounted = (path: string): boolean =>
     stores.some((one) => `${path}/`.startsWith(`${one.path}/`) && mounts.some(({ store }) => store === one.id));

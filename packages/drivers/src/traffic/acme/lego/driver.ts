@@ -4,7 +4,7 @@ import type { AcmeDriver } from '../driver.ts';
 import { OrderError } from '../problems.ts';
 import { legoHome, obtainWildcard, type WildcardOrder } from './order.ts';
 
-/** lego has its own limit for each provider. It waits up to an hour for the records of the slowest. */
+/** The time limit of an order. It must exceed lego's own wait for DNS records: an hour for the slowest provider. */
 const ORDER_LIMIT_MINUTES = 70;
 
 /** Orders wildcard certificates through lego, and stores them where the `AcmeDriver` reads them. */

@@ -32,7 +32,7 @@ interface LegoSite {
   readonly signal: AbortSignal;
 }
 
-/** Holds lego's account for one wildcard. */
+/** The directory with lego's account for one wildcard name. */
 export const legoHome = (state: string, name: string): string => join(state, 'acme', 'lego', name.replace('*', '_'));
 
 /** Obtains and stores a wildcard's certificate by DNS-01, or throws. */
@@ -41,11 +41,12 @@ export async function obtainWildcard(order: WildcardOrder, site: LegoSite): Prom
   const home = legoHome(site.state, order.name);
   await makeDirectory(home);
   const run = (argv: readonly string[]): Promise<string> => runLego(program, argv, order, site);
-  // Debian's build calls its version "dev". From version 5 on, the options belong to the command `run`.
+  // Detect the version from the help text, because Debian's build calls its version "dev". From version 5 on, options
+  // such as `--domains` belong to the command `run`.
   const major = (await run(['--help'])).includes('--domains') ? 4 : 5;
   const path = join(home, `v${major}`);
   const results = join(path, 'certificates');
-  // Idunn decides when to renew. If lego found a certificate, it would decide by itself.
+  // Delete earlier results, because Idunn decides when to renew. If lego found a certificate, it would decide itself.
   await removeTree(results);
   await run(argumentsOf(order, major, path));
   await storeResult(results, order, site);
@@ -76,11 +77,12 @@ function argumentsOf({ authority, name, provider, lego }: WildcardOrder, major: 
     ...lego.slice(1),
   ];
   if (major === 4) return [...options, 'run'];
-  // The machine's resolver may remember for long that the record was missing. The authority asks the zone's servers.
+  // Skip lego's check through the machine's resolver, which may long remember that the record was missing. The
+  // certificate authority asks the zone's own servers.
   return ['--log.format=json', 'run', '--dns.propagation.disable-rns', ...options];
 }
 
-/** If the daemon dies, lego ends at its next line of output, because the pipe is closed. */
+/** Runs lego and returns its output. If the daemon dies, the closed pipe ends lego at its next line of output. */
 async function runLego(
   program: string,
   argv: readonly string[],

@@ -8,7 +8,7 @@ function lastMessage(output: string): string {
   return output.split(/^\d{4}\/\d\d\/\d\d [\d:]{8} /m).at(-1) ?? '';
 }
 
-/** Why lego failed. A provider's error may repeat a URL or a request with the credentials in it (F30). */
+/** Turns lego's output into an error. It is redacted, because a provider may repeat the credentials in it (F30). */
 export function errorOfLego(output: string, credentials: Readonly<Record<string, string>>, nowMs: number): OrderError {
   const secrets = Object.entries(credentials).map(([name, value]) => ({ name, bytes: Buffer.from(value) }));
   const message = redactText(redactorOf(secrets), lastMessage(output)).replaceAll(/(https?:[^\s?]+)\?[^\s"]+/g, '$1');
@@ -22,7 +22,7 @@ export function errorOfLego(output: string, credentials: Readonly<Record<string,
     const reason = `The DNS provider did not add the TXT record: ${problemOf({ detail: ofProvider }).detail}.`;
     return new OrderError('certificate-refused', reason);
   }
-  // These words only say that the order failed.
+  // Drop lego's opening words, which only say that the order failed.
   const { detail } = problemOf({ detail: message.replace(/^.*one or more domains had a problem:/s, '') });
   const hint = detail.includes('unrecognized DNS provider')
     ? ' Check its code. Debian’s lego lacks many providers; without acme.lego in fleet.toml, Idunn gets a full one.'

@@ -25,7 +25,7 @@ export function answer(request: IncomingMessage, response: ServerResponse, relea
     .setHeader('Cache-Control', release.isImmutable(found.path) ? FOR_EVER : 'no-cache')
     .setHeader('X-Content-Type-Options', 'nosniff');
   for (const [name, value] of release.headersOf(found.path)) response.setHeader(name, value);
-  // The next release may have a file at this path.
+  // Do not let this answer be reused unchecked, because the next release may have a file at this path.
   if (choice.kind === 'missing') response.setHeader('Cache-Control', 'no-cache');
   if (vary.length > 0) response.appendHeader('Vary', vary.join(', '));
   if (encoding !== null) response.setHeader('Content-Encoding', encoding);

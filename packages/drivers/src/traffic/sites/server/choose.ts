@@ -37,7 +37,7 @@ export function choose(
   const withSlash: Choice = { kind: 'redirect', location: `.${raw.slice(raw.lastIndexOf('/'))}/${query}` };
   if (raw === prefix) return withSlash;
   const notFound = (): Choice => ({ kind: 'missing', status: 404, found: within(release.tree, '404.html') });
-  // Browsers and password managers take a 200 under this name to mean that the site supports the feature.
+  // No fallback under `.well-known`: browsers and password managers take a 200 there as support for a feature.
   const mayFallBack = names[0] !== '.well-known';
   if (hiddenAt(names, release.dotfiles) !== -1) return fallbackIf(mayFallBack && isNavigation(headers)) ?? notFound();
   const path = names.join('/');

@@ -32,7 +32,7 @@ const BY_NAME = new Map(Object.entries(WELL_KNOWN).flatMap(([type, names]) => na
 /** The `Content-Type` of a file of the site. */
 export function typeOf(path: string): string {
   const [first = '', second = ''] = path.split('/', 2);
-  // Apple also looks at the top of the site.
+  // Apple also looks for its association file in the site's root.
   const name = first === '.well-known' ? second : path === 'apple-app-site-association' ? path : '';
   return contentType(extname(path)) || (BY_NAME.get(name) ?? 'application/octet-stream');
 }
