@@ -20,6 +20,7 @@ test('a restricted key may ask for up of its target, send what that needs, and f
     ['GET /v1/events?transaction=tx-own', 'none'],
     ['GET /v1/targets/notes/pushes', 'none'],
     ['POST /v1/targets/notes/pushes?commit=abc', 'bytes'],
+    ['POST /v1/targets/notes/pushes?commit=abc&tags=v1', 'bytes'],
     ['POST /v1/targets/notes/artifacts?bytes=7', 'bytes'],
   ] as const) {
     assert.deepEqual(await ask(line), { path: line.split(' ')[1], body });

@@ -25,7 +25,7 @@ export type Permitted =
 /** The requests that `up` makes under `/v1/targets/TARGET/`, each with its allowed parameters. */
 const OF_THE_TARGET: Readonly<Record<string, readonly string[]>> = {
   'GET pushes': [],
-  'POST pushes': ['commit'],
+  'POST pushes': ['commit', 'tags'],
   'POST artifacts': ['bytes'],
   'GET certificates': [],
   'GET rollout': [],

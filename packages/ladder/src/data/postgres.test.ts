@@ -76,6 +76,21 @@ test('data is copied down whole, sequences included, and what would act on the w
   assert.equal(sql('qa_previous', 'SELECT count(*) FROM orders'), '5');
 });
 
+test('a database whose name leaves no room for a suffix is refused, and keeps its rows', async (t) => {
+  const database = 'q'.repeat(63);
+  make('production', 2);
+  make(database, 1);
+  t.after(() => sql('postgres', `DROP DATABASE IF EXISTS ${database}`));
+  valueOf(await data.dump(production, staging));
+  data = ladder.postgresData({
+    description: 'the shop’s database',
+    locate: () => ({ host: server.host, port: server.port, user: server.user, database }),
+    standing: ladder.NOTHING_RUNS,
+  });
+  assert.match(JSON.stringify(await load()), /at most 61 bytes/);
+  assert.equal(sql(database, 'SELECT count(*) FROM orders'), '1');
+});
+
 test('a slot without a database gets one', async () => {
   make('production', 2);
   valueOf(await data.dump(production, staging));

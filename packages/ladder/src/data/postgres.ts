@@ -39,6 +39,8 @@ export interface PostgresOptions {
 export const POSTGRES_DUMP = 'database.pgdump';
 /** The database to connect to when creating and renaming others. */
 const MAINTENANCE_DATABASE = 'postgres';
+/** PostgreSQL cuts names to 63 bytes. Past this length, `NAME`, `NAME_incoming` and `NAME_previous` would collide. */
+const NAME_LIMIT_BYTES = 61;
 
 /**
  * An application's data in one PostgreSQL database. `pg_dump` dumps it in its custom format while the application runs,
@@ -79,6 +81,11 @@ export function postgresData(options: PostgresOptions): AppData {
       const file = join(staging, POSTGRES_DUMP);
       if (!existsSync(file))
         return refused(refusal('data-unusable', `The copy cannot be loaded: ${file} does not exist.`));
+      if (Buffer.byteLength(locate(slot).database) > NAME_LIMIT_BYTES) {
+        const reason = `The copy cannot be loaded: the name of the database of ${slot.name} is too long.`;
+        const remedy = `Give the database a name of at most ${NAME_LIMIT_BYTES} bytes.`;
+        return refused(refusal('data-unusable', reason, { remedy }));
+      }
       return answered(locate(slot), (connection) =>
         inSession(maintenanceOf(connection), programs, async (maintenance) => {
           const names = namesFor(connection);

@@ -228,6 +228,7 @@ export class Streams {
     this.#lookers++;
     this.#recent ??= new Map();
     let awaited = '';
+    let hasEnded = false;
     return {
       await: (peer, found) => {
         awaited = peer;
@@ -236,6 +237,9 @@ export class Streams {
         else found(known);
       },
       end: () => {
+        // An observation that has timed out ends again when its held stream closes.
+        if (hasEnded) return;
+        hasEnded = true;
         this.#awaited.delete(awaited);
         this.#recent?.delete(awaited);
         this.#lookers--;

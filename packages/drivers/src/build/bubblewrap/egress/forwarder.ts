@@ -1,5 +1,6 @@
 import { spawn } from 'node:child_process';
 import { connect, createServer } from 'node:net';
+import { constants } from 'node:os';
 
 /**
  * Runs inside the sandbox and starts the step's program. Exposes the egress proxy's Unix socket on a loopback address,
@@ -22,6 +23,6 @@ server.listen({ host: '127.0.0.1', port: Number(port) }, () => {
     console.error(`${program}: ${message}`);
     process.exit(127);
   });
-  // Pass on the exit status. SIGKILL becomes 137, as in shells and bubblewrap. Any other signal becomes 128.
-  child.once('exit', (code, signal) => process.exit(code ?? (signal === 'SIGKILL' ? 137 : 128)));
+  // Pass on the exit status. A signal becomes 128 plus its number, as in shells and bubblewrap.
+  child.once('exit', (code, signal) => process.exit(signal === null ? code : 128 + constants.signals[signal]));
 });
