@@ -1,4 +1,7 @@
-/** Shorter values occur in ordinary text, so redacting them would only reveal them. */
+/**
+ * Only values of at least this length are redacted. Shorter ones occur in ordinary text, where redaction would reveal
+ * them.
+ */
 const REDACTABLE_CHARACTERS = 6;
 /**
  * An imported env file turns its plain settings into secrets too. Redacting these words would only garble every log.
