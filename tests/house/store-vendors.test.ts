@@ -54,8 +54,7 @@ test('no list or union repeats the kinds of the table of servers', () => {
   const repeating = [...readRepository().files.values()]
     .filter(({ role, text }) => role === 'product' && list.test(text))
     .map(({ path }) => path);
-  // The help lists commands, two of which have the name of a server.
-  assert.deepEqual(repeating, ['packages/cli/src/program/help.ts']);
+  assert.deepEqual(repeating, []);
 });
 
 test('backups, migrations and the port itself import nothing from a vendor’s folder', () => {

@@ -1,4 +1,5 @@
 import type { AgentPower, Feature } from '@idunn/config';
+import { byServerKind, SERVER_STORE_KINDS } from '@idunn/kernel/server-kinds';
 
 /** The powers that the agent needs for a feature. */
 const BY_FEATURE: Readonly<Partial<Record<Feature, readonly AgentPower[]>>> = {
@@ -21,9 +22,8 @@ const BY_FEATURE: Readonly<Partial<Record<Feature, readonly AgentPower[]>>> = {
   compiled: ['compile'],
   // A migration begins with a backup, and a failed one ends with a restore.
   migration: ['migrations', 'backups', 'restore'],
-  // Every deployment rehearses on a dump, also without a migration.
-  postgres: ['migrations', 'backups', 'restore'],
-  mysql: ['migrations', 'backups', 'restore'],
+  // With a store in a server, every deployment rehearses on a dump, also without a migration.
+  ...byServerKind(SERVER_STORE_KINDS, (): readonly AgentPower[] => ['migrations', 'backups', 'restore']),
   'stored-secret': ['secrets'],
   route: ['route'],
   acme: ['acme'],

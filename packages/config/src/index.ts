@@ -278,10 +278,9 @@ export {
   type TemplateRequest,
   templateRequestIn,
 } from './project/coolify-variables.ts';
-export { clientCommand } from './project/database-clients.ts';
 export { idleLimitWarnings, outlineIn } from './project/plan.ts';
 export { recipeFor } from './project/recipe.ts';
-export { type ProjectServer, passwordVariableOf, serverContainer } from './project/servers.ts';
+export { clientCommand, type ProjectServer, passwordVariableOf, serverContainer } from './project/servers.ts';
 export { canServeInternal } from './proxies/check.ts';
 export { parseRecipe, type RecipeDocument } from './recipe/parse.ts';
 export { IMAGE_LAYERS, programsAsked, type Recipe } from './recipe/schema.ts';
@@ -292,7 +291,7 @@ export { resolveTime } from './schedule/due-time.ts';
 export { dailySchedule, dueTime, nextTime, type Schedule } from './schedule/schedule.ts';
 export { withServerLogins } from './servers/logins.ts';
 export { whyOtherMajor } from './servers/plan.ts';
-export { SERVER_LOGIN } from './servers/programs.ts';
+export { SERVER_LOGIN } from './servers/program.ts';
 export { serverSource } from './servers/source.ts';
 export {
   codeVersionOf,

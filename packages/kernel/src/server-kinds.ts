@@ -36,7 +36,9 @@ export interface ProductRow extends DatabaseRow {
   readonly oldestMajor: number | null;
   /** Two versions can use the same files if this many of their leading numbers agree. */
   readonly majorNumbers: number;
-  /** Set if the server comes from the machine's package. Idunn installs the others. */
+  /** Set if Idunn installs the server: its packages at conda-forge, and their programs. The server's own is first. */
+  readonly tool: { readonly packages: readonly string[]; readonly programs: readonly string[] } | null;
+  /** Set if the server comes from the machine's package instead. */
   readonly packaged: { readonly path: string; readonly remedy: string } | null;
 }
 
@@ -47,6 +49,8 @@ interface StoreRow extends ProductRow {
   readonly dumpProgram: string;
   /** The code of the refusal for a service that has no such store. */
   readonly notUsedCode: string;
+  /** The call of a host's `upkeep` port that checks such a server. */
+  readonly checkCall: string;
   /** Whether a binding may let two versions write to the store at once. */
   readonly canOverlap: boolean;
   /** Whether a rehearsal sees every change of the store. */
@@ -69,10 +73,15 @@ const postgres = {
   unnamedVersion: '17',
   oldestMajor: 14,
   majorNumbers: 1,
+  tool: {
+    packages: ['postgresql', 'pgvector', 'postgis'],
+    programs: ['postgres', 'initdb', 'pg_isready', 'psql', 'pg_dump', 'pg_restore'],
+  },
   packaged: null,
   client: 'psql',
   dumpProgram: 'pg_dump',
   notUsedCode: 'postgres-not-used',
+  checkCall: 'checkPostgres',
   canOverlap: true,
   isComparedExactly: true,
 } as const satisfies StoreRow;
@@ -93,10 +102,12 @@ const mysql = {
   unnamedVersion: '8.4',
   oldestMajor: 8,
   majorNumbers: 2,
+  tool: { packages: ['mysql-server', 'mysql-client'], programs: ['mysqld', 'mysqladmin', 'mysql', 'mysqldump'] },
   packaged: null,
   client: 'mysql',
   dumpProgram: 'mysqldump',
   notUsedCode: 'mysql-not-used',
+  checkCall: 'checkMysql',
   canOverlap: false,
   // A rehearsal's comparison misses some changes, such as a changed ON DELETE rule.
   isComparedExactly: false,
@@ -111,6 +122,7 @@ const mariadb = {
   version: null,
   unnamedVersion: null,
   oldestMajor: null,
+  tool: null,
   packaged: {
     path: '/usr/sbin/mariadbd',
     remedy:
@@ -136,6 +148,7 @@ const redis = {
   unnamedVersion: '8',
   oldestMajor: 7,
   majorNumbers: 1,
+  tool: { packages: ['redis-server'], programs: ['redis-server', 'redis-cli'] },
   packaged: null,
 } as const satisfies ProductRow;
 
@@ -148,6 +161,7 @@ const valkey = {
   version: '9',
   unnamedVersion: '9',
   oldestMajor: 8,
+  tool: { packages: ['valkey-server'], programs: ['valkey-server', 'valkey-cli'] },
 } as const satisfies ProductRow;
 
 const mongo = {
@@ -173,7 +187,26 @@ export const SERVERS = { ...STORE_SERVERS, mariadb, redis, valkey } as const;
 export type ServerProduct = keyof typeof SERVERS;
 export const SERVER_KINDS = Object.keys(SERVERS) as readonly ServerProduct[];
 
+/** The servers that can hold a store, including forks. */
+export const SQL_SERVER_KINDS: readonly ServerProduct[] = SERVER_KINDS.filter((kind) => SERVERS[kind].store !== null);
+
+/** The servers that Idunn installs. Each is also a name in `[tools]`. */
+export type InstallableServer = {
+  [Kind in ServerProduct]: (typeof SERVERS)[Kind]['tool'] extends null ? never : Kind;
+}[ServerProduct];
+export const INSTALLABLE_SERVER_KINDS: readonly InstallableServer[] = SERVER_KINDS.filter(
+  (kind): kind is InstallableServer => SERVERS[kind].tool !== null,
+);
+
 /** The databases that Idunn recognizes among the containers of a Compose project. */
 export const DATABASES = { ...SERVERS, mongo } as const;
 export type DatabaseProduct = keyof typeof DATABASES;
 export const DATABASE_KINDS = Object.keys(DATABASES) as readonly DatabaseProduct[];
+
+/** Builds an object that has one field for each of the kinds. */
+export function byServerKind<Kind extends ServerProduct, Value>(
+  kinds: readonly Kind[],
+  valueFor: (kind: Kind) => Value,
+): Record<Kind, Value> {
+  return Object.fromEntries(kinds.map((kind) => [kind, valueFor(kind)])) as Record<Kind, Value>;
+}

@@ -1,3 +1,5 @@
+import { byServerKind, INSTALLABLE_SERVER_KINDS, SERVERS } from './server-kinds.ts';
+
 /**
  * The languages, package tools and servers that Idunn can install, each with the programs that it brings. The names
  * are those of `[tools]` in a recipe.
@@ -15,10 +17,7 @@ export const TOOL_PROGRAMS = {
   bun: ['bun'],
   maven: ['mvn'],
   gradle: ['gradle'],
-  postgres: ['postgres', 'initdb', 'pg_isready', 'psql', 'pg_dump', 'pg_restore'],
-  mysql: ['mysqld', 'mysqladmin', 'mysql', 'mysqldump'],
-  redis: ['redis-server', 'redis-cli'],
-  valkey: ['valkey-server', 'valkey-cli'],
+  ...byServerKind(INSTALLABLE_SERVER_KINDS, (kind) => SERVERS[kind].tool.programs),
 } as const;
 
 export type ToolName = keyof typeof TOOL_PROGRAMS;

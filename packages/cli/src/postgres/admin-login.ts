@@ -66,17 +66,15 @@ async function setUp(
 ): Promise<Answer<SetupReport>> {
   const { client } = context;
   const before = await client.postgres(target);
+  const { notUsedCode } = SERVERS[kind];
+  // The daemon does not know which kind the user asked for, so it always refuses with PostgreSQL's code.
   if (!before.ok)
-    return before.refusal.code === 'postgres-not-used' && kind === 'mysql'
-      ? declined('mysql-not-used', before.refusal.reason, catalogue['mysql-not-used'].remedy)
+    return before.refusal.code === 'postgres-not-used' && kind !== 'postgres'
+      ? declined(notUsedCode, before.refusal.reason, catalogue[notUsedCode].remedy)
       : before;
   const { secret, url, checks, kind: bound = 'postgres' } = before.value;
   if (bound !== kind)
-    return declined(
-      SERVERS[kind].notUsedCode,
-      `${target} has another kind of server.`,
-      `Run idunn ${bound} setup ${target}.`,
-    );
+    return declined(notUsedCode, `${target} has another kind of server.`, `Run idunn ${bound} setup ${target}.`);
   // Never replace an existing URL unasked, because it may name another server that has the service's data.
   if (url === 'external' || (url === 'stored' && options.replace !== true)) {
     if (options.sql !== true && options.replace !== true) return answered({ target, secret, role: null, checks });

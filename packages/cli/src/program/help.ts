@@ -1,3 +1,4 @@
+import { SERVER_STORE_KINDS } from '@idunn/kernel/server-kinds';
 import { type Command, Help, type Option } from 'commander';
 import type { Environment } from '../edge/environment.ts';
 
@@ -20,8 +21,7 @@ const HELP_GROUPS: Readonly<Record<string, readonly string[]>> = {
     'scale',
     'job',
     'certificate',
-    'postgres',
-    'mysql',
+    ...SERVER_STORE_KINDS,
     'offsite',
     'down',
     'remove',

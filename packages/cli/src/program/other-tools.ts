@@ -1,8 +1,11 @@
+import { SERVERS, SQL_SERVER_KINDS } from '@idunn/kernel/server-kinds';
 import type { Command } from 'commander';
 import { fullName } from './here.ts';
 
+type Equivalent = readonly [words: RegExp, own: string];
+
 /** Commands and options of Kamal, Dokku, Heroku and Docker, with their Idunn equivalents. */
-const OWN: readonly (readonly [words: RegExp, own: string])[] = [
+const OWN: readonly Equivalent[] = [
   [/^(?:deploy|redeploy|start|ps:start|ps:rebuild)$/, 'idunn up'],
   [/^(?:stop|ps:stop)$/, 'idunn down SERVICE'],
   [/^ps:restart$/, 'idunn restart'],
@@ -21,10 +24,12 @@ const OWN: readonly (readonly [words: RegExp, own: string])[] = [
   [/^(?:domains:(?:add|set)|letsencrypt:enable)$/, 'idunn domain add NAME'],
   [/^http-auth(?::\w+)?$/, 'idunn password set'],
   [/^(?:postgres:(?:create|link)|accessory)$/, 'idunn postgres setup SERVICE'],
-  [/^(?:postgres:connect|pg:psql|psql|dbc)$/, 'idunn postgres shell SERVICE'],
-  [/^(?:mysql|mariadb):connect$/, 'idunn mysql shell SERVICE'],
-  [/^(?:postgres|mysql|mariadb):import$/, 'idunn restore SERVICE --from FILE'],
-  [/^(?:postgres|mysql|mariadb):export$/, 'idunn backup SERVICE'],
+  [/^(?:pg:psql|psql|dbc)$/, 'idunn postgres shell SERVICE'],
+  ...SQL_SERVER_KINDS.flatMap((kind): readonly Equivalent[] => [
+    [new RegExp(`^${kind}:connect$`), `idunn ${SERVERS[kind].store} shell SERVICE`],
+    [new RegExp(`^${kind}:import$`), 'idunn restore SERVICE --from FILE'],
+    [new RegExp(`^${kind}:export$`), 'idunn backup SERVICE'],
+  ]),
   [/^app$/, 'idunn logs, idunn exec or idunn restart'],
   [/^--tail$/, 'idunn logs --follow or --lines N'],
 ];

@@ -2,7 +2,7 @@
 
 import type { RefusalAnswer } from '@idunn/client';
 import { shellLine } from '@idunn/install/shell';
-import { catalogue } from '@idunn/kernel';
+import { catalogue, SERVER_STORE_KINDS } from '@idunn/kernel';
 import { destinationOf, type SshHost } from './host.ts';
 
 /** Commands that need only the daemon's API or the user's own files. Unlisted commands are refused. */
@@ -15,7 +15,8 @@ const REMOTE: ReadonlySet<string> = new Set(
     ['domain add', 'domain list', 'domain remove', 'password set', 'password remove'],
     ['preview up', 'preview list', 'preview reset', 'preview down'],
     ['ladder add', 'ladder promote', 'ladder copy', 'ladder show', 'ladder graph', 'ladder check'],
-    ['scale', 'open', 'session list', 'session end', 'graph', 'postgres shell', 'mysql shell'],
+    ['scale', 'open', 'session list', 'session end', 'graph'],
+    SERVER_STORE_KINDS.map((kind) => `${kind} shell`),
     ['status', 'pause', 'resume', 'advance', 'abort', 'rollback'].map((verb) => `rollout ${verb}`),
     ['release show', 'release revoke', 'release retire', 'release admit', 'release push', 'release pull'],
     ['certificate list', 'certificate renew', 'machine add', 'machine list', 'machine remove'],
@@ -31,7 +32,8 @@ const REMOTE: ReadonlySet<string> = new Set(
 const ON_SERVER: ReadonlySet<string> = new Set(
   [
     ['init', 'try', 'add', 'setup', 'upgrade', 'doctor', 'access list', 'access remove'],
-    ['postgres setup', 'mysql setup', 'machine install', 'machine allow'],
+    SERVER_STORE_KINDS.map((kind) => `${kind} setup`),
+    ['machine install', 'machine allow'],
     ['engage', 'clear', 'status'].flatMap((verb) => [`freeze ${verb}`, `hold ${verb}`]),
   ].flat(),
 );

@@ -1,7 +1,12 @@
-const SERVER_URL =
-  /^(?:jdbc:)?(?:postgres|mysql|mariadb|redis|valkey|mongodb|amqp|nats|smtp|memcache)[\w+]*:\/\/(?:[^/@]*@)?([^/:?]*)/;
-const SERVER_HOST =
-  /(?:^|_)(?:DB|DATABASE|PG|POSTGRES|MYSQL|MARIADB|REDIS|MONGO|MONGODB|SMTP|E?MAIL)_?(?:HOST|HOSTNAME|SERVER)$/;
+import { SERVER_KINDS, SQL_SERVER_KINDS } from '@idunn/kernel/server-kinds';
+
+const SCHEMES = [...SERVER_KINDS, 'mongodb', 'amqp', 'nats', 'smtp', 'memcache'].join('|');
+const SERVER_URL = new RegExp(String.raw`^(?:jdbc:)?(?:${SCHEMES})[\w+]*://(?:[^/@]*@)?([^/:?]*)`);
+
+const SQL_PREFIXES = SQL_SERVER_KINDS.join('|').toUpperCase();
+const SERVER_HOST = new RegExp(
+  `(?:^|_)(?:DB|DATABASE|PG|${SQL_PREFIXES}|REDIS|MONGO|MONGODB|SMTP|E?MAIL)_?(?:HOST|HOSTNAME|SERVER)$`,
+);
 
 /** The host of the database, queue or mail server that a variable names, if it names one. */
 export const serverHostOf = (name: string, value: string): string | undefined =>

@@ -4,7 +4,7 @@ import { placesOfBinding } from '../combinations/places.ts';
 import { type Document, faultAt } from '../document/document.ts';
 import type { ConfigFault } from '../document/fault.ts';
 import type { Sections } from '../document/sections.ts';
-import { SERVER_PROGRAMS } from '../servers/programs.ts';
+import { SERVER_PROGRAMS } from '../servers/kinds.ts';
 import type { Binding, BindingShape } from './schema.ts';
 
 /**

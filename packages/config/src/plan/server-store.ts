@@ -1,6 +1,6 @@
 // Checks and compiles a store that lies in a database server.
 
-import { SERVERS } from '@idunn/kernel';
+import { SERVER_STORE_KINDS, SERVERS } from '@idunn/kernel';
 import { type BoundVariable, givenVariables, slotsOfVariable } from '../binding/environment.ts';
 import type { BindingDocument } from '../binding/parse.ts';
 import type { Binding } from '../binding/schema.ts';
@@ -21,11 +21,10 @@ import { sharesWriters } from './shared-writers.ts';
 const STATE_ID_LIMIT = 30;
 
 /** The fields of a binding's state that need one kind of store. */
-const NEEDS_KIND = [
-  ['postgres', 'postgres'],
-  ['overlap', 'postgres'],
-  ['mysql', 'mysql'],
-] as const;
+const NEEDS_KIND = SERVER_STORE_KINDS.flatMap((kind) => {
+  const fields: readonly (ServerKind | 'overlap')[] = kind === 'postgres' ? [kind, 'overlap'] : [kind];
+  return fields.map((field) => [field, kind] as const);
+});
 
 export const carriesLogin = (value: BoundVariable): boolean => slotsOfVariable(value).some(isLoginSlot);
 

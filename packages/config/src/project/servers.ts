@@ -1,6 +1,9 @@
-// The containers of `idunn add`. A lone Dockerfile gets them, and the user of a compose file is shown them.
-import { SERVERS, type ServerProduct } from '@idunn/kernel';
+// The database containers of a Compose project. `idunn add` gives one to a lone Dockerfile, and prints it for the user
+// of a compose file.
+import { SERVERS, type ServerKind, type ServerProduct } from '@idunn/kernel';
 import type { ProjectFiles } from '../model/plan.ts';
+import { APP } from '../servers/container.ts';
+import { CLIENT_SCRIPTS, IMAGE_SETTINGS } from '../servers/kinds.ts';
 
 export type ProjectServer = NonNullable<ProjectFiles['servers']>[number];
 
@@ -17,9 +20,6 @@ export interface ServerContainer {
   readonly variables: Readonly<Record<string, string>>;
 }
 
-/** The name of both the user and the database. */
-const APP = 'app';
-
 /** The project's variable that holds a server's password. */
 export const passwordVariableOf = (kind: ServerProduct): string => `${kind.toUpperCase()}_PASSWORD`;
 
@@ -30,7 +30,7 @@ export const passwordVariableOf = (kind: ServerProduct): string => `${kind.toUpp
 export function serverContainer(server: ProjectServer, password: string, inUrl: string): ServerContainer {
   const { kind, version, variables } = server;
   const { store, port, scheme, image, dataPath } = SERVERS[kind];
-  const { dataFolder = '', check, ...settings } = SETTINGS[kind](password, version);
+  const { dataFolder = '', check, ...settings } = IMAGE_SETTINGS[kind](password, version);
   const [user, database] = store === null ? ['default', '0'] : [APP, APP];
   const url = `${scheme}://${store === null ? '' : user}:${inUrl}@${kind}:${port}/${database}`;
   const login = { url, host: kind, port: String(port), user, password, database };
@@ -46,42 +46,9 @@ export function serverContainer(server: ProjectServer, password: string, inUrl: 
   };
 }
 
-type Settings = Pick<ServerContainer['service'], 'command' | 'environment'> & {
-  readonly check: string;
-  /** Set if the image's volume is this folder of its data path. */
-  readonly dataFolder?: string;
-};
-
-/**
- * Each server's container settings. Health checks use TCP, because a server opens its port only after it has created
- * its database.
- */
-const SETTINGS: Readonly<Record<ServerProduct, (password: string, version: string) => Settings>> = {
-  postgres: (password, version) => ({
-    dataFolder: Number.parseInt(version, 10) < 18 ? '/data' : '',
-    check: `pg_isready -h 127.0.0.1 -U ${APP}`,
-    environment: { POSTGRES_USER: APP, POSTGRES_PASSWORD: password },
-  }),
-  mysql: (password) => likeMysql('mysqladmin', password, {}),
-  mariadb: (password) => likeMysql('mariadb-admin', password, { MARIADB_AUTO_UPGRADE: '1' }),
-  redis: (password) => likeRedis('redis', password),
-  valkey: (password) => likeRedis('valkey', password),
-};
-
-const likeMysql = (admin: string, password: string, more: Settings['environment']): Settings => ({
-  check: `${admin} ping -h 127.0.0.1`,
-  environment: {
-    MYSQL_DATABASE: APP,
-    MYSQL_USER: APP,
-    MYSQL_PASSWORD: password,
-    MYSQL_ROOT_PASSWORD: password,
-    ...more,
-  },
-});
-
-const likeRedis = (program: string, password: string): Settings => ({
-  check: `${program}-cli ping | grep -q PONG`,
-  // Turn on the append-only file, because a backup holds only what is on the disk.
-  command: [`${program}-server`, '--appendonly', 'yes', '--requirepass', password],
-  environment: { REDISCLI_AUTH: password },
-});
+/** The command that runs a database's client or dump program in its container, with the container's own login. */
+export const clientCommand = (
+  kind: ServerKind,
+  mode: 'read' | 'write' | 'dump',
+  args: readonly string[],
+): readonly string[] => ['sh', '-ec', CLIENT_SCRIPTS[kind], 'sh', mode, ...args];

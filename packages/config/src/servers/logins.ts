@@ -1,7 +1,7 @@
 import { parseServer, SERVER_PASSWORD, SERVERS } from '@idunn/kernel';
 import type { BindingDocument } from '../binding/parse.ts';
 import type { Binding } from '../binding/schema.ts';
-import { SERVER_LOGIN } from './programs.ts';
+import { SERVER_LOGIN } from './program.ts';
 
 type Bindings = ReadonlyMap<string, BindingDocument>;
 

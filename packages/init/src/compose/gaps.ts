@@ -1,6 +1,6 @@
 // Reports everything that the translation of a compose file leaves out. The code lists the keys that are carried over,
 // so an unforeseen key is reported too.
-import { SERVERS } from '@idunn/kernel';
+import { SERVER_STORE_KINDS, SERVERS } from '@idunn/kernel';
 import type { Doubt } from '../model.ts';
 import type { ComposeProject } from './load.ts';
 import { isProxy, mentionsOf, serverIn } from './roles.ts';
@@ -81,6 +81,9 @@ export function portGaps(service: ComposeService, all: readonly ComposeService[]
   return lost.length === 0 ? [] : [leftOut(what, remedy, isNeeded)];
 }
 
+/** Matches the paths at which the images of servers keep their data. */
+const SERVER_DATA = new RegExp(`^/(?:data|bitnami|var/lib/(?:${SERVER_STORE_KINDS.join('|')}))`);
+
 /** What the container of a database or Redis had, and Idunn's server has not. */
 export function serverGaps(service: ComposeService, target: string): readonly Doubt[] {
   const { name, mounts, command = [], environment, ports, written } = service;
@@ -102,7 +105,7 @@ export function serverGaps(service: ComposeService, target: string): readonly Do
     ...mounts.flatMap(({ type, source, target: at }) => {
       if (at.includes('initdb'))
         return leftOut(`${name}: its init scripts in ${source.shown} are not run`, `${shell}, or bring a dump.`, true);
-      if (type !== 'bind' || /^\/(?:data|bitnami|var\/lib\/(?:postgres|mysql))/.test(at)) return [];
+      if (type !== 'bind' || SERVER_DATA.test(at)) return [];
       return leftOut(`${name}: ${source.shown} at ${at} is not mounted`, `${target} has Idunn’s settings.`);
     }),
     ...notCarried(name, settings, `To set options, give ${target} SERVER_OPTIONS.`),

@@ -38,18 +38,19 @@ export function serverValue(kind: ServerProduct, link: string, name: string, exa
 
 /** The variables from which the sources or the deployment files take the address of such a server. */
 export function serverVariables(facts: Facts, kind: ServerProduct, link: string): Variables {
-  const { store } = SERVERS[kind];
+  const { store, variablePrefixes } = SERVERS[kind];
   if (store === 'postgres')
     return Object.fromEntries(
       loginsOf(facts).flatMap(({ name, value }) => (typeof value === 'string' ? [[name, value]] : [])),
     );
   const declared = declaredOf(facts).variables.map(({ name, written }) => ({ name, fallback: written }));
+  const ownPrefix = new RegExp(`^(?:${variablePrefixes})_`);
   const named = [...readVariables(facts), ...declared].filter(({ name, fallback }) => {
     if (name.includes('TEST')) return false;
     const scheme = /^(\w+)[\w+]*:\/\//.exec(fallback ?? '')?.[1];
     if (scheme !== undefined) return scheme.startsWith(store ?? 'redis');
     if (store === null) return /(?:REDIS|VALKEY)_(?:UR[LI]|HOST|PORT|PASSWORD)$|^CELERY_BROKER_URL$/.test(name);
-    return !/^(?:PG|POSTGRES)/.test(name) && loginPartOf(name.replace(/^(?:MYSQL|MARIADB)_/, 'DB_')) !== null;
+    return !/^(?:PG|POSTGRES)/.test(name) && loginPartOf(name.replace(ownPrefix, 'DB_')) !== null;
   });
   const workers = store === null ? dependenciesOf(facts).flatMap(({ name }) => OF_WORKERS.get(name) ?? []) : [];
   // The worker must use the database number that the app does.

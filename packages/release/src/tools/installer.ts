@@ -5,6 +5,7 @@ import type { PinnedTool } from '@idunn/config';
 import { type Outcome, ok, refusal, refused, systemTimers, TOOL_PROGRAMS, type ToolName } from '@idunn/kernel';
 import { backgroundWork, workTimers } from '@idunn/kernel/helper';
 import { runToEnd } from '@idunn/kernel/programs';
+import { byServerKind, INSTALLABLE_SERVER_KINDS, SERVERS } from '@idunn/kernel/server-kinds';
 import { z } from 'zod';
 import type { ToolInstaller } from '../ports/tool-port.ts';
 import { gapsOf } from './gaps.ts';
@@ -43,10 +44,7 @@ const CONDA: Partial<Record<ToolName, readonly string[]>> = {
   poetry: ['poetry'],
   maven: ['maven', '--no-deps'],
   gradle: ['gradle', '--no-deps'],
-  postgres: ['postgresql', 'pgvector', 'postgis'],
-  mysql: ['mysql-server', 'mysql-client'],
-  redis: ['redis-server'],
-  valkey: ['valkey-server'],
+  ...byServerKind(INSTALLABLE_SERVER_KINDS, (kind) => SERVERS[kind].tool.packages),
 };
 
 /**

@@ -45,7 +45,7 @@ type MaybeState = StateContract | null | undefined;
 
 /** Without a state, every trait is false. */
 export function traitsOf(state: MaybeState): StateTraits {
-  const [postgres, server] = [state?.postgres, state?.postgres ?? state?.mysql];
+  const [postgres, server] = [state?.postgres, serverStoreOf(state)];
   const [shared, project] = [state?.sharedWriters, state?.project];
   const isRootShared = (state?.stores ?? []).every(({ kind }) => kind === 'files' && shared !== undefined);
   return {
@@ -86,7 +86,11 @@ export function serverStoreOf<Fields extends object>(
 }
 
 /** The part of a state that lies in its root. */
-export const withoutServer = ({ postgres: _one, mysql: _other, ...state }: StateContract): StateContract => state;
+export function withoutServer(state: StateContract): StateContract {
+  const inRoot = { ...state };
+  for (const kind of SERVER_STORE_KINDS) delete inRoot[kind];
+  return inRoot;
+}
 
 type OtherManager = Pick<SystemdSettings | ContainerContract | NomadContract | KubernetesContract, 'driver'>;
 

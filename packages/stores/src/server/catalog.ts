@@ -1,3 +1,4 @@
+import { SERVER_STORE_KINDS } from '@idunn/kernel';
 import { z } from 'zod';
 
 /** How many catalogs a state keeps: those of the releases that were rehearsed last. */
@@ -25,7 +26,7 @@ const tableSchema = z.object({
 
 /** A database's schema, as far as a program depends on it. */
 export const catalogSchema = z.object({
-  schema: z.enum(['idunn.postgres-catalog/v1', 'idunn.mysql-catalog/v1']),
+  schema: z.enum(SERVER_STORE_KINDS.map((kind) => `idunn.${kind}-catalog/v1` as const)),
   tables: z.array(tableSchema),
   enums: z.array(z.object({ name: z.string(), values: z.array(z.string()) })),
   /** Objects whose changes are only reported. A name includes the kind, as in `index by_name`. */

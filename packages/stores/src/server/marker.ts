@@ -3,7 +3,16 @@ import { rename, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { OwnerClaim } from '@idunn/authority';
 import { type StateContract, serverStoreOf } from '@idunn/config';
-import { messageOf, type Outcome, ok, readPlainFile, refusal, refused, syncToDisk } from '@idunn/kernel';
+import {
+  messageOf,
+  type Outcome,
+  ok,
+  readPlainFile,
+  refusal,
+  refused,
+  SERVER_STORE_KINDS,
+  syncToDisk,
+} from '@idunn/kernel';
 import { OWN_FILES } from '@idunn/kernel/state-files';
 import { z } from 'zod';
 
@@ -11,7 +20,7 @@ const LARGEST_MARKER_BYTES = 4_096;
 
 /** Records in the state root which database the state has, since an empty server cannot say what it lacks (I15). */
 const markerSchema = z.object({
-  schema: z.enum(['idunn.postgres-marker/v1', 'idunn.mysql-marker/v1']),
+  schema: z.enum(SERVER_STORE_KINDS.map((kind) => `idunn.${kind}-marker/v1` as const)),
   /** The identity of the server's row. */
   identity: z.string(),
   /** The highest epoch of the server's claim. */

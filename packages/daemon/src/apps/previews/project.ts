@@ -2,13 +2,14 @@
 import { lastServed } from '@idunn/authority';
 import { type Binding, generatedFormOf, type PreviewSettings, projectOf, sourceOf } from '@idunn/config';
 import { isPlainValue, readEnvFile } from '@idunn/init';
+import { SERVER_KINDS } from '@idunn/kernel';
 import { projectOrder } from '@idunn/release';
 import { readRecord, readServicePlan } from '../../core/records.ts';
 import { settingOf } from '../variables/settings.ts';
 import type { PreviewDeps } from './deps.ts';
 import { withStandIns } from './variables.ts';
 
-const SERVER = /^(?:postgres|mysql|mariadb|redis|valkey|mongodb|amqp)[\w+]*:\/\//;
+const SERVER = new RegExp(String.raw`^(?:${SERVER_KINDS.join('|')}|mongodb|amqp)[\w+]*://`);
 /** A login, a host without a dot, a port, and the name of a database. */
 const ADDRESS = /^(?:[\w.-]*:[^\s/@{}]+@)?[\w-]+(?::\d+)?(?:\/[\w-]*)?$/;
 const USUAL_OPTION = /^(?:sslmode|schema|charset|authSource|serverVersion|pool|connection_limit)=[\w.-]*$/;

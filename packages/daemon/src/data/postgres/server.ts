@@ -37,7 +37,7 @@ export async function checkBoundServer(
   return ok({
     schema: 'idunn.postgres-check/v1',
     target,
-    ...(kind === 'mysql' && { kind }),
+    ...(kind !== 'postgres' && { kind }),
     machine: machineOfFiles(binding),
     database: state.stateId,
     secret: secret.name,
@@ -57,10 +57,11 @@ export async function postgresChecks({ fleet }: Context, hosts: Hosts): Promise<
 }
 
 async function checksOf(hosts: Hosts, machine: string, target: string, state: StateContract): Promise<DoctorCheck[]> {
-  const [kind, call] = state.mysql ? (['mysql', 'checkMysql'] as const) : (['postgres', 'checkPostgres'] as const);
-  let why = refusal('agent-too-old', `The agent of ${machine} cannot use ${SERVERS[kind].title}.`);
+  const kind = serverStoreOf(state)?.kind ?? 'postgres';
+  const { title, checkCall } = SERVERS[kind];
+  let why = refusal('agent-too-old', `The agent of ${machine} cannot use ${title}.`);
   try {
-    const checks = await hosts.on(machine).upkeep[call]?.(target, state);
+    const checks = await hosts.on(machine).upkeep[checkCall]?.(target, state);
     if (checks !== undefined) return [...checks];
   } catch (fault) {
     const ofAgent = refusalOfAgent(fault);
