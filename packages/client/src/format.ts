@@ -1,4 +1,6 @@
 // Formats durations, sizes, ids and status facts as text for people.
+
+import { advisesBindingChange } from '@idunn/kernel/messages';
 import type { AnyPlanAnswer, StagedStatus, TargetStatus } from '@idunn/schemas';
 import type { DeepReadonly } from '@idunn/schemas/answer';
 import { commitOfVersion } from '@idunn/schemas/traits';
@@ -23,12 +25,17 @@ export function bytes(count: number): string {
 
 /** How long ago, coarsely: `3 s ago`, `5 min ago`, `2 h ago`, `4 d ago`. A future instant is `just now`. */
 export function ago(instant: string, nowMs: number): string {
-  const seconds = Math.floor((nowMs - Date.parse(instant)) / 1_000);
-  if (seconds < 1) return 'just now';
-  if (seconds < 120) return `${seconds} s ago`;
-  if (seconds < 7_200) return `${Math.floor(seconds / 60)} min ago`;
-  if (seconds < 172_800) return `${Math.floor(seconds / 3_600)} h ago`;
-  return `${Math.floor(seconds / 86_400)} d ago`;
+  const ms = nowMs - Date.parse(instant);
+  return ms < 1_000 ? 'just now' : `${roughSpan(ms)} ago`;
+}
+
+/** A duration in one unit, rounded down: `45 s`, `12 min`, `5 h`, `3 d`. */
+export function roughSpan(ms: number): string {
+  const seconds = Math.floor(ms / 1_000);
+  if (seconds < 120) return `${seconds} s`;
+  if (seconds < 7_200) return `${Math.floor(seconds / 60)} min`;
+  if (seconds < 172_800) return `${Math.floor(seconds / 3_600)} h`;
+  return `${Math.floor(seconds / 86_400)} d`;
 }
 
 /** The time of day of an instant, in UTC. */
@@ -150,7 +157,7 @@ export function passRules({ minRequests, pass }: Rules, shareOf: StagedStatus['s
 /** For how long a machine has been silent: `45 s`, `2 min 10 s`, `5 h`. */
 export function silence(since: string, nowMs: number): string {
   const ms = Math.max(0, nowMs - Date.parse(since));
-  return ms < 7_200_000 ? span(ms) : ago(since, nowMs).replace(' ago', '');
+  return ms < 7_200_000 ? span(ms) : roughSpan(ms);
 }
 
 /** Whether a process of the target may be running on a machine that Idunn cannot observe. */
@@ -206,7 +213,16 @@ export function namespaceOf(plan: AnyPlanAnswer): string | null {
 
 export const HOLD_IN_CLUSTER = 'Kubernetes goes on restarting and replacing pods. Only idunn down stops that.';
 
-export { hasMark, MARKS, matchesAny, missingVariablesOf, SENTENCES, startsWithMark } from '@idunn/kernel/messages';
+export {
+  hasMark,
+  isGeneralRemedy,
+  MARKS,
+  matchesAny,
+  missingVariablesOf,
+  SENTENCES,
+  startsWithMark,
+  subcodeOf,
+} from '@idunn/kernel/messages';
 
 /** The free memory and disk space that a machine of a region has measured. */
 export const roomText = (room: { readonly freeMemoryBytes: number; readonly freeDiskBytes: number | null }): string =>
@@ -224,8 +240,7 @@ export { howToKeep, refusedWrite } from './writes-text.ts';
  */
 export function remedyFor(subject: string, remedy: string): string {
   if (subject === '_fleet') return remedy;
-  const needsEditor =
-    /\b(?:in|to|of|from|edit) (?:the|its) binding\b(?! of)/.test(remedy) && !/idunn edit/.test(remedy);
+  const needsEditor = advisesBindingChange(remedy) && !remedy.includes('idunn edit');
   return (needsEditor ? `${remedy} To open the binding, run idunn edit SERVICE.` : remedy).replaceAll(
     /\bSERVICE\b/g,
     subject,

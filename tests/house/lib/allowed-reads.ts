@@ -2,7 +2,7 @@ import type { AllowedReads } from './message-reads.ts';
 
 /** These lines look for the words of another program, which a message may quote. */
 export const OF_OTHER_PROGRAMS: AllowedReads = {
-  cli: ["'hang up'"],
+  cli: ["'hang up'", 'too many arguments'],
   config: ['/^Cron'],
   daemon: ['no identity matched'],
   drivers: [
@@ -21,8 +21,15 @@ export const OF_OTHER_PROGRAMS: AllowedReads = {
     'could not resolve',
     'domains had a problem',
     'if the root CA',
+    'unknown media type',
+    'Could not (?:find',
+    'could not read Username',
+    'env file (',
+    'ready to accept',
+    'CLD_EXITED',
   ],
   host: ['NO_RULE', 'note?.toString()'],
+  init: ['no such table'],
   kernel: ['A FileHandle object', 'NO_ROOM', "'locked'", 'OF_THE_PAGES', 'OF_A_RECORD', 'OF_A_BROKEN_TEXT'],
   ladder: ['not an error', 'MISFIT', 'received undefined', 'UNKNOWN_SETTING'],
   release: ['ENOSPC'],
@@ -30,6 +37,7 @@ export const OF_OTHER_PROGRAMS: AllowedReads = {
     'OVERLAY_TROUBLE',
     'NEW|OLD',
     'NO_TLS',
+    'the SUPER',
     'unsupported version',
     'does not exist',
     'No space left',
@@ -42,7 +50,7 @@ export const OF_OTHER_PROGRAMS: AllowedReads = {
 export const OF_VALUES: AllowedReads = {
   authority: ['includes(migration.backup', 'includes(full)', "replaceAll('SERVICE'"],
   cli: ['includes(restore)', "includes('idunn ')", 'includes(probe.said)', 'replaceAll(/login', 'idunn init --fleet'],
-  client: ['const quoted ='],
+  client: ['const quoted =', "includes('idunn edit')"],
   daemon: ['includes(transaction)', 'includes(failure.transaction)'],
   drivers: ['replace(DATABASE_REMEDY'],
   host: ["replace('fleet.toml'"],
@@ -50,22 +58,23 @@ export const OF_VALUES: AllowedReads = {
   install: ['MARKS.goingBack'],
   replication: ['/proc'],
   stores: ['/proc'],
-  web: ['matchAll(NAMED)', "? 'sentence'", '_replaced', '/^idunn ', "includes('“')"],
+  web: ['matchAll(NAMED)', "? 'sentence'", '_replaced', '/^idunn '],
 };
 
 /** These lines shorten or rephrase a message that they pass on. If its words change, it passes unchanged. */
 export const OF_REPHRASING: AllowedReads = {
   agent: ['beside this origin', '/^The binding'],
-  client: ['$1 the rollout', 'In $1, ran'],
-  daemon: ['--health names', 'add --replace', '/^Give the command'],
-  drivers: ['/^The rehearsal of', 'to protect the running', 'The time is up', "'It is'"],
+  client: ['$1 the rollout', 'In $1, ran', 'its last lines:', 'a copy of the state', 'under epoch'],
+  daemon: [
+    '--health names',
+    'add --replace',
+    '/^Give the command',
+    '/^Run init once',
+    'idunn try again',
+    'idunn init again',
+  ],
+  drivers: ['/^The rehearsal of', 'to protect the running', 'The time is up', "'It is'", 'Its last lines:'],
   release: ['/^Step ', '/^Input/'],
   stores: ['/^PostgreSQL at'],
   web: ['Its last lines:', ', in quotes'],
-};
-
-/** These lines still depend on Idunn's wording. Each only chooses a hint or a link to show. Add none. */
-export const OF_HINTS: AllowedReads = {
-  client: ['(?:the|its) binding'],
-  web: ['GENERAL.test'],
 };

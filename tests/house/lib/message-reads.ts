@@ -1,3 +1,4 @@
+import { ownPhraseReads } from './own-phrases.ts';
 import type { Fault, Repository, SourceFile } from './repository.ts';
 import { lineOf } from './scan.ts';
 
@@ -5,7 +6,11 @@ import { lineOf } from './scan.ts';
 const EDGE = 'packages/kernel/src/messages/released-wording.ts';
 
 /** A value that holds words for people, as its name shows. */
-const NAMES = 'reason|remedy|note|detail|message|what|why|because|warning|flaw|mend|advice|summary|title';
+const NAMES = [
+  'reason|remedy|note|detail|message|what|why|because|warning|flaw|mend|advice|summary|title',
+  'how|cause|trouble|hint|caveat|obstacle|clause|problem',
+  '[a-z]+(?:Reason|Remedy|Note|Message|Warning)',
+].join('|');
 const MESSAGE = String.raw`\b(?:(?:${NAMES})\b|messageOf\(\w+\)|String\(error\))`;
 const SEARCH = 'includes|startsWith|endsWith|match|matchAll|search|indexOf';
 
@@ -49,9 +54,10 @@ export function messageReadFaults({ files }: Repository, lists: readonly Allowed
   );
   const unused = new Set(allowed);
   const faults: Fault[] = [];
-  for (const file of files.values()) {
-    if (file.role !== 'product' || file.room === null || file.room === 'simulator' || file.path === EDGE) continue;
-    for (const number of readsIn(file)) {
+  const product = [...files.values()].filter(({ role }) => role === 'product');
+  for (const [file, byPhrase] of ownPhraseReads(product)) {
+    if (file.path === EDGE) continue;
+    for (const number of new Set([...readsIn(file), ...byPhrase])) {
       const line = file.text.split('\n')[number - 1]?.trim() ?? '';
       const entry = allowed.find(({ room, piece }) => room === file.room && line.includes(piece));
       if (entry !== undefined) unused.delete(entry);

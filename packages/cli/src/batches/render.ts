@@ -4,7 +4,7 @@ import type { TransactionProgress } from '../follow/progress.ts';
 import { noteLines, seconds, shortCommit } from '../follow/stage-outcome.ts';
 import { stepText } from '../follow/stage-reporter.ts';
 import { ordinaryText, waitLines } from '../follow/waits.ts';
-import { ago, dateTimeOf, duration, plural, short, span } from '../render/format.ts';
+import { ago, dateTimeOf, duration, plural, roughSpan, short, span } from '../render/format.ts';
 import { type Style, signsOf } from '../render/style.ts';
 import { pad, table } from '../render/table.ts';
 
@@ -40,8 +40,9 @@ export const renderBatchPlan = ({ targets, reused, parallel }: BatchPlan, style:
 
 function dueText({ dueAt, timeZone }: NonNullable<BatchAnswer['schedule']>, nowMs: number): string {
   const local = `${new Date(dueAt).toLocaleString('sv-SE', { timeZone })} ${timeZone}`;
-  const left = ago(new Date(nowMs).toISOString(), Date.parse(dueAt)).replace(/(.*) ago/, 'in $1');
-  return `${timeZone === 'UTC' ? '' : `${local} = `}${dateTimeOf(dueAt)}${left.startsWith('in ') ? ` (${left})` : ''}`;
+  const leftMs = Date.parse(dueAt) - nowMs;
+  const left = leftMs < 1_000 ? '' : ` (in ${roughSpan(leftMs)})`;
+  return `${timeZone === 'UTC' ? '' : `${local} = `}${dateTimeOf(dueAt)}${left}`;
 }
 
 export const renderScheduled = (batch: BatchAnswer, nowMs: number, idunn: string, style: Style): string[] =>

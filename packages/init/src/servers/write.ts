@@ -15,6 +15,7 @@ import {
   withTable,
 } from '@idunn/config/toml';
 import { type NamedServer, SERVER_PASSWORD, SERVERS } from '@idunn/kernel';
+import { MARKS } from '@idunn/kernel/messages';
 import { isShellName } from '../guess/started.ts';
 import { stateText } from '../write/binding.ts';
 import { comment, lines, listOf, paragraphs, setting } from '../write/toml.ts';
@@ -142,7 +143,7 @@ export function withCommandGranted(binding: string, recipe: string): string {
 export function withServerStore(recipe: string, { store }: WrittenServer, variables: readonly string[], id = STORE) {
   let sections = sectionsOf(recipe);
   if (store !== null && !sections.some(({ name }) => valueIn(sections, name, 'kind') === store)) {
-    const stateless = sectionsOf(withoutCommentLines(recipe, '# No [state]'));
+    const stateless = sectionsOf(withoutCommentLines(recipe, `# ${MARKS.noState}`));
     sections = withTable(stateless, `state.store#${id}`, { id, kind: store }, '');
   }
   for (const name of variables) sections = withItem(sections, 'service', 'required_environment', name, '');

@@ -12,11 +12,14 @@ import {
   withTable,
 } from '@idunn/config/toml';
 import { GUESS_MARK } from '@idunn/kernel';
+import { MARKS } from '@idunn/kernel/messages';
 import type { TryRequest } from '@idunn/schemas';
 import { standInFor } from '../stand-ins.ts';
 import { stateText } from '../write/binding.ts';
 import { comment } from '../write/toml.ts';
 import type { TrialAttempt, TrialEdit } from './model.ts';
+
+const NO_STATE_COMMENT = new RegExp(String.raw`^# ${MARKS.noState.replace('[', '\\[')}.*\n\n?`, 'm');
 
 /** An attempt that has helped, and the finding that it has removed. */
 export interface TrialCorrection extends TrialAttempt {
@@ -37,8 +40,7 @@ export function patchedRecipe(text: string, corrections: readonly TrialCorrectio
     else {
       const isFirstStore = edit.section.startsWith('state.') && !sections.some(({ name }) => name.startsWith('state'));
       const schema = `${String(valueIn(sections, '', 'target'))}/1`;
-      if (isFirstStore)
-        sections = withTable(withoutComment(sections, /^# No \[state\].*\n\n?/m), 'state', { schema }, '');
+      if (isFirstStore) sections = withTable(withoutComment(sections, NO_STATE_COMMENT), 'state', { schema }, '');
       sections = withTable(sections, edit.section, edit.values, reason);
     }
   }

@@ -213,7 +213,7 @@ function postgresText(service: Proposal | null): string | null {
   if (service?.postgres === undefined) return null;
   return [
     '',
-    `# Idunn's own URL of the server, which no program sees. idunn postgres setup ${service.target} stores it.`,
+    `${MARKS.ownUrl} of the server, which no program sees. idunn postgres setup ${service.target} stores it.`,
     `postgres = { secret = ${quoted(SERVER_SECRET)} }`,
     '# A migration runs first on a copy, and then after a backup: docs/guides/postgres.md.',
     'transition = "migrate"',

@@ -113,7 +113,7 @@ function serviceText(proposal: Proposal, prefix: string): readonly (string | nul
       'freshness_ms = 90_000',
     ),
     stores.length === 0 && postgres === undefined
-      ? comment('No [state]: nothing that it writes is kept.')
+      ? comment(`${MARKS.noState}: nothing that it writes is kept.`)
       : lines(
           '# Persistent state. Change the schema name when an older build can no longer open it.',
           '[state]',

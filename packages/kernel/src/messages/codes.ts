@@ -34,6 +34,7 @@ export type Subcode =
   | 'daemon-missing'
   | 'daemon-of-another-user'
   | 'needs-setup-option'
+  | 'no-container-port'
   | 'no-fleet-named'
   | 'no-start-command'
   | 'start-failed'

@@ -1,9 +1,12 @@
 export { type Subcode, subcode, type WaitCode, type WaitFacts } from './codes.ts';
 export { missingVariablesOf, subcodeOf, unknownNameOf, waitFacts } from './facts.ts';
 export {
+  advisesBindingChange,
   commitIn,
   hasMark,
   isCachedStep,
+  isCleanExit,
+  isGeneralRemedy,
   leavesOutDatabase,
   MARKS,
   type MarkName,

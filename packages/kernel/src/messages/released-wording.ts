@@ -1,5 +1,6 @@
-// Recognizes Idunn's own messages by their text, which no other module may do. Nothing here may be reworded, because
-// released versions have written these texts.
+// Recognizes Idunn's own messages by their text, which no other module may do. These texts are a frozen format: they
+// are in stored records, backups and users' files, or in the answers of older daemons and agents.
+// tests/house/frozen-wording.test.ts fails if one is reworded.
 import type { AnyRefusal, Subcode, WaitCode, WaitFacts } from './codes.ts';
 
 /** The sentences of daemons up to 0.2.0. That release also exported this table. */
@@ -115,6 +116,7 @@ export const MARKS = {
   addPreviews: 'Add `[previews]`',
   commit: 'commit ',
   dataChangedLater: 'A later version may have changed the data.',
+  exitedWithCode: 'exited with code ',
   goingBack: 'going back to ',
   ifLive: 'If this goes live: ',
   ifMigrationFails: 'If the migration fails,',
@@ -122,6 +124,7 @@ export const MARKS = {
   printed: ' It printed: ',
   underSettings: 'under Settings',
   undoBlocked: 'Idunn may be unable to undo it',
+  unrecorded: 'No record names ',
   // A backup's manifest.
   forPreviews: 'a copy for previews, which the next such copy replaces',
   leftOut: 'is left out',
@@ -144,8 +147,12 @@ export const MARKS = {
   notMounted: 'The overlay for the rehearsal was not mounted',
   // A comment in a recipe or a binding.
   carried: 'as in ',
+  draft: '# A draft: idunn up has not finished asking about this project. Run it again, or delete this file.\n',
   generated: 'Written by',
   generatedByInit: 'Written by idunn init',
+  guess: '# Guess:',
+  noState: 'No [state]',
+  ownUrl: "# Idunn's own URL",
 } as const;
 
 export type MarkName = keyof typeof MARKS;
@@ -179,3 +186,17 @@ export function replayIn(notes: readonly (string | null)[]): { text: string; tri
   const found = /^tried (\d+) real requests? on the copy(?:, and (\d+) failed)?[^;\n]*/m.exec(notes.join('\n'));
   return found && { text: found[0], tried: Number(found[1]), failed: Number(found[2] ?? 0) };
 }
+
+/** Whether `how`, in the record of a worker's run, says that the worker ended without a failure. */
+export const isCleanExit = (how: string): boolean => how === `${MARKS.exitedWithCode}0`;
+
+/**
+ * Whether a remedy gives only general advice, and names no cause such as a full disk. A stored refusal does not record
+ * whether its remedy came from the catalogue.
+ */
+export const isGeneralRemedy = (remedy: string): boolean =>
+  /^(?:Read|Fix|Find|Check|Raise|Correct what its output|Idunn restarts|Run idunn (?:history|inspect)) /.test(remedy);
+
+/** Whether a remedy advises a change of the service's own binding. */
+export const advisesBindingChange = (remedy: string): boolean =>
+  /\b(?:in|to|of|from|edit) (?:the|its) binding\b(?! of)/.test(remedy);

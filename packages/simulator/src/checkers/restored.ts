@@ -1,3 +1,4 @@
+import { startsWithMark } from '@idunn/kernel/messages';
 import type { Entry } from '../world/ledger.ts';
 import type { World } from '../world/world.ts';
 import { stopIntent } from './down.ts';
@@ -95,11 +96,11 @@ const HOLDS: ReadonlySet<string> = new Set(['lease-row-unexpected', 'projection-
 
 /**
  * Whether Idunn has blocked the target and opened an incident, because its restored records do not know what runs
- * there. Blocking avoids a second writer (I1).
+ * there. Blocking avoids a second writer (I1). An incident with the mark `unrecorded` only reports a process, and
+ * blocks nothing.
  */
 export const isHeld = ({ scenario, incidents }: Judged, target: string): boolean =>
   scenario.restored !== undefined &&
-  incidents.some(({ subject, code, detail }) => subject === target && HOLDS.has(code) && !ONLY_SAID.test(detail));
-
-/** Matches the incident about an unknown process that blocks nothing. That incident excuses no target. */
-const ONLY_SAID = /^No record names /;
+  incidents.some(
+    ({ subject, code, detail }) => subject === target && HOLDS.has(code) && !startsWithMark(detail, 'unrecorded'),
+  );

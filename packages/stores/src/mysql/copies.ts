@@ -9,7 +9,7 @@ import type { LoadedDump } from '../store/server-port.ts';
 import type { MysqlDatabase } from './access.ts';
 import { hasErrno, openSession, quote, withSession } from './connection.ts';
 import { writeDump } from './dump/write.ts';
-import { remedyFor } from './faults.ts';
+import { remedyForError } from './faults.ts';
 import { loadBeside } from './load.ts';
 import { openLogin } from './logins.ts';
 import { placeLoaded } from './place.ts';
@@ -170,6 +170,6 @@ export async function withEmptyDatabase<T>(
 export function copyFailed(error: unknown, signal: AbortSignal): Outcome<never> {
   const because = signal.aborted ? 'it was withdrawn' : messageOf(error);
   const reason = `The rehearsal on a copy of the database stopped: ${because}.`;
-  const remedy = remedyFor(because);
+  const remedy = signal.aborted ? null : remedyForError(error);
   return refused(refusal('mysql-copy-failed', reason, remedy === null ? {} : { remedy }));
 }

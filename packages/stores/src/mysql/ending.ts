@@ -1,4 +1,5 @@
 import type { DumpBytes } from '../server/packings.ts';
+import { DumpCutOff } from './faults.ts';
 import { statementsOf } from './statements.ts';
 
 const EDGE_BYTES = 512;
@@ -57,6 +58,6 @@ export async function readToEnd(bytes: DumpBytes, take: (text: string) => Promis
   const hasLastComment = COMMENTS.find(([first]) => first.test(head))?.[1].test(tail);
   const isMarked = hasRestored || hasLastComment === true;
   if (hasLastComment === false || saved !== undefined || awaited.size > 0 || !(hasContent || isMarked))
-    throw new Error('it is cut off');
+    throw new DumpCutOff();
   return isMarked ? 'whole' : 'unknown';
 }

@@ -4,7 +4,7 @@ import { MARKS } from '@idunn/kernel/messages';
 import type { ServerRestore } from '../store/server-port.ts';
 import { describeDatabase, type MysqlAccess, type MysqlDatabase } from './access.ts';
 import { quote } from './connection.ts';
-import { remedyFor } from './faults.ts';
+import { remedyForError } from './faults.ts';
 import { loadBeside, openMysqlDump } from './load.ts';
 import { dropLogin, ROLES, userOf } from './logins.ts';
 import { PROGRAMS, placeLoaded, tablesIn } from './place.ts';
@@ -57,7 +57,7 @@ export const loadingOf = (access: MysqlAccess, state: StateContract, id: string)
         if (file !== null && open === null) throw new Error('it is no dump of MySQL or MariaDB');
         return ok(await loadBeside(db, sidesOf(db.name, id).incoming, open?.() ?? null, signal));
       } catch (error) {
-        const remedy = remedyFor(messageOf(error));
+        const remedy = remedyForError(error);
         const reason = `The dump could not be loaded: ${messageOf(error)}.`;
         return refused(refusal('restore-failed', reason, remedy === null ? {} : { remedy }));
       }

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { Readable } from 'node:stream';
 import { test } from 'node:test';
-import { remedyFor } from './faults.ts';
+import { remedyFor, remedyForError } from './faults.ts';
 import { stepOf } from './script.ts';
 import { statementsOf } from './statements.ts';
 import { parseAdminUrl } from './url.ts';
@@ -62,4 +62,9 @@ test('a URL that may ask for TLS in other words is refused', () => {
   assert.equal(parseAdminUrl('mysql://a:b@db.example?ssl=true', 's').ok, false);
   const value = { host: '127.0.0.1', port: 3306, user: 'a', password: '@', tls: 'VERIFY_CA', authority: '/ca' };
   assert.deepEqual(parseAdminUrl('mysql://a:%40@localhost/x?ssl-ca=/ca\n', 's'), { ok: true, value });
+});
+
+test('a dump that is cut off gets its remedy by the error’s class', async () => {
+  assert.match(String(await split('SELECT 1').catch(remedyForError)), /^Dump the database again/);
+  assert.equal(remedyForError(new Error('it is cut off')), null);
 });

@@ -1,4 +1,5 @@
 import type { DumpBytes } from '../server/packings.ts';
+import { DumpCutOff } from './faults.ts';
 
 /**
  * The longest statement that is read. Node's longest string is twice this, and no server takes a longer statement by
@@ -76,5 +77,5 @@ export async function* statementsOf(bytes: DumpBytes): AsyncGenerator<string> {
   }
   text += '\n';
   yield* take();
-  if (text !== '') throw new Error('it is cut off');
+  if (text !== '') throw new DumpCutOff();
 }

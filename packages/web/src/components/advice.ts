@@ -1,4 +1,4 @@
-import { startsWithMark } from '@idunn/client/words';
+import { isGeneralRemedy, startsWithMark } from '@idunn/client/words';
 
 const AGAIN = 'and deploy the fix.';
 
@@ -21,11 +21,6 @@ const ADVICE: readonly (readonly [codes: RegExp, advice: string])[] = [
   [/^deployment-failed$/, 'Open the deployment under Timeline to see why, and deploy a fix.'],
   [/^job-failed$/, 'Read the job’s output under Logs, fix the cause, and run it again.'],
 ];
-/**
- * Matches the general remedies, which the page may replace with its own advice. Any other remedy names a specific
- * cause, such as a full disk, and must stay visible.
- */
-const GENERAL = /^(?:Read|Fix|Find|Check|Raise|Idunn restarts|Run idunn (?:history|inspect)) /;
 
 /** The daemon words its remedies for a terminal. Returns the page's own words, if it has any. */
 export function adviceFor(code: string, remedy: string): string | undefined {
@@ -33,5 +28,6 @@ export function adviceFor(code: string, remedy: string): string | undefined {
   if (startsWithMark(remedy, 'dataChangedLater')) {
     return 'Restore an earlier backup with its code, or deploy a fix. A later version may have changed the data.';
   }
-  return GENERAL.test(remedy) ? ADVICE.find(([codes]) => codes.test(code))?.[1] : undefined;
+  // A remedy that names a specific cause must stay visible.
+  return isGeneralRemedy(remedy) ? ADVICE.find(([codes]) => codes.test(code))?.[1] : undefined;
 }

@@ -36,10 +36,11 @@ export function useTab(view: string): string {
   const state = useLive((live) => live.connection.state);
   const fleet = useLive((live) => live.fleet?.fleet);
   const trouble = useLive(troubleOf);
+  const isAnyUnhealthy = useLive((live) => live.targets.some(({ health }) => health === 'unhealthy'));
   useEffect(() => {
     document.title = [state === 'stale' ? 'Stale' : trouble, view, fleet, 'Idunn'].filter(Boolean).join(' · ');
-    const kind = trouble === '' ? 'calm' : trouble.includes(HEALTH_WORDS.unhealthy) ? 'failed' : 'attention';
+    const kind = trouble === '' ? 'calm' : isAnyUnhealthy ? 'failed' : 'attention';
     document.querySelector('link[rel=icon]')?.setAttribute('href', ICONS[state === 'live' ? kind : 'stale'].href);
-  }, [state, fleet, trouble, view]);
+  }, [state, fleet, trouble, isAnyUnhealthy, view]);
   return trouble;
 }

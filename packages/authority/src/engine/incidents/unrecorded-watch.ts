@@ -1,3 +1,4 @@
+import { MARKS } from '@idunn/kernel/messages';
 import { takeoverRemedy } from '../../decisions/checks/lease-check.ts';
 import type { IncidentCode } from '../../model/incident-code.ts';
 import { machineFor } from '../../ports/engine-ports.ts';
@@ -92,7 +93,7 @@ export class UnrecordedWatch {
       const { activation, pid } = strangers[0];
       // A takeover needs proof that the process ended, which a launch without a pid cannot give.
       const remedy = pid === null ? `idunn down ${target} clears it` : takeoverRemedy(target, activation);
-      causes.set('unrecorded-process', `No record names ${strangers.map(describeLaunch).join('; or ')}; ${remedy}`);
+      causes.set('unrecorded-process', `${MARKS.unrecorded}${strangers.map(describeLaunch).join('; or ')}; ${remedy}`);
     }
     // During a flip an unrecorded route is no incident, because a site's first flip creates the route before its
     // record.

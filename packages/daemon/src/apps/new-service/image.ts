@@ -14,6 +14,7 @@ import {
   uniqueUser,
 } from '@idunn/init';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { subcode } from '@idunn/kernel/messages';
 import type { DaemonContext } from '../../core/context.ts';
 import type { Drivers } from '../../core/drivers.ts';
 import { machineAccess, readImage } from '../../deploy/registry/images.ts';
@@ -61,11 +62,11 @@ export async function draftImage(
     'port' in wishes,
   );
   const inside = service.port ?? facts.port;
-  if (service.protocol !== null && inside === null)
-    return invalid(
-      `The image does not tell which port to serve. It has ${facts.ports.join(', ') || 'none'}.`,
-      'Fill in “Container port”.',
-    );
+  if (service.protocol !== null && inside === null) {
+    const reason = `The image does not tell which port to serve. It has ${facts.ports.join(', ') || 'none'}.`;
+    const remedy = 'Fill in “Container port”.';
+    return refused(refusal('request-invalid', reason, { remedy, detail: subcode('no-container-port') }));
+  }
   const users = machine.user.uid === 0 ? [uniqueUser(fleet.directory, target)] : [];
   const stateRoot = stateRootOf(await dataDirectoryOf(fleet.directory, machine.user.uid === 0), target);
   const binding = withVariables(

@@ -1,9 +1,9 @@
 import type { Binding, BindingDocument } from '@idunn/config';
+import { MARKS } from '@idunn/kernel/messages';
 import { SNAPSHOT_ROOT } from '@idunn/kernel/text';
 
 /** The first line of a binding while `idunn up` still asks about it. Only such a binding is replaced or discarded. */
-export const DRAFT_LINE =
-  '# A draft: idunn up has not finished asking about this project. Run it again, or delete this file.\n';
+export const DRAFT_LINE = MARKS.draft;
 
 export function projectStage(bound: BindingDocument | undefined): 'draft' | 'complete' | undefined {
   if (bound?.binding.compose === undefined) return undefined;

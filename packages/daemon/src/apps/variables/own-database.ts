@@ -1,11 +1,11 @@
 import { type BindingDocument, boundPostgres } from '@idunn/config';
 import { withLineReplaced, withoutCommentLines } from '@idunn/config/toml';
+import { MARKS } from '@idunn/kernel/messages';
 import type { DaemonContext } from '../../core/context.ts';
 import { recordedState } from '../removal/records.ts';
 
-/** The server's line as `idunn init` writes it, and the start of the comment above it. */
+/** The server's line as `idunn init` writes it. */
 const SERVER = 'postgres = { secret = "postgres" }';
-const SERVER_COMMENT = "# Idunn's own URL";
 const OWN =
   '# You manage the database, so Idunn runs no release command and takes no backup of it.\nown_database = true';
 
@@ -25,5 +25,5 @@ export async function withOwnDatabase(
     (await secrets.list(binding.target)).some(({ name }) => name === secret.name);
   const wasUsed = (await recordedState(store, binding.target))?.state.postgres !== undefined;
   if (hasServer || wasUsed) return null;
-  return withLineReplaced(withoutCommentLines(text, SERVER_COMMENT), 'state.postgres', SERVER, OWN);
+  return withLineReplaced(withoutCommentLines(text, MARKS.ownUrl), 'state.postgres', SERVER, OWN);
 }

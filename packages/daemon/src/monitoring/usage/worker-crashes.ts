@@ -1,6 +1,7 @@
 // Finds the workers that crash after runs of a minute or more. For one that ends sooner, the engine opens
 // `process-down`. Pure.
 import { CRASH_LOOP, calmNeededMs, pausesBetween, type ServingReplica } from '@idunn/authority';
+import { isCleanExit } from '@idunn/kernel/messages';
 
 const REMEMBERED_CRASHES = 6;
 
@@ -31,7 +32,7 @@ export function crashesAfter(
       const known = after.get(key);
       const crashMs = Math.min(atMs, at?.monotonicMs ?? atMs);
       const wasLooping = known ? crashMs < known.loopUntilMs : mayBeLooping && number >= CRASH_LOOP.crashes;
-      if (known?.run === run || (streak > 1 && !wasLooping) || how === 'exited with code 0') continue;
+      if (known?.run === run || (streak > 1 && !wasLooping) || isCleanExit(how)) continue;
       const timesMs = [...(known?.timesMs ?? []), crashMs].slice(-REMEMBERED_CRASHES);
       const pausesMs = pausesBetween(timesMs);
       const calmMs = pausesMs.length === 0 ? CRASH_LOOP.apartMs : calmNeededMs(pausesMs);

@@ -1,5 +1,6 @@
 import type { CompanionPort, CompanionRun, WorkloadPort } from '@idunn/authority';
 import { ok, refusal, refused, seen } from '@idunn/kernel';
+import { MARKS } from '@idunn/kernel/messages';
 import { labelOf, MAIN, ROUTER } from '../names.ts';
 import type { KubePod } from '../objects.ts';
 import {
@@ -51,7 +52,7 @@ export function createPodCompanions(context: JoinedPodContext): PodCompanions {
     const run = (container?.restartCount ?? 0) + 1;
     if (end !== undefined && (run > asked || container?.state?.running === undefined)) {
       const why = end.message ?? (end.reason === 'OOMKilled' ? 'out of memory' : null);
-      const how = `exited with code ${end.exitCode}${why === null ? '' : ` (${why})`}`;
+      const how = `${MARKS.exitedWithCode}${end.exitCode}${why === null ? '' : ` (${why})`}`;
       return { name, run: Math.min(run, asked), state: 'ended', how };
     }
     if (pod === undefined || !isReady(pod)) return { name, run, state: 'starting', pid: null, runningMs: 0 };

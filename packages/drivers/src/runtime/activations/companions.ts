@@ -1,6 +1,7 @@
 import { dirname, join } from 'node:path';
 import type { CompanionPort, CompanionRequest, CompanionRun, Exit, WorkloadEvent } from '@idunn/authority';
 import { type Evidence, type Outcome, ok, refusal, refused, seen, Turns } from '@idunn/kernel';
+import { MARKS } from '@idunn/kernel/messages';
 import { makeDirectory, namesIn, placePrivate, readOwnIfThere, removeEmpty, unlinkIfThere } from '@idunn/system/files';
 import { z } from 'zod';
 import type { JoinedProcess, JoinRequest } from '../supervisor/joining.ts';
@@ -146,7 +147,7 @@ const endedRun = (name: string, { run, how = 'ended', asked }: RunRecord): Compa
 });
 
 const inWords = ({ code, signal }: Exit): string =>
-  code === null ? `was ended by ${signal}` : `exited with code ${code}`;
+  code === null ? `was ended by ${signal}` : `${MARKS.exitedWithCode}${code}`;
 
 type Observed = Extract<Awaited<ReturnType<JoinedProcess['observe']>>, { kind: 'seen' }>['value'];
 

@@ -87,7 +87,8 @@ class Operator {
     if (file === undefined) {
       const { refusal } = (await this.#up(GOOD)) ?? {};
       this.told.push(`up: ${JSON.stringify(refusal)} ${incidents}`);
-      const isListed = refusal?.remedy.startsWith('Restore the backup from before') === true;
+      const isListed =
+        refusal?.code !== 'contract-breaking' && refusal?.remedy.includes('(idunn backup app --list)') === true;
       const whole = [...this.data.backups].findLast(([, { stateSchema }]) => this.#schemas.includes(stateSchema));
       file = isListed ? whole?.[0] : named(refusal?.remedy ?? '');
     }

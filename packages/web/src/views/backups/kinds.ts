@@ -26,3 +26,9 @@ export function ofFirstAttempts<T extends Origin>(all: readonly T[]): readonly T
   const lastStart = oldest.findIndex(isFromEmptyStart);
   return lastStart === -1 ? [] : oldest.slice(lastStart);
 }
+
+/**
+ * Whether a restore's note has the file name of a backup of the replaced data. If that backup failed, the note may name
+ * a database such as `shop_replaced_1a2b3c4d` instead.
+ */
+export const namesReplacedBackup = (note: string): boolean => /_replaced\.(?:tar\.gz|parts)\b/.test(note);

@@ -4,6 +4,7 @@ import { commitText } from '@idunn/client/timeline';
 import { codeVersionOf } from '@idunn/schemas/traits';
 import { awaitTransaction, type ReportProgress, runCommand, type TaskState } from '../../actions/task.tsx';
 import { post } from '../../api.ts';
+import { namesReplacedBackup } from './kinds.ts';
 
 export interface Restore {
   readonly status: TargetStatus;
@@ -52,7 +53,7 @@ export async function restore(
     const text = `${target} is restored, but ${part.target} ${ended.isOpen ? 'may not be' : 'is not'}.`;
     return { ...ended, tone: 'bad', text };
   }
-  const isKept = phases.at(-1)?.note?.includes('_replaced');
+  const isKept = namesReplacedBackup(phases.at(-1)?.note ?? '');
   const undo = isKept ? 'To undo this, restore the newest backup “Before a restore”.' : phases.at(-1)?.note;
   const notes = [undo, ...(result?.warnings ?? [])].join(' ');
   if (followedBy === undefined) return { tone: 'good', text: `The data is restored. ${notes}` };

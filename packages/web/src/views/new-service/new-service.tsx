@@ -19,6 +19,7 @@ import {
   VariableFields,
 } from './fields.tsx';
 import { Launch } from './launch.tsx';
+import { needsMoreOptions } from './more-options.ts';
 import { PasteFields, RunWith, WebsiteField } from './project-fields.tsx';
 import { addChecked, type CheckedSource, checkForm } from './requests.ts';
 import { type ServiceSource, SourceChoice } from './source-choice.tsx';
@@ -90,7 +91,7 @@ function SourceForm({ source, again, may }: Readonly<{ source: ServiceSource; ag
     setSsh({});
   }
 
-  const { code = '', remedy = '', detail } = checking.refusal ?? {};
+  const { code = '', detail } = checking.refusal ?? {};
   const isQuestion = code === 'source-host-key-unknown' || 'asked' in Object(detail);
   const draft = seen?.kind === 'service' ? seen.draft : null;
   const isProject = source === 'compose' || (look !== null && look.files.length > 0);
@@ -118,7 +119,7 @@ function SourceForm({ source, again, may }: Readonly<{ source: ServiceSource; ag
               isImage={isImage}
               isProject={isProject}
               isSaid={isSaid}
-              isOpen={again !== '' || remedy.includes('“')}
+              isOpen={again !== '' || needsMoreOptions(checking.refusal)}
             />
           </>
         )}
