@@ -1,8 +1,8 @@
-import type { Timers } from '@idunn/kernel';
+import { RoundLoop, type Timers } from '@idunn/kernel';
 
 const AFTER_FAULT_MS = 1_000;
 
-/** Runs one piece of work in rounds, never two at once. */
+/** A `RoundLoop` that records a fault and goes on. */
 export interface RegionLoop {
   /**
    * Resolves when a round that began after this call has finished, or the loop has stopped. The first call starts the
@@ -16,44 +16,18 @@ export interface RegionLoop {
 
 /** `round` returns the delay before the next round. */
 export function regionLoop(timers: Timers, round: () => Promise<number>): RegionLoop {
-  let isStopped = false;
   let fault: string | null = null;
-  let withdraw = (): void => {};
-  let running: Promise<void> | null = null;
-  let waiting: Promise<void> | null = null;
-
-  async function once(): Promise<void> {
-    let pauseMs = AFTER_FAULT_MS;
+  const loop = new RoundLoop(timers, async () => {
+    // Start the round in a microtask, so that the caller of `run` finishes its own change first.
+    await Promise.resolve();
     try {
-      pauseMs = await round();
+      const delayMs = await round();
       fault = null;
+      return delayMs;
     } catch (thrown) {
       fault = String(thrown);
+      return AFTER_FAULT_MS;
     }
-    running = null;
-    if (!isStopped) withdraw = timers.after(pauseMs, () => void run());
-  }
-
-  const run = (): Promise<void> => {
-    if (isStopped) return Promise.resolve();
-    if (running !== null) {
-      waiting ??= running.then(() => {
-        waiting = null;
-        return run();
-      });
-      return waiting;
-    }
-    withdraw();
-    // Start the round in a microtask, so that a listener that it calls sees it as running.
-    running = Promise.resolve().then(once);
-    return running;
-  };
-  return {
-    run,
-    fault: () => fault,
-    stop(): void {
-      isStopped = true;
-      withdraw();
-    },
-  };
+  });
+  return { run: () => loop.run(), stop: () => void loop.stop(), fault: () => fault };
 }
