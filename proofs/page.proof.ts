@@ -1,11 +1,10 @@
-import { existsSync } from 'node:fs';
 import { mkdir, mkdtemp, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Browser } from 'playwright-core';
 import type { Scope } from '../tests/e2e/lib/fleet.ts';
 import { silenceAnAgent } from './lib/page/agent.ts';
-import { CHROMIUM, launchBrowser, openTab } from './lib/page/browser.ts';
+import { launchBrowser, NO_CHROMIUM, openTab } from './lib/page/browser.ts';
 import { demoFleet } from './lib/page/demo.ts';
 import { JOBS, QUICK_GROUPS } from './lib/page/jobs/groups.ts';
 import { runGroups } from './lib/page/jobs/run.ts';
@@ -32,7 +31,7 @@ export const proof: Proof = {
   name: 'page',
   promise:
     'In a real browser the page shows the fleet, says when it is stale, does each everyday job, and stays quick.',
-  skip: !existsSync(CHROMIUM) && `${CHROMIUM} is missing`,
+  skip: NO_CHROMIUM,
   run: (options) =>
     withScope(async (scope) => {
       const { quick, note } = options;

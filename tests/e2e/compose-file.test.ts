@@ -8,7 +8,7 @@ import { appendFile, mkdir, readFile, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { test } from 'node:test';
 import { randomIds, risingId, systemClock } from '@idunn/kernel';
-import { CHROMIUM, launchBrowser, openTab } from '../../proofs/lib/page/browser.ts';
+import { launchBrowser, NO_CHROMIUM, openTab } from '../../proofs/lib/page/browser.ts';
 import { askAs } from '../../proofs/lib/page/jobs/people-device.ts';
 import { type AxeReport, inspect, linkOf } from '../../proofs/lib/page/visit.ts';
 import { docker, enterComposeHost } from './lib/compose-host.ts';
@@ -18,7 +18,6 @@ import { NO_PEBBLE, startPebble } from './lib/pebble.ts';
 import { NO_SSHD, startSshd } from './lib/sshd.ts';
 
 const skip = await enterComposeHost();
-const NO_BROWSER = !existsSync(CHROMIUM) && 'needs Chromium';
 
 const template = (text: string): string => `services:
   web:
@@ -165,7 +164,7 @@ test('a template’s values outlive its removal, and plain Compose reads its bac
   assert.doesNotMatch(await project.must('secret', 'list', 'shop', '--json'), /"version": ?[\d"]/);
 });
 
-test('the page deploys and edits a pasted file, and grants nothing', { skip: skip || NO_BROWSER }, async (t) => {
+test('the page deploys and edits a pasted file, and grants nothing', { skip: skip || NO_CHROMIUM }, async (t) => {
   const fleet = await composeFleet(t);
   await fleet.daemon();
   const project = projectAt(fleet, 'shop', fleet.work);

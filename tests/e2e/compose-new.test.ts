@@ -1,15 +1,14 @@
 // From a compose repository to its address, in the page.
 import assert from 'node:assert/strict';
-import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { NO_SSHD, sshServer } from '@idunn/drivers/testing';
-import { CHROMIUM, launchBrowser, openTab } from '../../proofs/lib/page/browser.ts';
+import { launchBrowser, NO_CHROMIUM, openTab } from '../../proofs/lib/page/browser.ts';
 import { type AxeReport, inspect, linkOf } from '../../proofs/lib/page/visit.ts';
 import { enterComposeHost } from './lib/compose-host.ts';
 import { addProject, composeFleet } from './lib/compose-project.ts';
 
-const skip = (await enterComposeHost()) || NO_SSHD || (!existsSync(CHROMIUM) && 'needs Chromium');
+const skip = (await enterComposeHost()) || NO_SSHD || NO_CHROMIUM;
 
 /** The file publishes port 3000, and the app listens on 8000. */
 const FILES = {

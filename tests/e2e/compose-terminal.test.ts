@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict';
-import { existsSync } from 'node:fs';
 import { test } from 'node:test';
-import { CHROMIUM, launchBrowser, openTab } from '../../proofs/lib/page/browser.ts';
+import { launchBrowser, NO_CHROMIUM, openTab } from '../../proofs/lib/page/browser.ts';
 import { openShell } from '../../proofs/lib/page/shell.ts';
 import { linkOf } from '../../proofs/lib/page/visit.ts';
 import { ALL_ON_AGENT } from './lib/compose-agent.ts';
@@ -9,7 +8,7 @@ import { enterComposeHost } from './lib/compose-host.ts';
 import { addProject, composeFleet } from './lib/compose-project.ts';
 import { ALL_RUNNING, GUESTBOOK, shown, statesOf } from './lib/guestbook.ts';
 
-const skip = existsSync(CHROMIUM) ? await enterComposeHost() : 'needs Chromium';
+const skip = NO_CHROMIUM || (await enterComposeHost());
 
 test('the page opens a terminal in a chosen container, and leaves no process there', { skip }, async (t) => {
   const fleet = await composeFleet(t);

@@ -1,4 +1,5 @@
 import { test } from 'node:test';
-import { assertJobs, NO_CHROMIUM } from '../../proofs/lib/page/jobs/as-test.ts';
+import { NO_CHROMIUM } from '../../proofs/lib/page/browser.ts';
+import { assertJobs } from '../../proofs/lib/page/jobs/as-test.ts';
 
 test('the page corrects a failed first deployment', { skip: NO_CHROMIUM }, (t) => assertJobs(t, 'first'));

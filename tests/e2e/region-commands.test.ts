@@ -8,7 +8,7 @@ import { buffer } from 'node:stream/consumers';
 import { pipeline } from 'node:stream/promises';
 import { type TestContext, test } from 'node:test';
 import { backup, status } from '@idunn/schemas';
-import { axe, CHROMIUM, launchBrowser, openTab } from '../../proofs/lib/page/browser.ts';
+import { axe, launchBrowser, NO_CHROMIUM, openTab } from '../../proofs/lib/page/browser.ts';
 import { openShell } from '../../proofs/lib/page/shell.ts';
 import { ALMANAC, declareEnded, isSafe, serviceIn, stageRegion } from '../../proofs/lib/region/stage.ts';
 import { type Host, NO_REGION } from './lib/region.ts';
@@ -18,7 +18,6 @@ import { until } from './lib/until.ts';
 const BINDING = '/etc/idunn/bindings/almanac.toml';
 const COMMIT = 'git add . && git -c user.name=a -c user.email=a@b commit -qm Change';
 const CLONE = { directory: '/opt/src/almanac' };
-const NO_BROWSER = !existsSync(CHROMIUM) && 'chromium is not installed';
 
 const socketOf = (tenant: string): string =>
   `\n[[socket]]\npath = "/run/${tenant}/api.sock"\ngroup = "root"\nactor = "ci"\ntenant = "${tenant}"\n`;
@@ -185,7 +184,7 @@ test('any member takes any command', { skip: NO_REGION }, async (t) => {
     assert.match(await viewer(`/v1/transactions/${await transactionOf('observer')}`), /no transaction tx-/);
   });
 
-  await t.test('the page opens a terminal on another member', { skip: NO_BROWSER }, async (t) => {
+  await t.test('the page opens a terminal on another member', { skip: NO_CHROMIUM }, async (t) => {
     const link = await linkTo(t, web1, 'operate');
     await using browser = await launchBrowser();
     const { page } = await openTab(browser, link.origin);
@@ -197,7 +196,7 @@ test('any member takes any command', { skip: NO_REGION }, async (t) => {
     assert.match(await web2.sh('idunn history almanac'), /terminal/);
   });
 
-  await t.test('the page moves and drains', { skip: NO_BROWSER }, async (t) => {
+  await t.test('the page moves and drains', { skip: NO_CHROMIUM }, async (t) => {
     const link = await linkTo(t, web1, 'operate');
     const browser = await launchBrowser();
     t.after(() => browser.close());

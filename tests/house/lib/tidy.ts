@@ -106,7 +106,7 @@ export const BANS: readonly Ban[] = [
 export const MAX_LINE_LENGTH = 120;
 /** One literal on a line of its own, such as a remedy of the catalogue: a sentence is not broken up. */
 const ONE_SENTENCE = /^\s*(?:[\w'-]+:\s*)?(['"])(?:(?!\1)[^\\]|\\.)*\1,?$/;
-export const MAX_FILE_LINES = 600;
+export const MAX_FILE_LINES = 400;
 export const MAX_TEST_LINES = 800;
 
 /** Every place where a file does what the house bans, and every exception that excepts nothing. */

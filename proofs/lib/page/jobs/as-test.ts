@@ -1,10 +1,7 @@
 import assert from 'node:assert/strict';
-import { existsSync } from 'node:fs';
 import type { TestContext } from 'node:test';
-import { CHROMIUM, launchBrowser } from '../browser.ts';
+import { launchBrowser } from '../browser.ts';
 import { runGroups } from './run.ts';
-
-export const NO_CHROMIUM = !existsSync(CHROMIUM) && `${CHROMIUM} is missing`;
 
 /** Runs the quick form of one group of jobs, and fails the test unless each of its claims holds. */
 export async function assertJobs(t: TestContext, group: string): Promise<void> {
