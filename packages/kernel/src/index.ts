@@ -115,6 +115,8 @@ export { resultCodeOf } from './store/sqlite/faults.ts';
 export { entriesBeyond, formatOf, lockStore, returnToCopy, saveCopy, undoReturn } from './store/sqlite/offline.ts';
 export { openRecordStore, type SqliteRecordStore } from './store/sqlite/open.ts';
 export { systemClock } from './system/clock.ts';
+export { namesIn } from './system/directory-names.ts';
+export { freeBytesAt, freeBytesAtSync, freeRoomAt, freeRoomAtSync } from './system/disk-room.ts';
 export { findProgram, isExecutable } from './system/find-program.ts';
 export { randomIds } from './system/ids.ts';
 export { keepSocket } from './system/kept-socket.ts';

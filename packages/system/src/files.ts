@@ -11,12 +11,14 @@ import {
   writeFile,
   writeFileSync,
 } from 'node:fs';
-import { lstat, mkdir, readdir, rename, rmdir, unlink } from 'node:fs/promises';
+import { lstat, mkdir, rename, rmdir, unlink } from 'node:fs/promises';
 import { promisify } from 'node:util';
 import { isErrno, ON_WINDOWS, readPlainFile, readPlainFileSync, renameOver } from '@idunn/kernel';
 import { libc, makePrivate, removeTree } from '@idunn/kernel/ownership';
 import { outputOf } from '@idunn/kernel/programs';
 import { SMALL_FILE_BYTES } from '@idunn/release';
+
+export { namesIn } from '@idunn/kernel';
 
 /** The suffix of a file that is still being written. A leftover one comes from a daemon that died. */
 export const DRAFT = '.draft';
@@ -84,16 +86,6 @@ export async function createPrivate(file: string, content: string): Promise<bool
     throw error;
   } finally {
     removeDraft(draft);
-  }
-}
-
-/** The names in a directory; none when it is not there. */
-export async function namesIn(directory: string): Promise<readonly string[]> {
-  try {
-    return await readdir(directory);
-  } catch (error) {
-    if (isErrno(error, 'ENOENT')) return [];
-    throw error;
   }
 }
 

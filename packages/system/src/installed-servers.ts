@@ -10,12 +10,12 @@ export const findServersIn = (tools: string): void => void roots.add(tools);
 /** The `bin` directories of the servers of these kinds that Idunn has installed, newest first. */
 export const installedServers = (...kinds: readonly ServerProduct[]): readonly string[] =>
   [...roots]
-    .flatMap((root) => namesIn(root).map((name) => ({ bin: join(root, name, 'bin'), words: name.split('-') })))
+    .flatMap((root) => readableNamesIn(root).map((name) => ({ bin: join(root, name, 'bin'), words: name.split('-') })))
     .filter(({ words }) => kinds.some((kind) => kind === words[0]))
     .toSorted((a, b) => compareToolVersions(b.words[1] ?? '', a.words[1] ?? ''))
     .map(({ bin }) => bin);
 
-function namesIn(root: string): readonly string[] {
+function readableNamesIn(root: string): readonly string[] {
   try {
     return readdirSync(root);
   } catch {

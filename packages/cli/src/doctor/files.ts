@@ -1,6 +1,7 @@
-import { access, lstat, readdir, statfs } from 'node:fs/promises';
+import { access, lstat, readdir } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { type DoctorCheck, type FleetDirectories, operatorSocket, SOCKET_PATH_LIMIT_BYTES } from '@idunn/client';
+import { freeBytesAt } from '@idunn/kernel';
 import { bad, good, note, unknown, why } from './check.ts';
 
 /** The longest socket path below the runtime directory is an activation's channel. */
@@ -44,8 +45,7 @@ const LOW_BYTES = { state: GIB_BYTES, releases: GIB_BYTES, logs: 64 * MIB_BYTES,
 export async function diskSpace(name: keyof typeof LOW_BYTES, directory: string): Promise<DoctorCheck> {
   const check = `disk of ${name}`;
   try {
-    const { bavail, bsize } = await statfs(await nearestExisting(directory));
-    const free = bavail * bsize;
+    const free = await freeBytesAt(await nearestExisting(directory));
     const room = free < GIB_BYTES ? `${Math.floor(free / MIB_BYTES)} MiB` : `${(free / GIB_BYTES).toFixed(1)} GiB`;
     const text = `${room} free for ${directory}`;
     return free < LOW_BYTES[name]

@@ -1,10 +1,11 @@
 // The bridge's end of `files.ts`. Each transfer has a private directory below the fleet's cache.
 import { createReadStream, createWriteStream } from 'node:fs';
-import { mkdir, mkdtemp, readdir, stat, statfs } from 'node:fs/promises';
+import { mkdir, mkdtemp, readdir, stat } from 'node:fs/promises';
 import type { ServerHttp2Stream } from 'node:http2';
 import { join, resolve } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { type Answer, answered, declined } from '@idunn/client';
+import { freeBytesAt } from '@idunn/kernel';
 import { removeTree } from '@idunn/kernel/ownership';
 import { bytes } from '../render/format.ts';
 
@@ -41,9 +42,9 @@ async function makeDirectory(transfers: string, neededBytes: number, nowMs: numb
     const old = join(transfers, name);
     if ((await stat(old)).mtimeMs < nowMs - KEPT_MS) await removeTree(old);
   }
-  const { bavail, bsize } = await statfs(transfers);
-  if (neededBytes > 0 && bavail * bsize < neededBytes + RESERVE_BYTES) {
-    throw new Error(`${transfers} has ${bytes(bavail * bsize)} free, too little for ${bytes(neededBytes)}`);
+  const freeBytes = await freeBytesAt(transfers);
+  if (neededBytes > 0 && freeBytes < neededBytes + RESERVE_BYTES) {
+    throw new Error(`${transfers} has ${bytes(freeBytes)} free, too little for ${bytes(neededBytes)}`);
   }
   return answered(await mkdtemp(join(transfers, 'transfer-')));
 }

@@ -1,6 +1,7 @@
 import { randomBytes } from 'node:crypto';
 import { stat, statfs, truncate, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { freeBytesAt } from '@idunn/kernel';
 
 /** A disk with less free space counts as full, because a file system refuses writes before its last block is used. */
 const LEAST_BYTES = 1_048_576;
@@ -29,8 +30,8 @@ export async function makeRoomToStart(state: string): Promise<void> {
   const size = (await stat(file).catch(() => null))?.size ?? 0;
   try {
     if ((await fullDisk([state])) !== null) return await truncate(file, Math.floor(size / 2));
-    const { bavail, bsize } = await statfs(state);
-    if (size >= RESERVE.bytes || bavail * bsize < RESERVE.leastFreeBytes) return;
+    const freeBytes = await freeBytesAt(state);
+    if (size >= RESERVE.bytes || freeBytes < RESERVE.leastFreeBytes) return;
     await writeFile(file, randomBytes(RESERVE.bytes - size), { flag: 'a', mode: 0o600 });
   } catch {
     // The daemon's start may succeed without the reserve.

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { type ReleaseRecord, type RevocationPort, releaseSchema } from '@idunn/authority';
 import { REVOCATIONS } from '@idunn/client';
 import { type Digest, replaceFile, syncToDisk } from '@idunn/kernel';
-import { namesIn } from '../data/records-tool/context.ts';
+import { sortedNamesIn } from '../data/records-tool/context.ts';
 
 export const revocationFile = (releases: string, build: Digest): string =>
   join(releases, REVOCATIONS, `${build.slice('sha256:'.length)}.json`);
@@ -30,7 +30,7 @@ export function revocationFiles(releases: string, warn: (text: string) => void):
   return {
     async list() {
       const records: ReleaseRecord[] = [];
-      const names = await namesIn(directory).catch((fault: unknown) => {
+      const names = await sortedNamesIn(directory).catch((fault: unknown) => {
         warn(`the revocations in ${directory} cannot be read: ${String(fault)}`);
         return [];
       });

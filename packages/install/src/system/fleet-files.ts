@@ -1,7 +1,8 @@
 import { existsSync } from 'node:fs';
-import { readdir, readFile, rmdir } from 'node:fs/promises';
+import { readFile, rmdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { FleetDirectories } from '@idunn/client';
+import { namesIn } from '@idunn/kernel';
 import { removeTree } from '@idunn/kernel/ownership';
 
 /**
@@ -71,12 +72,6 @@ async function hasSealedRelease(releases: string): Promise<boolean> {
   }
   return false;
 }
-
-const namesIn = (directory: string): Promise<readonly string[]> =>
-  readdir(directory).catch((error: NodeJS.ErrnoException) => {
-    if (error.code === 'ENOENT') return [];
-    throw error;
-  });
 
 /** Whether a process is running. A zombie does not count. */
 export async function isRunning(pid: number): Promise<boolean> {

@@ -1,4 +1,3 @@
-import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import {
   type Answer,
@@ -9,6 +8,7 @@ import {
   type RefusalAnswer,
 } from '@idunn/client';
 import { short } from '@idunn/client/words';
+import { namesIn } from '@idunn/kernel';
 import type { InstallContext } from '../system/context.ts';
 import { decline } from '../system/decline.ts';
 import { maintain } from '../system/records-tool.ts';
@@ -50,9 +50,7 @@ export interface MoveCheck {
 async function revokedBuilds({ client, directories }: InstallContext): Promise<readonly string[]> {
   const lives = await client.lives();
   if (lives.ok) return lives.value.builds.flatMap(({ state, build }) => (state === 'revoked' ? short(build) : []));
-  const names = await readdir(join(directories.releases, REVOCATIONS)).catch((error: NodeJS.ErrnoException) =>
-    error.code === 'ENOENT' ? [] : Promise.reject(error),
-  );
+  const names = await namesIn(join(directories.releases, REVOCATIONS));
   return names.filter((name) => name.endsWith('.json')).map((name) => name.slice(0, 12));
 }
 

@@ -164,6 +164,6 @@ export function absentAsNull(error: unknown): null {
 export const isErrno = (error: unknown): error is NodeJS.ErrnoException =>
   error instanceof Error && 'code' in error && typeof error.code === 'string' && 'syscall' in error;
 
-/** The names in a directory, or none if it does not exist. */
+/** The names in a directory. Unlike the kernel's `namesIn`, this also returns none if a file is in its place. */
 export const namesIn = async (directory: string): Promise<string[]> =>
   (await readdir(directory).catch(absentAsNull)) ?? [];

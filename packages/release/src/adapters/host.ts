@@ -1,5 +1,5 @@
 import { constants } from 'node:fs';
-import { access, lstat, realpath, stat, statfs } from 'node:fs/promises';
+import { access, lstat, realpath, stat } from 'node:fs/promises';
 import { availableParallelism } from 'node:os';
 import { basename, dirname } from 'node:path';
 import {
@@ -15,6 +15,7 @@ import {
   absent,
   type Digest,
   type Evidence,
+  freeBytesAt,
   ON_WINDOWS,
   type Outcome,
   type Refusal,
@@ -136,8 +137,8 @@ const device = async (path: string): Promise<Evidence<'character-device' | 'othe
 
 /** A directory that does not exist yet will be on its parent's file system. */
 async function freeBytes(path: string): Promise<Evidence<number>> {
-  const found = await statfs(path).catch(absentAsNull);
-  if (found !== null) return seen(found.bavail * found.bsize);
+  const found = await freeBytesAt(path).catch(absentAsNull);
+  if (found !== null) return seen(found);
   return isTop(path) ? absent : freeBytes(dirname(path));
 }
 

@@ -11,7 +11,7 @@ const LAYER = /^([0-9a-f]{64})-\d+\.zst$/;
 /** The release, the digest of the compressed file, and that file's name. */
 const ENTRY = /^(sha256:[0-9a-f]{64})_(sha256:[0-9a-f]{64})_(.+)$/;
 
-const namesIn = (directory: string): Promise<readonly string[]> => readdir(directory).catch(() => []);
+const readableNamesIn = (directory: string): Promise<readonly string[]> => readdir(directory).catch(() => []);
 
 export function layerOf({ path }: Pick<ArtifactFile, 'path'>): Digest | null {
   const hex = LAYER.exec(path)?.[1];
@@ -30,7 +30,7 @@ export class LayerIndex {
   /** Yields the release files that contain a layer, each inode once. The caller must verify the file's digest. */
   async *holders(layer: Digest): AsyncGenerator<HeldFile> {
     const seen = new Set<string>();
-    for (const entry of await namesIn(join(this.#directory, layer))) {
+    for (const entry of await readableNamesIn(join(this.#directory, layer))) {
       const [, release, digest, path] = ENTRY.exec(entry) ?? [];
       if (path === undefined) continue;
       const place = join(this.#rootOf(release as Digest), IMAGE_LAYERS, path);
@@ -49,7 +49,7 @@ export class LayerIndex {
     const layer = layerOf(file);
     if (layer === null) return;
     const [directory, ending] = [join(this.#directory, layer), `_${file.digest}_${file.path}`];
-    if (!isWrittenHere && !(await namesIn(directory)).some((entry) => entry.endsWith(ending))) return;
+    if (!isWrittenHere && !(await readableNamesIn(directory)).some((entry) => entry.endsWith(ending))) return;
     await mkdir(directory, { recursive: true, mode: 0o700 })
       .then(() => writeFile(join(directory, release + ending), ''))
       .catch(() => {});
@@ -57,10 +57,10 @@ export class LayerIndex {
 
   /** Removes a release from the index. Call this while the release still has its files. */
   async forget(release: Digest): Promise<void> {
-    const paths = await namesIn(join(this.#rootOf(release), IMAGE_LAYERS));
+    const paths = await readableNamesIn(join(this.#rootOf(release), IMAGE_LAYERS));
     for (const layer of new Set(paths.flatMap((path) => layerOf({ path }) ?? []))) {
       const directory = join(this.#directory, layer);
-      const entries = (await namesIn(directory)).filter((entry) => entry.startsWith(release));
+      const entries = (await readableNamesIn(directory)).filter((entry) => entry.startsWith(release));
       await Promise.allSettled(entries.map((entry) => rm(join(directory, entry))));
       // The failure is expected while another release still has the layer.
       await rmdir(directory).catch(() => {});

@@ -1,11 +1,11 @@
-import { mkdir, readdir, readFile, writeFile } from 'node:fs/promises';
+import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import type { AnyPlan, ArtifactFile, SealedRelease } from '@idunn/config';
 import { type Digest, digestJson, isDigest } from '@idunn/kernel';
 import { fileChunks } from '@idunn/kernel/helper';
 import { z } from 'zod';
 import type { DigestMemo } from '../adapters/digest-memo.ts';
-import { absentAsNull, readSmall, removeTree, writeSmall } from '../adapters/files.ts';
+import { absentAsNull, namesIn, readSmall, removeTree, writeSmall } from '../adapters/files.ts';
 import { giveWay } from '../adapters/give-way.ts';
 import { releaseDirectory } from '../adapters/release-store.ts';
 import type { StageId } from '../ports/source-port.ts';
@@ -33,7 +33,7 @@ export type LastBuilds = ReturnType<typeof createLastBuilds>;
 
 /** Remembers what each target's last build was made from. That build's release is kept, and supplies its files. */
 export function createLastBuilds(at: Record<'cache' | 'stages' | 'releases', string>, digests: DigestMemo) {
-  const targets = async () => (await readdir(lastBuildFile(at.cache, '.')).catch(absentAsNull)) ?? [];
+  const targets = (): Promise<string[]> => namesIn(lastBuildFile(at.cache, '.'));
   const read = (target: string): Promise<LastBuild | null> =>
     readFile(lastBuildFile(at.cache, target), 'utf8')
       .then((text) => recordSchema.parse(JSON.parse(text)))

@@ -1,9 +1,9 @@
 import { createHash } from 'node:crypto';
-import { lstat, mkdir, open, readdir, rename, rm } from 'node:fs/promises';
+import { lstat, mkdir, open, rename, rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { type AnyPlan, type Binding, HOUR_MS, whyNotAdmitted } from '@idunn/config';
 import { type Clock, type Digest, type Ids, type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import { absentAsNull, removeTree, syncPath } from '../adapters/files.ts';
+import { absentAsNull, namesIn, removeTree, syncPath } from '../adapters/files.ts';
 import { orDiskRefusal } from '../service/work.ts';
 
 /** How long an unused upload is kept. Its deployment may be queued behind a freeze. Sealing deletes the upload. */
@@ -88,14 +88,14 @@ export async function forgetUploads(cache: string, { target, prebuilt }: AnyPlan
 
 /** Deletes every target's uploads that no deployment used. */
 export async function sweepUploads(cache: string, nowMs: number): Promise<void> {
-  for (const target of (await readdir(uploadsDirectory(cache)).catch(absentAsNull)) ?? []) {
+  for (const target of await namesIn(uploadsDirectory(cache))) {
     await sweep(uploadsDirectory(cache, target), nowMs, Infinity);
   }
 }
 
 async function sweep(directory: string, nowMs: number, limitBytes: number): Promise<void> {
   const whole: { readonly path: string; readonly size: number; readonly mtimeMs: number }[] = [];
-  for (const name of (await readdir(directory).catch(absentAsNull)) ?? []) {
+  for (const name of await namesIn(directory)) {
     const path = join(directory, name);
     const found = await lstat(path).catch(absentAsNull);
     if (found === null) continue;

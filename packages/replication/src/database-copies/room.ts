@@ -1,10 +1,10 @@
-import { statfs } from 'node:fs/promises';
+import { freeBytesAt } from '@idunn/kernel';
 
 /** The free space that a large copy must leave, so that it never causes a program's write to fail. */
 const RESERVE_BYTES = 64 * 1_048_576;
 
 /** Throws when the file system of an open file is nearly full. */
 export async function needRoom({ fd }: { readonly fd: number }): Promise<void> {
-  const { bavail, bsize } = await statfs(`/proc/self/fd/${fd}`);
-  if (bavail * bsize < RESERVE_BYTES) throw new Error('the disk is nearly full');
+  const freeBytes = await freeBytesAt(`/proc/self/fd/${fd}`);
+  if (freeBytes < RESERVE_BYTES) throw new Error('the disk is nearly full');
 }

@@ -1,7 +1,7 @@
 // A backup on its way to or from a browser. It always travels as one ordinary archive.
-import { rename, statfs, unlink, writeFile } from 'node:fs/promises';
+import { rename, unlink, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { isErrno, messageOf, type Outcome, ok, refusal, refused, syncToDisk } from '@idunn/kernel';
+import { freeBytesAt, isErrno, messageOf, type Outcome, ok, refusal, refused, syncToDisk } from '@idunn/kernel';
 import { fileChunks } from '@idunn/kernel/helper';
 import type { InBackground } from '@idunn/system';
 import { isDirectory } from '@idunn/system/files';
@@ -95,9 +95,9 @@ async function* whileRoomIn(directory: string, chunks: AsyncIterable<Uint8Array>
 }
 
 async function requireRoom(directory: string, bytes: number): Promise<void> {
-  const { bavail, bsize } = await statfs(directory);
+  const freeBytes = await freeBytesAt(directory);
   const needed = Math.ceil((bytes + SPARE_BYTES) / MIB);
-  const free = Math.floor((bavail * bsize) / MIB);
+  const free = Math.floor(freeBytes / MIB);
   if (needed <= free) return;
   throw Object.assign(new Error(`it needs ${needed} MiB of free disk space, and there are ${free}`), {
     code: 'ENOSPC',

@@ -10,13 +10,12 @@ import {
   lutimesSync,
   mkdirSync,
   openSync,
-  statfsSync,
   symlinkSync,
   writeFileSync,
 } from 'node:fs';
 import { dirname, join } from 'node:path';
 import type { StateContract } from '@idunn/config';
-import { isErrno, messageOf, type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
+import { freeBytesAtSync, isErrno, messageOf, type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
 import { CopyFindings, isEncrypted } from '@idunn/kernel/state-files';
 import { RESTING } from '@idunn/system/user/id-range';
 import { leaseCarriers } from '@idunn/system/user/lease-carriers';
@@ -112,10 +111,10 @@ async function write(
 }
 
 export function whyNoRoom({ contentBytes, holeBytes = 0 }: BackupManifest, to: string): Refusal | null {
-  const { bavail, bsize } = statfsSync(to);
+  const freeBytes = freeBytesAtSync(to);
   const bytes = contentBytes - holeBytes;
-  if (bytes + RESERVE_BYTES <= bavail * bsize) return null;
-  const reason = `The backup holds ${bytes} bytes; ${bavail * bsize} are free in ${dirname(to)}.`;
+  if (bytes + RESERVE_BYTES <= freeBytes) return null;
+  const reason = `The backup holds ${bytes} bytes; ${freeBytes} are free in ${dirname(to)}.`;
   return refusal('backup-no-space', reason);
 }
 

@@ -1,7 +1,7 @@
-import { existsSync, lstatSync, mkdirSync, type Stats, statfsSync } from 'node:fs';
+import { existsSync, lstatSync, mkdirSync, type Stats } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import type { StateStore } from '@idunn/config';
-import { resultCodeOf } from '@idunn/kernel';
+import { freeBytesAtSync, resultCodeOf } from '@idunn/kernel';
 import {
   CopyFindings,
   type CopyReport,
@@ -33,8 +33,7 @@ export async function copyState(orders: CopyOrders): Promise<CopyAnswer> {
   const stores = outermost(orders.stores);
   const { bytes, roomBytes } = measure(stores, orders);
   if (bytes > limitBytes) return { kind: 'too-large', bytes };
-  const { bavail, bsize } = statfsSync(dirname(to));
-  const freeBytes = bavail * bsize;
+  const freeBytes = freeBytesAtSync(dirname(to));
   if (roomBytes + RESERVE_BYTES > freeBytes) return { kind: 'no-space', bytes: roomBytes, freeBytes };
   for (const store of stores) makeDirectory(dirname(store.path), orders);
   const report = newReport();

@@ -1,7 +1,7 @@
 import type { UndoOutlook } from '@idunn/authority';
 import { isLoopback } from '@idunn/config';
-import { type Refusal, refusal } from '@idunn/kernel';
-import { freeIn, noRoom } from '../server/room.ts';
+import { freeBytesAt, type Refusal, refusal } from '@idunn/kernel';
+import { noRoom } from '../server/room.ts';
 import type { MysqlDatabase } from './access.ts';
 import { quote } from './connection.ts';
 import { definitionOf } from './dump/definition.ts';
@@ -45,7 +45,7 @@ export async function fullOutlook(db: MysqlDatabase): Promise<UndoOutlook> {
 export async function quickOutlook(db: MysqlDatabase): Promise<UndoOutlook> {
   const neededBytes = (await sizeOf(db)) + SPARE_BYTES;
   const [server] = await db.session.query<{ path: string }>('SELECT @@datadir AS path');
-  const freeBytes = isLoopback(db.admin.host) ? await freeIn(server?.path ?? '').catch(() => null) : null;
+  const freeBytes = isLoopback(db.admin.host) ? await freeBytesAt(server?.path ?? '').catch(() => null) : null;
   const needs = `${Math.ceil(neededBytes / MIB)} MiB free on the server, for a second copy of ${db.name}`;
   const cramped = freeBytes !== null && freeBytes < neededBytes ? noRoom(`An undo needs ${needs}.`) : null;
   return {

@@ -4,7 +4,7 @@ import { addAbortListener } from 'node:events';
 import { existsSync } from 'node:fs';
 import { rename, stat } from 'node:fs/promises';
 import { join } from 'node:path';
-import { Turns } from '@idunn/kernel';
+import { freeBytesAt, Turns } from '@idunn/kernel';
 import { backgroundWork } from '@idunn/kernel/helper';
 import { removeTree } from '@idunn/kernel/ownership';
 import { outputOf } from '@idunn/kernel/programs';
@@ -12,7 +12,6 @@ import { giveTo, letPass } from '@idunn/system';
 import { makeDirectory, namesIn } from '@idunn/system/files';
 import { killServer } from '@idunn/system/sandbox/server';
 import { type RunsAs, SETPRIV, userWords } from '@idunn/system/user/setpriv';
-import { freeIn } from './room.ts';
 
 /** Both directories are deleted when the daemon starts. Any user must be able to pass through their parents. */
 interface ServerDirectories {
@@ -49,7 +48,7 @@ export class ServerPlaces {
 
   async freeBytes(): Promise<number> {
     await this.#makeRoots();
-    return freeIn(this.#directories.data);
+    return freeBytesAt(this.#directories.data);
   }
 
   /** Makes one server's directories, which `undo` deletes. `scratch` is Idunn's, and the others are the server's. */

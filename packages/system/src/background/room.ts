@@ -1,6 +1,6 @@
 // Measures free memory and disk space, and decides when background work must stop to leave room for the services.
 
-import { statfsSync } from 'node:fs';
+import { freeRoomAtSync } from '@idunn/kernel';
 import { availableMemory, figureOf, kernelFile } from '../memory.ts';
 
 const MIB = 1_048_576;
@@ -53,10 +53,8 @@ const MEMORY: Gauge = {
 export function diskGauges(directory: string): readonly Gauge[] {
   const read = (resource: 'disk' | 'inodes') => (): number => {
     try {
-      const { blocks, bavail, bsize, files, ffree } = statfsSync(directory);
-      // A file system without a limit reports a total of 0.
-      if (resource === 'disk') return blocks > 0 ? bavail * bsize : Infinity;
-      return files > 0 ? ffree : Infinity;
+      const { bytes, inodes } = freeRoomAtSync(directory);
+      return resource === 'disk' ? bytes : inodes;
     } catch {
       return Infinity;
     }

@@ -1,6 +1,6 @@
-import { lstat, readdir, rm, stat } from 'node:fs/promises';
+import { lstat, rm, stat } from 'node:fs/promises';
 import { basename, join } from 'node:path';
-import { type Clock, keyRecordPath } from '@idunn/kernel';
+import { type Clock, keyRecordPath, namesIn } from '@idunn/kernel';
 
 /** The files of the targets' signers: `TARGET` for the first, then `TARGET~2`, `TARGET~3` and so on. */
 export interface SignerFiles {
@@ -23,11 +23,6 @@ const NUMBERED = /^(.+?)(?:~(\d+))?\.json$/;
 const LISTING_MS = 1_000;
 
 export function signerFiles(directory: string, clock: Clock): SignerFiles {
-  const names = (): Promise<string[]> =>
-    readdir(directory).catch((error: NodeJS.ErrnoException) => {
-      if (error.code === 'ENOENT') return [];
-      throw error;
-    });
   /** Every number that a target's signers were seen to have. */
   const seen = new Map<string, Set<number>>();
   const seenOf = (target: string): Set<number> => {
@@ -42,7 +37,7 @@ export function signerFiles(directory: string, clock: Clock): SignerFiles {
     if (ctimeMs === listedCtimeMs) return;
     // A directory that has just changed could change again without a new timestamp.
     const isSettled = clock.wallMs() - ctimeMs > LISTING_MS;
-    for (const name of await names()) {
+    for (const name of await namesIn(directory)) {
       const [, target, number = '1'] = NUMBERED.exec(name) ?? [];
       if (target !== undefined) seenOf(target).add(Number(number));
     }
@@ -80,12 +75,12 @@ export function signerFiles(directory: string, clock: Clock): SignerFiles {
     next: async (target) => fileOf(target, ((await numbersOf(target))[0] ?? 0) + 1),
     async remove(file) {
       // A daemon that died while it wrote the key has left a draft.
-      const drafts = (await names()).filter((name) => name.startsWith(`.${basename(file)}.`));
+      const drafts = (await namesIn(directory)).filter((name) => name.startsWith(`.${basename(file)}.`));
       for (const one of [...drafts.map((name) => join(directory, name)), file, keyRecordPath(file)])
         await rm(one, { force: true });
     },
     async all() {
-      const found = new Set((await names()).map((name) => name.replace(/\.json$/, '')));
+      const found = new Set((await namesIn(directory)).map((name) => name.replace(/\.json$/, '')));
       const named = [...found].map(async (name): Promise<[string, string]> => {
         const [target = name, number = '1'] = name.split('~');
         const newest = (await numbersOf(target))[0] ?? 1;

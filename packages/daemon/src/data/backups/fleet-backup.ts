@@ -14,7 +14,7 @@ import { fileNameOf } from '@idunn/stores';
 import { RECORDS } from '../../core/context.ts';
 import { openFleet } from '../../core/fleet/fleet-source.ts';
 import { FLEET_STATE, foreignPlaces, isConfiguration, isOwnState } from '../records-tool/content.ts';
-import { type MaintenanceContext, namesIn, scratchIn } from '../records-tool/context.ts';
+import { type MaintenanceContext, scratchIn, sortedNamesIn } from '../records-tool/context.ts';
 import { answerOf, unpackFleet } from '../records-tool/unpack.ts';
 
 /** How often the copy is attempted if a key or another file changes meanwhile. */
@@ -105,7 +105,7 @@ function partsOf(fleet: Fleet): Promise<readonly Part[]> {
   const foreign = foreignPlaces(fleet);
   const part = async (name: string, from: string, isTaken: (entry: string) => boolean): Promise<Part> => {
     const held = (entry: string) => foreign.find((place) => `${place}/`.startsWith(`${join(from, entry)}/`));
-    const names = (await namesIn(from)).filter(isTaken);
+    const names = (await sortedNamesIn(from)).filter(isTaken);
     const passed = names.flatMap((entry) =>
       held(entry) === undefined ? [] : `${join(from, entry)} is left out: it is or holds ${held(entry)}`,
     );

@@ -8,7 +8,7 @@ import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { movedToRoot } from '../../apps/variables/moved-root.ts';
 import type { DaemonContext } from '../../core/context.ts';
 import { MACHINE } from '../../hosts/machine.ts';
-import { namesIn } from '../records-tool/context.ts';
+import { sortedNamesIn } from '../records-tool/context.ts';
 
 /**
  * Reads the bindings of the app's parts, and then the app's. Each document names the file that it will have in
@@ -20,7 +20,9 @@ export async function bindingsInBackup(
   directory: string,
 ): Promise<Outcome<readonly BindingDocument[]>> {
   const all: BindingDocument[] = [];
-  for (const name of (await namesIn(join(configuration, 'bindings'))).filter((one) => /^[^.].*\.toml$/.test(one))) {
+  for (const name of (await sortedNamesIn(join(configuration, 'bindings'))).filter((one) =>
+    /^[^.].*\.toml$/.test(one),
+  )) {
     const parsed = parseBinding(
       await readFile(join(configuration, 'bindings', name)),
       join(directory, 'bindings', name),

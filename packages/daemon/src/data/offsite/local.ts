@@ -11,7 +11,7 @@ import { builtLast } from '../../deploy/verify/dossier.ts';
 import { asRefused } from '../../hosts/machines/refusals.ts';
 import { backUpFleet } from '../backups/fleet-backup.ts';
 import { type BackupKeeper, IDUNN } from '../backups/manager.ts';
-import { namesIn } from '../records-tool/context.ts';
+import { sortedNamesIn } from '../records-tool/context.ts';
 import { fleetSubject } from './layout.ts';
 import { bundleOf, isCovered, localOrigin, sourcesIn } from './settings.ts';
 
@@ -130,7 +130,7 @@ export class LocalBackups {
       const bundled = await this.#source.bundle(target, file, signal);
       if (!bundled.ok) outcome = bundled;
     }
-    for (const name of await namesIn(sources)) if (!wanted.has(name)) await rm(join(sources, name));
+    for (const name of await sortedNamesIn(sources)) if (!wanted.has(name)) await rm(join(sources, name));
     return outcome;
   }
 }

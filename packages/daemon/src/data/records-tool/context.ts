@@ -1,8 +1,8 @@
 import { existsSync } from 'node:fs';
-import { mkdir, readdir } from 'node:fs/promises';
+import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { recordsOf } from '@idunn/authority';
-import { openRecordStore, type SqliteRecordStore } from '@idunn/kernel';
+import { namesIn, openRecordStore, type SqliteRecordStore } from '@idunn/kernel';
 import { removeTree } from '@idunn/kernel/ownership';
 import { ALL_KINDS, type DaemonHost } from '../../core/context.ts';
 
@@ -12,15 +12,12 @@ export interface MaintenanceContext extends Pick<DaemonHost, 'account' | 'user' 
   readonly signal?: AbortSignal;
 }
 
-export const namesIn = (directory: string): Promise<readonly string[]> =>
-  readdir(directory).then(
-    (names) => names.toSorted(),
-    (error: NodeJS.ErrnoException) => (error.code === 'ENOENT' ? [] : Promise.reject(error)),
-  );
+export const sortedNamesIn = (directory: string): Promise<readonly string[]> =>
+  namesIn(directory).then((names) => names.toSorted());
 
 /** Creates a private temporary directory. First deletes those left by killed processes, because they hold keys. */
 export async function scratchIn(parent: string): Promise<AsyncDisposable & { readonly path: string }> {
-  for (const name of await namesIn(parent)) {
+  for (const name of await sortedNamesIn(parent)) {
     const pid = Number(/^\.idunn-scratch-(\d+)$/.exec(name)?.[1] ?? 0);
     if (pid === process.pid || (pid > 0 && !existsSync(`/proc/${pid}`))) await removeTree(join(parent, name));
   }

@@ -6,7 +6,7 @@ import { syncToDisk } from '@idunn/kernel';
 import { removeTree } from '@idunn/kernel/ownership';
 import { RECORDS } from '../../core/context.ts';
 import { isOwnState, OF_PROCESSES } from './content.ts';
-import { namesIn } from './context.ts';
+import { sortedNamesIn } from './context.ts';
 
 /** This file exists in the state directory during a restore. */
 const RESTORING = '.restoring';
@@ -18,7 +18,7 @@ export const hasRecordsOrKeys = (state: string): boolean =>
 /** Moves the entries that `to` lacks, within one disk. Returns the files that `to` has with other content. */
 export async function addMissing(from: string, to: string): Promise<string[]> {
   const kept: string[] = [];
-  for (const name of await namesIn(from)) {
+  for (const name of await sortedNamesIn(from)) {
     const [source, place] = [join(from, name), join(to, name)];
     const [ours, theirs] = [lstatSync(source), statSync(place, { throwIfNoEntry: false })];
     if (theirs === undefined) {
@@ -50,7 +50,7 @@ export async function exchange(
   const [incoming, outgoing] = [join(state, RESTORING, 'new'), join(state, RESTORING, 'old')];
   // Keep an existing list of sites, which is newer. On another machine, the backup's list would name missing links.
   const takesSites = resumes && !existsSync(join(state, ROUTED_SITES));
-  const names = (await namesIn(from)).filter((name) => isOwnState(name) && (name !== ROUTED_SITES || takesSites));
+  const names = (await sortedNamesIn(from)).filter((name) => isOwnState(name) && (name !== ROUTED_SITES || takesSites));
   await removeTree(incoming);
   for (const directory of [incoming, outgoing]) await mkdir(directory, { recursive: true });
   for (const name of names)
@@ -61,7 +61,7 @@ export async function exchange(
     names.includes(name) ||
     GOES_WITH_RECORDS.test(name) ||
     (!resumes && (OF_PROCESSES.test(name) || name === ROUTED_SITES));
-  for (const name of recordsLast((await namesIn(state)).filter(goes)).toReversed()) {
+  for (const name of recordsLast((await sortedNamesIn(state)).filter(goes)).toReversed()) {
     // Do not overwrite files that an interrupted restore moved aside.
     await move(join(state, name), join(outgoing, existsSync(join(outgoing, name)) ? `${name}.${nowMs}` : name));
   }
@@ -70,7 +70,7 @@ export async function exchange(
     await move(join(incoming, name), join(state, name));
   }
   const time = new Date(nowMs).toISOString().replaceAll(':', '-');
-  const replaced = (await namesIn(outgoing)).length === 0 ? null : join(state, `.replaced-${time}`);
+  const replaced = (await sortedNamesIn(outgoing)).length === 0 ? null : join(state, `.replaced-${time}`);
   await (replaced === null ? rmdir(outgoing) : move(outgoing, replaced));
   await removeTree(join(state, RESTORING));
   await syncToDisk(state);

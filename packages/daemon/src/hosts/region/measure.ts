@@ -1,5 +1,5 @@
-import { statfs } from 'node:fs/promises';
 import { freemem } from 'node:os';
+import { freeRoomAt } from '@idunn/kernel';
 import type { Measured } from '@idunn/region';
 import type { DaemonContext } from '../../core/context.ts';
 
@@ -17,9 +17,8 @@ export function roomMeter({ directories, fleet }: DaemonContext): () => Measured
     const roots = bindings.flatMap(({ binding }) => (binding.region && binding.state?.root) ?? []);
     const free: number[] = [];
     for (const directory of [directories.state, directories.releases, ...roots]) {
-      const disk = await statfs(directory).catch(() => null);
-      // A file system without a limit reports a total of 0.
-      if (disk !== null && disk.blocks > 0) free.push(disk.bavail * disk.bsize);
+      const room = await freeRoomAt(directory).catch(() => null);
+      if (room !== null && Number.isFinite(room.bytes)) free.push(room.bytes);
     }
     freeDiskBytes = free.length === 0 ? null : Math.min(...free);
     isReading = false;

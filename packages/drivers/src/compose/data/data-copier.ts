@@ -3,7 +3,7 @@ import { writeSync } from 'node:fs';
 import { setPriority } from 'node:os';
 import { dirname } from 'node:path';
 import { text } from 'node:stream/consumers';
-import { isErrno, messageOf, systemClock } from '@idunn/kernel/trees';
+import { freeBytesAtSync, isErrno, messageOf, systemClock } from '@idunn/kernel/trees';
 import {
   distrust,
   dropIndex,
@@ -23,7 +23,7 @@ import { isAsCopied } from './compare.ts';
 import { whileFrozen } from './freeze.ts';
 import { mappedInodes } from './freezer.ts';
 import type { CopiedPass, CopierAnswer, CopierOrders, CopierStep } from './orders.ts';
-import { freeBytesAt, SPARE_BYTES, whyNoRoom } from './room.ts';
+import { SPARE_BYTES, whyNoRoom } from './room.ts';
 
 /** After this many entries or chunks, the copier checks that the daemon still lives and that the disk has room. */
 const CHECK_EVERY = 64;
@@ -45,7 +45,7 @@ function onChunk(readBytes: number, growsBytes: number): void {
   if (++counted.calls % CHECK_EVERY !== 0) return;
   // Exit if the daemon has died, because the next one may write to the same copy. This also ends a freeze (C3).
   if (process.ppid !== orders.daemon) process.exit(1);
-  if (counted.grownBytes > 0 && freeBytesAt(dirname(to)) < SPARE_BYTES)
+  if (counted.grownBytes > 0 && freeBytesAtSync(dirname(to)) < SPARE_BYTES)
     throw Object.assign(new Error('the disk is nearly full'), { code: 'ENOSPC' });
   counted.grownBytes = 0;
 }
@@ -123,7 +123,7 @@ async function follow(): Promise<CopierAnswer> {
 const answer = await follow().catch(
   (error: unknown): CopierAnswer =>
     isErrno(error, 'ENOSPC', 'EDQUOT')
-      ? { kind: 'no-space', neededBytes: null, freeBytes: freeBytesAt(dirname(to)) }
+      ? { kind: 'no-space', neededBytes: null, freeBytes: freeBytesAtSync(dirname(to)) }
       : { kind: 'failed', because: messageOf(error) },
 );
 writeSync(1, `${JSON.stringify(answer)}\n`);

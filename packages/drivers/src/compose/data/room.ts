@@ -1,5 +1,6 @@
 import { statfsSync } from 'node:fs';
 import { basename, dirname } from 'node:path';
+import { freeBytesAtSync } from '@idunn/kernel/trees';
 import { roomOf } from '@idunn/stores/copy/sparse';
 import { walkTree } from '@idunn/stores/exact';
 import type { MirrorPaths, NoSpace } from './orders.ts';
@@ -9,11 +10,6 @@ export const SPARE_BYTES = 128 * 1_024 ** 2;
 const BLOCK_BYTES = 4_096;
 /** XFS, Btrfs and bcachefs, on which a copy may need no room at all. */
 const SHARING_TYPES = [0x58465342, 0x9123683e, 0xca451a4e];
-
-export function freeBytesAt(directory: string): number {
-  const { bavail, bsize } = statfsSync(directory);
-  return bavail * bsize;
-}
 
 function roomOfTree(directory: string): number {
   let bytes = 0;
@@ -33,6 +29,6 @@ export function mayShareBlocks(directories: readonly string[]): boolean {
  */
 export function whyNoRoom({ from, to }: MirrorPaths): NoSpace | null {
   if (mayShareBlocks([from, dirname(to)])) return null;
-  const [neededBytes, freeBytes] = [roomOfTree(from) - roomOfTree(to) + SPARE_BYTES, freeBytesAt(dirname(to))];
+  const [neededBytes, freeBytes] = [roomOfTree(from) - roomOfTree(to) + SPARE_BYTES, freeBytesAtSync(dirname(to))];
   return neededBytes > freeBytes ? { kind: 'no-space', neededBytes, freeBytes } : null;
 }

@@ -2,12 +2,12 @@
 import { rename } from 'node:fs/promises';
 import type { MoveInReport, MoveInRequest } from '@idunn/authority';
 import { projectOf, type StateContract } from '@idunn/config';
-import { messageOf, type Outcome, ok, refusal, refused, syncToDisk, Turns } from '@idunn/kernel';
+import { freeBytesAtSync, messageOf, type Outcome, ok, refusal, refused, syncToDisk, Turns } from '@idunn/kernel';
 import { removeTree } from '@idunn/kernel/ownership';
 import { stateOf } from '@idunn/stores';
 import { makeDirectory } from '@idunn/system/files';
 import type { ComposeContext } from '../context.ts';
-import { freeBytesAt, SPARE_BYTES } from '../data/room.ts';
+import { SPARE_BYTES } from '../data/room.ts';
 import { dataDirectory, livePlacement } from '../names.ts';
 import { prepareProject } from '../run/prepare.ts';
 import { readLedger } from '../run/stored.ts';
@@ -100,7 +100,7 @@ async function giveBack(move: Move): Promise<Outcome<MoveInReport>> {
     await rename(data, stagingRoot(state));
   }
   // Deleting the copy is slow, so do it before the old project restarts only if the disk is nearly full.
-  if (freeBytesAt(state.root) < 2 * SPARE_BYTES) await removeTree(stagingRoot(state));
+  if (freeBytesAtSync(state.root) < 2 * SPARE_BYTES) await removeTree(stagingRoot(state));
   await makeDirectory(data);
   await syncToDisk(state.root);
   const failures = await restartOld(move);

@@ -1,9 +1,9 @@
 // Upgrades the files of a data directory on which no container runs: a rehearsal's copy, or the live one.
 import { dirname, join } from 'node:path';
-import { messageOf, type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { freeBytesAtSync, messageOf, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { ComposeContext } from '../context.ts';
 import { orThrow } from '../data/base-backup.ts';
-import { freeBytesAt, SPARE_BYTES } from '../data/room.ts';
+import { SPARE_BYTES } from '../data/room.ts';
 import type { RunnableProject } from '../ports.ts';
 import { prepareMounts } from '../run/mounts.ts';
 import { prepareProject } from '../run/prepare.ts';
@@ -62,7 +62,7 @@ async function upgradeServer(
   const { data } = copy.placement;
   const scratch = dirname(copy.standIns);
   const file = join(scratch, 'dump.sql');
-  if (await isLargerThan(join(data, from.directory), freeBytesAt(scratch) - SPARE_BYTES))
+  if (await isLargerThan(join(data, from.directory), freeBytesAtSync(scratch) - SPARE_BYTES))
     throw new Error(`the dump needs as much free space in ${scratch} as the database takes`);
 
   const old = await withMounts(copy, orders.old, signal);

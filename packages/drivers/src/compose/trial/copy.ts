@@ -1,7 +1,6 @@
 // Gives one caller at a time access to a project's copy, and cleans up afterwards.
-import { statfs } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { messageOf, type Outcome, ok } from '@idunn/kernel';
+import { freeBytesAt, messageOf, type Outcome, ok } from '@idunn/kernel';
 import { backgroundWork } from '@idunn/kernel/helper';
 import { removeTree } from '@idunn/kernel/ownership';
 import { makeDirectory, namesIn } from '@idunn/system/files';
@@ -97,8 +96,8 @@ async function removeCopy(copy: IsolatedCopy, directory: string): Promise<void> 
   const cleared = await clearCopy(copy);
   await removeTree(copy.placement.privateDirectory);
   if (!cleared.ok) throw new Error(`${cleared.refusal.reason} The next rehearsal removes it.`);
-  const disk = copy.bytes < KEPT.leastBytes ? null : await statfs(directory);
-  if (disk === null || disk.bavail * disk.bsize < KEPT.freeTimes * copy.bytes) await removeTree(directory);
+  const isKept = copy.bytes >= KEPT.leastBytes && (await freeBytesAt(directory)) >= KEPT.freeTimes * copy.bytes;
+  if (!isKept) await removeTree(directory);
 }
 
 /** Removes the copies that an earlier daemon left. No rehearsal begins before that has ended. */

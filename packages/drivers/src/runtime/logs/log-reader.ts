@@ -1,8 +1,8 @@
 import { watch } from 'node:fs';
-import { readdir } from 'node:fs/promises';
 import { basename, join } from 'node:path';
+import { namesIn } from '@idunn/kernel';
 import { spansIn, timesOf } from '../activations/log-times.ts';
-import { absent, bytesOf, LogCursor, type Start, statsOf } from './log-cursor.ts';
+import { bytesOf, LogCursor, type Start, statsOf } from './log-cursor.ts';
 import { BUILD_OUTPUT, isBuildOutput, type LogName, type LogReader, type LogRequest, type TimedLine } from './port.ts';
 
 export interface LogSource {
@@ -38,10 +38,8 @@ function fileOf({ activation, process }: LogName): string {
   return process === 'main' ? `${activation}.log` : `${activation}@${process}.log`;
 }
 
-const filesIn = async (directory: string): Promise<readonly string[]> => (await readdir(directory).catch(absent)) ?? [];
-
 async function listLogs(directory: string): Promise<readonly LogName[]> {
-  const names = (await filesIn(directory)).flatMap((file) => nameOf(file) ?? []);
+  const names = (await namesIn(directory)).flatMap((file) => nameOf(file) ?? []);
   const begun = new Map<string, number>();
   for (const name of names) {
     const path = join(directory, fileOf(name));
@@ -70,7 +68,7 @@ async function* readLogs(
   };
   for (const name of logs) begin(name, { lines, sinceMs });
   // An earlier launch may still write: the incumbent does, after a candidate has failed.
-  for (const name of follows === null ? [] : await namesOf(await filesIn(directory))) {
+  for (const name of follows === null ? [] : await namesOf(await namesIn(directory))) {
     if (!cursors.has(fileOf(name)) && follows?.(name) === true) begin(name, { lines: 0, sinceMs: null });
   }
   yield* merged([...cursors.values()]);

@@ -1,6 +1,6 @@
-import { mkdir, readdir, readFile, rm } from 'node:fs/promises';
+import { mkdir, readFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { holdLock, type LockAttempt, replaceFile } from '@idunn/kernel';
+import { holdLock, type LockAttempt, namesIn, replaceFile } from '@idunn/kernel';
 import type { Adoption } from '../phases.ts';
 
 /** The open adoptions of a fleet: one file for each, in its state directory. */
@@ -18,10 +18,7 @@ export class Adoptions {
   }
 
   async all(): Promise<readonly Adoption[]> {
-    const names = await readdir(this.#directory).catch((error: NodeJS.ErrnoException) => {
-      if (error.code === 'ENOENT') return [];
-      throw error;
-    });
+    const names = await namesIn(this.#directory);
     const files = names.filter((name) => name.endsWith('.json')).map((name) => join(this.#directory, name));
     return Promise.all(files.map(readAdoption));
   }

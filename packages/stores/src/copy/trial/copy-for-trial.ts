@@ -1,6 +1,6 @@
-import { lstatSync, mkdirSync, rmSync, type Stats, statfsSync } from 'node:fs';
+import { lstatSync, mkdirSync, rmSync, type Stats } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
-import { resultCodeOf } from '@idunn/kernel';
+import { freeBytesAtSync, resultCodeOf } from '@idunn/kernel';
 import { newReport, pinDirectory, pinFile, SIDE_FILES } from '@idunn/kernel/state-files';
 import { sharesBlocks } from '../clone.ts';
 import { copyDatabase, settle } from '../copy-database.ts';
@@ -21,8 +21,7 @@ const NAMED_TABLES = 5;
  * files is left to an overlay where that is allowed.
  */
 export async function copyForTrial(orders: CopyOrders, trial: TrialOrders): Promise<CopyAnswer> {
-  const { bavail, bsize } = statfsSync(dirname(orders.to));
-  const freeBytes = bavail * bsize;
+  const freeBytes = freeBytesAtSync(dirname(orders.to));
   if (freeBytes < RESERVE_BYTES) return { kind: 'no-space', bytes: RESERVE_BYTES, freeBytes };
   const copy = new TrialCopier(orders, trial, freeBytes - RESERVE_BYTES);
   const stores = outermost(orders.stores);

@@ -1,5 +1,5 @@
 import { readFile } from 'node:fs/promises';
-import { freeIn } from '../../server/room.ts';
+import { freeBytesAt } from '@idunn/kernel';
 import type { Session } from '../port.ts';
 
 const WHERE = `SELECT pg_backend_pid() AS pid, current_database() AS database,
@@ -16,7 +16,9 @@ export async function freeBytesOfServer(session: Session): Promise<number | null
   try {
     // The process names its database in its title.
     if (!(await readFile(`/proc/${pid}/cmdline`, 'utf8')).includes(` ${database} `)) return null;
-    return await freeIn(`/proc/${pid}/cwd/${path}`).catch(() => (path.startsWith('base/') ? freeByParent(pid) : null));
+    return await freeBytesAt(`/proc/${pid}/cwd/${path}`).catch(() =>
+      path.startsWith('base/') ? freeByParent(pid) : null,
+    );
   } catch {
     return null;
   }
@@ -29,5 +31,5 @@ export async function freeBytesOfServer(session: Session): Promise<number | null
 async function freeByParent(pid: number): Promise<number | null> {
   const parent = /^PPid:\s+(\d+)/m.exec(await readFile(`/proc/${pid}/status`, 'utf8'))?.[1];
   const directory = /\0-D\0(\/[^\0]*)/.exec(await readFile(`/proc/${parent}/cmdline`, 'utf8'))?.[1];
-  return directory === undefined ? null : freeIn(directory);
+  return directory === undefined ? null : freeBytesAt(directory);
 }

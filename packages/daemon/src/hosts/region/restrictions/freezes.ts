@@ -3,7 +3,7 @@ import { readStop, type Stop, stewardCopyFile, stopFile, uidOf, WHOLE_FLEET } fr
 import { absent, canonicalJson, type Evidence, seen } from '@idunn/kernel';
 import type { OwnEntry, RestrictionState, SharedRestrictions } from '@idunn/region';
 import { type DaemonContext, OBSERVER_TARGET } from '../../../core/context.ts';
-import { namesIn } from '../../../data/records-tool/context.ts';
+import { sortedNamesIn } from '../../../data/records-tool/context.ts';
 import { admittedOf } from '../../../deploy/verify/dossier.ts';
 import { fileEntry } from './file-entry.ts';
 
@@ -24,7 +24,7 @@ export async function freezeEntries(
   const read = (file: string, target: string, ownerUid = context.machine.user.uid) =>
     readStop({ file, kind: 'freeze', target, ownerUid });
   // A directory that cannot be listed stops deployments by itself, and must not stop a failover (I8).
-  const files = await namesIn(dirname(stopFile(state, 'freeze', WHOLE_FLEET))).catch((): string[] => []);
+  const files = await sortedNamesIn(dirname(stopFile(state, 'freeze', WHOLE_FLEET))).catch((): string[] => []);
   const entries: OwnEntry[] = [];
   for (const target of [WHOLE_FLEET, ...services]) {
     const [name, file] = [`freeze/${target}`, stopFile(state, 'freeze', target)];

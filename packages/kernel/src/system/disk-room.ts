@@ -1,0 +1,24 @@
+// Reads how much more an ordinary user can write to a file system. Each function throws if the path cannot be read.
+import { type StatsFs, statfsSync } from 'node:fs';
+import { statfs } from 'node:fs/promises';
+
+/** What is free on a file system. A figure is `Infinity` if the file system has no limit for it. */
+export interface FreeRoom {
+  readonly bytes: number;
+  readonly inodes: number;
+}
+
+const freeBytesOf = ({ bavail, bsize }: StatsFs): number => bavail * bsize;
+
+/** A file system without a limit reports a total of 0. */
+const freeRoomOf = (disk: StatsFs): FreeRoom => ({
+  bytes: disk.blocks > 0 ? freeBytesOf(disk) : Infinity,
+  inodes: disk.files > 0 ? disk.ffree : Infinity,
+});
+
+/** The free bytes as the file system reports them. The figure is always finite, so it can go into JSON. */
+export const freeBytesAt = (path: string): Promise<number> => statfs(path).then(freeBytesOf);
+export const freeBytesAtSync = (path: string): number => freeBytesOf(statfsSync(path));
+
+export const freeRoomAt = (path: string): Promise<FreeRoom> => statfs(path).then(freeRoomOf);
+export const freeRoomAtSync = (path: string): FreeRoom => freeRoomOf(statfsSync(path));
