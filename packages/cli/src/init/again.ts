@@ -4,6 +4,7 @@
 import { readFile } from 'node:fs/promises';
 import { diff } from 'node:util';
 import { type BindingResources, quoted } from '@idunn/init';
+import { maskUrlPasswords } from '@idunn/kernel/text';
 
 /** How a file that exists differs from what `init` proposes. Each line begins with `+`, `-`, a space, or is `…`. */
 export interface Difference {
@@ -26,8 +27,7 @@ export const textAt = (path: string): Promise<string | null> =>
 
 /** Masks passwords. A binding may have one in plain text: in a URL, as a parameter, or as a variable's whole value. */
 const withoutPasswords = (line: string): string =>
-  line
-    .replace(/(:\/\/[^\s:/]*:)\S+@/g, '$1***@')
+  maskUrlPasswords(line, '***', { acrossSlashes: true })
     .replace(/(password=)[^\s&;"]+/gi, '$1***')
     .replace(/^(\w*PASS(?:WORD|WD)?\s*=\s*(?:\{\s*text\s*=\s*)?)(["'])(?!\{state-).*\2/, '$1"***"');
 

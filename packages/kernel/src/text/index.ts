@@ -7,4 +7,5 @@ export { bareLine, SECRET_LIMIT_BYTES, SECRET_NAME, SECRET_NAME_RULE } from './s
 export { SNAPSHOT_ROOT } from './snapshot-root.ts';
 export { readTextFile } from './text-file.ts';
 export { zoneWarning } from './time-zone.ts';
+export { maskUrlPasswords } from './url-passwords.ts';
 export { volumeStore } from './volume-store.ts';

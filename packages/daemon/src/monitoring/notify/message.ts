@@ -4,6 +4,7 @@ import type { IncidentEvent } from '@idunn/authority';
 import { incidentTitle, remedyFor, withoutIds } from '@idunn/client/words';
 import type { Refusal } from '@idunn/kernel';
 import { commitIn, withoutPrinted } from '@idunn/kernel/messages';
+import { maskUrlPasswords } from '@idunn/kernel/text';
 import { incidentPlace, type NoticeLink, type PagePlace, serviceOfTarget, tabPlace } from './page-link.ts';
 
 /**
@@ -57,7 +58,7 @@ export const titleOf = (fleet: string, target: string, what: string): string =>
   `${serviceOfTarget(target) ?? 'Server'}: ${what} [${fleet}]`;
 
 /** Hides the password of a URL. Idunn redacts only the secrets that it knows, and an app may log others. */
-const withoutPasswords = (text: string): string => text.replaceAll(/(:\/\/[^\s:/]*:)[^\s/]+@/g, '$1…@');
+const withoutPasswords = (text: string): string => maskUrlPasswords(text, '…');
 
 /** The app's error for a notice. Redact it first, because a cut secret is no longer recognized. */
 export const errorText = (redacted: string): string => oneLine(withoutPasswords(redacted), LIMITS.error);

@@ -1,6 +1,5 @@
 // Reports what a Compose project contains, and which variables, files and grants it still needs.
 
-import { dirname, join } from 'node:path';
 import { type Outcome, ok, refused } from '@idunn/kernel';
 import type { ProjectOrder, ProjectSurvey } from '@idunn/release';
 import type { ComposeModel } from '../model.ts';
@@ -16,6 +15,7 @@ import { closedPorts, judgeFor, servicesOf, websiteOf } from './outline.ts';
 import { keptVolumes, mountedPaths, untrackedSecretFiles } from './paths.ts';
 import type { ReadingContext } from './sandboxed.ts';
 import { trackedAt } from './tree.ts';
+import { unusedVariables } from './unused-variables.ts';
 import { renamedVariables } from './variable-names.ts';
 import { developmentWarnings } from './warnings.ts';
 
@@ -38,23 +38,14 @@ export async function surveyProject(
   const survey = surveyOf(order, inspected.value, profiles, (path) => trackedAt(tree, path));
   if (!survey.ok) return survey;
   const ofEngine = await more?.(survey.value, inspected.value);
+  // A Dockerfile's or a template's variables may appear only in the model.
+  const resolved = JSON.stringify([model, reading.project.untracked]).replaceAll('\\n', ' ');
   return ok({
     ...survey.value,
     ...ofEngine,
-    unusedVariables: unusedVariables(inspected.value),
+    unusedVariables: model === null ? [] : unusedVariables(inspected.value, resolved),
     renamedVariables: renamedVariables(text),
   });
-}
-
-/**
- * The variables that the project never mentions. Returns none if it has included files or a committed `.env`, because
- * those are not searched and may use any variable.
- */
-function unusedVariables({ reading: { tree, project, values }, model, text }: Inspection): string[] {
-  const hasDotEnv = trackedAt(tree, join(dirname(project.files[0] ?? ''), '.env')) === 'file';
-  if (model === null || hasDotEnv || /^include\b|\bextends\b/m.test(text)) return [];
-  const words = new Set(JSON.stringify([text, model, project.untracked]).replaceAll('\\n', ' ').match(/\w+/g));
-  return Object.keys(values.variables).filter((name) => !words.has(name) && !name.startsWith('COMPOSE_'));
 }
 
 export function surveyOf(

@@ -5,6 +5,7 @@ import { about, pathName } from './changes.ts';
 import { itemsOf } from './grants/findings.ts';
 import type { Inspection } from './inspect.ts';
 import type { MountedDataPath } from './paths.ts';
+import { unusedVariables } from './unused-variables.ts';
 
 const DEVELOPMENT_SERVER = new RegExp(
   String.raw`\b(?:(?:npm|pnpm|yarn|bun) (?:run )?(?:start:)?dev\b|(?:next|nuxt|astro|vite) dev\b|nodemon|ng serve|` +
@@ -17,10 +18,11 @@ export function warningsOf(
   mounted: readonly MountedDataPath[],
 ): readonly string[] {
   const set = `To give a value, run idunn env set ${target} NAME=VALUE.`;
+  const isPlainCompose = inspection.reading.project.dockerfile === undefined && !inspection.template;
   return [
     ...about(inspection.unset, (names) => `The compose file uses ${names} without a value. ${set}`),
     ...about(
-      unusedVariables(inspection),
+      isPlainCompose ? unusedVariables(inspection) : [],
       (names) => `No container gets ${names}: the compose file does not name it, and has no untracked env_file for it.`,
     ),
     ...about(
@@ -59,11 +61,3 @@ export function developmentWarnings(
 
 const isSources = (inTree: string, context = ''): boolean =>
   inTree === '' || context.endsWith(`/${inTree}`) || /(?:^|\/)src$/.test(inTree);
-
-/** The variables that are set but never used. With a tracked `.env` or included files, Idunn cannot tell. */
-function unusedVariables({ reading: { project, values }, text, hasDotEnv, template }: Inspection): readonly string[] {
-  if (project.dockerfile !== undefined || hasDotEnv || template || /^include\b|\bextends\b/m.test(text)) return [];
-  const inFiles = Object.values(project.untracked).flatMap((file) => ('variables' in file ? file.variables : []));
-  const words = new Set([...text.split(/\W+/), ...inFiles]);
-  return Object.keys(values.variables).filter((name) => !words.has(name) && !name.startsWith('COMPOSE_'));
-}
