@@ -1,6 +1,6 @@
 // Guesses a recipe and a binding from a repository, for `idunn init`, `idunn adopt` and the daemon.
 
-export { keyOf, quoted, tomlOrEmpty, valueAt } from '@idunn/config/toml';
+export { isToml, keyOf, quoted, tableText, tomlOrEmpty, valueAt } from '@idunn/config/toml';
 export { uniqueUser, useradd } from './accounts.ts';
 export { holdsSecret } from './asked.ts';
 export { closedDirectory, dataDirectoryOf, openDirectoryOf } from './closed.ts';

@@ -76,6 +76,7 @@ export { absent, type Evidence, seen, unknown } from './evidence.ts';
 export { DEFAULT_HOME, GUESS_MARK } from './first-try.ts';
 export { ANY_ANSWER, SUCCESS_OR_REDIRECT } from './health-statuses.ts';
 export { type Json, type JsonObject, parseJsonOrNull } from './json.ts';
+export { LETS_ENCRYPT } from './lets-encrypt.ts';
 export { Loop } from './loop.ts';
 export { isWithin } from './paths.ts';
 export { isPrivateAddress } from './private-address.ts';

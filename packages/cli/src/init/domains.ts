@@ -1,24 +1,20 @@
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type Answer, answered, declined } from '@idunn/client';
-import type { Doubt } from '@idunn/init';
+import { type Doubt, isToml, tableText, tomlOrEmpty } from '@idunn/init';
 import type { FleetPlacement } from '@idunn/install/setup';
 import { replaceFile } from '@idunn/install/system';
+import { LETS_ENCRYPT } from '@idunn/kernel';
 import { boundTargets } from '../bound.ts';
 import type { Environment } from '../edge/environment.ts';
 import { agrees } from '../render/confirm.ts';
 import { textAt, wholeNamesIn } from './again.ts';
 
-const TERMS = 'https://letsencrypt.org/repository/';
+const TABLE = `${tableText('acme', LETS_ENCRYPT.settings)}# contact = "you@example.org"\n`;
 
-const TABLE = [
-  '[acme]',
-  'directory = "https://acme-v02.api.letsencrypt.org/directory"',
-  'agree_to_terms = true',
-  '# contact = "you@example.org"',
-];
-
-export const namesAuthority = (fleet: string): boolean => /^\s*(?:\[\s*)?acme\s*[\].=]/m.test(fleet);
+/** Whether fleet.toml has `[acme]`. A text that is not TOML may have it, so it counts too and is never edited. */
+export const namesAuthority = (fleet: string): boolean =>
+  !isToml(fleet) || 'acme' in tomlOrEmpty(fleet.replace(/^\uFEFF/, ''));
 
 /**
  * Adds Let's Encrypt to a fleet that has no authority, if the user agrees to its terms. For a fleet that is not written
@@ -33,11 +29,10 @@ export async function withAuthority(
   const before = text ?? (await readFile(file, 'utf8'));
   if (namesAuthority(before)) return text;
   const mayAsk = (asks ?? environment.caller !== undefined) && !print && !json;
-  const question = `Get certificates from Let’s Encrypt? You then agree to its terms: ${TERMS}`;
+  const question = `Get certificates from Let’s Encrypt? You then agree to its terms: ${LETS_ENCRYPT.terms}`;
   if (!agreeToTerms && !(mayAsk && (await agrees(environment, question)))) return text;
-  const table = `\n${TABLE.join('\n')}\n`;
-  if (text !== null) return text + table;
-  if (!print) await replaceFile(file, before + table, false);
+  if (text !== null) return text + TABLE;
+  if (!print) await replaceFile(file, before + TABLE, false);
   return null;
 }
 
@@ -71,7 +66,7 @@ export function domainDoubts(domains: readonly string[], lacksAuthority: boolean
   if (domains.length === 0) return [];
   const authority = {
     what: `${join(fleet, 'fleet.toml')} names no certificate authority yet`,
-    remedy: [`If you agree to ${TERMS}, repeat init with --agree-to-terms, or add this:`, ...TABLE].join('\n'),
+    remedy: `If you agree to ${LETS_ENCRYPT.terms}, repeat init with --agree-to-terms, or add this:${TABLE.trimEnd()}`,
   };
   const records = {
     what: `the authority must reach the server as ${domains.join(' and ')}`,

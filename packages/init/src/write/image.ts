@@ -1,4 +1,5 @@
 import {
+  multiLine,
   quoted,
   sectionsOf,
   type TomlSection,
@@ -89,7 +90,7 @@ function bindingWith(recipe: string, service: ImageService, place: BindingResour
     lines(
       '# A recipe: docs/reference/recipe.md. The port, volumes and health check that it lacks come from the image.',
       '[source.fallback]',
-      `recipe = ${recipe.includes("'''") ? quoted(recipe) : `'''\n${recipe}'''`}`,
+      `recipe = ${multiLine(recipe)}`,
     ),
     registryUser === undefined
       ? null

@@ -1,6 +1,6 @@
 import type { ServiceWishes } from '@idunn/client';
 import type { GitSource } from '@idunn/drivers';
-import { listOf, newDeployKey, quoted } from '@idunn/init';
+import { newDeployKey } from '@idunn/init';
 import { ok, type Refusal } from '@idunn/kernel';
 import { TOKEN_USER } from '@idunn/release';
 
@@ -10,8 +10,8 @@ const deployKeys = new Map<string, ReturnType<typeof newDeployKey>>();
 
 export interface DraftAccess {
   readonly login?: Parameters<GitSource['look']>[0]['login'];
-  /** The lines for the binding's `[source]`. They name the secret, and never hold its value (F30). */
-  readonly lines: readonly string[];
+  /** The settings for the binding's `[source]`. They name the secret, and never hold its value (F30). */
+  readonly settings: Readonly<Record<string, unknown>>;
   readonly secrets: Readonly<Record<string, string>>;
   readonly deployKey?: string;
 }
@@ -20,22 +20,21 @@ export interface DraftAccess {
 export function accessOf({ origin, login, hostKey }: ServiceWishes, transport: string): DraftAccess {
   const hostKeys = hostKey === undefined ? [] : [hostKey];
   const tokenUser = login?.user ?? TOKEN_USER;
-  const using = (key: string, name: string, value: string, more: string): DraftAccess => ({
-    lines: [`${key} = { secret = "${name}" }`, more],
+  const using = (key: string, name: string, value: string, more: object): DraftAccess => ({
+    settings: { [key]: { secret: name }, ...more },
     secrets: { [name]: value },
     login: {
       access: (storedFor) => ({ credential: { name, storedFor }, tokenUser, hostKeys, caFile: null }),
       readSecret: () => Promise.resolve(ok(Buffer.from(value))),
     },
   });
-  if (transport === 'https' && login)
-    return using('token', 'git-token', login.token, `token_user = ${quoted(tokenUser)}`);
-  if (transport !== 'ssh') return { lines: [], secrets: {} };
+  if (transport === 'https' && login) return using('token', 'git-token', login.token, { token_user: tokenUser });
+  if (transport !== 'ssh') return { settings: {}, secrets: {} };
   const key = deployKeys.get(origin) ?? newDeployKey('idunn');
   const [oldest = ''] = deployKeys.set(origin, key).keys();
   if (deployKeys.size > KEYS_LIMIT) deployKeys.delete(oldest);
   return {
-    ...using('deploy_key', 'deploy-key', key.privateKey, `host_keys = ${listOf(hostKeys)}`),
+    ...using('deploy_key', 'deploy-key', key.privateKey, { host_keys: hostKeys }),
     deployKey: key.publicKey,
   };
 }

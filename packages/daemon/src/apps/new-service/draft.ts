@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import type { DeepReadonly, ServiceDraft, ServiceWishes } from '@idunn/client';
 import { parseBinding } from '@idunn/config';
+import { settingLines } from '@idunn/config/toml';
 import {
   dataDirectoryOf,
   freePort,
@@ -89,7 +90,8 @@ async function draftCommit(
   const read = await openRepository(deps, wishes, (view) => readCommit(view, wishes.directory ?? ''), signal);
   if (!read.ok) return read;
   const { origin } = read.value;
-  const { lines: access, secrets } = read.value.access;
+  const { settings, secrets } = read.value.access;
+  const access = settingLines(settings);
   const { committed, ...found } = read.value.found;
   if (found.tracked.length === 0) {
     const reason = `${found.ref} has no file in ${wishes.directory ?? 'its tree'}.`;

@@ -3,6 +3,7 @@
 import { posix } from 'node:path';
 import { type Answer, answered, type DeepReadonly, type ServiceDraft, type ServiceWishes } from '@idunn/client';
 import { parseRecipe } from '@idunn/config';
+import { multiLine } from '@idunn/config/toml';
 import {
   type AnyProposal,
   type AskedVariable,
@@ -14,7 +15,6 @@ import {
   namesServer,
   type Proposal,
   proposeAlone,
-  quoted,
   RECIPE,
   shortened,
   stateRootOf,
@@ -204,7 +204,5 @@ function needsOf(service: Proposal, { wishes, facts, committed }: Examination) {
 }
 
 function fallbackText(recipe: string, path: string): string {
-  const isLiteral = !/'''|[^\P{Cc}\n]/u.test(recipe);
-  const value = isLiteral ? `'''\n${recipe}'''` : quoted(recipe);
-  return `\n# Used while the commit has no ${path}.\n[source.fallback]\nrecipe = ${value}\n`;
+  return `\n# Used while the commit has no ${path}.\n[source.fallback]\nrecipe = ${multiLine(recipe)}\n`;
 }

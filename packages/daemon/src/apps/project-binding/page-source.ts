@@ -1,7 +1,8 @@
 // Where the files of a project from the page come from: a pasted text, or a repository.
 import { isDeepStrictEqual } from 'node:util';
 import type { Requester } from '@idunn/authority';
-import { pathsOf, projectChoices, quoted, settingOfFiles } from '@idunn/init';
+import { settingLines } from '@idunn/config/toml';
+import { pathsOf, projectChoices, settingOfFiles } from '@idunn/init';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { SNAPSHOT_ROOT } from '@idunn/kernel/text';
 import type { PasteProjectRequest } from '@idunn/schemas';
@@ -38,7 +39,7 @@ export async function openPageSource(
     const reason = `${found.ref} has no ${repository.files.join(' with ')} to run.`;
     return refused(refusal('init-repository-unusable', reason, { remedy: 'Choose another file in “Run with”.' }));
   }
-  const originLines = [`origin = ${quoted(origin)}`, `ref = ${quoted(found.ref)}`, ...access.lines];
+  const originLines = settingLines({ origin, ref: found.ref, ...access.settings });
   const secrets = Object.entries(access.secrets).map(([name, value]) => ({ name, bytes: Buffer.from(value) }));
   return ok({
     draft: { ...settingOfFiles(chosen), commit: found.commit, originLines },

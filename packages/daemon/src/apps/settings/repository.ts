@@ -49,7 +49,7 @@ export async function withRepository(
   const byCommand = `Change the repository with \`idunn edit ${target}\`.`;
   if (origin !== source.origin && binding.forge?.token !== undefined)
     return invalid('The token for commit statuses would go to the new address.', byCommand);
-  const { login, lines, secrets, deployKey } = accessOf(wish, transport);
+  const { login, settings, secrets, deployKey } = accessOf(wish, transport);
   const own = (source.token ?? source.deploy_key)?.secret;
   const taken = boundSecrets(binding).find(({ name }) => name !== own && Object.hasOwn(secrets, name));
   if (taken !== undefined) return invalid(`${target} uses the secret ${taken.name} for something else.`, byCommand);
@@ -62,9 +62,8 @@ export async function withRepository(
   const { ref, commit } = found.value;
   // Remove the old credential, so that it is never sent to another host.
   let edited = ACCESS_KEYS.reduce((sum, key) => withSetting(sum, 'source', key, null), text);
-  for (const line of [`origin = ${tomlOf(origin)}`, `ref = ${tomlOf(ref)}`, ...lines]) {
-    const [key = '', value = ''] = line.split(/ = (.*)/s);
-    edited = withSetting(edited, 'source', key, value);
+  for (const [key, value] of Object.entries({ origin, ref, ...settings })) {
+    edited = withSetting(edited, 'source', key, tomlOf(value));
   }
   return ok({ text: edited, secrets, note: noteOn(ref, commit) });
 }

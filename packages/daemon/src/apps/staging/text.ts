@@ -1,5 +1,4 @@
-import { tomlOf } from '@idunn/config/toml';
-import { keyOf } from '@idunn/init';
+import { keyOf, tableText, tomlOf } from '@idunn/config/toml';
 import { MARKS } from '@idunn/kernel/messages';
 
 type Entry = readonly [key: string, value: unknown];
@@ -10,7 +9,6 @@ const NAMED: ReadonlySet<string> = new Set(['runner', 'interpreter', 'network', 
 const isTable = ([, value]: Entry): boolean => typeof value === 'object' && !Array.isArray(value);
 const lineOf = ([key, value]: Entry): string => `${keyOf(key)} = ${tomlOf(value)}\n`;
 const entriesOf = (table: unknown): readonly Entry[] => Object.entries(Object(table));
-const sectionOf = (name: string, table: unknown): string => `\n[${name}]\n${entriesOf(table).map(lineOf).join('')}`;
 
 /** Lays a binding out as `init` does, with one line for each setting, because people and commands edit it later. */
 export function stagingText(app: string, binding: object): string {
@@ -20,8 +18,8 @@ export function stagingText(app: string, binding: object): string {
     .filter(isTable)
     .flatMap(([name, table]) =>
       NAMED.has(name)
-        ? entriesOf(table).map(([key, one]) => sectionOf(`${name}.${keyOf(key)}`, one))
-        : sectionOf(name, table),
+        ? entriesOf(table).map(([key, one]) => tableText(`${name}.${keyOf(key)}`, Object(one)))
+        : tableText(name, Object(table)),
     );
   const writtenBy = `${MARKS.generated} idunn ladder add`;
   const header = `# A staging of ${app}. ${writtenBy}, and yours to change: docs/guides/ladder.md.\n`;
