@@ -108,7 +108,7 @@ const planted: readonly (readonly [rule: string, what: string, changes: Readonly
   ['half-test', 'todo', { 'packages/kernel/src/a.test.ts': "describe.todo('a');\n" }],
   ['unfinished', 'a note to finish it', { [kernel]: '// TODO: more\nexport const a = 1;\n' }],
   ['line-length', 'a long line', { [kernel]: `export const a = '${'x'.repeat(120)}';\n` }],
-  ['file-length', 'a long file', { [kernel]: 'export {};\n'.repeat(601) }],
+  ['file-length', 'a long file', { [kernel]: 'export {};\n'.repeat(401) }],
   ['file-length', 'a long test', { 'packages/kernel/src/a.test.ts': 'export {};\n'.repeat(801) }],
   ['dead-file', 'nobody imports it', { 'packages/kernel/src/left.ts': 'export const left = 1;\n' }],
   [

@@ -105,7 +105,7 @@ export { judgePackage } from './trust/judge.ts';
 
 // Aliases that keep previously released names working.
 
-export { syncPath, writeDurably } from './adapters/files.ts';
+export { absentAsNull, namesIn, syncPath, writeDurably } from './adapters/files.ts';
 export { foldersInRoots, followLink, inRoot, makeFolder, makeLink } from './adapters/root-links.ts';
 export {
   type AuthorizationStore as AuthorizationBook,

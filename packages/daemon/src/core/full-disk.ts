@@ -1,7 +1,7 @@
 import { randomBytes } from 'node:crypto';
-import { stat, statfs, truncate, writeFile } from 'node:fs/promises';
+import { stat, truncate, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { freeBytesAt } from '@idunn/kernel';
+import { freeBytesAt, freeRoomAt } from '@idunn/kernel';
 
 /** A disk with less free space counts as full, because a file system refuses writes before its last block is used. */
 const LEAST_BYTES = 1_048_576;
@@ -9,11 +9,8 @@ const LEAST_BYTES = 1_048_576;
 /** The first directory whose disk has no space or no inodes left. An unreadable directory does not count as full. */
 export async function fullDisk(directories: readonly string[]): Promise<string | null> {
   for (const directory of directories) {
-    const disk = await statfs(directory).catch(() => null);
-    if (disk === null) continue;
-    // A file system without a limit reports a total of 0.
-    const hasNoRoom = disk.blocks > 0 && disk.bavail * disk.bsize < LEAST_BYTES;
-    if (hasNoRoom || (disk.files > 0 && disk.ffree === 0)) return directory;
+    const room = await freeRoomAt(directory).catch(() => null);
+    if (room !== null && (room.bytes < LEAST_BYTES || room.inodes === 0)) return directory;
   }
   return null;
 }

@@ -1,12 +1,13 @@
 import { join } from 'node:path';
 import { type Outcome, ok } from '@idunn/kernel';
 import { removeTree } from '@idunn/kernel/ownership';
+import { namesIn } from '@idunn/release';
 import { isEdited } from './binding.ts';
 import { SECRETS_PREFIX } from './carried.ts';
 import { listPacks, packsOf } from './commits.ts';
 import { claimOf, isHome, type PackagesOptions, required } from './context.ts';
 import { fetchManifest } from './fetch.ts';
-import { filesOf, hexOf, namesIn, readText } from './files.ts';
+import { filesOf, hexOf, readText } from './files.ts';
 import { changeInventory, type HeldPackage, PACKAGES_KEPT, readInventory } from './inventory.ts';
 import { manifestIn, PACKAGE_KEYS } from './manifest.ts';
 import { liveVersions } from './versions.ts';

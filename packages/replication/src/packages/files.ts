@@ -1,6 +1,7 @@
-import { chmod, mkdir, readdir, readFile, stat } from 'node:fs/promises';
+import { chmod, mkdir, readFile, stat } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { type Digest, replaceFile } from '@idunn/kernel';
+import { absentAsNull } from '@idunn/release';
 
 /** A disk write failed. */
 export class NotKept extends Error {}
@@ -23,15 +24,7 @@ export function filesOf(state: string, service: string) {
 
 export const packagesDirectory = (state: string): string => join(state, 'packages');
 
-function absentAsNull(error: NodeJS.ErrnoException): null {
-  if (error.code === 'ENOENT' || error.code === 'ENOTDIR') return null;
-  throw error;
-}
-
 export const readText = (file: string): Promise<string | null> => readFile(file, 'utf8').catch(absentAsNull);
-
-export const namesIn = async (directory: string): Promise<readonly string[]> =>
-  (await readdir(directory).catch(absentAsNull)) ?? [];
 
 /** When a file was last written or moved into place, by this machine's clock. `null` if `stat` fails. */
 export const changedAtMs = (file: string): Promise<number | null> =>

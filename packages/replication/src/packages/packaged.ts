@@ -1,7 +1,8 @@
 import { type AnyPlan, boundSecrets, type RouteContract, type SecretGrant } from '@idunn/config';
 import type { Digest } from '@idunn/kernel';
+import { namesIn } from '@idunn/release';
 import { type Carried, readCarried, sourceId } from './carried.ts';
-import { changedAtMs, filesOf, namesIn, packagesDirectory } from './files.ts';
+import { changedAtMs, filesOf, packagesDirectory } from './files.ts';
 import { PACKAGES_KEPT, readInventory } from './inventory.ts';
 import type { MemberContext } from './member.ts';
 

@@ -20,9 +20,8 @@ export async function bindingsInBackup(
   directory: string,
 ): Promise<Outcome<readonly BindingDocument[]>> {
   const all: BindingDocument[] = [];
-  for (const name of (await sortedNamesIn(join(configuration, 'bindings'))).filter((one) =>
-    /^[^.].*\.toml$/.test(one),
-  )) {
+  const fileNames = await sortedNamesIn(join(configuration, 'bindings'));
+  for (const name of fileNames.filter((one) => /^[^.].*\.toml$/.test(one))) {
     const parsed = parseBinding(
       await readFile(join(configuration, 'bindings', name)),
       join(directory, 'bindings', name),
