@@ -5,5 +5,5 @@ export { openLibc } from '../ownership/libc.ts';
 export { pinSync, type SyncPinned } from '../ownership/pin.ts';
 export { removeTree } from '../ownership/tree.ts';
 export { systemClock } from '../system/clock.ts';
-export { freeBytesAtSync } from '../system/disk-room.ts';
+export { freeBytesAt, freeBytesAtSync } from '../system/disk-room.ts';
 export { syncToDisk } from '../system/replace-file.ts';

@@ -1,4 +1,4 @@
-import { freeBytesAt } from '@idunn/kernel';
+import { freeBytesAt } from '@idunn/kernel/trees';
 
 /** The free space that a large copy must leave, so that it never causes a program's write to fail. */
 const RESERVE_BYTES = 64 * 1_048_576;
