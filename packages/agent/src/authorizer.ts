@@ -36,31 +36,36 @@ export function createAuthorizer(
     if (route?.inRegion === true) {
       return refusal('agent-not-granted', `The agent of ${context.machine} is no member of a region.`);
     }
-    const begins = /^(?:release|site)\./.test(method) ? plan !== undefined : (launch ?? call.route) !== undefined;
-    const called = call.onlyEnds === true ? [] : powersOfCall(method);
-    const isExcused = !begins && called.length === 0 && target !== undefined && context.wasGranted(target);
+
+    const startsWork = /^(?:release|site)\./.test(method) ? plan !== undefined : (launch ?? call.route) !== undefined;
+    const methodPowers = call.onlyEnds === true ? [] : powersOfCall(method);
+    // A call that starts nothing and needs no power may name a target whose grant has since been withdrawn.
+    const isExcused = !startsWork && methodPowers.length === 0 && target !== undefined && context.wasGranted(target);
+
     // The take-over is read from the call or its plan, never from a bare launch, so that a restart needs no take-over
     // grant.
     const takeOver = call.takeOver ?? projectOf(plan?.launch)?.takeOver;
     const needs = needsOf(
-      begins
+      startsWork
         ? { ...(plan ?? call), takeOver, migrates: method.startsWith('migration.') }
         : { target: isExcused ? undefined : target, state, paths: call.paths, secrets: call.secrets, takeOver },
     );
     // A call that starts nothing does not need the powers that its state implies. Otherwise, once the owner had
     // withdrawn such a power, nobody could lock a program out of its database.
-    const powers = [...(begins ? needs.powers : []), ...called];
-    if (withCommandSecrets(call.secrets ?? []).some((one) => 'storedFor' in one)) powers.push('secrets');
+    const powers = [...(startsWork ? needs.powers : []), ...methodPowers];
+    if (withCommandSecrets(call.secrets ?? []).some((secret) => 'storedFor' in secret)) powers.push('secrets');
     const paths = [...needs.paths, ...backupPaths(context.directories, call)];
     if (needs.target === undefined && powers.length + needs.programs.length + paths.length === 0) return null;
+
     const { granted, fault } = context.config.read();
     if (method === 'release.accepts' && fault !== null) return fault;
     const grants = new Grants(context);
     // The incumbent's Compose grants are not checked here, because `migrationsWithinGrants` removes the withdrawn ones.
-    const lacking =
+    const notGranted =
       grants.whyNot(context.machine, { ...needs, powers, paths }) ??
       (incumbent ? grants.whyNot(context.machine, { ...needsOf({ ...incumbent, runners: {} }), grants: [] }) : null);
-    if (lacking !== null || granted.replaces.length === 0) return lacking;
+
+    if (notGranted !== null || granted.replaces.length === 0) return notGranted;
     if (method !== 'release.accepts' && method !== 'workload.start') return null;
     const replaced = await context.system.checkReplaced(granted.replaces);
     if (!replaced.ok) return replaced.refusal;
@@ -71,37 +76,38 @@ export function createAuthorizer(
   };
 }
 
-/** Inspects only what agent.toml grants, and creates the signer of a granted target. */
+/** Wraps a host so that `look` inspects only what agent.toml grants, and creates the signer of a granted target. */
 export function authorizedHost(
   context: AuthorizerContext,
   host: HostPort,
   admit: (target: string) => Promise<unknown>,
 ): HostPort {
   return {
-    async look(asked) {
+    async look(query) {
       const grants = new Grants(context);
-      const { target, disk } = asked;
+      const { target, disk } = query;
       // For a stateless target, `disk` is the daemon's own releases directory, so it needs no grant on this machine.
-      const root = disk !== undefined && asked.sandbox === true ? [disk] : [];
-      const programs = [...asked.interpreters, ...asked.programs];
-      const paths = [...root, ...asked.secrets, ...asked.mounts, ...(asked.devices ?? []), ...(asked.givenRoots ?? [])];
+      const root = disk !== undefined && query.sandbox === true ? [disk] : [];
+      const programs = [...query.interpreters, ...query.programs];
+      const paths = [...root, ...query.secrets, ...query.mounts, ...(query.devices ?? []), ...(query.givenRoots ?? [])];
       const ungranted = context.config.read().fault ?? grants.whyNot(context.machine, { target, programs, paths });
       if (ungranted !== null) {
-        const nothing = { interpreters: {}, programs: {}, secrets: {}, directories: {}, mounts: {}, users: {} };
-        return { ...nothing, signer: unknown(ungranted.reason), ungranted };
+        const noFacts = { interpreters: {}, programs: {}, secrets: {}, directories: {}, mounts: {}, users: {} };
+        return { ...noFacts, signer: unknown(ungranted.reason), ungranted };
       }
+
       await admit(target);
       // The daemon also asks about other targets' state roots. An ungranted root holds no state here, so it cannot
       // overlap.
-      const directories = asked.directories.filter((path) => grants.hasPath(path));
-      const apart = asked.directories.map((path) => [path, { kind: 'seen', value: [path] }] as const);
+      const directories = query.directories.filter((path) => grants.hasPath(path));
+      const unresolvedRoots = query.directories.map((path) => [path, { kind: 'seen', value: [path] }] as const);
       const facts = await host.look({
-        ...asked,
+        ...query,
         directories,
-        listen: context.config.read().granted.powers.includes('route') ? (asked.listen ?? []) : [],
+        listen: context.config.read().granted.powers.includes('route') ? (query.listen ?? []) : [],
         disk: root[0] ?? context.directories.releases,
       });
-      return { ...facts, directories: { ...Object.fromEntries(apart), ...facts.directories } };
+      return { ...facts, directories: { ...Object.fromEntries(unresolvedRoots), ...facts.directories } };
     },
   };
 }

@@ -48,7 +48,7 @@ const isPort = (grant: string): boolean => grant.startsWith('port:');
  */
 export const needsEntry = (grant: string): boolean => grant !== 'root' && !isPort(grant);
 
-interface Asked extends PlanParts {
+interface CallParts extends PlanParts {
   readonly tools?: readonly { readonly directory: string }[] | undefined;
   readonly target?: string | undefined;
   readonly health?: HealthContract | undefined;
@@ -63,53 +63,56 @@ interface Asked extends PlanParts {
  * Lists what agent.toml must grant for a call. Programs inside a release are left out, because the target's grant
  * covers them.
  */
-export function needsOf(asked: Asked): Required<AgentNeeds> {
-  const { target, launch, state = null, health, route, site, runners = {} } = asked;
+export function needsOf(call: CallParts): Required<AgentNeeds> {
+  const { target, launch, state = null, health, route, site, runners = {} } = call;
   const secrets = withCommandSecrets([
     ...plannedSecrets({ ...(launch && { launch }), runners, state }),
-    ...(asked.secrets ?? []),
+    ...(call.secrets ?? []),
   ]);
   const probe = health?.kind === 'attended' && health.probe.kind === 'command' ? health.probe.argv[0] : null;
-  const features = featuresOfPlan(asked);
-  const runs = asked.migrates === true || features.includes('migration') ? migrationRuns(asked) : [];
+  const features = featuresOfPlan(call);
+  const runs = call.migrates === true || features.includes('migration') ? migrationRuns(call) : [];
   const launches = launch === undefined ? [] : [launch, ...runs.map((run) => companionLaunch(launch, run))];
+
   const manager = launch?.manager === undefined ? [] : [launch.manager];
-  const confined = [...Object.values(runners), ...manager].filter((one) => 'mounts' in one);
-  const mounted = launch?.manager?.driver === 'container' ? launch.manager.stores : [];
-  const stores = state ? [...state.stores, ...mounted].map(({ path }) => join(state.root, path)) : [];
+  const confined = [...Object.values(runners), ...manager].filter((runtime) => 'mounts' in runtime);
+  const mountedStores = launch?.manager?.driver === 'container' ? launch.manager.stores : [];
+  const stores = state ? [...state.stores, ...mountedStores].map(({ path }) => join(state.root, path)) : [];
   // A container's programs are files of its image, so they need no grant on the host.
-  const onHost = Object.values(runners).filter(({ kind }) => kind !== 'container');
+  const hostRunners = Object.values(runners).filter(({ kind }) => kind !== 'container');
+
   // It is enough to check the launch's grants: before each build and start, this machine's driver refuses a Compose
   // model that needs more (I11).
   const { grants = [], ports = [] } = projectOf(launch) ?? {};
   const listens = ports.length > 0 || grants.some(isPort);
   // A step's sandbox mounts the installed tools. They count as programs, so no state can lie among them.
-  const tools = asked.tools?.map(({ directory }) => directory) ?? [];
-  const mounts = confined.flatMap((one) => one.mounts.map(({ source }) => source));
+  const tools = call.tools?.map(({ directory }) => directory) ?? [];
+  const mounts = confined.flatMap((runtime) => runtime.mounts.map(({ source }) => source));
+
   return {
     target,
     powers: [...features.flatMap(powersOfFeature), ...(listens ? powersOfFeature('route') : [])],
-    grants: [...grants.filter(needsEntry), ...(asked.takeOver === undefined ? [] : [`take-over:${asked.takeOver}`])],
+    grants: [...grants.filter(needsEntry), ...(call.takeOver === undefined ? [] : [`take-over:${call.takeOver}`])],
     programs: [
       ...tools,
-      ...onHost.flatMap(({ allowedPrograms }) => Object.values(allowedPrograms)),
+      ...hostRunners.flatMap(({ allowedPrograms }) => Object.values(allowedPrograms)),
       ...launches.flatMap(hostInterpreters).map(({ path }) => path),
       ...secrets.flatMap((secret) => ('command' in secret ? secret.command.slice(0, 1) : [])),
       ...(probe !== null && 'literal' in probe && launch?.program.kind !== 'image' ? [probe.literal] : []),
     ],
     paths: [
-      ...(state ? [state.root, ...stores.filter(leaves(state))] : []),
+      ...(state ? [state.root, ...stores.filter(isOutsideRoot(state))] : []),
       ...secrets.flatMap((secret) => ('file' in secret ? secret.file : [])),
       ...mounts.filter((source) => !tools.includes(source)),
       ...confined.flatMap(({ devices = [] }) => devices),
       ...(route?.tls?.certificates.flatMap(({ certificate, key }) => [certificate, key]) ?? []),
       ...(site === undefined ? [] : sitePaths(site)),
-      ...(asked.paths ?? []),
+      ...(call.paths ?? []),
     ],
   };
 }
 
-const leaves = (state: StateContract) => (store: string) => !holds(state.root, store);
+const isOutsideRoot = (state: StateContract) => (store: string) => !holds(state.root, store);
 
 /** A snapshot of agent.toml, for checking a call's needs. */
 export class Grants {
@@ -127,7 +130,7 @@ export class Grants {
 
   hasProgram(path: string): boolean {
     if (this.#isTool(path)) return this.#granted.powers.includes('tools');
-    return isAbsolute(path) && Object.values(this.#granted.programs).some((one) => relative(one, path) === '');
+    return isAbsolute(path) && Object.values(this.#granted.programs).some((program) => relative(program, path) === '');
   }
 
   hasPath(path: string): boolean {
@@ -167,8 +170,9 @@ export class Grants {
       const remedy = `Name another path in the binding, such as one in ${join(this.#home.directory, 'data')}.`;
       return refusal('agent-not-granted', `${path} overlaps ${own}, which the agent of ${machine} keeps.`, { remedy });
     }
+
     const { target: project = '' } = needs;
-    const had = this.#grantsOf(project);
+    const existingGrants = this.#grantsOf(project);
     const lacking = [
       ...targets.map((target) => `the target ${target}`),
       ...powers.map((power) => `the power ${power}`),
@@ -178,15 +182,17 @@ export class Grants {
     ];
     if (lacking.length === 0) return null;
     const reason = `The owner of ${machine} has not allowed ${lacking.join(', ')}.`;
+
     if (needs.powers?.includes('compose') === true && programs.length === 0) {
       const allowance = { targets, powers, places: paths.map(realOf), grants: { [project]: grants } };
       return refusal('agent-not-granted', reason, { remedy: this.#howToAllow(machine, allowance) });
     }
+
     const lines = [
       ...(targets.length === 0 ? [] : [`targets = ${listOf([...this.#granted.targets, ...targets])}`]),
       ...(powers.length === 0 ? [] : [`powers = ${listOf([...this.#granted.powers, ...powers])}`]),
       ...(paths.length === 0 ? [] : [`places = ${listOf([...this.#granted.places, ...paths.map(realOf)])}`]),
-      ...(grants.length === 0 ? [] : ['[grants]', `${project} = ${listOf([...had, ...grants])}`]),
+      ...(grants.length === 0 ? [] : ['[grants]', `${project} = ${listOf([...existingGrants, ...grants])}`]),
       ...(programs.length === 0 ? [] : ['[programs]', ...this.#programLines(programs)]),
     ];
     return refusal('agent-not-granted', reason, {
@@ -219,7 +225,7 @@ export class Grants {
 
   /** The agent directory that contains the path or is contained in it, if any. */
   #ownIn(real: string): string | undefined {
-    return Object.values(this.#home.directories).find((own) => holds(realOf(own), real) || holds(real, realOf(own)));
+    return Object.values(this.#home.directories).find((path) => holds(realOf(path), real) || holds(real, realOf(path)));
   }
 
   #programLines(paths: readonly string[]): readonly string[] {
@@ -239,9 +245,10 @@ export function backupPaths(directories: Directories, { target, backups = [] }: 
   return backups.flatMap((path) => (path === undefined || isOwn(path) ? [] : path));
 }
 
+/** Whether the path `inner` is `outer` itself or lies beneath it. */
 export function holds(outer: string, inner: string): boolean {
-  const way = relative(outer, inner);
-  return way !== '..' && !way.startsWith(`..${sep}`) && !isAbsolute(way);
+  const path = relative(outer, inner);
+  return path !== '..' && !path.startsWith(`..${sep}`) && !isAbsolute(path);
 }
 
 /** Resolves symlinks in the part of the path that exists. */

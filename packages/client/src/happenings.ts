@@ -37,7 +37,8 @@ const ENDS = /^(?:exec\.ended|incident\.closed)$/;
 const OWNED = /^(?:freeze|hold)\.(?:engaged|cleared)$/;
 
 /**
- * Summarizes entries, given newest first, as happenings, oldest first. Omits anything that began before the entries.
+ * Summarizes history entries as happenings. The entries come newest first, and the result is oldest first. A happening
+ * that began before the oldest entry is left out.
  */
 export function happeningsOf(entries: readonly HistoryEntryAnswer[]): readonly Happening[] {
   const groups = Map.groupBy(entries.toReversed(), keyOf);
@@ -50,7 +51,7 @@ export function happeningsOf(entries: readonly HistoryEntryAnswer[]): readonly H
     const what = replica === undefined ? summary.what : `replica ${text(replica)}: ${summary.what}`;
     return [{ at, subject, who, why: text(reason), transaction: null, ...summary, what }];
   });
-  return folded(all);
+  return mergeRepeats(all);
 }
 
 /**
@@ -66,10 +67,10 @@ function whoStopped(entry: HistoryEntryAnswer): string {
 const ROUTINE: ReadonlySet<string> = new Set(['idunn', 'schedule']);
 
 /**
- * Merges equal routine happenings between two other lines into one line, so that a frequent job does not push out what
- * users did.
+ * Merges repeats of a routine happening into one line, so that a frequent job does not push out what users did. Repeats
+ * merge only within a stretch, which ends at the next happening that is not routine.
  */
-function folded(all: readonly Happening[]): readonly Happening[] {
+function mergeRepeats(all: readonly Happening[]): readonly Happening[] {
   const lines = new Map<string, { readonly last: Happening; readonly times: number }>();
   let stretch = 0;
   for (const one of all) {
@@ -93,11 +94,14 @@ export function keyOf(entry: HistoryEntryAnswer): string {
   return typeof id === 'string' ? `${entry.subject} ${id}` : String(entry.sequence);
 }
 
-/** A request about a transaction that another request began. */
+/** Whether the request acts on a transaction that another request began, as a cancel or a rollout command does. */
 export const isWithdrawal = (request: unknown): boolean =>
   'transaction' in objectIn(request) || 'verb' in objectIn(request);
 
-/** For a rollout, only Idunn's own verdicts get a line. An operator's action already has one as a command. */
+/**
+ * Whether the entry gets no line. Of a rollout's changes, only Idunn's own verdicts get one, because an operator's
+ * action already appears as a command.
+ */
 function isQuiet(entry: HistoryEntryAnswer): boolean {
   // Waking a sleeping service is routine, so it gets no line. A failed wake appears as an incident.
   if (entry.kind === 'continuity.restart' && bodyOf(entry)['cause'] === 'woken') return true;
@@ -111,11 +115,11 @@ function summarize(entries: Entries): Summary {
   const [first] = entries;
   const body = bodyOf(first);
   const last = entries.at(-1) ?? first;
-  if (first.kind.startsWith('region.')) return regionOf(first.kind.slice('region.'.length), body);
+  if (first.kind.startsWith('region.')) return summarizeRegion(first.kind.slice('region.'.length), body);
   switch (first.kind) {
     case 'command.accepted':
     case 'continuity.restart':
-      return transactionOf(entries);
+      return summarizeTransaction(entries);
     case 'batch.accepted':
     case 'batch.scheduled':
     case 'batch.cancelled':
@@ -127,11 +131,11 @@ function summarize(entries: Entries): Summary {
     }
     case 'exec.started':
       if (body['onPage'] === true)
-        return { what: commandOf(body), outcome: last === first ? 'open' : closingOf(bodyOf(last)) };
-      return { what: commandOf(body), outcome: last === first ? 'running' : exitOf(bodyOf(last)) };
+        return { what: commandText(body), outcome: last === first ? 'open' : closingText(bodyOf(last)) };
+      return { what: commandText(body), outcome: last === first ? 'running' : exitText(bodyOf(last)) };
     case 'job.asked':
     case 'job.ended':
-      return jobOf(entries);
+      return summarizeJob(entries);
     case 'incident.opened':
       return { what: `incident ${text(body['code'])}`, outcome: last === first ? 'open' : 'closed' };
     case 'upgrade.done':
@@ -169,7 +173,7 @@ const TAKEOVER_CAUSES: Body = {
   fenced: 'that machine is silent, so the database locks it out',
 };
 
-function regionOf(step: string, body: Body): Summary {
+function summarizeRegion(step: string, body: Body): Summary {
   const machine = text(body['machine']);
   const loss = objectIn(body['loss']);
   const timeAt = (atMs: unknown): string => new Date(Number(atMs)).toISOString().slice(11, 23);
@@ -216,13 +220,14 @@ const STARTING: ReadonlySet<string> = new Set(['up', 'rollback', 'restart', 'arr
 /** Outcomes that name the commit which keeps serving, not the one that was tried. */
 const UNDONE: ReadonlySet<string> = new Set(['aborted', 'cancelled', 'expired', 'rolled-back']);
 
-function transactionOf(entries: Entries): Summary {
+function summarizeTransaction(entries: Entries): Summary {
   const { request, cause, afterRestore, outOfMemory, transaction: id } = bodyOf(entries[0]);
   const transaction = text(id);
   const kind = text(objectIn(request)['kind']) || 'restart';
   const { verb, all } = objectIn(request);
-  const asked = words(kind, text(verb), all === true ? '--all' : '');
-  if (isWithdrawal(request)) return { what: asked, outcome: 'accepted', transaction };
+  const command = words(kind, text(verb), all === true ? '--all' : '');
+  if (isWithdrawal(request)) return { what: command, outcome: 'accepted', transaction };
+
   const end = bodyOf(entries.findLast((entry) => entry.kind === 'transaction.outcome'));
   const phase = text(bodyOf(entries.findLast((entry) => entry.kind === 'transaction.phase'))['phase']);
   const naming = entries.map(bodyOf).filter(({ outcome }) => !UNDONE.has(text(outcome)));
@@ -243,8 +248,8 @@ function transactionOf(entries: Entries): Summary {
   };
 }
 
-/** A retried run has an entry for each attempt. */
-function jobOf(entries: Entries): Summary {
+/** Summarizes one run of a job. A retried run has an entry for each attempt. */
+function summarizeJob(entries: Entries): Summary {
   const first = bodyOf(entries[0]);
   const ends = entries.filter(({ kind }) => kind === 'job.ended').map(bodyOf);
   const { outcome, durationMs, detail } = ends.at(-1) ?? {};
@@ -262,7 +267,7 @@ function jobOf(entries: Entries): Summary {
   };
 }
 
-function commandOf({ command, withLease, container, onPage }: Body): string {
+function commandText({ command, withLease, container, onPage }: Body): string {
   if (onPage === true) {
     const place = typeof container === 'string' ? `in ${container}` : '';
     return words('terminal', place, withLease === true ? 'with write access' : '');
@@ -274,7 +279,7 @@ function commandOf({ command, withLease, container, onPage }: Body): string {
   return words('exec', where, withLease === true ? '--with-lease' : '', words(...quoted) || '(shell)');
 }
 
-const closingOf = (end: Body): string => (end['outcome'] === 'refused' ? exitOf(end) : 'closed');
+const closingText = (end: Body): string => (end['outcome'] === 'refused' ? exitText(end) : 'closed');
 
-const exitOf = (end: Body): string =>
+const exitText = (end: Body): string =>
   end['outcome'] === 'exited' ? `exit ${text(end['exitCode'])}` : withCode(text(end['outcome']), codeIn(end));

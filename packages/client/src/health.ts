@@ -2,6 +2,7 @@ import type { IncarnationStatus, TargetHealth, TargetStatus } from '@idunn/schem
 import type { DeepReadonly } from '@idunn/schemas/answer';
 import { isInStages, isOutOfSight } from './format.ts';
 
+/** These incidents concern a failed deployment and not the version that serves, so they do not affect its health. */
 const NOT_ABOUT_WHAT_SERVES: ReadonlySet<string> = new Set(['deployment-failed', 'deployment-rolled-back']);
 
 /** A target's health in one word. Never-run, unknown, waiting and healthy are always kept distinct (I4, I10). */
@@ -10,15 +11,17 @@ export function targetHealthOf(status: DeepReadonly<Omit<TargetStatus, 'health'>
   // The machine cannot be observed. Even a report that is still fresh does not show what has happened there since.
   if (isOutOfSight(target)) return 'unknown';
   if (isAsleep && (target.transaction?.kind ?? 'continuity') === 'continuity') return 'asleep';
+
   const { replicas, admitted, pods } = target;
-  const health = healthOfFirst(target);
+  const health = firstReplicaHealth(target);
   const lacksPods = pods !== undefined && pods.ready < pods.wanted && target.transaction === null;
   if (lacksPods && pods.ready === 0) return 'unhealthy';
   if (lacksPods && health === 'healthy') return 'degraded';
+
   if (replicas === undefined || admitted === null || target.transaction !== null) return health;
   const serving = replicas.each.filter(({ state }) => state === 'serving');
-  const alike = serving.filter((one) => one.admitted?.release === admitted.release);
-  const isWhole = alike.length === replicas.wanted && serving.length === replicas.wanted;
+  const upToDate = serving.filter((one) => one.admitted?.release === admitted.release);
+  const isWhole = upToDate.length === replicas.wanted && serving.length === replicas.wanted;
   if (serving.length === 0) return health === 'healthy' ? 'unhealthy' : health;
   const isPartial = serving.some((one) => one.admitted?.companions?.some(({ state }) => state !== 'running'));
   const disagrees = target.incarnations.some(({ disagreements }) => disagreements.length > 0);
@@ -27,12 +30,12 @@ export function targetHealthOf(status: DeepReadonly<Omit<TargetStatus, 'health'>
   return isWhole && !isPartial && !disagrees && !hasStranger ? health : 'degraded';
 }
 
-function healthOfFirst(target: DeepReadonly<Omit<TargetStatus, 'health'>>): TargetHealth {
+function firstReplicaHealth(target: DeepReadonly<Omit<TargetStatus, 'health'>>): TargetHealth {
   const { staged, ...rest } = target;
   if (staged !== undefined && isInStages(staged)) {
     // Stages may last for days, and must not hide an unhealthy incumbent.
-    const own = healthOfFirst({ ...rest, transaction: null });
-    if (own !== 'healthy') return own;
+    const incumbentHealth = firstReplicaHealth({ ...rest, transaction: null });
+    if (incumbentHealth !== 'healthy') return incumbentHealth;
     return staged.state === 'paused' || target.freezes.length > 0 ? 'waiting' : 'deploying';
   }
   if (target.transaction !== null) return target.transaction.waitingOn === null ? 'deploying' : 'waiting';
@@ -47,7 +50,7 @@ function healthOfFirst(target: DeepReadonly<Omit<TargetStatus, 'health'>>): Targ
   return presentHealth(current, isPartial || target.incidents.length > 0);
 }
 
-/** Judges by what clients get: the route's response, or the link if another server reads it. */
+/** Judges a site by what clients get: the route's response, or the link if another web server serves the site. */
 function staticHealth(site: DeepReadonly<NonNullable<TargetStatus['static']>>, incident: boolean): TargetHealth {
   const seen = site.served ?? site.linked;
   if (seen.state === 'unknown') return 'unknown';

@@ -67,49 +67,55 @@ function proposeByStack(facts: Facts, wishes: Wishes): Answer<AnyProposal> {
 
 /** Proposes a service's recipe and binding. Pure. Every guess comes with its reason. */
 export function propose(facts: Facts, wishes: Wishes): Answer<Proposal> {
-  const found = findStart(facts, wishes.start);
-  if (!found.ok) return found;
-  const { started, because, isSuspected } = found.value;
-  const further = guessProcesses(facts, started);
-  const running = reachedBy(facts, [started, ...further.commands]);
+  const start = findStart(facts, wishes.start);
+  if (!start.ok) return start;
+  const { started, because, isSuspected } = start.value;
+  const workers = guessProcesses(facts, started);
+  const running = reachedBy(facts, [started, ...workers.commands]);
   const names = started.variables.map(([name]) => name);
   const settings = frameworkSettings(running, started, decidePostgres(running, wishes, names));
   const { postgres } = settings;
+
   const release = wishes.asItIs === true ? null : findReleaseCommand(facts, settings.releaseCommand);
   const hasServer = postgres !== null || wishes.hasServer === true;
-  const isReleased =
+  const runsReleaseCommand =
     release !== null && (hasServer || settings.stores.length > 0) && facts.controlGroups && !facts.runsAsRoot;
   const commands = [
-    isReleased ? withoutCommand(started, release.started) : started,
-    ...further.commands,
+    runsReleaseCommand ? withoutCommand(started, release.started) : started,
+    ...workers.commands,
     ...(release === null ? [] : [release.started]),
   ] as const;
   const launch: ProposedLaunch = {
     kind: wishes.start.length > 0 ? 'words' : (KINDS.find((one) => one === started.language) ?? 'words'),
     name: wishes.start.length > 0 ? '' : (stackOf(facts, started.language)?.nameOf(facts) ?? nameOf(facts)),
-    ...launched(facts, commands, settings, found.value, wishes.tests),
+    ...launched(facts, commands, settings, start.value, wishes.tests),
   };
+
   const doubts: Doubt[] = [...launch.doubts];
   const broken = manifestFault(facts);
   if (broken !== null) doubts.push({ what: broken, remedy: CORRECT });
   const target = wishes.target ?? targetName(launch.name, facts);
   const variables = [...readVariables(running), ...usuallyRead(launch)];
-  const health = healthOf(running, settings, wishes);
+  const health = proposeHealth(running, settings, wishes);
   const usesSdk = health.value.kind === 'idunn';
   const contract = usesSdk ? guessContract(facts) : null;
+
+  // Choose the stores, and the directories that are writable but not kept.
   const isGuessed = wishes.stores.length === 0;
   const isAsItIs = usesSdk || wishes.asItIs === true;
   const usual = isGuessed
     ? (contract ?? storesOf(running, settings, variables, target))
     : { stores: wishes.stores, guesses: [] };
-  const kept = isGuessed && !isAsItIs ? withUploads(running, usual, settings.scratch) : usual;
-  const ignored = isAsItIs ? [] : uploadScratch(running, kept.stores, settings.scratch);
+  const storage = isGuessed && !isAsItIs ? withUploads(running, usual, settings.scratch) : usual;
+  const ignored = isAsItIs ? [] : uploadScratch(running, storage.stores, settings.scratch);
   const scratch = [...settings.scratch, ...ignored];
-  const passing = ignored.map((path) => suspicion(`${path}/ is writable, and is not kept`, IGNORED));
+  const scratchGuesses = ignored.map((path) => suspicion(`${path}/ is writable, and is not kept`, IGNORED));
   const state = withWholeDirectories(facts, {
-    stores: kept.stores,
-    guesses: [...launch.guesses, ...kept.guesses, ...passing],
+    stores: storage.stores,
+    guesses: [...launch.guesses, ...storage.guesses, ...scratchGuesses],
   });
+
+  // Choose the variables.
   const isNew = ({ name }: Variable): boolean => launch.variables.every((one) => one.name !== name);
   const carried = wishes.asItIs === true ? [] : carriedVariables(facts, state.stores).filter(isNew);
   const others = variables.filter(
@@ -117,7 +123,8 @@ export function propose(facts: Facts, wishes: Wishes): Answer<Proposal> {
   );
   // A program that embeds the workload package gets its port and state from that package.
   const given = give(usesSdk ? others.filter(({ purpose }) => !PLACES.test(purpose)) : others, launch, state.stores);
-  const all = [...launch.variables, ...carried, ...given.variables];
+  const allVariables = [...launch.variables, ...carried, ...given.variables];
+
   // A guessed store is dropped if no mount, argument or variable points the program to it, as it would stay empty.
   const words = wordsGiven(launch, given.variables);
   const isUnused = ({ id, mount, path }: Store): boolean =>
@@ -130,23 +137,26 @@ export function propose(facts: Facts, wishes: Wishes): Answer<Proposal> {
   const used = state.stores.filter((store) => !isUnused(store));
   const outdated = state.stores.filter(isUnused).map((store) => keptFact(store, '').what);
   const guesses = [...state.guesses.filter(({ what }) => !outdated.includes(what)), ...given.guesses];
-  const { stores, ...rest } =
+  const { stores, ...unkeptData } =
     isGuessed && !usesSdk ? unkept(running, used, settings, isAsItIs) : { stores: used, guesses: [], doubts: [] };
-  guesses.push(...rest.guesses);
-  doubts.push(...serverDoubts(running, used, postgres !== null, doubts), ...rest.doubts);
-  const port = isAsItIs || all.some(({ name }) => name === 'PORT') ? [] : [PORT];
-  const home = wishes.asItIs === true || all.some(({ name }) => name === 'HOME') ? [] : [HOME];
+  guesses.push(...unkeptData.guesses);
+  doubts.push(...serverDoubts(running, used, postgres !== null, doubts), ...unkeptData.doubts);
+
+  const port = isAsItIs || allVariables.some(({ name }) => name === 'PORT') ? [] : [PORT];
+  const home = wishes.asItIs === true || allVariables.some(({ name }) => name === 'HOME') ? [] : [HOME];
   // A Procfile or a framework implies that the program reads PORT.
   const readsPort = settings.serves || webEntry(facts) !== undefined;
-  const reached = [...all, ...(readsPort ? port : [])];
+  const reached = [...allVariables, ...(readsPort ? port : [])];
   if (!usesSdk) doubts.push(...unreached(launch, reached, used));
   guesses.push(...health.guesses);
+
   const hasDatabase = hasServer || stores.some(({ kind }) => kind === 'sqlite');
   const isMigratedHere = hasDatabase || (stores.length > 0 && !doubts.some(isDatabaseDoubt));
   const { releaseCommand, ...released } = guessReleaseCommand(facts, release, isMigratedHere);
-  guesses.push(...further.guesses, ...released.guesses);
-  doubts.push(...further.doubts, ...released.doubts);
+  guesses.push(...workers.guesses, ...released.guesses);
+  doubts.push(...workers.doubts, ...released.doubts);
   if (postgres !== null && release !== null && releaseCommand === undefined) doubts.push(NO_TABLES);
+
   const forking = forks(running);
   const several = launch.several ?? (forking === null ? null : `${forking} may start others`);
   const singleProcess = !facts.controlGroups && several === null;
@@ -163,11 +173,13 @@ export function propose(facts: Facts, wishes: Wishes): Answer<Proposal> {
       });
     }
   }
+
   const mayMigrate = stores.length > 0 && postgres === null && wishes.asItIs !== true && releaseCommand === undefined;
   const migrates = !mayMigrate ? null : guessMigrations(facts, launch);
   if (migrates !== null) guesses.push(migrates.guess);
   const mayLoseData = isGuessed && used.length === 0 && postgres === null && sqliteSign(running) !== null;
   const untried = isSuspected === true ? because : mayLoseData ? 'it uses SQLite, at an undeclared place' : undefined;
+
   const proposal: Proposal = {
     ...launch,
     service: {
@@ -179,12 +191,12 @@ export function propose(facts: Facts, wishes: Wishes): Answer<Proposal> {
     ...(releaseCommand === undefined ? {} : { releaseCommand }),
     ...(untried !== undefined && { untried }),
     target,
-    processes: further.processes,
+    processes: workers.processes,
     health: health.value,
     stores,
     schema: contract?.schema ?? `${target}/1`,
     capabilities: contract?.capabilities ?? [],
-    variables: [...all, ...home, ...port],
+    variables: [...allVariables, ...home, ...port],
     asked: wishes.asItIs === true ? [] : settings.asked,
     open: given.open,
     singleProcess,
@@ -230,23 +242,24 @@ export function targetName(name: string, { repository, prefix }: Facts): string 
   return names.find((one) => one !== '' && one !== 'main' && one !== 'app') ?? 'app';
 }
 
-function healthOf(facts: Facts, { health: known }: MergedSettings, wishes: Wishes): HealthGuess {
+function proposeHealth(facts: Facts, { health: known }: MergedSettings, wishes: Wishes): HealthGuess {
   if (wishes.tcp) return ACCEPTS_CONNECTIONS;
   const named = namedHealth(wishes, declaredOf(facts).healthPath, known);
   const answers = (at: string): string => `Idunn checks its health at ${at}`;
-  const said = named && declaredFact(answers(named.value.path), named.because);
+  const fact = named && declaredFact(answers(named.value.path), named.because);
   const imports = embedsWorkload(facts);
   const embedded = wishes.embedded ? 'you said --embedded' : imports && `${imports} imports @idunn/workload`;
   if (embedded !== null) {
     const path = named?.value.path ?? sdkHealthPath(facts);
-    const guesses = [declaredFact('it reports its own health', embedded), said ?? suspicion(answers(path), NO_PATH)];
+    const guesses = [declaredFact('it reports its own health', embedded), fact ?? suspicion(answers(path), NO_PATH)];
     return { value: { kind: 'idunn', path }, guesses };
   }
+
   const { host, where } = guessHost(facts) ?? {};
   return {
     value: { kind: 'http', ...(named?.value ?? { path: '/', status: ANY_ANSWER }), ...(host && { host }) },
     guesses: [
-      said ?? declaredFact('it counts as healthy while / answers, even with a redirect or 404', NO_PATH),
+      fact ?? declaredFact('it counts as healthy while / answers, even with a redirect or 404', NO_PATH),
       ...(host ? [declaredFact(`probes use the host name ${host}`, `${where} allows no other host`)] : []),
     ],
   };

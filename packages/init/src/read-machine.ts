@@ -27,20 +27,20 @@ export async function readMachine(
   variable: (name: string) => string | undefined,
   interpreter?: string,
 ): Promise<Pick<Facts, 'programs' | 'closedPrograms' | 'installed' | 'pythonVersion' | 'nodeDirectory' | 'network'>> {
-  const found = await findPrograms(
+  const located = await findPrograms(
     [...PROGRAMS, ...(interpreter === undefined ? [] : [interpreter])],
     variable('PATH'),
   );
   const inspected = TOOL_NAMES.filter((name) => !(name in SERVERS)).map(async (name) => {
-    const file = found.programs[TOOL_PROGRAMS[name][0]];
+    const file = located.programs[TOOL_PROGRAMS[name][0]];
     return [name, file ? await inspectTool(name, file) : {}] as const;
   });
-  const nodeDirectory = join(found.programs['node'] ?? '/', '../..');
+  const nodeDirectory = join(located.programs['node'] ?? '/', '../..');
   const hasHeaders = existsSync(join(nodeDirectory, 'include/node/node.h'));
   const installed: Record<string, InstalledTool> = Object.fromEntries(await Promise.all(inspected));
   const pythonVersion = installed['python']?.version;
   return {
-    ...found,
+    ...located,
     ...(hasHeaders ? { nodeDirectory } : {}),
     installed,
     ...(pythonVersion === undefined ? {} : { pythonVersion }),
@@ -66,20 +66,23 @@ async function inspectTool(name: ToolName, file: string): Promise<InstalledTool>
   if (name === 'maven' || name === 'gradle') return {};
   const real = await realpath(file);
   if (real.includes('/corepack/')) return { lacks: 'program' };
-  const isStarted = ['python', 'node', 'ruby', 'java', 'bun'].includes(name);
-  if (isStarted && process.geteuid?.() === 0 && (await closedDirectory(file)) !== null) return { lacks: 'access' };
-  const stated = VERSION_FILES[name];
+  const runsServices = ['python', 'node', 'ruby', 'java', 'bun'].includes(name);
+  if (runsServices && process.geteuid?.() === 0 && (await closedDirectory(file)) !== null) return { lacks: 'access' };
+
+  const versionFile = VERSION_FILES[name];
   const words = name === 'python' ? ['-c', HAS_PIP] : [name === 'go' ? 'version' : '--version'];
-  const said = await (stated === undefined
+  const output = await (versionFile === undefined
     ? outputOf(file, words, { limitMs: ANSWER_MS, cwd: '/' })
-    : readFile(join(dirname(real), stated), 'utf8')
+    : readFile(join(dirname(real), versionFile), 'utf8')
   ).catch(() => '');
-  const version = (stated ? /(?:JAVA_VERSION="(?:1\.)?|"version": *")([\d.]*\d)/ : /(\d+(?:\.\d+)+)/).exec(said)?.[1];
-  return { ...(version && { version }), ...(name === 'python' && said.endsWith('None\n') && { lacks: 'pip' }) };
+  const version = (versionFile ? /(?:JAVA_VERSION="(?:1\.)?|"version": *")([\d.]*\d)/ : /(\d+(?:\.\d+)+)/).exec(
+    output,
+  )?.[1];
+  return { ...(version && { version }), ...(name === 'python' && output.endsWith('None\n') && { lacks: 'pip' }) };
 }
 
 /** Arguments that make an interpreter print its real path. The one on the PATH may be a version manager's shim. */
-const OWN_FILE: Readonly<Record<string, readonly string[]>> = {
+const PRINT_REAL_PATH: Readonly<Record<string, readonly string[]>> = {
   node: ['-p', 'process.execPath'],
   // The rustup proxy finds its toolchains in HOME, and a step's HOME is empty.
   cargo: ['which', 'cargo'],
@@ -88,11 +91,15 @@ const OWN_FILE: Readonly<Record<string, readonly string[]>> = {
 };
 
 /**
- * These may lie in a directory that other users cannot enter: only build steps run them, and a step is given access.
+ * These programs may be in a directory that other users cannot enter. Only build steps run them, and a step is given
+ * access.
  */
 const COMPILERS = ['cargo', 'go', 'hugo'];
 
-/** Under root, services run as other users. So root takes the first program on the PATH that those users can reach. */
+/**
+ * Finds each program on the PATH. Under root, services run as other users, so the first file that those users can reach
+ * is preferred. `closedPrograms` names the file that was skipped for that reason.
+ */
 async function findPrograms(
   names: readonly string[],
   path: string | undefined,
@@ -103,10 +110,10 @@ async function findPrograms(
     programs[name] = null;
     for await (const file of onPath(name, path)) {
       const first: string = programs[name] ?? file;
-      const isOpen = process.geteuid?.() !== 0 || COMPILERS.includes(name) || (await closedDirectory(file)) === null;
-      programs[name] = isOpen ? file : first;
-      if (isOpen && file !== first) closedPrograms[name] = first;
-      if (isOpen) return;
+      const isUsable = process.geteuid?.() !== 0 || COMPILERS.includes(name) || (await closedDirectory(file)) === null;
+      programs[name] = isUsable ? file : first;
+      if (isUsable && file !== first) closedPrograms[name] = first;
+      if (isUsable) return;
     }
   };
   await Promise.all([...new Set(names)].map(find));
@@ -118,15 +125,15 @@ async function* onPath(name: string, path = '/usr/local/bin:/usr/bin:/bin'): Asy
   for (const directory of path.split(delimiter)) {
     if (!isAbsolute(directory)) continue;
     const file = join(directory, name);
-    if (isExecutable(file)) yield await ownFile(name, file);
+    if (isExecutable(file)) yield await realProgram(name, file);
   }
 }
 
-async function ownFile(name: string, file: string): Promise<string> {
-  const ask = OWN_FILE[name];
-  if (ask === undefined) return file;
+async function realProgram(name: string, file: string): Promise<string> {
+  const args = PRINT_REAL_PATH[name];
+  if (args === undefined) return file;
   const program = name === 'cargo' ? join(dirname(file), 'rustup') : file;
-  const path = (await outputOf(program, ask, { limitMs: ANSWER_MS }).catch(() => '')).trim();
+  const path = (await outputOf(program, args, { limitMs: ANSWER_MS }).catch(() => '')).trim();
   return isAbsolute(path) ? realpath(path).catch(() => file) : file;
 }
 

@@ -6,8 +6,8 @@ import type { Manifest, SourceText, Workspace, WorkspacePackage } from './facts.
 export const WORKSPACE_FILES = /(?:^|\/)(?:package\.json|pnpm-workspace\.yaml)$/;
 
 /**
- * `prefix`, `tracked` and the paths of `texts` are relative to the work tree's root. The nearest enclosing workspace is
- * used.
+ * Finds the nearest workspace that lists the package at `prefix`, or returns `null`. `prefix`, `tracked` and the paths
+ * of `texts` are relative to the work tree's root.
  */
 export function findWorkspace(
   prefix: string,
@@ -16,12 +16,13 @@ export function findWorkspace(
 ): Workspace | null {
   const manifests = new Map(
     texts.flatMap(({ path, text }): [string, Manifest][] => {
-      const read = posix.basename(path) === 'package.json' ? decodeJson(text) : { value: null };
-      return 'value' in read && typeof read.value === 'object' && read.value ? [[posix.dirname(path), read.value]] : [];
+      const json = posix.basename(path) === 'package.json' ? decodeJson(text) : { value: null };
+      return 'value' in json && typeof json.value === 'object' && json.value ? [[posix.dirname(path), json.value]] : [];
     }),
   );
-  const own = manifests.get(prefix);
-  if (own === undefined) return null;
+  const appManifest = manifests.get(prefix);
+  if (appManifest === undefined) return null;
+
   const between = (from: string, to: string): string => posix.relative(`/${from}`, `/${to}`);
   for (let root = prefix; root !== '.'; ) {
     root = posix.dirname(root);
@@ -30,9 +31,10 @@ export function findWorkspace(
     const patterns = patternsIn(yaml === undefined ? manifest.workspaces : yamlOrNone(yaml.text)[0]);
     const members = [...manifests].filter(([directory]) => isListed(patterns, between(root, directory)));
     if (!members.some(([directory]) => directory === prefix)) continue;
+
     const packages = members.map(([directory, one]) => ({ path: between(prefix, directory), manifest: one }));
-    const running = neededBy(own, packages, ({ dependencies }) => ({ ...dependencies }));
-    const building = neededBy(own, packages, (one) => ({ ...one.dependencies, ...one.devDependencies }));
+    const running = neededBy(appManifest, packages, ({ dependencies }) => ({ ...dependencies }));
+    const building = neededBy(appManifest, packages, (one) => ({ ...one.dependencies, ...one.devDependencies }));
     return {
       root: { path: between(prefix, root), manifest },
       member: between(root, prefix),
@@ -56,6 +58,7 @@ function isListed(patterns: readonly string[], directory: string): boolean {
   return patterns.some((one) => !one.startsWith('!') && matches(one)) && !excluded.some(matches);
 }
 
+/** The workspace's packages that `first` needs, directly or not. Each comes after its own dependencies. */
 function neededBy(
   first: Manifest,
   packages: readonly WorkspacePackage[],
@@ -64,10 +67,10 @@ function neededBy(
   const seen = new Set([first]);
   const visit = (manifest: Manifest): WorkspacePackage[] =>
     Object.keys(needs(manifest)).flatMap((name) => {
-      const found = packages.find((one) => one.manifest.name === name);
-      if (found === undefined || seen.has(found.manifest)) return [];
-      seen.add(found.manifest);
-      return [...visit(found.manifest), found];
+      const dependency = packages.find((one) => one.manifest.name === name);
+      if (dependency === undefined || seen.has(dependency.manifest)) return [];
+      seen.add(dependency.manifest);
+      return [...visit(dependency.manifest), dependency];
     });
   return visit(first);
 }

@@ -20,7 +20,10 @@ export class Library {
   /** Keyed by the transaction state object. Records are immutable, so a changed record has a new key. */
   readonly #shelves = new WeakMap<object, Pick<TargetRecord, 'admitted' | 'stranded'> & { readonly shelf: Shelf }>();
 
-  /** `adapt` changes each service's plan as it is loaded, such as for the further replicas, which have no lease. */
+  /**
+   * `adapt` changes each service's plan as it is loaded. The further replicas use it to drop the lease from their
+   * plans.
+   */
   constructor(journal: Journal, adapt = (plan: Plan): Plan => plan, targets = (): number => 0) {
     this.#targets = targets;
     this.#adapt = adapt;
@@ -29,7 +32,7 @@ export class Library {
 
   /** A service's plan, if it is cached. */
   currentPlan(digest: Digest): Plan | null {
-    return ofService(this.#plans.get(digest) ?? null);
+    return asServicePlan(this.#plans.get(digest) ?? null);
   }
 
   /** Whether the plan is cached, and is that of a static release. */
@@ -39,12 +42,12 @@ export class Library {
 
   /** A service's plan. `null` if the plan is not recorded, or belongs to a static release. */
   async plan(digest: Digest): Promise<Plan | null> {
-    return this.currentPlan(digest) ?? ofService(await this.anyPlan(digest));
+    return this.currentPlan(digest) ?? asServicePlan(await this.anyPlan(digest));
   }
 
   async anyPlan(digest: Digest): Promise<AnyPlan | null> {
-    const known = this.#plans.get(digest);
-    if (known !== undefined) return known;
+    const cached = this.#plans.get(digest);
+    if (cached !== undefined) return cached;
     const reading = this.#reading.get(digest) ?? this.#read(digest).finally(() => this.#reading.delete(digest));
     this.#reading.set(digest, reading);
     return reading;
@@ -53,15 +56,15 @@ export class Library {
   async #read(digest: Digest): Promise<AnyPlan | null> {
     const read = await this.#journal.read('plan', digest);
     if (read === null) return null;
-    const service = ofService(read.value.plan);
+    const service = asServicePlan(read.value.plan);
     const plan = service === null ? read.value.plan : this.#adapt(service);
     remember(this.#plans, digest, plan, this.#targets());
     return plan;
   }
 
   async incarnation(key: string): Promise<SealedIncarnationRecord | null> {
-    const known = this.#incarnations.get(key);
-    if (known !== undefined) return known;
+    const cached = this.#incarnations.get(key);
+    if (cached !== undefined) return cached;
     const read = await this.#journal.read('incarnation', key);
     if (read === null) return null;
     remember(this.#incarnations, key, read.value, this.#targets());
@@ -70,8 +73,8 @@ export class Library {
 
   /** The cached documents that these records name, or `null` if a record has changed since the lookup. */
   shelfAtHand({ state }: TransactionRecord, { admitted, stranded }: TargetRecord): Shelf | null {
-    const known = this.#shelves.get(state);
-    return known?.admitted === admitted && known.stranded === stranded ? known.shelf : null;
+    const cached = this.#shelves.get(state);
+    return cached?.admitted === admitted && cached.stranded === stranded ? cached.shelf : null;
   }
 
   async shelf({ state, request }: TransactionRecord, target: TargetRecord): Promise<Shelf> {
@@ -105,17 +108,18 @@ export class Library {
   }
 }
 
-/** The plans of the releases that share their commit with another. Only these can differ in nothing but domains. */
+/** The plans of the releases that share a commit. Only such releases can be identical apart from their domains. */
 const repeatedPlans = (all: readonly Admission[]): Digest[] =>
   all.filter((one) => all.some((other) => other !== one && other.revision === one.revision)).map(({ plan }) => plan);
 
+/** The plans and incarnations that a transaction and its target name, loaded so that a decision can read them. */
 export interface Shelf {
   readonly retainedPlans?: Readonly<Record<Digest, Plan>>;
   readonly plans: Readonly<Record<Digest, Plan>>;
   readonly incarnations: Readonly<Record<string, SealedIncarnationRecord>>;
 }
 
-const ofService = (plan: AnyPlan | null): Plan | null => (plan?.schema === 'idunn.plan/v1' ? plan : null);
+const asServicePlan = (plan: AnyPlan | null): Plan | null => (plan?.schema === 'idunn.plan/v1' ? plan : null);
 
 function remember<K, V>(map: Map<K, V>, key: K, value: V, targets: number): void {
   map.set(key, value);

@@ -58,37 +58,41 @@ async function add(context: Context, app: string, named: NamedServer, options: A
   const { environment, client, located, json, style } = context;
   const noDaemon = await offerDaemon(context, options);
   if (noDaemon !== null) return { ok: false, refusal: noDaemon };
+
   const fileOf = (target: string): string => bindingFileOf(located.directory, target);
   const opened = environment.caller ? answered(environment.caller.workTree) : await openWorkTree(environment);
   const here = opened.ok && opened.value && targetIn(opened.value.recipe) === app ? opened.value : null;
   const [{ kind, version }, { variable = [], replace = false, port, reason }] = [named, options];
   const tree = here && (await treeFor(environment, here, named, options));
   const request = { kind, variables: [...variable], ...(version && { version }), ...(reason && { reason }) };
-  const take = (step: 'prepare' | 'link' | 'undo') =>
+  const runStep = (step: 'prepare' | 'link' | 'undo') =>
     client.addServer(app, { ...request, operator: { step, replace, tree, ...(port && { port }) } });
 
-  const prepared = await take('prepare');
+  const prepared = await runStep('prepare');
   if (!prepared.ok) return prepared;
+
   const flag = located.by === '--fleet' ? ` --fleet ${shellQuoted(located.directory)}` : '';
   const idunn = environment.caller?.idunn ?? `${sudoCaller(environment) === null ? '' : 'sudo '}idunn${flag}`;
   if (prepared.value.project !== undefined) {
     reportForProject(context, { target: app, idunn }, prepared.value, prepared.value.project);
     return answered(EXIT.done);
   }
+
   const { server: target, machine, variables, recipe, changed, isNew, startsEmpty, moved } = prepared.value;
   const created = environment.root ? await createUsers(environment, located.directory, target) : answered(null);
   if (!created.ok) return created;
   const granted = machine === undefined ? answered(null) : await grantOnMachine(context, machine, [target], options);
-  if (!granted.ok) return take('undo').then(() => granted);
+  if (!granted.ok) return runStep('undo').then(() => granted);
+
   // With --json, the output is one document, and the progress goes to standard error.
-  const shown = json ? { ...environment, out: environment.err } : environment;
+  const output = json ? { ...environment, out: environment.err } : environment;
   // The server's port must not reach `up`, which would take it for the port of a Compose project.
   const { port: _, ...forUp } = options;
-  let exit = moved ? await takeDown(shown, target, options) : EXIT.done;
-  if (exit === EXIT.done) exit = await up(shown, target, { ...forUp, ...(moved && { newState: true }) });
+  let exit = moved ? await takeDown(output, target, options) : EXIT.done;
+  if (exit === EXIT.done) exit = await up(output, target, { ...forUp, ...(moved && { newState: true }) });
   if (exit === EXIT.going) return answered(exit);
   if (exit !== EXIT.done) {
-    const undone = await take('undo');
+    const undone = await runStep('undo');
     if (!undone.ok) return undone;
     const back = isNew ? `idunn remove ${target}, and delete ${fileOf(target)}` : `idunn up ${target}`;
     const way = `Correct that, and run the command again. To go back, run ${back}.`;
@@ -96,13 +100,14 @@ async function add(context: Context, app: string, named: NamedServer, options: A
     refuse(environment, json, why);
     return answered(exit);
   }
-  const linked = await take('link');
+
+  const linked = await runStep('link');
   if (!linked.ok) return linked;
   const isEdited = here !== null && recipe !== null;
   if (isEdited) await here.writeRecipe(recipe.text);
   const written = [...changed.map(fileOf), ...(isEdited ? [RECIPE] : [])];
 
-  const pushes = !environment.caller && /^push = true/m.test((await textAt(fileOf(app))) ?? '') ? ' --from .' : '';
+  const from = !environment.caller && /^push = true/m.test((await textAt(fileOf(app))) ?? '') ? ' --from .' : '';
   const { title } = SERVERS[kind];
   const notes = [
     ...prepared.value.notes,
@@ -115,9 +120,10 @@ async function add(context: Context, app: string, named: NamedServer, options: A
     ...(moved?.owners ?? []).map((owner) => `${idunn} restore ${owner} --latest`),
     ...(isEdited ? [`git add ${force}${RECIPE}`, `git commit -m "Keep the data of ${app} in ${title}"`] : []),
     ...(isEdited || moved || changed.includes(app)
-      ? [`${idunn} up ${app}${pushes}${startsEmpty ? ' --new-state' : ''}`]
+      ? [`${idunn} up ${app}${from}${startsEmpty ? ' --new-state' : ''}`]
       : []),
   ];
+
   const yes = style.good(signsOf(style).yes);
   const lines = [
     '',

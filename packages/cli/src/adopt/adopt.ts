@@ -45,12 +45,13 @@ export async function adopt(
   return typeof ended === 'number' ? ended : refuse(environment, options.json ?? false, ended.refusal);
 }
 
-type Ended = Promise<number | Declined>;
+type Exit = Promise<number | Declined>;
 
-async function run(environment: Environment, asked: UnitName, start: readonly string[], options: AdoptOptions): Ended {
+async function run(environment: Environment, asked: UnitName, start: readonly string[], options: AdoptOptions): Exit {
   if (!asked.user && !environment.root) {
     return decline('adopt-not-permitted', `Only root can stop the system unit ${asked.name}.`);
   }
+
   const properties = await show(asked);
   const unit = { ...asked, name: properties['Id'] ?? asked.name };
   const opened = await openContext(environment, options);
@@ -58,30 +59,33 @@ async function run(environment: Environment, asked: UnitName, start: readonly st
     const remedy = 'Name a fleet of your own with --fleet; idunn setup --fleet DIRECTORY creates one.';
     return decline('adopt-not-permitted', `The fleet in ${opened.value.located.directory} is not yours.`, remedy);
   }
+
   const records = opened.ok ? new Adoptions(opened.value.directories.state) : null;
-  const find = async (): Promise<Adoption | undefined> =>
-    (await records?.all())?.find((one) => one.unit.name === unit.name && one.unit.user === unit.user);
-  if (opened.ok && records !== null && (await find()) !== undefined) {
+  const findOpen = async (): Promise<Adoption | undefined> =>
+    (await records?.all())?.find((entry) => entry.unit.name === unit.name && entry.unit.user === unit.user);
+  if (opened.ok && records !== null && (await findOpen()) !== undefined) {
     return locked(opened.value, records, async () => {
-      const open = await find();
-      return open === undefined ? notOpen(unit) : goOn(onThisMachine(opened.value), records, open, options);
+      const open = await findOpen();
+      return open === undefined ? notOpen(unit) : resume(onThisMachine(opened.value), records, open, options);
     });
   }
+
   if (options.back === true || options.finish === true) return opened.ok ? notOpen(unit) : opened;
   if (isBarred(properties)) {
     const remedy = `Name that fleet. To run it on its old data, delete ${dropInOf(environment, unit)}.`;
     return decline('adopt-unsupported', `${unit.name} was adopted for good, or by another fleet.`, remedy);
   }
+
   const seen = await look(environment, unit, properties, options);
   if (!seen.ok) return seen;
-  const target = options.target ?? targetOf(unit);
+  const target = options.target ?? defaultTargetName(unit);
   if (!opened.ok || records === null || !(await isBound(opened.value, target))) {
     return proposeFiles(environment, seen.value, { target, start }, options);
   }
   return locked(opened.value, records, () => begin(onThisMachine(opened.value), records, seen.value, target, options));
 }
 
-const targetOf = ({ name }: UnitName): string =>
+const defaultTargetName = ({ name }: UnitName): string =>
   name
     .replace(/\.service$/, '')
     .toLowerCase()
@@ -96,9 +100,9 @@ async function isBound({ located, client }: Context, target: string): Promise<bo
   return fleet.ok && fleet.value.targets.includes(target);
 }
 
-const notOpen = async ({ name }: UnitName): Ended => decline('adopt-not-open', `${name} has no open adoption.`);
+const notOpen = async ({ name }: UnitName): Exit => decline('adopt-not-open', `${name} has no open adoption.`);
 
-async function locked(context: Context, records: Adoptions, work: () => Ended): Ended {
+async function locked(context: Context, records: Adoptions, work: () => Exit): Exit {
   const first = await records.lock();
   // The daemon takes the lock briefly to check whether a command is running, so a busy lock gets a second try.
   const lock = first.kind === 'elsewhere' ? await pause(context).then(() => records.lock()) : first;
@@ -111,7 +115,7 @@ async function locked(context: Context, records: Adoptions, work: () => Ended): 
   );
 }
 
-async function proposeFiles(...[environment, seen, wanted, options]: Parameters<typeof writeFiles>): Ended {
+async function proposeFiles(...[environment, seen, wanted, options]: Parameters<typeof writeFiles>): Exit {
   const report = await writeFiles(environment, seen, wanted, options);
   if (!report.ok) return report;
   if (options.json === true) printJson(environment, { schema: 'idunn.init/v1', ...report.value });
@@ -123,7 +127,7 @@ async function proposeFiles(...[environment, seen, wanted, options]: Parameters<
   return options.print === true ? EXIT.done : EXIT.going;
 }
 
-async function begin(context: Context, records: Adoptions, seen: Look, target: string, options: AdoptOptions): Ended {
+async function begin(context: Context, records: Adoptions, seen: Look, target: string, options: AdoptOptions): Exit {
   const other = (await records.all()).find((one) => one.target === target);
   if (other !== undefined) return decline('adopt-target-busy', `${target} is being adopted from ${other.unit.name}.`);
   const prepared = await prepare(context, seen, target);
@@ -134,13 +138,14 @@ async function begin(context: Context, records: Adoptions, seen: Look, target: s
 }
 
 /** Continues an open adoption. The operator has already confirmed it, so only a change of direction asks again. */
-async function goOn(context: Context, records: Adoptions, open: Adoption, options: AdoptOptions): Ended {
+async function resume(context: Context, records: Adoptions, open: Adoption, options: AdoptOptions): Exit {
   const { unit, databases, stamp } = open;
   const phase = takeUp(open.phase, options.back === true ? 'back' : options.finish === true ? 'finish' : 'on');
   if (phase === null) {
     const remedy = `Run ${commandOf(unit, context.located)} to continue it.`;
     return decline('adopt-not-open', `The adoption of ${unit.name} is in its step ${open.phase}.`, remedy);
   }
+
   const adoption = { ...open, phase };
   if (phase === open.phase && options.print !== true) return carryOut(context, records, adoption, []);
   const checked = open.phase === 'adopted' || phase === 'finish' ? await checkTurn(context, open, phase) : null;
@@ -153,8 +158,8 @@ async function goOn(context: Context, records: Adoptions, open: Adoption, option
     phase === open.phase
       ? [`The adoption of ${unit.name} is at: ${phase}.`]
       : (phase === 'finish' ? renderFinish : renderWayBack)(open, context.style);
-  const said = [...lines, ...renderNotes(notes, context.style)];
-  return (await confirm(context, open, said, notes, options)) ?? carryOut(context, records, adoption, notes);
+  const preview = [...lines, ...renderNotes(notes, context.style)];
+  return (await confirm(context, open, preview, notes, options)) ?? carryOut(context, records, adoption, notes);
 }
 
 /**

@@ -33,32 +33,35 @@ export async function look(
   const read = await readService(unit, properties);
   if (!read.ok) return read;
   const service = read.value;
-  const given = [...(options.store ?? []).map(([, path]) => path), options.repository ?? '.'];
-  const lacking = given.find((path) => !existsSync(resolve(environment.directory, path)));
-  if (lacking !== undefined) {
-    return decline('words-invalid', `${lacking} does not exist.`, 'Correct the path.');
+  const givenPaths = [...(options.store ?? []).map(([, path]) => path), options.repository ?? '.'];
+  const missingPath = givenPaths.find((path) => !existsSync(resolve(environment.directory, path)));
+  if (missingPath !== undefined) {
+    return decline('words-invalid', `${missingPath} does not exist.`, 'Correct the path.');
   }
+
   const real = (path: string): string => realpathSync(resolve(environment.directory, path));
   const named = new Map((options.store ?? []).map(([id, path]) => [id, real(path)]));
-  const places = options.repository === undefined ? placesOf(service) : [real(options.repository)];
-  let found: Pick<Look, 'directory' | 'owner' | 'facts'> | undefined;
+  const places = options.repository === undefined ? searchDirectories(service) : [real(options.repository)];
+  let repository: Pick<Look, 'directory' | 'owner' | 'facts'> | undefined;
   for (const directory of places) {
     const { uid, gid } = await stat(directory);
     // Git runs as the repository's owner, because a repository's settings can start programs.
-    const as = environment.root && uid !== 0 ? { uid, gid } : undefined;
+    const gitUser = environment.root && uid !== 0 ? { uid, gid } : undefined;
     const variable = (name: string): string | undefined => environment.variable(name);
-    const read = await readRepository(directory, variable, as);
+    const read = await readRepository(directory, variable, gitUser);
     const facts = read.ok ? answered({ ...read.value, ...(await readPrograms(variable)) }) : read;
-    if (found === undefined || facts.ok) found = { directory, owner: { uid, gid }, facts };
+    // Use the first directory that is a repository. If none is, keep the first directory and its refusal.
+    if (repository === undefined || facts.ok) repository = { directory, owner: { uid, gid }, facts };
     if (facts.ok) break;
   }
-  if (found === undefined) throw new TypeError('a process has a directory');
-  const data = findData(service, found.facts.ok ? found.facts.value : null, named);
-  return answered({ service, data, named, ...found });
+  if (repository === undefined) throw new TypeError('a process has a directory');
+
+  const data = findData(service, repository.facts.ok ? repository.facts.value : null, named);
+  return answered({ service, data, named, ...repository });
 }
 
 /** Where to look for the repository: the working directory, then the directories of files in the command. */
-const placesOf = ({ directory, argv }: Service): readonly string[] => [
+const searchDirectories = ({ directory, argv }: Service): readonly string[] => [
   directory,
   ...argv.filter((word) => /^\/(?!usr\/|bin\/)/.test(word) && existsSync(word)).map((word) => dirname(word)),
 ];

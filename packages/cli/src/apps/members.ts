@@ -8,10 +8,10 @@ export type AppPart = NonNullable<TargetStatus['parts']>[number] & {
   readonly hasServed: boolean;
 };
 
-type Known = Pick<TargetStatus, 'target' | 'parts' | 'admitted' | 'static' | 'down'>;
+type ServiceStatus = Pick<TargetStatus, 'target' | 'parts' | 'admitted' | 'static' | 'down'>;
 
 /** The parts of these services, without those that the caller may not see. */
-function partsAmong(fleet: readonly Known[], apps: readonly string[]): AppPart[] {
+function partsAmong(fleet: readonly ServiceStatus[], apps: readonly string[]): AppPart[] {
   const parts = fleet.flatMap(({ target, parts: own = [] }) => (apps.includes(target) ? own : []));
   return parts.flatMap((part) => {
     const view = fleet.find(({ target }) => target === part.target);
@@ -20,7 +20,7 @@ function partsAmong(fleet: readonly Known[], apps: readonly string[]): AppPart[]
   });
 }
 
-/** A tenant and a deploy-only key act on one service at a time, so for them no app has parts. */
+/** Reads the parts of these apps. A tenant or a deploy-only key gets none, because it acts on one service at a time. */
 export async function readParts(
   { client, isTenant, environment }: Context,
   apps: readonly string[],
@@ -31,11 +31,11 @@ export async function readParts(
   for (const file of new Set(first.value.faults.map((fault) => fault.file))) {
     environment.err.write(`warning: ${file} has a fault. If it binds a part of the app, that part is left out.\n`);
   }
-  const whole = apps.length === 1 ? await client.status() : first;
-  return whole.ok ? partsAmong(whole.value.targets, apps) : [];
+  const fleetStatus = apps.length === 1 ? await client.status() : first;
+  return fleetStatus.ok ? partsAmong(fleetStatus.value.targets, apps) : [];
 }
 
-/** An app's deployment starts its servers, and never restarts one. */
+/** Whether the part is a running server. An app's deployment starts its servers, but never restarts one. */
 export const staysAsItIs = ({ server, isRunning }: AppPart): boolean => server !== undefined && isRunning;
 
 /** Lists which members of an app were deployed. They are deployed separately, so their outcomes can differ. */

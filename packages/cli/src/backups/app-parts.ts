@@ -11,7 +11,7 @@ import type { DaemonFile } from '../remote/files.ts';
 import { agrees } from '../render/confirm.ts';
 import { printable, printLines } from '../render/print.ts';
 
-/** Returns whose backups to use: the service's own, or those of the server that stores all its data. */
+/** Returns the service whose backups to use: `target` itself, or the server that stores all its data. */
 export async function holderOfData({ client, environment, json }: Context, target: string): Promise<string> {
   const listed = await client.backups(target);
   if (!listed.ok || listed.value.dataIn === undefined || listed.value.backups.length > 0) return target;
@@ -36,15 +36,15 @@ export async function chooseParts(
   options: Readonly<{ from?: string; withParts?: true; detach?: boolean }>,
 ): Promise<Answer<PartsChoice>> {
   const { environment, client, json } = context;
-  const named = options.from === undefined ? backup.path : resolve(environment.directory, options.from);
+  const backupFile = options.from === undefined ? backup.path : resolve(environment.directory, options.from);
   const listed = await client.backups(target);
-  const parts = listed.ok ? partBackups(listed.value, named, existsSync) : [];
-  const found = parts.flatMap(({ target: part, file }) => (file === null ? [] : { target: part, file }));
-  const names = found.map((part) => part.target).join(' and ');
+  const parts = listed.ok ? partBackups(listed.value, backupFile, existsSync) : [];
+  const backedUp = parts.flatMap(({ target: part, file }) => (file === null ? [] : { target: part, file }));
+  const names = backedUp.map((part) => part.target).join(' and ');
   const question = `Restore ${names} to the same time? Jobs that were queued then run again, and newer ones are lost.`;
-  const mayAsk = found.length > 0 && !json && options.detach !== true && environment.isUnattended?.() === false;
+  const mayAsk = backedUp.length > 0 && !json && options.detach !== true && environment.isUnattended?.() === false;
   const withParts = options.withParts ?? (mayAsk && (await agrees(environment, question)));
-  for (const part of withParts ? found : []) {
+  for (const part of withParts ? backedUp : []) {
     const sent = await backup.upload?.(part.file, snapshotBeside(backup.path, part.target));
     if (sent?.ok === false) return sent;
   }
@@ -54,12 +54,12 @@ export async function chooseParts(
 /** Says what became of each part, once the app's restore has ended. Returns the exit code. */
 export async function reportParts(
   context: Context,
-  { transaction: ofApp }: OutcomeEvent,
+  { transaction: appTransaction }: OutcomeEvent,
   { withParts, parts }: PartsChoice,
   options: FollowOptions,
 ): Promise<number> {
   const { environment, client, json } = context;
-  const read = withParts ? await client.transaction(ofApp) : null;
+  const read = withParts ? await client.transaction(appTransaction) : null;
   if (read?.ok === false) return refuse(environment, json, read.refusal);
   const restores = read?.value.parts ?? [];
   const codes: number[] = [];
@@ -68,8 +68,8 @@ export async function reportParts(
     const outcome = await followTransaction(context, { request, target, transaction }, { ...options, isQuiet: true });
     codes.push(exitOfOutcome(outcome));
   }
-  const left = parts.filter((part) => !restores.some(({ target }) => target === part.target));
-  if (!json) printLines(environment.out, left.map(howToRewind).map(printable));
+  const notRestored = parts.filter((part) => !restores.some(({ target }) => target === part.target));
+  if (!json) printLines(environment.out, notRestored.map(howToRewind).map(printable));
   return codes.find((code) => code !== EXIT.done) ?? EXIT.done;
 }
 

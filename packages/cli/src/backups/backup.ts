@@ -24,20 +24,22 @@ export interface BackupOptions extends CommonOptions, TakeOptions {
 }
 
 /** `idunn backup TARGET`: takes a backup, lists the backups, or checks, tries or opens one. */
-export async function backup(environment: Environment, named: string, options: BackupOptions): Promise<number> {
+export async function backup(environment: Environment, service: string, options: BackupOptions): Promise<number> {
   const first = await openContext(environment, options);
   const files = { to: options.to, from: options.verify ?? options.try };
-  const opened = first.ok ? await forTransfer(first.value, named, files) : first;
+  const opened = first.ok ? await forTransfer(first.value, service, files) : first;
   if (!opened.ok) return refuse(environment, options.json ?? false, opened.refusal);
   const context = opened.value;
   const { client, style } = context;
+
   const isRead = (options.list ?? options.try ?? options.open ?? options.verify) !== undefined;
-  const target = isRead ? await holderOfData(context, named) : named;
+  const target = isRead ? await holderOfData(context, service) : service;
   if (options.list === true) return show(context, client.backups(target), (value) => renderBackups(value, style));
   if ((options.try ?? options.open) !== undefined) announce(context, `Loading a backup of ${target} beside it…`);
   if (options.try !== undefined) return tryBackup(context, target, options.try);
   if (options.open !== undefined) return openBackup(context, target, options.open);
   if (options.verify === undefined) return takeBackup(context, target, options);
+
   const file = resolve(environment.directory, options.verify);
   announce(context, `Checking ${file}…`);
   const readable = await forDaemon(context, target, file);
@@ -69,12 +71,13 @@ async function downloadBackup(
   to: string,
   take: (there: string) => Promise<Answer<BackupAnswer>>,
 ): Promise<Answer<BackupAnswer>> {
-  const found = await stat(to).catch(() => null);
-  const isDirectory = found?.isDirectory() ?? to.endsWith('/');
-  if (found !== null && !isDirectory) {
+  const existing = await stat(to).catch(() => null);
+  const isDirectory = existing?.isDirectory() ?? to.endsWith('/');
+  if (existing !== null && !isDirectory) {
     return declined('files-unusable', `${to} exists, and a backup replaces nothing`, 'Name a new file with --to.');
   }
   await access(isDirectory ? to : dirname(to), constants.W_OK);
+
   const directory = await temporaryDirectory(server);
   if (!directory.ok) return directory;
   try {
@@ -83,13 +86,14 @@ async function downloadBackup(
     const file = isDirectory ? join(to, basename(taken.value.file)) : to;
     const arrived = await download(server, taken.value.file, taken.value.bytes, file);
     if (!arrived.ok) return arrived;
+
     const parts: NonNullable<BackupAnswer['parts']> = [];
     for (const part of taken.value.parts ?? []) {
-      const beside = snapshotBeside(file, part.target);
+      const partFile = snapshotBeside(file, part.target);
       // An older daemon reports no size for a part's file and does not offer it, so the download is skipped.
-      const fetched = part.file && part.bytes ? await download(server, part.file, part.bytes, beside) : null;
+      const fetched = part.file && part.bytes ? await download(server, part.file, part.bytes, partFile) : null;
       if (fetched?.ok === false) return fetched;
-      parts.push(fetched === null ? part : { ...part, file: beside });
+      parts.push(fetched === null ? part : { ...part, file: partFile });
     }
     return answered({ ...taken.value, file, ...(parts.length > 0 && { parts }) });
   } finally {

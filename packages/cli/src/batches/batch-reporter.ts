@@ -28,13 +28,14 @@ const FRAME_MS = 100;
 const DEFAULT_ROWS = 24;
 
 /**
- * Each transaction uses the single-command reporter: unchanged for JSON, and otherwise prefixed with its target's name.
+ * Reports a batch's progress. Each of its transactions gets the reporter of a single command. JSON output passes
+ * through unchanged, and plain lines are prefixed with their target's name.
  */
 export function batchReporter(kind: ReportKind, environment: Environment, first: BatchAnswer): BatchReporter {
   const { out } = environment;
   const style = styleOf(environment, out);
   const reporters = new Map<string, Reporter>();
-  const said = new Set<string>();
+  const reported = new Set<string>();
   const width = Math.max(...first.targets.map(({ target }) => target.length));
   let [batch, frame] = [first, 0];
   const area = liveArea(out);
@@ -46,29 +47,31 @@ export function batchReporter(kind: ReportKind, environment: Environment, first:
     columns: out.columns - width - 3,
     write: (text) => void (isLive || out.write(text.replaceAll(/^(?=.)/gm, `${pad(target, width)} | `))),
   });
+
   const reporterOf = (name: string): Reporter => {
     const known = reporters.get(name);
     if (known !== undefined) return known;
-    const one = batch.targets.find(({ target }) => target === name);
-    const own = kind === 'json' ? environment : { ...environment, out: outOf(name) };
-    const reporter = reporterFor(kind === 'json' ? kind : 'plain', own, name, one?.transaction ?? '', one?.kind);
+    const entry = batch.targets.find(({ target }) => target === name);
+    const output = kind === 'json' ? environment : { ...environment, out: outOf(name) };
+    const reporter = reporterFor(kind === 'json' ? kind : 'plain', output, name, entry?.transaction ?? '', entry?.kind);
     reporters.set(name, reporter);
     return reporter;
   };
+
   const draw = (rows: number): void => {
     const nowMs = environment.nowMs();
-    const away = renderWait({ wait: null, lost }, style);
-    const shown = fitting(batch.targets, rows - away.length - 2);
-    const cells = shown.map((one) =>
+    const lostLines = renderWait({ wait: null, lost }, style);
+    const shown = visibleTargets(batch.targets, rows - lostLines.length - 2);
+    const cells = shown.map((entry) =>
       targetRow(
-        one,
+        entry,
         batch,
-        { nowMs, frame, progress: reporters.get(one.target)?.progress, inStages: kind === 'stages' },
+        { nowMs, frame, progress: reporters.get(entry.target)?.progress, inStages: kind === 'stages' },
         style,
       ),
     );
-    const whole = [...table(cells), ...others(batch.targets, shown, style), ...away];
-    area.draw(whole.map((line) => fit(line.trimEnd(), out.columns - 1)));
+    const lines = [...table(cells), ...hiddenSummary(batch.targets, shown, style), ...lostLines];
+    area.draw(lines.map((line) => fit(line.trimEnd(), out.columns - 1)));
   };
 
   if (kind !== 'json') {
@@ -87,16 +90,16 @@ export function batchReporter(kind: ReportKind, environment: Environment, first:
     told(target, followed) {
       const reporter = reporterOf(target);
       reporter.told(followed);
-      if (reporter.progress.outcome !== null) said.add(target);
-      return said.has(target);
+      if (reporter.progress.outcome !== null) reported.add(target);
+      return reported.has(target);
     },
     ended({ target, transaction, outcome, refusal }) {
-      if (said.has(target) || outcome === null) return;
-      said.add(target);
+      if (reported.has(target) || outcome === null) return;
+      reported.add(target);
       const left = transaction === null ? ' was left as it is' : '';
       const line = unmeasured({ target, transaction, outcome, refusal }, environment.nowMs());
       if (kind === 'json') printJson(environment, { ...line, batch: batch.id });
-      else printLines(outOf(target), [`${outcome}: ${target}${left}.`, ...why(refusal, style)]);
+      else printLines(outOf(target), [`${outcome}: ${target}${left}.`, ...refusalLines(refusal, style)]);
     },
     lost(refusal) {
       if (kind === 'plain' && lost === null) printLines(out, renderWait({ wait: null, lost: refusal }, style));
@@ -118,7 +121,7 @@ export function batchReporter(kind: ReportKind, environment: Environment, first:
       // Print the reason for a missed schedule here, because the transaction records only that it was cancelled.
       const late = batch.targets.find((one) => one.transaction !== null && one.refusal?.code === 'schedule-missed');
       printLines(out, [
-        ...why(late?.refusal ?? null, style),
+        ...refusalLines(late?.refusal ?? null, style),
         closingSentence(batch, style, kind === 'stages', failedRequests),
       ]);
     },
@@ -128,27 +131,27 @@ export function batchReporter(kind: ReportKind, environment: Environment, first:
 const failedIn = ({ outcome }: TransactionProgress): number => outcome?.requests.failed ?? 0;
 
 /** The lines that do not fit in a target's row: a failure, failed requests, or a warning. */
-function closingLines(one: BatchTarget, progress: TransactionProgress | undefined, kind: ReportKind, style: Style) {
-  if (!progress?.outcome) return isWell(one) ? [] : [`${one.target}:`, ...why(one.refusal, style)];
-  const isClean = isWell(one) && failedIn(progress) === 0 && !('warnings' in progress.outcome);
+function closingLines(entry: BatchTarget, progress: TransactionProgress | undefined, kind: ReportKind, style: Style) {
+  if (!progress?.outcome) return isWell(entry) ? [] : [`${entry.target}:`, ...refusalLines(entry.refusal, style)];
+  const isClean = isWell(entry) && failedIn(progress) === 0 && !('warnings' in progress.outcome);
   if (kind !== 'stages')
-    return isClean ? [] : renderOutcome(progress.outcome, style, one.kind, mayHaveRun(progress.phases));
+    return isClean ? [] : renderOutcome(progress.outcome, style, entry.kind, mayHaveRun(progress.phases));
   const warnings = noteLines(progress, style, 'warnings');
   return isClean && warnings.length === 0 ? [] : [...stageOutcome(progress, style), ...warnings];
 }
 
-const why = (refusal: RefusalAnswer | null, style: Style): string[] =>
+const refusalLines = (refusal: RefusalAnswer | null, style: Style): string[] =>
   refusal === null ? [] : renderRefusal(refusal, style);
 
 /** Chooses the targets that fit into `rows` rows: running ones first, then failed, then waiting. */
-function fitting(targets: readonly BatchTarget[], rows: number): readonly BatchTarget[] {
+function visibleTargets(targets: readonly BatchTarget[], rows: number): readonly BatchTarget[] {
   if (targets.length <= rows) return targets;
   const rank = (one: BatchTarget): number => (one.state === 'running' ? 0 : isWell(one) ? 3 : one.outcome ? 1 : 2);
   const chosen = new Set(targets.toSorted((a, b) => rank(a) - rank(b)).slice(0, Math.max(1, rows - 1)));
   return targets.filter((one) => chosen.has(one));
 }
 
-function others(targets: readonly BatchTarget[], shown: readonly BatchTarget[], style: Style): string[] {
+function hiddenSummary(targets: readonly BatchTarget[], shown: readonly BatchTarget[], style: Style): string[] {
   const hidden = Map.groupBy(
     shown === targets ? [] : targets.filter((one) => !shown.includes(one)),
     (one) => one.outcome ?? one.state,

@@ -14,17 +14,17 @@ export const isWell = ({ outcome }: BatchTarget): boolean =>
 const list = (label: string, names: readonly string[]): string =>
   names.length === 0 ? '' : `${label} ${names.join(', ')}`;
 
-const placeOf = ({ after, neededBy }: Pick<BatchTarget, 'after' | 'neededBy'>): string =>
+const dependencyText = ({ after, neededBy }: Pick<BatchTarget, 'after' | 'neededBy'>): string =>
   [list('after', after), list('needed by', neededBy)].filter(Boolean).join('; ');
 
-/** The order, a line for each target, and the providers that stay as they are. */
+/** Renders one line for each target in the batch's order, and then the providers that stay as they are. */
 export const renderOrder = (
   targets: readonly (Pick<BatchTarget, 'target' | 'after' | 'neededBy'> & { readonly ref: string | null })[],
   reused: BatchAnswer['reused'],
   style: Style,
 ): string[] =>
   table([
-    ...targets.map((one) => [`  ${style.bold(one.target)}`, one.ref ?? '', placeOf(one)]),
+    ...targets.map((one) => [`  ${style.bold(one.target)}`, one.ref ?? '', dependencyText(one)]),
     ...reused.map(({ target, neededBy }) => [`  ${target}`, 'stays as it is', list('needed by', neededBy)]),
   ]).map((line) => line.trimEnd());
 
@@ -95,33 +95,35 @@ const outcomeWord = (outcome: string | null, inStages: boolean): string =>
 
 /** A target's row: its sign and name, its state, and details. */
 export function targetRow(
-  one: BatchTarget,
+  entry: BatchTarget,
   batch: BatchAnswer,
   { nowMs, frame, progress, inStages = false }: RowMoment,
   style: Style,
 ): string[] {
   const signs = signsOf(style);
-  const row = (sign: string, state: string, detail: string): string[] => [`  ${sign} ${one.target}`, state, detail];
-  if (one.outcome !== null) {
-    const paint = isWell(one) ? style.good : one.outcome === 'skipped' ? style.note : style.bad;
+  const row = (sign: string, state: string, detail: string): string[] => [`  ${sign} ${entry.target}`, state, detail];
+  if (entry.outcome !== null) {
+    const paint = isWell(entry) ? style.good : entry.outcome === 'skipped' ? style.note : style.bad;
     const { revision = null, durationMs } = progress?.outcome ?? {};
     const took = [
       revision === null ? '' : `at ${(inStages ? shortCommit : short)(revision)}`,
       durationMs === undefined ? '' : `in ${(inStages ? seconds : duration)(durationMs)}`,
     ];
-    const detail = one.refusal?.reason.split('\n')[0] ?? took.filter(Boolean).join(' ');
-    const isMarred = isWell(one) && (progress?.outcome?.requests.failed ?? 0) > 0;
-    const sign = isMarred ? style.note('!') : paint(isWell(one) ? signs.yes : signs.no);
-    return row(sign, paint(outcomeWord(one.outcome, inStages)), detail);
+    const detail = entry.refusal?.reason.split('\n')[0] ?? took.filter(Boolean).join(' ');
+    const lostRequests = isWell(entry) && (progress?.outcome?.requests.failed ?? 0) > 0;
+    const sign = lostRequests ? style.note('!') : paint(isWell(entry) ? signs.yes : signs.no);
+    return row(sign, paint(outcomeWord(entry.outcome, inStages)), detail);
   }
-  if (one.transaction === null) {
+
+  if (entry.transaction === null) {
     return row(
       style.dim(signs.wait),
       batch.state === 'scheduled' ? 'scheduled' : 'waiting',
-      style.dim(waitingText(one, batch)),
+      style.dim(waitingText(entry, batch)),
     );
   }
-  if (frame === undefined) return row(signs.arrow, 'running', one.transaction);
+
+  if (frame === undefined) return row(signs.arrow, 'running', entry.transaction);
   const spinner = style.bold(signs.spinner[frame % signs.spinner.length] ?? '');
   if (inStages) return row(spinner, ...stageCells(progress, nowMs, style));
   const { phases = [], wait = null, step = null } = progress ?? {};

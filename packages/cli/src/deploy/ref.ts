@@ -6,7 +6,10 @@ import { dialogueOf } from '../project/questions.ts';
 import { rememberedServer } from '../remote/remembered.ts';
 import type { PushOptions } from './push.ts';
 
-/** The ref that a deployment or a plan asks for: the commit that it has pushed first, else `--ref`. */
+/**
+ * Returns the ref to deploy or plan. If a clone or folder is to be pushed, this pushes it and returns that commit.
+ * Otherwise it returns `--ref`, or `null` if none was given.
+ */
 export async function refToDeploy(
   context: Context,
   target: string,
@@ -19,18 +22,21 @@ export async function refToDeploy(
     const { sendFolder } = await import('../project/folder/send.ts');
     return sendFolder(context, target, meant.clone, { ...options, dialogue: dialogueOf(context.environment, options) });
   }
+
   // A Compose project's own clone pushes its HEAD by default, just as `docker compose up` runs the local files.
   const isOwn = options.from === undefined && meant.kind === 'own';
-  const named = isOwn ? '.' : options.from;
-  const from = named === undefined ? await impliedClone(context, target, options.ref) : answered(named);
+  const clonePath = isOwn ? '.' : options.from;
+  const from = clonePath === undefined ? await impliedClone(context, target, options.ref) : answered(clonePath);
   if (!from.ok) return from;
   if (from.value === null) return answered(options.ref ?? null);
+
   // Loaded on use, so that a plain `up` does not wait for these modules.
   const { push } = await import('./push.ts');
   const isImplied = options.from === undefined && options.ref === undefined;
   const live = isImplied ? await liveCommit(context, target) : null;
   const request = { ...options, from: from.value, ...(live !== null && { notBehind: live }) };
   const pushed = await push(context, target, request);
+
   // People often amend a commit whose first deployment failed, and the binding's minimum revision then refuses the
   // push. If nothing was ever live, that minimum protects nothing, so move it to the new commit and push again.
   const isAmended = !pushed.ok && pushed.refusal.code === 'minimum-revision-unproven' && isOwn && isImplied;
@@ -61,6 +67,7 @@ async function impliedClone(context: Context, target: string, ref: string | unde
   const { recipesHere } = await import('../edge/recipes.ts');
   const { targets = [] } = (await recipesHere(environment.directory, 'all')) ?? {};
   if (!targets.includes(target) && !(await isStagingOf(context, target, targets))) return answered(null);
+
   const pushes = await client.pushes(target);
   if (!pushes.ok) return isRemembered && pushes.refusal.code !== 'push-not-admitted' ? pushes : answered(null);
   // A daemon before 0.2.0 does not say whether there is an origin.
@@ -72,7 +79,9 @@ async function impliedClone(context: Context, target: string, ref: string | unde
   return answered(null);
 }
 
-/** Whether `target` is a staging of one of `services`. No recipe names a staging, because it uses its production's. */
+/**
+ * Whether `target` is a staging of one of `services`. A staging uses its production's recipe, so no recipe names it.
+ */
 async function isStagingOf({ client }: Context, target: string, services: readonly string[]): Promise<boolean> {
   if (!services.some((service) => target.startsWith(`${service}-`))) return false;
   const status = await client.status(target);

@@ -51,7 +51,7 @@ function recipeRows(plan: AnyPlanAnswer): [string, string][] {
       `${step.id}: ${step.argv.join(' ')} (${step.profile}, at most ${duration(step.timeoutMs)})`,
     ]),
     ...plan.steps.flatMap(({ id, cache }): [string, string][] =>
-      cache === undefined ? [] : [['cache', `${id}: ${cacheOf(cache)}`]],
+      cache === undefined ? [] : [['cache', `${id}: ${cacheText(cache)}`]],
     ),
     ...plan.artifacts.map((artifact): [string, string] => [
       'artifact',
@@ -68,9 +68,9 @@ function projectRunRows(plan: PlanAnswer): [string, string][] {
     ...launch.secrets.map((secret): [string, string] => ['secret', secretOf(secret)]),
     ...upcomingRows(plan),
     ...(plan.stateChange?.refusal ? stateChangeRows(plan) : []),
-    ['route', route === null ? 'none' : routeOf(route, plan.waits?.holdMs ?? route.holdMs)],
+    ['route', route === null ? 'none' : routeText(route, plan.waits?.holdMs ?? route.holdMs)],
     ['health', healthOf(plan)],
-    ...(rehearsal === null ? [] : [['rehearsal', rehearsalOf(rehearsal, plan)] satisfies [string, string]]),
+    ...(rehearsal === null ? [] : [['rehearsal', rehearsalText(rehearsal, plan)] satisfies [string, string]]),
     ['rollout', `only the containers that change are replaced; ${openRequestsOf(plan)}`],
   ];
 }
@@ -104,13 +104,13 @@ function grantRows(plan: AnyPlanAnswer): [string, string][] {
 
 function serviceRows(plan: PlanAnswer): [string, string][] {
   const { launch, state, route, deadlines } = plan;
-  const carried = namespaceOf(plan) === null ? routeOf : serviceOf;
+  const describeRoute = namespaceOf(plan) === null ? routeText : clusterRouteText;
   return [
     ['program', programOf(launch)],
     ...(launch.cwd === undefined ? [] : [['runs in', packaged(launch.cwd)] satisfies [string, string]]),
     ...(launch.writable?.scratch ?? []).map((path): [string, string] => ['scratch', path]),
-    ...(launch.companions ?? []).map((one): [string, string] => ['process', companionOf(one)]),
-    ...(launch.jobs ?? []).map((one): [string, string] => ['job', jobOf(one)]),
+    ...(launch.companions ?? []).map((one): [string, string] => ['process', companionText(one)]),
+    ...(launch.jobs ?? []).map((one): [string, string] => ['job', jobText(one)]),
     ...upcomingRows(plan),
     ...(launch.compiled ?? []).map((one): [string, string] => ['compiled', `${packaged(one)}: ${one.args.join(' ')}`]),
     ...(plan.contracts ?? []).map((one): [string, string] => ['contract', `${one.id}: ${one.kind} ${packaged(one)}`]),
@@ -122,13 +122,13 @@ function serviceRows(plan: PlanAnswer): [string, string][] {
     ...(launch.writable?.mounts ?? []).map(({ store, path }): [string, string] => ['mount', `${store} at ${path}`]),
     ...transitionRows(plan),
     ...stateChangeRows(plan),
-    ['route', route === null ? 'none' : carried(route, plan.waits?.holdMs ?? route.holdMs)],
+    ['route', route === null ? 'none' : describeRoute(route, plan.waits?.holdMs ?? route.holdMs)],
     ...(plan.replicas === undefined ? [] : [['replicas', String(plan.replicas)] satisfies [string, string]]),
     ...graphRows(plan),
     ['start', startOf(plan)],
     ['health', healthOf(plan)],
-    ...(plan.rehearsal === null ? [] : [['rehearsal', rehearsalOf(plan.rehearsal, plan)] satisfies [string, string]]),
-    ['rollout', `${strategyOf(plan)}switch within ${duration(deadlines.handoverMs)}, ${openRequestsOf(plan)}`],
+    ...(plan.rehearsal === null ? [] : [['rehearsal', rehearsalText(plan.rehearsal, plan)] satisfies [string, string]]),
+    ['rollout', `${strategyText(plan)}switch within ${duration(deadlines.handoverMs)}, ${openRequestsOf(plan)}`],
   ];
 }
 
@@ -142,7 +142,7 @@ function siteRows(plan: StaticPlanAnswer): [string, string][] {
     fallback === null ? null : ['fallback', `${fallback}, for a page that has no file`],
     dotfiles.length === 0 ? null : ['dotfiles', `${dotfiles.join(', ')} served`],
     ...headers.map(({ path, values }): [string, string] => ['headers', `${path}: ${Object.keys(values).join(', ')}`]),
-    ['route', plan.route === null ? `none; point your web server at ${served}` : routeOf(plan.route)],
+    ['route', plan.route === null ? `none; point your web server at ${served}` : routeText(plan.route)],
     plan.route === null ? null : ['old assets', `served for ${longTime(keepAssetsMs)} after a switch`],
   ];
   return [...grantRows(plan), ...rows.filter((row) => row !== null)];
@@ -165,21 +165,21 @@ export function prebuiltRows(
       return [['prebuilt', `${id}: taken from the authorized build ${shown(build)}; not built here`]];
     }
     if (one === undefined) return [['prebuilt', `${id}: not brought; idunn up needs --artifact ${id}=…`]];
-    const way = one.url === null ? `uploaded by ${one.broughtBy}` : `from ${one.url}, named by ${one.broughtBy}`;
-    return [['prebuilt', `${id}: ${shown(one.sha256)} ${way}; not built by Idunn`]];
+    const origin = one.url === null ? `uploaded by ${one.broughtBy}` : `from ${one.url}, named by ${one.broughtBy}`;
+    return [['prebuilt', `${id}: ${shown(one.sha256)} ${origin}; not built by Idunn`]];
   });
 }
 
-const cacheOf = ({ inputs, outputs }: NonNullable<PlanAnswer['steps'][number]['cache']>): string =>
+const cacheText = ({ inputs, outputs }: NonNullable<PlanAnswer['steps'][number]['cache']>): string =>
   `makes ${outputs.join(', ')} from ${inputs.join(', ') || 'no file'}; reused while nothing of it changes`;
 
-/** Empty for the default, which the `start` row describes. */
-const strategyOf = ({ rollout }: PlanAnswer): string =>
+/** Names the rollout strategy. The text is empty for the default, which the `start` row already describes. */
+const strategyText = ({ rollout }: PlanAnswer): string =>
   rollout.strategy === 'stop-then-start' ? `${rollout.strategy} (${rollout.reason}), ` : '';
 
 type Interpreter = Extract<PlanAnswer['launch']['program'], { kind: 'interpreter' }>;
 
-const interpreterOf = (program: Interpreter): string =>
+const interpreterText = (program: Interpreter): string =>
   program.origin === 'host' ? `${program.path} (host)` : 'the release’s interpreter';
 
 /** How the program uses its lease. This determines what a deployment costs. */
@@ -195,7 +195,7 @@ export function startOf({ health, state }: PlanAnswer): string {
 }
 
 /** A Compose project accepts hundreds of statuses, so a long range from 200 is shown as `below N`. */
-const statusesOf = (statuses: readonly number[]): string =>
+const statusText = (statuses: readonly number[]): string =>
   statuses.length >= 100 && statuses.every((status, index) => status === 200 + index)
     ? `below ${200 + statuses.length}`
     : statuses.join(' or ');
@@ -205,18 +205,18 @@ export function healthOf({ health, state }: PlanAnswer): string {
   const { probe, intervalMs, timeoutMs, successes, failures } = health;
   if (probe.kind === 'process' && state?.project) return 'the containers run, and pass their own health checks';
   if (probe.kind === 'process') return 'no check: Idunn sees only that it runs';
-  const asked = {
-    http: () => (probe.kind === 'http' ? `${probe.method} ${probe.path} answers ${statusesOf(probe.statuses)}` : ''),
+  const check = {
+    http: () => (probe.kind === 'http' ? `${probe.method} ${probe.path} answers ${statusText(probe.statuses)}` : ''),
     tcp: () => 'a connection is accepted',
     command: () => 'a command exits with 0',
   }[probe.kind]();
   return (
-    `${asked}, checked every ${duration(intervalMs)} for at most ${duration(timeoutMs)}; healthy after ${successes} ` +
+    `${check}, checked every ${duration(intervalMs)} for at most ${duration(timeoutMs)}; healthy after ${successes} ` +
     `in a row, unhealthy after ${failures}`
   );
 }
 
-const rehearsalOf = (
+const rehearsalText = (
   { timeoutMs, copyLimitBytes, network }: NonNullable<PlanAnswer['rehearsal']>,
   { waits, health }: PlanAnswer,
 ): string =>
@@ -225,14 +225,16 @@ const rehearsalOf = (
   `within ${duration(waits?.rehearsalMs ?? timeoutMs)}` +
   (network ? ', with the network' : '');
 
-function jobOf(job: NonNullable<PlanAnswer['launch']['jobs']>[number]): string {
+function jobText(job: NonNullable<PlanAnswer['launch']['jobs']>[number]): string {
   const { id, args, schedule, overlap, timeoutMs } = job;
   const words = args.length === 0 ? '' : ` with ${args.map(wordOf).join(' ')}`;
   const when = `at ${schedule.cron} (${schedule.timeZone}), overlap ${overlap}, for at most ${duration(timeoutMs)}`;
   return `${id}: ${programOf(job)}${words}; ${when}`;
 }
 
-/** Shown in the schedule's time zone and with the weekday, because the user wrote the schedule that way. */
+/**
+ * Lists the next runs of jobs and backups, with the weekday and in the time zone in which the user wrote the schedule.
+ */
 export const upcomingRows = ({ upcoming = [] }: Pick<PlanAnswer, 'upcoming'>): [string, string][] =>
   upcoming.map(({ job, cron, timeZone, times }) => {
     const local = times.map((time) => {
@@ -257,18 +259,18 @@ function serverRows({ state }: PlanAnswer): [string, string][] {
 function transitionRows({ transition, state }: PlanAnswer): [string, string][] {
   if (transition === undefined) return [];
   const { kind, migrations, everyRelease, permitsIrreversible } = transition;
-  const rows = migrations.map(({ from, to, run, reversible, timeoutMs }, place): [string, string] => {
-    const isStanding = place === everyRelease;
-    const when = isStanding ? 'every new release' : `${from.join(' or ')} to ${to}`;
-    if (!isStanding && kind !== 'migrate') return ['migration', `${when}: not permitted (state.transition)`];
+  const rows = migrations.map(({ from, to, run, reversible, timeoutMs }, index): [string, string] => {
+    const isEveryRelease = index === everyRelease;
+    const when = isEveryRelease ? 'every new release' : `${from.join(' or ')} to ${to}`;
+    if (!isEveryRelease && kind !== 'migrate') return ['migration', `${when}: not permitted (state.transition)`];
     if (!reversible && !permitsIrreversible) return ['migration', `${when}: not permitted (state.irreversible_cut)`];
     const words = run === null || run.args.length === 0 ? '' : ` with ${run.args.map(wordOf).join(' ')}`;
     const how = run === null ? 'the service itself' : `${programOf(run)}${words}, for at most ${duration(timeoutMs)}`;
-    if (isStanding && transition.releaseCommand === true)
+    if (isEveryRelease && transition.releaseCommand === true)
       return ['release command', `${backupText(state, true)}, then ${how}${unlessIdle(transition)}`];
     return [
       'migration',
-      `${when}: ${backupText(state, isStanding)}, then ${how}; ${reversible ? 'reversible' : 'irreversible'}`,
+      `${when}: ${backupText(state, isEveryRelease)}, then ${how}; ${reversible ? 'reversible' : 'irreversible'}`,
     ];
   });
   return kind === 'fresh-root' ? [...rows, ['new schema', 'data of another schema is set aside']] : rows;
@@ -297,7 +299,7 @@ export function stateChangeRows(
   ];
 }
 
-function companionOf(companion: NonNullable<PlanAnswer['launch']['companions']>[number]): string {
+function companionText(companion: NonNullable<PlanAnswer['launch']['companions']>[number]): string {
   const { name, args, settleMs, onExit } = companion;
   const words = args.length === 0 ? '' : ` with ${args.map(wordOf).join(' ')}`;
   const restarted = onExit === 'restart-target' ? 'the service' : 'it alone';
@@ -324,22 +326,22 @@ function startedBy(program: PlanAnswer['launch']['program']): string {
     return entrypoint === undefined || entrypoint.length === 0 ? named : `${entrypoint.join(' ')} of ${named}`;
   }
   const { args = [], module } = program;
-  const own = [...args, ...(module === undefined ? [] : [{ literal: module }])].map(wordOf);
-  return `${[interpreterOf(program), ...own].join(' ')} runs ${packaged(program.entry)}`;
+  const words = [...args, ...(module === undefined ? [] : [{ literal: module }])].map(wordOf);
+  return `${[interpreterText(program), ...words].join(' ')} runs ${packaged(program.entry)}`;
 }
 
-/** A single-file artifact has no paths. */
+/** Names a file of an artifact. The path is empty if the artifact is a single file. */
 const packaged = ({ artifact, path }: { artifact: string; path: string }): string =>
   path === '' ? `artifact ${artifact}` : `${path} of artifact ${artifact}`;
 
-function serviceOf({ listen, names, prefixes = [], tls }: NonNullable<PlanAnswer['route']>): string {
+function clusterRouteText({ listen, names, prefixes = [], tls }: NonNullable<PlanAnswer['route']>): string {
   const matched = [...names, ...prefixes].join(', ');
   const ingress = matched === '' ? 'only inside the cluster; route.names adds an Ingress' : `an Ingress for ${matched}`;
   const https = tls === null ? '' : ', certificates by cert-manager; only the ingress controller redirects to https';
   return `the Service ${listen.host}:${listen.port}, ${ingress}${https}`;
 }
 
-function routeOf(route: NonNullable<PlanAnswer['route']>, holdMs = route.holdMs): string {
+function routeText(route: NonNullable<PlanAnswer['route']>, holdMs = route.holdMs): string {
   const { name, listen, prefixes, stripPrefix, sticky, serviceProtocol, tls, limits = {} } = route;
   return [
     `${name} on ${listen.host}:${listen.port}`,

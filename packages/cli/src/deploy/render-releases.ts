@@ -4,7 +4,7 @@ import { printable } from '../render/print.ts';
 import type { Style } from '../render/style.ts';
 import { table } from '../render/table.ts';
 
-/** One line for each release, then the reason for each that a rollback would refuse. */
+/** Renders one line for each release. Below them, it explains each release to which a rollback would be refused. */
 export function renderReleases({ target, releases }: Releases, style: Style, isTerminal: boolean): string[] {
   if (releases.length === 0) return [`${target} has no release yet; idunn up ${target} deploys the first.`];
   const rows = releases.map(
@@ -30,9 +30,9 @@ export function renderReleases({ target, releases }: Releases, style: Style, isT
           `  ${printable(refusal.remedy)}`,
         ],
   );
-  const first = releases[0]?.directory === undefined ? [] : ['DIRECTORY'];
+  const directoryHead = releases[0]?.directory === undefined ? [] : ['DIRECTORY'];
   const heads = [
-    ...first,
+    ...directoryHead,
     'BUILD',
     releases[0]?.image === undefined ? 'COMMIT' : 'IMAGE',
     'RELEASE',

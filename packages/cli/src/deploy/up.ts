@@ -25,7 +25,8 @@ import type { ArtifactWord } from './artifact-option.ts';
 import { refToDeploy } from './ref.ts';
 import { suggestSharing } from './suggest-sharing.ts';
 
-const OF_THE_PROGRAM = /^(?:candidate-|rehearsal-failed|migration-(?:rehearsal-)?failed|process-exited)/;
+/** The refusal codes that blame the deployed program. After such a first deployment, a trial may find a correction. */
+const PROGRAM_FAILURE = /^(?:candidate-|rehearsal-failed|migration-(?:rehearsal-)?failed|process-exited)/;
 
 export interface UpOptions extends CommonOptions, FollowOptions, ProjectOptions {
   readonly operationId?: string;
@@ -43,11 +44,11 @@ const hasImage = (options: UpOptions): options is UpOptions & { readonly image: 
 
 async function wasNeverLive({ client }: Context, target: string): Promise<boolean> {
   const status = await client.status(target);
-  const known = status.ok ? status.value.targets[0] : undefined;
-  return known !== undefined && !(known.admitted ?? known.static ?? known.down);
+  const service = status.ok ? status.value.targets[0] : undefined;
+  return service !== undefined && !(service.admitted ?? service.static ?? service.down);
 }
 
-/** The first `up` of a Compose project may have to make the fleet. */
+/** Opens the fleet. If there is none, the first `up` of a Compose project may create it. */
 async function openFleet(environment: Environment, options: UpOptions): Promise<Answer<Context>> {
   const opened = await openContext(environment, options);
   if (opened.ok || hasImage(options)) return opened;
@@ -59,35 +60,41 @@ async function openFleet(environment: Environment, options: UpOptions): Promise<
 /** `idunn up TARGET`. With `--from`, the request names the pushed commit, so a concurrent push cannot replace it. */
 export async function up(environment: Environment, target: string, options: UpOptions): Promise<number> {
   const image = hasImage(options) ? { options, ...(await import('./image.ts')) } : null;
-  const bound = (await image?.writeBinding(environment, target, image.options)) ?? EXIT.done;
-  if (bound !== EXIT.done) return bound;
+  const bindingExit = (await image?.writeBinding(environment, target, image.options)) ?? EXIT.done;
+  if (bindingExit !== EXIT.done) return bindingExit;
+
   const opened = await openFleet(environment, options);
   if (!opened.ok) return refuse(environment, options.json ?? false, opened.refusal);
   const context = opened.value;
+
   const noDaemon = await offerDaemon(context, options);
   if (noDaemon !== null) return reject(context, target, noDaemon);
   const stopped = await offerToKeepBack(context, target, options);
   if (stopped !== null) return reject(context, target, stopped);
   const given = await image?.giveValues(context, target, image.options);
   if (given?.ok === false) return reject(context, target, given.refusal);
+
   const { artifact } = options;
   const entered = image === null ? await enterProject(context, target, options) : null;
   if (entered?.ok === false) return reject(context, target, entered.refusal);
   const { meaning = { kind: 'other' } as const, commit } = entered?.value ?? {};
   const granted = await grantForDeployment(context, [target], options);
   if (!granted.ok) return reject(context, target, granted.refusal);
+
   const mayAsk = meaning.kind === 'other' && options.ref === undefined && dialogueOf(environment, options) !== null;
   if (mayAsk && (await wasNeverLive(context, target))) {
     const prepared = await (await import('../try/commit.ts')).prepareFirstUp(context, target, options);
     if (!prepared.ok) return reject(context, target, prepared.refusal);
   }
+
   const ref = commit === undefined ? await refToDeploy(context, target, options, meaning) : answered(commit);
   if (!ref.ok) return reject(context, target, ref.refusal);
   // Loaded on use, so that a plain `up` does not wait for the tar and zlib modules.
   const brought =
     artifact === undefined ? null : await (await import('./artifacts.ts')).broughtArtifacts(context, artifact, target);
   if (brought?.ok === false) return reject(context, target, brought.refusal);
-  const asked = { target, ref: ref.value, ...(brought && { artifacts: brought.value }) };
+  const deployment = { target, ref: ref.value, ...(brought && { artifacts: brought.value }) };
+
   if (options.allowRoot) {
     const allowed = await context.client.allowRoot(target, {});
     if (!allowed.ok) return reject(context, target, allowed.refusal);
@@ -95,20 +102,22 @@ export async function up(environment: Environment, target: string, options: UpOp
     if (!context.json && !allowed.value.isProject)
       environment.err.write(`The root of ${target}’s image may now be the machine’s root. ${undo}\n`);
   }
+
   // `updateTools` makes a plan that pins the newer tools. This deployment and all later ones then use those pins.
   if (options.updateTools) {
     if (options.json !== true) environment.err.write('Looking for newer tools…\n');
     const planned = await context.client.updateTools(target, ref.value);
     if (!planned.ok) return reject(context, target, planned.refusal);
   }
-  const { exit, failure = '' } = await deploy(context, asked, meaning, options);
+
+  const { exit, failure = '' } = await deploy(context, deployment, meaning, options);
   // With --json, a trial needs --yes, because an older script expects neither a trial nor a second transaction.
-  const mayTry = OF_THE_PROGRAM.test(failure) && brought === null && (!context.json || options.yes);
+  const mayTry = PROGRAM_FAILURE.test(failure) && brought === null && (!context.json || options.yes);
   if (!mayTry || !(await wasNeverLive(context, target))) return exit;
-  const corrected = await (await import('../try/first-up.ts')).correctFailure(context, asked, options);
+  const corrected = await (await import('../try/first-up.ts')).correctFailure(context, deployment, options);
   if (!corrected.ok) return reject(context, target, corrected.refusal);
   if (corrected.value === null) return exit;
-  return (await deploy(context, { ...asked, ...corrected.value }, meaning, options)).exit;
+  return (await deploy(context, { ...deployment, ...corrected.value }, meaning, options)).exit;
 }
 
 /**
@@ -128,6 +137,7 @@ export async function deploy(
   const onUntriedEnd = ({ targets }: BatchAnswer): void => {
     failure = targets.find((one) => one.target === target)?.refusal?.code;
   };
+
   const request: CommandRequest & { kind: 'up' } = {
     kind: 'up',
     operationId,
@@ -138,10 +148,11 @@ export async function deploy(
     ...(options.upgradeDatabase && { upgradeDatabase: true }),
     ...(options.allowBreaking && { allowBreaking: options.allowBreaking }),
   };
+
   // A batch cannot carry these options, so the providers must be deployed beforehand.
-  const isAlone = options.allowBreaking !== undefined || options.newState || options.withoutUndo || options.watch;
+  const noBatch = options.allowBreaking !== undefined || options.newState || options.withoutUndo || options.watch;
   const parts = await readParts(context, [target]);
-  if (!isAlone && !parts.every(staysAsItIs)) {
+  if (!noBatch && !parts.every(staysAsItIs)) {
     const { upWithParts } = await import('../batches/batch.ts');
     const exit = await upWithParts(context, asked, { ...options, operationId, parts, onUntriedEnd });
     return { exit, failure };
@@ -150,36 +161,40 @@ export async function deploy(
     const how = parts.every(staysAsItIs) ? 'Left running' : 'With these options, not deployed';
     environment.out.write(context.style.dim(`${how}: ${parts.map((part) => part.target).join(', ')}.`) + '\n');
   }
+
   const withProviders = (app: typeof asked) => {
     const inBatch = async (alone: RefusalAnswer): Promise<number> => {
       const { runBatch } = await import('../batches/batch.ts');
       const batch = { ...options, operationId, ...(app.triedCommit === undefined && { onUntriedEnd }) };
       return runBatch(context, { kind: 'up', title: `up ${target}`, targets: [app] }, batch, alone);
     };
-    return isAlone ? {} : { 'providers-needed': inBatch };
+    return noBatch ? {} : { 'providers-needed': inBatch };
   };
-  const others = withProviders(asked);
-  const ended: OutcomeEvent[] = [];
+  const handlers = withProviders(asked);
+
+  const outcomes: OutcomeEvent[] = [];
   const watched: FollowOptions = {
     ...(hasImage(options) && { reason: options.image }),
     ...options,
-    onOutcome: (event) => void ended.push(event),
+    onOutcome: (event) => void outcomes.push(event),
   };
   /** Asks for what a project's commit lacks, and deploys once more. Returns `null` if no answer would help. */
   const withAnswers = async (): Promise<number | null> => {
     const more = await (await import('../project/later.ts')).askForMore(context, asked, meaning, options);
     if (!more.ok) return reject(context, target, more.refusal);
-    return more.value ? run(context, { ...request, operationId: environment.freshId('op') }, options, others) : null;
+    return more.value ? run(context, { ...request, operationId: environment.freshId('op') }, options, handlers) : null;
   };
+
   const exit = await run(context, request, watched, {
-    ...others,
+    ...handlers,
     async 'guess-unconfirmed'(why) {
       const tried = await (await import('../try/first-up.ts')).confirmGuesses(context, asked, why, options);
       if (!tried.ok) return rejectTried(context, target, tried.refusal);
       return run(context, { ...request, ...tried.value }, options, withProviders({ ...asked, ...tried.value }));
     },
   });
-  const last = ended.at(-1);
+
+  const last = outcomes.at(-1);
   // Do not retry with --json or --operation-id, because such a caller expects exactly one transaction.
   const mayRepeat = !context.json && options.operationId === undefined;
   if (mayRepeat && LACKS_ANSWERS.has(last?.refusal?.code)) return { exit: (await withAnswers()) ?? exit };

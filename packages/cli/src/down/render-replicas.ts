@@ -28,7 +28,7 @@ export function replicaLines({ replicas, admitted: first }: TargetStatus, style:
   if (replicas === undefined || first === null) return [];
   const { wanted, bound, each } = replicas;
   const serving = each.filter(({ state }) => state === 'serving').length;
-  const by = wanted === bound ? '' : `, by idunn scale; the binding says ${bound}`;
+  const scaledNote = wanted === bound ? '' : `, by idunn scale; the binding says ${bound}`;
   const lines = each.map(({ replica, state, admitted, phase, continuity: { streak } }) => {
     const facts = [
       state === 'serving' ? state : style.note(state),
@@ -43,5 +43,5 @@ export function replicaLines({ replicas, admitted: first }: TargetStatus, style:
     ];
     return `replica ${replica} ${facts.join(', ')}`;
   });
-  return [`scale   ${serving} of ${plural(wanted, 'replica')} serving${by}`, ...lines];
+  return [`scale   ${serving} of ${plural(wanted, 'replica')} serving${scaledNote}`, ...lines];
 }

@@ -21,7 +21,7 @@ export interface ProjectClone {
   rememberService(directory: string, name: string): Promise<void>;
 }
 
-const settingOf = (directory: string): string => (directory === '.' ? 'idunn.service' : `idunn.${directory}.service`);
+const configKey = (directory: string): string => (directory === '.' ? 'idunn.service' : `idunn.${directory}.service`);
 
 export function projectClone(top: string, directory: string): ProjectClone {
   const prefix = relative(top, directory).replaceAll('\\', '/');
@@ -29,10 +29,10 @@ export function projectClone(top: string, directory: string): ProjectClone {
     // Root runs Git as the owner of `.git`. Otherwise root could run a program that this user's settings name, or
     // become the owner of the user's files.
     const { uid, gid } = await stat(join(top, '.git'));
-    const as =
+    const asOwner =
       process.geteuid?.() === 0 && uid !== 0 ? { uid, gid, env: { PATH: '/usr/local/bin:/usr/bin:/bin' } } : {};
-    const all = ['--no-optional-locks', '-c', 'core.fsmonitor=', '-C', top, ...words];
-    const { error, stdout } = await runToEnd('git', all, { ...as, input, limitBytes: OUTPUT_BYTES });
+    const args = ['--no-optional-locks', '-c', 'core.fsmonitor=', '-C', top, ...words];
+    const { error, stdout } = await runToEnd('git', args, { ...asOwner, input, limitBytes: OUTPUT_BYTES });
     return error === null ? stdout : '';
   }
   const listed = async (...words: string[]) => (await git(words)).split('\0').filter((file) => file !== '');
@@ -42,7 +42,7 @@ export function projectClone(top: string, directory: string): ProjectClone {
     prefix,
     committed,
     async uncommitted() {
-      const known = new Set(await committed());
+      const inHead = new Set(await committed());
       const all = await listed(
         'ls-files',
         '-z',
@@ -51,7 +51,7 @@ export function projectClone(top: string, directory: string): ProjectClone {
         '--exclude-standard',
         '--exclude=node_modules',
       );
-      return all.filter((file) => !known.has(file));
+      return all.filter((file) => !inHead.has(file));
     },
     hasAnyOf: async (commits) =>
       (await git(['rev-list', '--no-walk', '--ignore-missing', '--stdin'], `${commits.join('\n')}\n`)) !== '',
@@ -59,11 +59,11 @@ export function projectClone(top: string, directory: string): ProjectClone {
       // Skip Git if the configuration has no `idunn` section. In a linked work tree, `.git` is a file and this read
       // fails, so Git is asked anyway.
       if (!/\[idunn\b/i.test(await readFile(join(top, '.git/config'), 'utf8').catch(() => '[idunn]'))) return null;
-      for (let one = prefix || '.'; ; one = posix.dirname(one)) {
-        const name = (await git(['config', '--local', '--get', settingOf(one)])).trim();
-        if (name !== '' || one === '.') return name || null;
+      for (let folder = prefix || '.'; ; folder = posix.dirname(folder)) {
+        const name = (await git(['config', '--local', '--get', configKey(folder)])).trim();
+        if (name !== '' || folder === '.') return name || null;
       }
     },
-    rememberService: async (one, name) => void (await git(['config', '--local', settingOf(one), name])),
+    rememberService: async (folder, name) => void (await git(['config', '--local', configKey(folder), name])),
   };
 }

@@ -1,3 +1,5 @@
+// Describes a deployment's migration, and what it did to the data.
+
 import type { OutcomeEvent } from '@idunn/client';
 import { findingRows, SKIPPED_COMMAND, UNMANAGED_DATA } from '@idunn/client/database-words';
 import { duration } from '../render/format.ts';
@@ -5,15 +7,15 @@ import { printable } from '../render/print.ts';
 
 type Migration = NonNullable<OutcomeEvent['migration']>;
 
-function changeOf({ kind, from, to, releaseCommand }: Migration): string {
+function changeText({ kind, from, to, releaseCommand }: Migration): string {
   if (releaseCommand === true) return 'by the release command';
   return kind === 'fresh-root' ? `fresh root of ${to} in place of ${from}` : from === to ? to : `${from} to ${to}`;
 }
 
 function projectText({ database, expectedGapMs, backup, step, overlap }: Migration): string {
-  const tried = `rehearsed, ${overlap ? 'no pause' : `expected gap ${duration(expectedGapMs ?? 0)}`}`;
+  const rehearsed = `rehearsed, ${overlap ? 'no pause' : `expected gap ${duration(expectedGapMs ?? 0)}`}`;
   const snapshot = backup === null ? [] : [`${step === 'restored' ? 'restored the ' : ''}snapshot ${backup}`];
-  return [database?.untried === undefined ? tried : 'not rehearsed', ...snapshot].join(', ');
+  return [database?.untried === undefined ? rehearsed : 'not rehearsed', ...snapshot].join(', ');
 }
 
 /** The label before `migrationText`. A Compose project gets `data`, because Idunn knows of no migration in it. */
@@ -32,10 +34,10 @@ export function migrationText(migration: Migration): string {
     ...(tookMs === null ? [] : [`ran ${duration(tookMs)}`]),
     ...(backup === null ? [] : [`backup ${backup}`]),
   ];
-  return printable(`${changeOf(migration)}: ${parts.join(', ')}`);
+  return printable(`${changeText(migration)}: ${parts.join(', ')}`);
 }
 
-/** What happened to the data. `hasRun`: the new build may have run outside a rehearsal. */
+/** Says what happened to the data. `hasRun` is true if the new build may have run outside a rehearsal. */
 export function migrationOutcome(event: OutcomeEvent, hasRun: boolean = false): string[] {
   const { migration, outcome } = event;
   // With this outcome, the refusal already describes the state.

@@ -19,7 +19,7 @@ import { unmeasured } from './outcome-line.ts';
 
 /**
  * Submits one command and follows its transaction. Repeating an operation id follows the original transaction (F24).
- * `onRefusal`: handlers, by refusal code, that run instead of printing the refusal.
+ * `onRefusal` maps refusal codes to handlers, which run instead of printing the refusal.
  */
 export async function run(
   context: Context,
@@ -28,26 +28,29 @@ export async function run(
   onRefusal: Readonly<Record<string, (why: RefusalAnswer) => Promise<number>>> = {},
 ): Promise<number> {
   const { environment, client } = context;
-  const left = request.kind === 'up' && request.ref === null ? leftOut(context, [request.target]) : '';
-  const asked = { ...request, ...expectOf(options), ...(options.reason !== undefined && { reason: options.reason }) };
-  const receipt = await askUntilAnswered(context, request.operationId, () => client.command(asked));
+  const leftOutNote = request.kind === 'up' && request.ref === null ? leftOut(context, [request.target]) : '';
+  const body = { ...request, ...expectOf(options), ...(options.reason !== undefined && { reason: options.reason }) };
+  const receipt = await askUntilAnswered(context, request.operationId, () => client.command(body));
   if (!receipt.ok) {
     const why = receipt.refusal;
     return onRefusal[why.code]?.(why) ?? reject(context, 'target' in request ? request.target : null, why);
   }
+
   const { transaction, target, asSealed } = receipt.value;
   if (asSealed !== undefined)
     environment.err.write(`${target} restarts with the release that it had. ${printable(asSealed)}\n`);
-  environment.err.write(behind(receipt.value) + (await left));
+  environment.err.write(queueNote(receipt.value) + (await leftOutNote));
+
   const untilMs = environment.nowMs() + (options.timeout ?? Number.POSITIVE_INFINITY) * 1_000;
   let hasWarned = false;
   const onOutcome: FollowOptions['onOutcome'] = (event) => {
     hasWarned = event.migration?.database?.containers !== undefined && event.warnings !== undefined;
     options.onOutcome?.(event);
   };
-  const taken = { request: asked, target, transaction };
-  const exit = exitOfOutcome(await followTransaction(context, taken, { ...options, onOutcome }));
+  const accepted = { request: body, target, transaction };
+  const exit = exitOfOutcome(await followTransaction(context, accepted, { ...options, onOutcome }));
   if (exit !== EXIT.done) return exit;
+
   const certified = request.kind === 'up' ? await awaitCertificates(context, target, untilMs) : exit;
   if (reportKindOf(context, options, request.kind) === 'stages') await printUrls(context, [target], { hasWarned });
   if (request.kind === 'up' && !context.json) await tellMove(context, target);
@@ -59,7 +62,7 @@ export async function run(
  * Reports the commands queued ahead. They may wait on a freeze for days, and this command's own events would not show
  * that (F2).
  */
-function behind({ target, ahead, repeated }: OperationReceiptAnswer): string {
+function queueNote({ target, ahead, repeated }: OperationReceiptAnswer): string {
   if (repeated || ahead.length === 0) return '';
   const lines = ahead.map(({ transaction, actor }) => `Queued behind ${transaction} of ${actor}.`);
   const next = `idunn status ${target} shows what it waits on, and idunn cancel TRANSACTION withdraws it.`;
@@ -73,7 +76,10 @@ export function reject({ environment, json }: Context, target: string | null, wh
   return exitOfRefusal(refusal);
 }
 
-/** Ends an `up` that its trial has stopped. A failed build gives `aborted`, so scripts see what a deployment gives. */
+/**
+ * Ends an `up` whose trial failed. A failed build is reported as `aborted`, so that scripts see the same outcome as
+ * when a deployment's build fails.
+ */
 export function rejectTried(context: Context, target: string, refusal: RefusalAnswer): number {
   if (refusal.code !== 'step-failed') return reject(context, target, refusal);
   const { environment, json } = context;
@@ -93,15 +99,17 @@ export async function askUntilAnswered<T>(
 ): Promise<Answer<T>> {
   const first = await ask();
   if (first.ok || !isLost(first.refusal)) return first;
+
   const isDaemon = first.refusal.code === 'daemon-unreachable';
   const who = isDaemon ? 'daemon' : 'server';
   environment.err.write(`The ${who} disconnected before it answered; retrying for up to a minute.\n`);
   const untilMs = environment.nowMs() + ASK_AGAIN_TIMES * ASK_AGAIN_MS;
-  for (let asked = 0; asked < ASK_AGAIN_TIMES && environment.nowMs() < untilMs; asked++) {
+  for (let attempt = 0; attempt < ASK_AGAIN_TIMES && environment.nowMs() < untilMs; attempt++) {
     await pause(environment, ASK_AGAIN_MS);
     const answer = await ask();
     if (answer.ok || !/^(?:daemon-unreachable$|host-)/.test(answer.refusal.code)) return answer;
   }
+
   const words = `the command with --operation-id ${operationId}`;
   const before = isDaemon ? 'Run idunn daemon --detach, then' : 'Once the server answers, run';
   const remedy = `${before} ${words}: no machine runs it twice.`;

@@ -26,30 +26,33 @@ export async function history(
   if (!opened.ok) return refuse(environment, options.json ?? false, opened.refusal);
   const { style, json } = opened.value;
   const client = clientOf(opened.value, options);
-  const of = subject === undefined ? {} : { subject };
+  const filter = subject === undefined ? {} : { subject };
   // A user who names a transaction wants its steps.
   const isFull = full || json || /^(?:tx-)?[0-9a-f]{8,32}$/.test(subject ?? '');
   const lines = limit ?? LINES_DEFAULT;
   const { terminal } = environment.out;
   const linesOf = (read: History) => (terminal ? timelineOf(read, subject) : happeningsOf(read.entries));
   const answer = await (isFull
-    ? client.history({ ...of, ...(limit === undefined ? {} : { limit }) })
-    : readBack(client, { ...of, ...(terminal && { brief: true }) }, (read) => linesOf(read).length >= lines));
+    ? client.history({ ...filter, ...(limit === undefined ? {} : { limit }) })
+    : readBack(client, { ...filter, ...(terminal && { brief: true }) }, (read) => linesOf(read).length >= lines));
+
   if (answer.ok && subject !== undefined && options.machine === undefined && !wasForwarded(environment)) {
     const home = (await regionHomes(client)).get(subject);
     if (home) printLines(environment.err, [`${home} does not answer, so these are only this machine’s records.`]);
   }
+
   // Fleet-wide entries are returned for every subject, so they do not prove that the subject exists.
   const isKnown = answer.ok && answer.value.entries.some((entry) => entry.subject !== WHOLE_FLEET);
   if (answer.ok && !isKnown && subject !== undefined && subject !== WHOLE_FLEET) {
-    const known = await client.inspect(subject);
-    if (!known.ok) return refuse(environment, json, known.refusal);
+    const inspected = await client.inspect(subject);
+    if (!inspected.ok) return refuse(environment, json, inspected.refusal);
     // The subject may be something like a commit or a release. Show the history of its deployment then.
-    const { kind, id, dossier } = known.value;
-    const meant = kind === 'transaction' || kind === 'target' ? id : dossier?.transaction;
-    const again = { ...options, full, ...(limit !== undefined && { limit }) };
-    if (meant !== undefined && meant !== subject) return history(environment, meant, again);
+    const { kind, id, dossier } = inspected.value;
+    const resolved = kind === 'transaction' || kind === 'target' ? id : dossier?.transaction;
+    const sameOptions = { ...options, full, ...(limit !== undefined && { limit }) };
+    if (resolved !== undefined && resolved !== subject) return history(environment, resolved, sameOptions);
   }
+
   return show(opened.value, Promise.resolve(answer), (value) => {
     if (isFull) return renderHistory(value, style);
     return terminal
@@ -58,5 +61,5 @@ export async function history(
   });
 }
 
-const readBack = (client: Client, of: Parameters<Client['history']>[0], isEnough: (read: History) => boolean) =>
-  readUntil((page) => client.history({ ...of, ...page }), isEnough);
+const readBack = (client: Client, filter: Parameters<Client['history']>[0], isEnough: (read: History) => boolean) =>
+  readUntil((page) => client.history({ ...filter, ...page }), isEnough);

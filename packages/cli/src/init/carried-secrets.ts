@@ -5,8 +5,8 @@ import type { Environment } from '../edge/environment.ts';
 import type { PartDraft } from './drafts.ts';
 
 /**
- * Stores the secrets that have no value yet, so a second run keeps a secret that was changed since. Returns doubts that
- * name the secrets that were kept or could not be stored.
+ * Stores only the secrets that have no value yet, so that a second run does not overwrite one that was changed since.
+ * Returns warnings (doubts) about the secrets that kept their value or could not be stored.
  */
 export async function storeSecrets(
   environment: Environment,
@@ -25,6 +25,7 @@ export async function storeSecrets(
       .map(([name, value]) => ({ name, value: Buffer.from(value).toString('base64') }));
     const set =
       opened.ok && known.ok && secrets[0] ? await opened.value.client.setSecrets(proposal.target, { secrets }) : known;
+
     const kept = values.map(([name]) => name).filter((name) => stored.includes(name));
     if (kept.length > 0) {
       const what = `${proposal.target} keeps its stored ${kept.join(', ')}, also if your files now have other values`;
@@ -44,7 +45,7 @@ export async function storeSecrets(
  */
 export function withoutPrivate<T>(report: T, drafts: readonly PartDraft[]): T {
   const images = drafts.flatMap(({ wiring }) => wiring?.ready ?? []);
-  const hidden = (text: string): string =>
-    images.reduce((all, one) => all.replaceAll(`"${one.text}"`, () => `"${one.shown}"`), text);
-  return JSON.parse(JSON.stringify(report), (_, value) => (typeof value === 'string' ? hidden(value) : value)) as T;
+  const hide = (text: string): string =>
+    images.reduce((all, image) => all.replaceAll(`"${image.text}"`, () => `"${image.shown}"`), text);
+  return JSON.parse(JSON.stringify(report), (_, value) => (typeof value === 'string' ? hide(value) : value)) as T;
 }

@@ -65,12 +65,14 @@ export async function draftsOf(
       const reason = `${file} is another service, and no part of ${app.target}; nothing was written`;
       return declined('init-exists', reason, 'Give the app another name with --target.');
     }
-    const isPromised = (port: number): boolean => drafts.some(({ fleet }) => fleet.port === port);
+
+    const isTakenByDraft = (port: number): boolean => drafts.some(({ fleet }) => fleet.port === port);
     let port = (part.kind === 'server' ? firstPortOf(part.wanted) : SIBLING_PORT) - 1;
     do port = await freePort(join(directory, 'bindings'), port + 1);
-    while (isPromised(port));
+    while (isTakenByDraft(port));
     const placed = await placeInFleet(environment, { fleet: directory, port }, part.target);
     if (!placed.ok) return placed;
+
     const { commit = place.facts.commit, ...decided } = decidedIn(before, place.facts.repository);
     const fleet = { ...placed.value, ...(push && { push }), ...decided };
     const draft = await draftOf(part, { ...place, facts: { ...place.facts, commit }, fleet, flags: [] }, print);
@@ -92,25 +94,27 @@ async function draftOf(proposal: AnyProposal | ProposedServer, place: ProposalPl
       ? []
       : ((place.isAdopted === true ? undefined : fleet.users) ??
         (await chooseUsers(fleet.directory, proposal.target, takesTurns)));
+
   const { recipePath, missing, ...files } = filesOf(proposal, facts, { users, ...fleet });
   const bindingFile = bindingFileOf(fleet.directory, proposal.target);
-  const own = wiring?.recipe === undefined ? place.recipe : (place.recipes?.[wiring.recipe] ?? null);
+  const oldRecipe = wiring?.recipe === undefined ? place.recipe : (place.recipes?.[wiring.recipe] ?? null);
   const before = await textAt(bindingFile);
-  const proposed = { recipe: shortened(files.recipe, own), binding: shortened(files.binding, before) };
+  const proposed = { recipe: shortened(files.recipe, oldRecipe), binding: shortened(files.binding, before) };
   const merged =
     print || place.again === undefined
       ? answered({ ...proposed, doubts: [] })
-      : await withOwnLines(proposed, recipePath === null ? null : own, bindingFile, place.flags);
+      : await withOwnLines(proposed, recipePath === null ? null : oldRecipe, bindingFile, place.flags);
   if (!merged.ok) return merged;
+
   const recipe =
-    recipePath === null ? null : { path: join(directory, recipePath), text: merged.value.recipe, before: own };
+    recipePath === null ? null : { path: join(directory, recipePath), text: merged.value.recipe, before: oldRecipe };
   const binding = { path: bindingFile, text: merged.value.binding, before };
   const hasState = hasFiles || 'postgres' in proposal || wiring?.servers?.some(({ kind }) => SERVERS[kind].store);
   const { doubts } = merged.value;
   return answered({ proposal, wiring, fleet, users, proposed, recipe, binding, missing, doubts, stores, hasState });
 }
 
-/** The binding of a ready image holds its recipe as a text. */
+/** Returns the recipe that the binding of a ready-made image contains as a string, or an empty string. */
 function recipeInside(binding: string): string {
   const recipe = valueAt(tomlOrEmpty(binding), ['source', 'fallback', 'recipe']);
   return typeof recipe === 'string' ? recipe : '';
@@ -123,6 +127,7 @@ function isEdited({ proposed, recipe, binding }: PartDraft, path: readonly strin
   return !isDeepStrictEqual(valuesIn(proposed.recipe, proposed.binding), valuesIn(recipe?.text ?? '', binding.text));
 }
 
+/** Whether a person has answered the doubt by editing the field that it is about. */
 export const isSettled = ({ about: { field } = {} }: Doubt, drafts: readonly PartDraft[]): boolean =>
   drafts.some((draft) => draft.proposal.target === field?.target && isEdited(draft, field.path));
 

@@ -37,7 +37,7 @@ export interface ImageOptions extends InitOptions {
 
 type ImageReport = Pick<InitReport, 'target' | 'written' | 'files' | 'doubts'>;
 
-/** `idunn init --image`: writes the binding of a ready-made image, or changes what the options name in it. */
+/** `idunn init --image`: writes the binding of a ready-made image, or applies the given options to an existing one. */
 export async function initImage(environment: Environment, args: readonly string[], options: ImageOptions) {
   const report = await bindImage(environment, args, options);
   if (!report.ok) return refuse(environment, options.json ?? false, report.refusal);
@@ -78,6 +78,7 @@ async function bindImage(
   const placed = await placeInFleet(environment, domain.length === 0 ? options : { port: 443, ...options }, target);
   if (!placed.ok) return placed;
   const fleet = placed.value;
+
   const file = join(fleet.directory, 'bindings', `${target}.toml`);
   const before = await textAt(file);
   if (before !== null && !hasImage(before)) {
@@ -89,12 +90,14 @@ async function bindImage(
   }
   const free = await checkNamesFree(fleet.directory, target, (options.prefix ?? options.port) ? [] : domain);
   if (!free.ok) return free;
+
   // Skip the lookup if the registry needs a login, because only the daemon can read a stored token.
   const hasLogin = options.registryUser !== undefined || /^\[registry\]/m.test(before ?? '');
   const facts = hasLogin ? answered(null) : await lookUpImage({ fleet, image });
   if (!facts.ok) return facts;
   const isRouted = domain.length > 0 || options.port !== undefined;
   const service = { ...imageServiceOf(facts.value, options, isRouted), target, args, node: options.machine };
+
   const site = await setUpFleet(environment, options);
   const createsUsers = site === null ? environment.root : site.unit.manager === 'system';
   const users = createsUsers && before === null ? await chooseUsers(fleet.directory, target, false) : [];
@@ -102,6 +105,7 @@ async function bindImage(
   const place = { stateRoot: fleet.stateRoot, port: fleet.port, domain, users, ...(prefix && { prefix, stripPrefix }) };
   const text =
     before === null ? shortened(imageBindingText(service, place)) : withImage(before, service, place, isRouted);
+
   const fleetFile = join(fleet.directory, 'fleet.toml');
   const fleetText =
     domain.length === 0 ? fleet.text : await withAuthority(environment, fleet, { ...options, asks: true });
@@ -116,6 +120,7 @@ async function bindImage(
   }
   const doubts = before === null ? domainDoubts(domain, lacksAuthority, fleet.directory) : [];
   if (print === true) return answered({ target, written: false, files, doubts });
+
   try {
     for (const one of files) {
       await (one.path === file && before !== null ? replaceFile(file, text, false) : writeOnce(one.path, one.text));

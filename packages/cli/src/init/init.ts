@@ -108,15 +108,17 @@ async function initialise(
   const { commit = facts.commit, stateRoot, isElsewhere, ...earlier } = await decidedBefore(environment, given, tree);
   // A service that is set up from a laptop must be pushed, because the server cannot read the laptop's repository.
   const options = { ...earlier, ...given, ...(environment.caller && { push: true }) };
+
   const site = await setUpFleet(environment, options);
   const groups = await groupsOfDaemon(site);
-  const known = await placeInFleet(environment, { ...options, port: 0 }, 'any');
-  const engine = await readEngine(facts, known.ok ? known.value.directory : null, variable);
+  const located = await placeInFleet(environment, { ...options, port: 0 }, 'any');
+  const engine = await readEngine(facts, located.ok ? located.value.directory : null, variable);
   const read = await withComposeModel({ ...facts, ...groups, ...engine });
+
   const [all, wishes] = [read.facts, wishesOf(words, options)];
-  const whole = await proposeOrAsk(environment, all, wishes);
-  if (!whole.ok) return whole;
-  const { target, wiring, parts = [] } = { wiring: undefined, parts: undefined, ...whole.value };
+  const withParts = await proposeOrAsk(environment, all, wishes);
+  if (!withParts.ok) return withParts;
+  const { target, wiring, parts = [] } = { wiring: undefined, parts: undefined, ...withParts.value };
   // If the app already has a recipe, keep building it. It must not switch to its compose file's image unasked.
   if (wiring?.ready && tree.recipe !== null && given.builder === undefined && given.compose === undefined) {
     const builder = tree.recipe.includes('[[artifact]]') ? 'stack' : 'dockerfile';
@@ -124,35 +126,41 @@ async function initialise(
   }
   // A ready-made image has no recipe that names its target. Start again with the name, to find an earlier binding.
   if (wiring?.ready && options.target === undefined) return initialise(environment, tree, words, { ...given, target });
-  const isBound = async (name: string) => known.ok && (await exists(bindingFileOf(known.value.directory, name)));
+
+  const isBound = async (name: string) => located.ok && (await exists(bindingFileOf(located.value.directory, name)));
   const [hasApp, ...hasParts] = await Promise.all([target, ...parts.map((one) => one.target)].map(isBound));
   // A service that has run without parts must not get new, empty servers unasked.
   const staysAlone = hasApp && parts[0] && !hasParts.includes(true) && !wiring?.ready && given.compose === undefined;
-  const proposed = staysAlone ? proposeAny(all, wishes) : whole;
+  const proposed = staysAlone ? proposeAny(all, wishes) : withParts;
   if (!proposed.ok) return proposed;
-  const kept = given.state === undefined ? await storesWithData(tree.recipe, stateRoot) : [];
-  const stored = withKeptStores(isElsewhere ? proposed.value : withTools(proposed.value, facts), kept);
-  const binding = known.ok ? await textAt(bindingFileOf(known.value.directory, target)) : null;
+
+  const usedStores = given.state === undefined ? await storesWithData(tree.recipe, stateRoot) : [];
+  const stored = withKeptStores(isElsewhere ? proposed.value : withTools(proposed.value, facts), usedStores);
+  const binding = located.ok ? await textAt(bindingFileOf(located.value.directory, target)) : null;
   const proposal = withKeptSettings(stored, tree.recipe ?? '', binding ?? '');
+
   const { domain: domains = [] } = options;
   const published = wiring?.published ?? 0;
-  const bindings = known.ok && published >= FIRST_OPEN_PORT && join(known.value.directory, 'bindings');
-  const isKept = bindings && (await freePort(bindings, published)) === published;
+  // Keep the port that the compose file publishes, if it is high enough and still free.
+  const bindings = located.ok && published >= FIRST_OPEN_PORT && join(located.value.directory, 'bindings');
+  const isFree = bindings && (await freePort(bindings, published)) === published;
   const fleet = await placeInFleet(
     environment,
-    domains.length === 0 ? { ...(isKept && { port: published }), ...options } : { port: 443, ...options },
+    domains.length === 0 ? { ...(isFree && { port: published }), ...options } : { port: 443, ...options },
     proposal.target,
   );
   if (!fleet.ok) return fleet;
-  const isAlone = options.prefix === undefined && options.port === undefined && options.print !== true;
-  const free = await checkNamesFree(fleet.value.directory, proposal.target, isAlone ? domains : []);
+  const needsWholeDomain = options.prefix === undefined && options.port === undefined && options.print !== true;
+  const free = await checkNamesFree(fleet.value.directory, proposal.target, needsWholeDomain ? domains : []);
   if (!free.ok) return free;
+
   const text = domains.length === 0 ? fleet.value.text : await withAuthority(environment, fleet.value, options);
   const createsUsers = site === null ? environment.root : site.unit.manager === 'system';
   const placed = { ...options, ...fleet.value, text, ...(stateRoot !== undefined && { stateRoot }) };
   const again = options.overwrite === true ? 'overwrite' : options.json === true ? 'refuse' : 'show';
   const flags = Object.entries({ ...given, start: words[0] }).flatMap(([name, one]) => (one === undefined ? [] : name));
   const place = { ...tree, facts: { ...facts, commit }, fleet: placed, createsUsers, again, flags } as const;
+
   const isUnreachable = environment.caller !== undefined && domains.length === 0 && options.host === undefined;
   const doubts = [...read.doubts, ...proposal.doubts, ...(isUnreachable ? [loopbackDoubt(placed.port)] : [])];
   if (published > 0 && published !== placed.port && domains.length === 0 && options.port === undefined)
@@ -205,11 +213,11 @@ async function proposeOrAsk(environment: Environment, facts: Facts, wishes: Wish
   if (proposed.ok || wishes.start.length > 0) return proposed;
   // Any other refusal is a fault that a start command cannot fix.
   if (subcodeOf(proposed.refusal) !== 'no-start-command') return proposed;
-  const said = await environment.ask(
+  const answer = await environment.ask(
     'Nothing here shows how the program is started. Type the command, with {port} for the port\n(for example: ' +
       'python3 app.py {port}): ',
   );
-  const start = (said ?? '')
+  const start = (answer ?? '')
     .trim()
     .split(/\s+/)
     .filter((word) => word !== '');

@@ -20,33 +20,37 @@ export async function nextCommands(
   const paths = changed.map(({ path }) => path);
   const [{ target }, push] = [proposal, fleet.push === true && drafts.some((one) => one.recipe !== null)];
   const needsServer = 'postgres' in proposal && !wiring?.servers?.some(({ kind }) => kind === 'postgres');
+
   const inTree = paths.filter((path) => path.startsWith(`${directory}/`) && !path.startsWith(`${fleet.directory}/`));
-  const named = shellLine(inTree.map((path) => path.slice(directory.length + 1)));
+  const toAdd = shellLine(inTree.map((path) => path.slice(directory.length + 1)));
   const force = facts.recipeIgnoredBy === undefined ? '' : '-f ';
   const isHere = directory === environment.directory;
   const at = isHere ? '' : ` -C ${shellLine([directory])}`;
   // In a repository that remembers its server, the commands push by themselves.
   const isImplied = isHere && environment.caller?.idunn === 'idunn';
   const from = push && !isImplied ? ` --from ${isHere ? '.' : shellLine([directory])}` : '';
+
   const flag = fleet.flag === null ? '' : ` --fleet ${shellLine([fleet.flag])}`;
   const idunn = environment.caller?.idunn ?? `${sudoCaller(environment) === null ? '' : 'sudo '}idunn${flag}`;
-  const serves = fleet.text === null && (await daemonAnswers(environment, fleet.directory));
-  const daemon = serves ? [] : [`${idunn} daemon --detach`];
+  const isDaemonRunning = fleet.text === null && (await daemonAnswers(environment, fleet.directory));
+  const daemon = isDaemonRunning ? [] : [`${idunn} daemon --detach`];
   const adds = servers.kinds.map((kind) => `${idunn} add ${kind}${isHere ? '' : ` --to ${target}`}`);
-  const isOpen = ({ name }: { readonly name: string }): boolean => !servers.variables.includes(name);
+  const needsValue = ({ name }: { readonly name: string }): boolean => !servers.variables.includes(name);
+
   const next = [
     // `add` comes before the commit, because it may change the recipe.
     ...(adds.length === 0 ? [] : [...daemon, ...adds]),
-    ...(named === '' ? [] : [`git${at} add ${force}${named}`, `git${at} commit -m "Say how ${target} is deployed"`]),
+    ...(toAdd === '' ? [] : [`git${at} add ${force}${toAdd}`, `git${at} commit -m "Say how ${target} is deployed"`]),
     ...(adds.length === 0 ? daemon : []),
     ...(lacksSecrets ? [`idunn ${shellLine(environment.argv)}`] : []),
-    ...drafts.flatMap((one) => valueCommands(idunn, one.proposal.target, askedOf(one).filter(isOpen))),
+    ...drafts.flatMap((draft) => valueCommands(idunn, draft.proposal.target, askedOf(draft).filter(needsValue))),
     ...(proposal.kind === 'static' || recipe === null
       ? []
       : [`${idunn} try${isHere ? '' : ` --repository ${shellLine([directory])}`}`]),
     servers.needsSetup ? `${idunn} postgres setup ${target}` : `${idunn} plan ${target}${from}`,
     `${idunn} up ${target}${from}`,
   ];
+
   const files = wiring?.partlyTranslated?.flatMap((file) => ['--compose', file]);
   // Only a first run suggests running the compose files as written. A second run has chosen the translation.
   const other = files && binding.before === null && { asWritten: `${idunn} up ${target} ${shellLine(files)}` };

@@ -23,7 +23,7 @@ const SET_BY: Readonly<Record<string, RegExp>> = {
   prefix: /^route\.prefixes$/,
 };
 
-const fileOf = (bindingFile: string): string => `${bindingFile}.proposed`;
+const proposalFile = (bindingFile: string): string => `${bindingFile}.proposed`;
 /** Separates the stored recipe from the stored binding. Neither file can contain a form feed. */
 const SEPARATOR = '\f\n';
 
@@ -36,9 +36,11 @@ export async function withOwnLines(
 ): Promise<Answer<ProposedTexts & { readonly doubts: readonly Doubt[] }>> {
   const binding = await textAt(bindingFile);
   // Ignore the last proposal if its binding is gone, because it then belongs to a removed service.
-  const last = binding === null ? [] : ((await textAt(fileOf(bindingFile)))?.split(SEPARATOR) ?? []);
+  const last = binding === null ? [] : ((await textAt(proposalFile(bindingFile)))?.split(SEPARATOR) ?? []);
   const [lastRecipe = null, lastBinding = null] = last.length === 2 ? last : [];
+
   const kept: string[] = [];
+  // A person's edit is kept unless a given option controls that setting. Each kept name is noted for the warning.
   const keeps = (name: string): boolean => !flags.some((one) => SET_BY[one]?.test(name)) && kept.push(name) > 0;
   const newRecipe = recipe === null ? proposed.recipe : mergedText(recipe, lastRecipe, proposed.recipe, keeps);
   const newBinding = binding === null ? proposed.binding : mergedText(binding, lastBinding, proposed.binding, keeps);
@@ -53,11 +55,11 @@ export async function withOwnLines(
 }
 
 export async function keepProposal({ recipe, binding }: ProposedTexts, bindingFile: string): Promise<void> {
-  const [file, text] = [fileOf(bindingFile), `${recipe}${SEPARATOR}${binding}`];
+  const [file, text] = [proposalFile(bindingFile), `${recipe}${SEPARATOR}${binding}`];
   await ((await exists(file)) ? replaceFile(file, text, false) : writeOnce(file, text));
 }
 
-/** All the stores of the recipe, if one of them holds data or cannot be read. */
+/** Returns all the recipe's stores if any of them contains data or cannot be read, and otherwise none. */
 export async function storesWithData(recipe: string | null, stateRoot?: string): Promise<readonly Store[]> {
   const stores = stateRoot === undefined ? [] : storesIn(recipe ?? '');
   const holdsData = ({ path }: Store): Promise<boolean> =>

@@ -17,23 +17,24 @@ export async function accessLog(environment: Environment, target: string, option
   const { follow = false, grep } = options;
   const { query, lines } = logQuery(options, environment.nowMs());
   const print = (entry: Entry): void =>
-    json ? printJson(environment, entry) : printLines(environment.out, [textOf(entry)]);
+    json ? printJson(environment, entry) : printLines(environment.out, [formatEntry(entry)]);
+
   const stop = new AbortController();
-  const forget = follow ? environment.onInterrupt(() => stop.abort()) : () => {};
+  const stopListening = follow ? environment.onInterrupt(() => stop.abort()) : () => {};
   try {
     const read = await clientOf(opened.value, options).readAccessLog(target, query, stop.signal);
     if (!read.ok) return refuse(environment, json, withSuggestion(read.refusal));
-    // Of the lines before the end marker, only the last ones that match are printed.
+    // Until the end marker arrives, keep only the last `lines` matches. After it, print each match at once.
     let limit = lines;
-    const last: Entry[] = [];
+    const tail: Entry[] = [];
     for await (const entry of read.value) {
       if (entry.schema === 'idunn.access-end/v1') {
         limit = null;
-        for (const kept of last) print(kept);
+        for (const kept of tail) print(kept);
         if (entry.stoppedAt) printLines(environment.err, [stoppedNote(entry.stoppedAt)]);
-      } else if (grep?.test(textOf(entry)) === false) continue;
+      } else if (grep?.test(formatEntry(entry)) === false) continue;
       else if (limit === null) print(entry);
-      else if (last.push(entry) > limit) last.shift();
+      else if (tail.push(entry) > limit) tail.shift();
     }
     return EXIT.done;
   } catch (error) {
@@ -44,11 +45,11 @@ export async function accessLog(environment: Environment, target: string, option
     const why = down ?? { code: 'daemon-unreachable', reason: 'the daemon broke off the log' };
     return refuse(environment, json, { ...why, remedy: 'Run the command again; the router goes on writing the log.' });
   } finally {
-    forget();
+    stopListening();
   }
 }
 
-function textOf(entry: Entry): string {
+function formatEntry(entry: Entry): string {
   if (entry.schema === 'idunn.access-gap/v1') {
     return `${entry.at} (${entry.dropped} requests are missing: the disk of the log was too slow or full)`;
   }

@@ -35,7 +35,10 @@ export const brokenOffInRegion = (target: string): RefusalAnswer => ({
   remedy: 'Run the command again.',
 });
 
-/** The log query, and how many lines to show. A search uses the dashboard's call, and covers every kept start. */
+/**
+ * Builds the log query, and the number of lines to show (`null` for all). A search uses the dashboard's call, and
+ * covers every start whose log is kept.
+ */
 export function logQuery(options: LogsOptions, nowMs: number): { query: LogQuery; lines: number | null } {
   const { follow, grep, process, previous, replica, search: text, status } = options;
   const timeOf = (when?: string) => when && new Date(Math.max(0, pastInstantMs(when, nowMs))).toISOString();
@@ -59,13 +62,14 @@ export async function logs(environment: Environment, target: string, options: Lo
   const { follow = false, grep } = options;
   const { query, lines } = logQuery(options, environment.nowMs());
   const sinceMs = query.since === undefined ? null : Date.parse(query.since);
+
   const stop = new AbortController();
-  const forget = follow ? environment.onInterrupt(() => stop.abort()) : () => {};
+  const stopListening = follow ? environment.onInterrupt(() => stop.abort()) : () => {};
   try {
     const read = await clientOf(opened.value, options).readLogs(target, query, stop.signal);
     if (!read.ok) return refuse(environment, json, withSuggestion(read.refusal));
     const print = printer(environment, options);
-    for await (const entry of chosen(read.value, grep, lines)) print(entry, sinceMs);
+    for await (const entry of matchingLines(read.value, grep, lines)) print(entry, sinceMs);
     return EXIT.done;
   } catch (error) {
     if (!(error instanceof Error && 'code' in error && error.code === 'ECONNRESET')) throw error;
@@ -86,25 +90,25 @@ export async function logs(environment: Environment, target: string, options: Lo
     const remedy = 'Run the command again once the daemon runs; the programs go on writing their logs.';
     return refuse(environment, json, { code: 'daemon-unreachable', reason: 'the daemon broke off the log', remedy });
   } finally {
-    forget();
+    stopListening();
   }
 }
 
-/** Yields the matching lines. Of those before the end marker, yields only the last `lines`. */
-async function* chosen(
+/** Yields the lines that match `grep`. Before the end marker, only the last `lines` matches are yielded. */
+async function* matchingLines(
   entries: AsyncIterable<LogLine | LogEnd>,
   grep: RegExp | undefined,
   lines: number | null,
 ): AsyncGenerator<LogLine | LogEnd> {
   let limit = lines;
-  const last: LogLine[] = [];
+  const tail: LogLine[] = [];
   for await (const entry of entries) {
     if (entry.schema === 'idunn.log-end/v1') {
       limit = null;
-      yield* [...last, entry];
+      yield* [...tail, entry];
     } else if (grep?.test(entry.line.replace(/\r$/, '')) === false) continue;
     else if (limit === null) yield entry;
-    else if (last.push(entry) > limit) last.shift();
+    else if (tail.push(entry) > limit) tail.shift();
   }
 }
 
@@ -125,16 +129,19 @@ function printer(
       if (json && !follow) printJson(environment, document);
       return;
     }
+
     if (sinceMs !== null && Date.parse(entry.writtenAfter) < sinceMs - PRECISION_MS) doubtful += 1;
     const inContainer = isOfContainer(entry);
     const writer = inContainer ? entry.process : entry.replica;
-    const before = launches.get(writer);
-    const isNew = before ? !before.has(entry.activation) : isTerminal && sinceMs !== null && !inContainer;
+    const earlier = launches.get(writer);
+    // A separator marks each new launch. The first launch gets one only on a terminal, for a query with a start time.
+    const isNew = earlier ? !earlier.has(entry.activation) : isTerminal && sinceMs !== null && !inContainer;
     const commit = entry.revision ? `commit ${entry.revision.slice(0, 7)}, ` : '';
     if (isNew && inContainer) note(`--- another container of ${entry.process}, ${dateTimeOf(entry.writtenBefore)}`);
     else if (isNew)
       note(isTerminal ? `--- ${commit}${dateTimeOf(entry.writtenBefore)}` : `--- launch ${entry.activation}`);
-    launches.set(writer, (before ?? new Set<string>()).add(entry.activation));
+    launches.set(writer, (earlier ?? new Set<string>()).add(entry.activation));
+
     const whose = replica === undefined && entry.replica !== undefined ? `${entry.replica} | ` : '';
     const name =
       whose + (process === undefined && (inContainer || entry.process !== 'main') ? `${entry.process} | ` : '');

@@ -34,10 +34,10 @@ export async function machineInstall(environment: Environment, connection: strin
 }
 
 async function allow(environment: Environment, words: readonly string[], key?: string): Promise<Answer<unknown>> {
-  const own = (await exists(AGENT_FOLDER)) ? await agentKey() : null;
-  if (own?.ok === false) return own;
+  const localKey = (await exists(AGENT_FOLDER)) ? await agentKey() : null;
+  if (localKey?.ok === false) return localKey;
   // Compare the agent's key, because the address may have passed to another server since the machine was added.
-  if (own === null || (key !== undefined && key !== own.value.publicKey)) {
+  if (localKey === null || (key !== undefined && key !== localKey.value.publicKey)) {
     const remedy = 'Run idunn machine add USER@SERVER with the machine’s present address.';
     return decline('agent-not-joined', `This server does not have the machine’s agent in ${AGENT_FOLDER}.`, { remedy });
   }

@@ -16,9 +16,10 @@ export async function move(
   if (!opened.ok) return refuse(environment, options.json ?? false, opened.refusal);
   const status = await opened.value.client.status();
   if (!status.ok) return refuse(environment, opened.value.json, status.refusal);
+
   const { region, machines = [], targets } = status.value;
-  const own = targets.find(({ target }) => target === service);
-  const isOnAgent = (own?.machine ?? own?.move) !== undefined;
+  const view = targets.find(({ target }) => target === service);
+  const isOnAgent = (view?.machine ?? view?.move) !== undefined;
   const isOtherMember = machine !== region?.machine && region?.machines.some(({ name }) => name === machine) === true;
   const isAgent = machines.some(({ name, state }) => name === machine && state !== 'removed');
   // Refuse here. The request would go to the member that runs the service, which does not know this daemon's agents.
@@ -32,7 +33,7 @@ export async function move(
   if (region === undefined || isAgent || (isOnAgent && !isOtherMember)) {
     return moveInFleet(opened.value, { service, machine }, options);
   }
-  const code = isOnAgent ? await bringToDaemon(opened.value, service, own?.move !== undefined, options) : EXIT.done;
+  const code = isOnAgent ? await bringToDaemon(opened.value, service, view?.move !== undefined, options) : EXIT.done;
   return code === EXIT.done ? moveInRegion(environment, service, machine, options) : code;
 }
 
@@ -45,15 +46,16 @@ async function bringToDaemon(
 ): Promise<number> {
   const { environment, client, json } = context;
   // This call changes nothing for a service on an agent. It shows before the move whether a region can take the data.
-  const asked = isMoving ? null : await client.askRegion({ action: 'add-service', service });
-  if (asked?.ok === false && asked.refusal.code !== 'service-elsewhere')
-    return refuse(environment, json, asked.refusal);
+  const probe = isMoving ? null : await client.askRegion({ action: 'add-service', service });
+  if (probe?.ok === false && probe.refusal.code !== 'service-elsewhere')
+    return refuse(environment, json, probe.refusal);
   environment.err.write(`${service} enters the region from the daemon’s machine, so it moves there first.\n`);
-  // With --json, this move's document is printed only if the command ends with it.
+
+  // With --json, buffer this move's output. It is printed only if the move does not succeed, and so ends the command.
   let document = '';
   const out = { ...environment.out, write: (text: string): void => void (document += text) };
-  const shown = json ? { ...context, environment: { ...environment, out } } : context;
-  const code = await moveInFleet(shown, { service, machine: 'local' }, { ...options, detach: false });
+  const moveContext = json ? { ...context, environment: { ...environment, out } } : context;
+  const code = await moveInFleet(moveContext, { service, machine: 'local' }, { ...options, detach: false });
   if (code !== EXIT.done) environment.out.write(document);
   return code;
 }

@@ -38,17 +38,18 @@ export async function sendBrowser(
   link: string,
   signal: AbortSignal,
 ): Promise<boolean> {
-  const came = Promise.withResolvers<boolean>();
+  const visited = Promise.withResolvers<boolean>();
   const redirect = async (socket: Socket, answer: ServerResponse): Promise<void> => {
     const table = await readFile('/proc/net/tcp', 'utf8').catch(() => '');
     if (peerUidIn(table, socket) === environment.user.uid) {
-      answer.writeHead(303, { location: link, 'cache-control': 'no-store' }).end(() => came.resolve(true));
+      answer.writeHead(303, { location: link, 'cache-control': 'no-store' }).end(() => visited.resolve(true));
     } else answer.writeHead(403).end('Open the link that idunn open has printed.\n');
   };
   const server = createServer(({ socket }, answer) => void redirect(socket, answer));
   await once(server.listen({ host: '127.0.0.1', port: 0 }), 'listening');
-  const giveUp = (): void => came.resolve(false);
-  const withdraw = environment.after(START_LIMIT_MS, giveUp);
+
+  const giveUp = (): void => visited.resolve(false);
+  const cancelTimer = environment.after(START_LIMIT_MS, giveUp);
   if (signal.aborted) giveUp();
   signal.addEventListener('abort', giveUp, { once: true });
   const address = `http://127.0.0.1:${(server.address() as AddressInfo).port}/`;
@@ -56,8 +57,9 @@ export async function sendBrowser(
   const child = spawn(program, [address], { stdio: 'ignore', detached: true });
   child.on('error', giveUp).on('exit', (code) => code === 0 || giveUp());
   child.unref();
-  const result = await came.promise;
-  withdraw();
+
+  const result = await visited.promise;
+  cancelTimer();
   server.close().closeAllConnections();
   return result;
 }

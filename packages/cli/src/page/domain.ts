@@ -24,6 +24,7 @@ export async function dashboardDomain(
     if (hasAgreed) answer = await client.setDashboardDomain({ ...request, agreeToTerms: true });
   }
   if (!answer.ok) return refuse(environment, json, answer.refusal);
+
   const { url, dns, problem } = answer.value;
   let { certificate } = answer.value;
   say(dns ?? 'The dashboard has no domain. To reach it, run idunn open.');
@@ -33,12 +34,13 @@ export async function dashboardDomain(
     if (!ended.ok) return refuse(environment, json, ended.refusal);
     certificate = ended.value;
   }
+
   if (json) printJson(environment, { ...answer.value, certificate });
   if (problem === null && certificate?.valid) {
     say(issuedLine(certificate, style), `The dashboard is at ${url}`);
     const people = await client.people();
-    const stranded = people.ok ? people.value.people.filter((one) => !one.passkeys && !one.invitedUntil) : [];
-    say(...stranded.map(({ name }) => `${name} has no passkey for it. Run: idunn people link "${name}"`));
+    const lockedOut = people.ok ? people.value.people.filter((one) => !one.passkeys && !one.invitedUntil) : [];
+    say(...lockedOut.map(({ name }) => `${name} has no passkey for it. Run: idunn people link "${name}"`));
     if (people.ok && people.value.people.length === 0) say('Next: idunn people invite YOUR-NAME --role admin');
     return EXIT.done;
   }

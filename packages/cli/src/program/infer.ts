@@ -1,3 +1,5 @@
+// Infers the service from the current directory when a command line does not name one.
+
 import { type Argument, Command, Option } from 'commander';
 import type { Environment } from '../edge/environment.ts';
 import { NAMED_AFTER_FOLDER } from '../project/options.ts';
@@ -40,6 +42,7 @@ export async function withService(
     const name = words[end - 1];
     command = command.commands.find((one) => one.name() === name);
   }
+
   const [first, ...rest] = command?.registeredArguments ?? [];
   if (command === undefined || first === undefined || !INFERRED.has(first)) return argv;
   const [name, tail] = [fullName(command), words.slice(end)];
@@ -53,6 +56,7 @@ export async function withService(
   const [word] = operands;
   const isComplete = word !== undefined && fits([first, ...rest], operands);
   if (/^(?:command|arguments)$/.test(rest[0]?.name() ?? '') && word !== undefined) {
+    // Infer the service only if all operands follow `--`. An operand before it is the service.
     if (!tail.includes('--') || operands.length >= tail.length - tail.indexOf('--')) return argv;
     // Released versions accept `exec -- SERVICE COMMAND`, and only the daemon knows whether the word is a service. So
     // leave the line as it is, and let `serviceForExec` infer the service later.
@@ -88,8 +92,8 @@ export async function serviceForExec(environment: Environment, command: Command)
 /** Separates options from arguments, without effects. `null` if the parser will print an error, help or version. */
 function readWords(command: Command, words: string[]): { operands: string[]; options: Record<string, string> } | null {
   const reader = new Command().exitOverride().configureOutput({ writeErr: () => undefined });
-  for (let one: Command | null = command; one !== null; one = one.parent) {
-    for (const { flags, long } of one.options) {
+  for (let level: Command | null = command; level !== null; level = level.parent) {
+    for (const { flags, long } of level.options) {
       if (!reader.options.some((known) => known.long === long)) reader.addOption(new Option(flags));
     }
   }

@@ -7,7 +7,7 @@ import { dialogueOf } from './questions.ts';
 
 export interface EnteredProject {
   readonly meaning: NameMeaning;
-  /** The commit that is pushed already. */
+  /** The commit to deploy, if it has already been pushed. */
   readonly commit?: string;
 }
 
@@ -23,17 +23,19 @@ export async function enterProject(
     const commit = await beginProject(context, target, meaning, options);
     return commit.ok ? answered({ meaning, commit: commit.value }) : commit;
   }
+
   if (options.namedAfterFolder && meaning.kind !== 'own') {
     const reason = `a service has this folder’s name, ${target}, and Idunn cannot tell that it comes from here`;
-    const known = await context.client.status(target);
+    const status = await context.client.status(target);
     const remedy = `If it does, run idunn up ${target}. If not, choose another name: idunn up NAME`;
-    return known.ok ? declined('init-exists', reason, remedy) : known;
+    return status.ok ? declined('init-exists', reason, remedy) : status;
   }
   if (meaning.kind === 'own' && (await meaning.clone.service()) === null) {
     await meaning.clone.rememberService(meaning.clone.prefix || '.', target);
   }
+
   if (SETTINGS.every((name) => options[name] === undefined)) return answered({ meaning });
-  // The files come first, so that the binding never names one that the server lacks.
+  // Send the files before changing the settings, so that the binding never names a file that the server lacks.
   const sent = await sendNamedFiles(context, target, meaning, options);
   if (sent?.ok === false) return sent;
   const applied = await (await import('./settings.ts')).applySettings(context, target, options, meaning);

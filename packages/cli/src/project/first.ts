@@ -43,7 +43,8 @@ export async function firstUp(interview: FirstInterview, options: ProjectOptions
   const earlier = await clone.service();
   if (earlier !== null && earlier !== target)
     dialogue.say(`This directory was deployed as ${earlier}. ${target} is a new service.`);
-  const project = await filesOf(interview, options);
+
+  const project = await projectFiles(interview, options);
   if (!project.ok) return project;
   const source = await openSource(interview, options.ref);
   if (!source.ok) return source;
@@ -51,6 +52,7 @@ export async function firstUp(interview: FirstInterview, options: ProjectOptions
   if (!dotEnv.ok) return dotEnv;
   const chosen = environment.variable('COMPOSE_PROFILES') ?? dotEnv.value?.get('COMPOSE_PROFILES') ?? '';
   const profiles = project.value.dockerfile === undefined ? (chosen.match(/[^\s,]+/g) ?? []) : [];
+
   const granted = options.machine ? await grantForDeployment(context, [target], options, options.machine) : null;
   if (granted?.ok === false) return granted;
   const drafted = await client.draftProject(target, {
@@ -60,6 +62,7 @@ export async function firstUp(interview: FirstInterview, options: ProjectOptions
     machine: options.machine,
   });
   if (!drafted.ok) return drafted;
+
   const discard = () => client.discardProject(target, {});
   const stopWatching = environment.onInterrupt(() => void discard().finally(() => environment.endInterrupted()));
   let completed: Answer<unknown> | undefined;
@@ -75,6 +78,7 @@ export async function firstUp(interview: FirstInterview, options: ProjectOptions
     stopWatching();
   }
   if (!completed.ok) return completed;
+
   if (earlier === null || clone.isFolder) {
     const directory = besideProject(project.value, '.');
     // If the project's file is in a subfolder such as `deploy/`, remember the service for the user's directory.
@@ -83,6 +87,7 @@ export async function firstUp(interview: FirstInterview, options: ProjectOptions
       target,
     );
   }
+
   const later = dotEnv.value === null ? [] : ['Your .env is not read again. To change a variable, use idunn env set.'];
   const remembered =
     server === undefined || clone.isFolder ? [] : (await remember(clone.top, server.destination)).lines;
@@ -90,8 +95,8 @@ export async function firstUp(interview: FirstInterview, options: ProjectOptions
   return answered(commit);
 }
 
-/** `--compose`, else `COMPOSE_FILE` as Compose would honour it, else what the repository has. */
-async function filesOf({ context, clone, dialogue }: FirstInterview, { compose }: ProjectOptions) {
+/** Chooses the project's files: those of `--compose`, else those of `COMPOSE_FILE`, else those in the repository. */
+async function projectFiles({ context, clone, dialogue }: FirstInterview, { compose }: ProjectOptions) {
   const { environment } = context;
   if (compose !== undefined) return namedFiles(clone, environment.directory, compose);
   const bytes = await readIn(clone, posix.join(clone.prefix, '.env'));
@@ -118,11 +123,12 @@ interface Draft {
   readonly dotEnv: ProjectVariables | null;
 }
 
+/** Asks for the missing values, the website and the grants, and completes the drafted binding with the answers. */
 async function complete(interview: FirstInterview, draft: Draft, options: ProjectOptions): Promise<Answer<unknown>> {
   const { context, target, clone, dialogue } = interview;
   const [{ client }, { project, commit }] = [context, draft];
   const survey = await surveyWithTakeOver(interview, draft, options, (old) =>
-    surveyOf(interview, { ...draft, dotEnv: old ?? draft.dotEnv }, options),
+    storeAndSurvey(interview, { ...draft, dotEnv: old ?? draft.dotEnv }, options),
   );
   if (!survey.ok) return survey;
   const [unknown] = survey.value.oldProject === undefined ? [] : (survey.value.template?.generated ?? []);
@@ -130,6 +136,7 @@ async function complete(interview: FirstInterview, draft: Draft, options: Projec
     const reason = `the old project’s data needs its own ${unknown}, and Idunn has not found that value`;
     return declined('compose-invalid', reason, `Run: ${dialogue.commandWith('--secret', unknown)}`);
   }
+
   const dockerfile = besideProject(project, 'Dockerfile');
   if (!options.compose && hasOnlyHelpers(survey.value.services) && (await clone.committed()).includes(dockerfile)) {
     const helpers = survey.value.services.map(({ name }) => name).join(', ');
@@ -139,12 +146,14 @@ async function complete(interview: FirstInterview, draft: Draft, options: Projec
       `To run one of the two as it is, add --compose ${dockerfile} or --compose ${pathsOf(project)[0]}.`;
     return declined('init-unrecognised', reason, remedy);
   }
+
   dialogue.say(...renderSurvey(survey.value));
   const website =
     project.dockerfile === undefined
       ? await chooseWebsite(dialogue, survey.value, options)
       : await websiteOfDockerfile(dialogue, String(await readIn(clone, project.dockerfile)), options);
   if (!website.ok) return website;
+
   const avoid = [
     ...portsOf(survey.value.services).flatMap(({ published }) => published?.port ?? []),
     // A website that uses the machine's network occupies its own port there, so the route must avoid that port.
@@ -160,6 +169,7 @@ async function complete(interview: FirstInterview, draft: Draft, options: Projec
   });
   if (!settings.ok) return settings;
   dialogue.say(...renderWebsite(settings.value, domain, route?.port));
+
   // Survey again, because the route replaces the website's own port, which then needs no grant.
   const needs = await client.surveyProject(target, { ref: commit });
   if (!needs.ok) return needs;
@@ -170,15 +180,15 @@ async function complete(interview: FirstInterview, draft: Draft, options: Projec
     { question: `Deploy ${target}?`, isFirst: true },
   );
   if (!grants.ok) return grants;
-  const named = await addDomains(context, target, options, []);
-  return named.ok ? client.changeProject(target, { grants: [...grants.value], completes: true }) : named;
+  const added = await addDomains(context, target, options, []);
+  return added.ok ? client.changeProject(target, { grants: [...grants.value], completes: true }) : added;
 }
 
 /**
  * Stores the variables of `.env`, `--env` and `--secret`, and then asks for the missing values. The options override
  * `.env`, as a shell's variables would.
  */
-async function surveyOf(interview: FirstInterview, { project, commit, dotEnv }: Draft, options: ProjectOptions) {
+async function storeAndSurvey(interview: FirstInterview, { project, commit, dotEnv }: Draft, options: ProjectOptions) {
   const { context, target, clone } = interview;
   const path = besideProject(project, '.env');
   const storable = new Map([...(dotEnv ?? [])].filter(([name, value]) => isStorable(name, value)));
@@ -187,14 +197,15 @@ async function surveyOf(interview: FirstInterview, { project, commit, dotEnv }: 
     const agreed = await offerUpload(interview, [path], settled);
     if (!agreed.ok) return agreed;
   } else if ((await readIn(clone, path)) === null && (await tellExample(interview, path))) settled.set(path, false);
+
   const typed = new Map((options.env ?? []).map((word) => word.split(/=(.*)/s, 2) as [string, string]));
   const isGiven = (name: string): boolean => typed.has(name) || options.secret?.includes(name) === true;
-  const known = new Map(settled.get(path) ? storable : []);
-  const stored = await storeVariables(interview, new Map([...known].filter(([name]) => !isGiven(name))));
+  const values = new Map(settled.get(path) ? storable : []);
+  const stored = await storeVariables(interview, new Map([...values].filter(([name]) => !isGiven(name))));
   const given = stored.ok ? await giveValues(context, target, options) : stored;
   if (!given.ok) return given;
   // Record the names from --env and --secret, so that no env file replaces their values. `\0` is only a placeholder.
   for (const name of [...typed.keys(), ...(options.secret ?? [])])
-    if (!known.has(name)) known.set(name, typed.get(name) ?? '\0');
-  return surveyWithValues(interview, commit, known, settled);
+    if (!values.has(name)) values.set(name, typed.get(name) ?? '\0');
+  return surveyWithValues(interview, commit, values, settled);
 }

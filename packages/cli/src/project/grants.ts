@@ -15,20 +15,22 @@ export async function askGrants(
   { question, isFirst }: { readonly question: string; readonly isFirst: boolean },
 ): Promise<Answer<readonly string[]>> {
   if (dialogue.isScript) return grantsOfScript(dialogue, neededGrants, oldPortGrants(oldProject, neededGrants));
-  const databases = neededGrants.filter((one) => openedDatabase(one, services) !== undefined);
+  const databases = neededGrants.filter((need) => openedDatabase(need, services) !== undefined);
   const names = [...new Set(databases.map((one) => openedDatabase(one, services)))].join(' and ');
   const open = `The file opens the database port of ${names} to the internet. Open it? If not, it stays local.`;
   const isOpen = databases.length === 0 ? answered(true) : await dialogue.confirm(open, false);
   if (!isOpen.ok) return isOpen;
-  const rows = neededGrants.map((one) =>
-    !isOpen.value && databases.includes(one)
-      ? ([one.narrower ?? one.grant, `${openedDatabase(one, services)}, for this server only`] as const)
-      : ([one.grant, one.because] as const),
+
+  const rows = neededGrants.map((need) =>
+    !isOpen.value && databases.includes(need)
+      ? ([need.narrower ?? need.grant, `${openedDatabase(need, services)}, for this server only`] as const)
+      : ([need.grant, need.because] as const),
   );
   if (rows.length > 0)
     dialogue.say('It needs your permission for:', ...table(rows.map(([one, why]) => [`  ${one}`, why])));
+
   const grants = rows.map(([grant]) => grant);
-  // The default answer is "no" for a grant that could give a container the machine, or that a later commit has added.
+  // The default answer is "no" if a grant could give a container control of the machine, or if a later commit added it.
   const isUsual = isFirst && grants.every((grant) => grant === ROOT || isPortGrant(grant));
   if (!isFirst && grants.some((grant) => grant !== ROOT && !isPortGrant(grant)))
     dialogue.say('Later commits get this too. Settings or idunn edit shows from which repository they may come.');
@@ -36,6 +38,7 @@ export async function askGrants(
   return !agreed.ok ? agreed : agreed.value ? answered(grants) : stopped();
 }
 
+/** Decides without asking. A script gets only ports on loopback, and the ports that the old project had `open`. */
 function grantsOfScript(
   dialogue: Dialogue,
   all: SurveyAnswer['neededGrants'],
@@ -48,9 +51,9 @@ function grantsOfScript(
     const reason = `--yes does not grant ${others.map(({ grant, because }) => `${grant} (${because})`).join(', ')}`;
     return declined('compose-not-granted', reason, `If you trust the project, run: ${dialogue.commandWith(...words)}`);
   }
-  for (const one of needed) {
-    const wider = onLoopback(one) === one.grant ? '' : ` To open it to others: --grant ${one.grant}`;
-    dialogue.say(`Granting ${onLoopback(one)}.${wider}`);
+  for (const need of needed) {
+    const wider = onLoopback(need) === need.grant ? '' : ` To open it to others: --grant ${need.grant}`;
+    dialogue.say(`Granting ${onLoopback(need)}.${wider}`);
   }
   for (const grant of open) dialogue.say(`Granting ${grant}, as the old project has it.`);
   return answered([...open, ...needed.flatMap((one) => onLoopback(one) ?? [])]);

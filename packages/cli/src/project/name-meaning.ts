@@ -1,3 +1,5 @@
+// Decides whether a name given to `idunn up` means a new Compose project, this directory's project, or neither.
+
 import { resolve } from 'node:path';
 import type { RefusalAnswer } from '@idunn/client';
 import type { Context } from '../context.ts';
@@ -32,8 +34,8 @@ export async function filesHere(
 ): ReturnType<typeof cloneHere> {
   const [here, clone] = [await cloneHere(environment, options.from), folderOf(environment, options)];
   if (here !== null && pathBelow(here.clone.top, clone.top) !== null) return here;
-  const mayHave = options.compose ?? (await clone.committed()).some((name) => MAY_BE_PROJECT.test(name));
-  return mayHave ? { clone, targets: [], hasRecipe: false } : null;
+  const mayBeProject = options.compose ?? (await clone.committed()).some((name) => MAY_BE_PROJECT.test(name));
+  return mayBeProject ? { clone, targets: [], hasRecipe: false } : null;
 }
 
 /**
@@ -50,11 +52,13 @@ export async function meaningOfName(
   if (here === null || here.targets.includes(target)) return { kind: 'other' };
   const { clone, hasRecipe } = here;
   if (hasRecipe && compose === undefined && (await clone.service()) !== target) return { kind: 'other' };
+
   const pushes = await client.pushes(target);
   if (!pushes.ok) {
     const isNew = /^target-(?:unknown|not-bound)$/.test(pushes.refusal.code);
     return isNew ? { kind: 'new', clone, why: pushes.refusal } : { kind: 'other' };
   }
+
   const { project, commits, hasOrigin } = pushes.value;
   if (project === 'draft') {
     const reason = `an earlier idunn up did not finish its questions about ${target}`;

@@ -29,12 +29,14 @@ export async function applySettings(
     );
   const files = here && compose && (await namedFiles(here.clone, environment.directory, compose));
   if (files?.ok === false) return files;
+
   const before = await client.changeProject(target, {});
   if (!before.ok) return before;
   if (options.machine !== undefined && options.machine !== before.value.machine) {
     const remedy = 'Leave out --machine, or use idunn move.';
     return declined('request-invalid', `${target} is on ${before.value.machine}, and up moves no data`, remedy);
   }
+
   const typed = options.website === 'none' ? undefined : options.website;
   const service = (typed ?? before.value.website)?.split(':')[0];
   const website = containerPort === undefined || service === undefined ? typed : `${service}:${containerPort}`;
@@ -45,6 +47,7 @@ export async function applySettings(
   if (service === undefined && (options.domain ?? containerPort ?? health ?? port ?? tcp) !== undefined) {
     return declined('request-invalid', `${target} has no website`, 'Add --website CONTAINER:PORT.');
   }
+
   const needsRoute = (website !== undefined && before.value.listen === null) || (port ?? tcp) !== undefined;
   const changed = await client.changeProject(target, {
     ...(files && settingOfFiles(files.value)),
@@ -56,6 +59,7 @@ export async function applySettings(
     grants: [...grant],
   });
   if (!changed.ok) return changed;
+
   const { origin } = changed.value;
   if (!context.json && grant.length > 0 && origin !== undefined)
     printLines(environment.err, [`Whoever can push to ${origin} can now use ${grant.join(', ')}.`]);
@@ -63,8 +67,8 @@ export async function applySettings(
   // Show the website again: the binding keeps the earlier choice, although the new files may have another website.
   if (!context.json && files && typed === undefined)
     printLines(environment.err, renderWebsite(changed.value, changed.value.domains, undefined));
-  const named = await addDomains(context, target, options, changed.value.domains);
-  return named.ok ? giveValues(context, target, options) : named;
+  const added = await addDomains(context, target, options, changed.value.domains);
+  return added.ok ? giveValues(context, target, options) : added;
 }
 
 /** Adds the domains of `--domain` that the binding lacks, as `idunn domain add` does. */
@@ -72,9 +76,9 @@ export async function addDomains(
   { environment, client, json, style }: Context,
   target: string,
   options: ProjectOptions,
-  has: readonly string[],
+  existing: readonly string[],
 ): Promise<Answer<unknown>> {
-  const add = (options.domain ?? []).filter((name) => !has.includes(name));
+  const add = (options.domain ?? []).filter((name) => !existing.includes(name));
   if (add.length === 0) return answered(null);
   const send = (agreeToTerms: boolean) => client.changeDomains(target, { add, deploys: false, agreeToTerms });
   let saved = await send(options.agreeToTerms === true);

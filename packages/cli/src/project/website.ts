@@ -1,4 +1,4 @@
-// Which container visitors reach, and at which address.
+// Chooses which container of a Compose project is its website, and the address at which visitors reach it.
 import { type Answer, answered, type ChangeProjectRequest, declined } from '@idunn/client';
 import { appServices, portsOf, type WebsiteChoice, websiteChoices } from '@idunn/init';
 import type { ProjectOptions } from './options.ts';
@@ -11,9 +11,10 @@ export interface Website {
   readonly choice: WebsiteChoice | undefined;
 }
 
-/** The service of a lone Dockerfile. */
+/** The container's name in a project that has only a Dockerfile. */
 const APP = 'app';
 
+/** Whether an option was given that makes sense only for a website. */
 const isWanted = ({ domain, port, containerPort, health, tcp }: ProjectOptions): boolean =>
   (domain ?? port ?? containerPort ?? health ?? tcp) !== undefined;
 
@@ -54,34 +55,38 @@ export async function chooseWebsite(
     // A template that asks for no domain gets no website: its ports are those of a game, a tunnel or a database.
     if (website === undefined && !isWanted(options)) return answered(null);
   }
-  const all = portsOf(services);
-  const named = (typed: string): Website | undefined => {
-    const [service, port = containerPort ?? all.find((one) => one.service === service)?.port] = typed.split(':');
+
+  const ports = portsOf(services);
+  const parseWebsite = (typed: string): Website | undefined => {
+    const [service, port = containerPort ?? ports.find((one) => one.service === service)?.port] = typed.split(':');
     if (!services.some(({ name }) => name === service) || !/^[1-9]\d*$/.test(String(port))) return undefined;
     return {
       name: `${service}:${port}`,
-      choice: all.find((one) => one.service === service && one.port === Number(port)),
+      choice: ports.find((one) => one.service === service && one.port === Number(port)),
     };
   };
   const unclear = (reason: string): Answer<never> => {
     const remedy = `Add --website CONTAINER:PORT. The containers are ${services.map(({ name }) => name).join(', ')}.`;
     return declined('init-unrecognised', reason, remedy);
   };
+
   if (website !== undefined) {
-    const found = named(website);
+    const found = parseWebsite(website);
     return found === undefined ? unclear(`${website} names no container and port of the project`) : answered(found);
   }
+
   const choices =
-    containerPort === undefined ? websiteChoices(services, tcp) : all.filter(({ port }) => port === containerPort);
+    containerPort === undefined ? websiteChoices(services, tcp) : ports.filter(({ port }) => port === containerPort);
   const [first, second] = choices;
   if (first === undefined) {
     if (!isWanted(options)) return answered(null);
     const [only, ...others] = appServices(services);
-    const found = only !== undefined && others.length === 0 ? named(only) : undefined;
+    const found = only !== undefined && others.length === 0 ? parseWebsite(only) : undefined;
     if (found !== undefined) return answered(found);
     if (dialogue.isScript) return unclear('the compose file does not show which container and port is the website');
-    return dialogue.ask(`Which container and port is the website, such as ${only ?? 'web'}:3000? `, named);
+    return dialogue.ask(`Which container and port is the website, such as ${only ?? 'web'}:3000? `, parseWebsite);
   }
+
   if (first.isProxy && !isWanted(options)) {
     dialogue.say(
       `${first.service} takes the ports 80 and 443. Only behind Idunn’s router are its requests replayed and watched.`,
@@ -98,6 +103,7 @@ export async function chooseWebsite(
     const remedy = `To let ${first.service} keep both ports, leave --domain out.`;
     if (!isBehind.value) return declined('init-not-written', 'nothing was deployed', remedy);
   }
+
   if (second === undefined) return answered(ofChoice(first));
   const labels = choices.map(
     (one) => ofChoice(one).name + (one.published ? `, published on ${one.published.port}` : ''),
@@ -111,8 +117,8 @@ export async function chooseWebsite(
 }
 
 /**
- * The route listens where the file publishes the website. In a script the default is loopback, because nobody sees a
- * warning there.
+ * Chooses the route's address, by default the one at which the compose file publishes the website. For a script the
+ * default is loopback, because nobody would see a warning there.
  */
 export function routeOf(
   { choice }: Website,

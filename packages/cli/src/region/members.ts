@@ -14,7 +14,10 @@ export interface MemberOptions extends CommonOptions {
 export const reasonIn = ({ reason }: { readonly reason?: string }): { readonly reason?: string } =>
   reason === undefined ? {} : { reason };
 
-/** `idunn region ended MACHINE`. A false statement causes two writers, so only a person at a terminal can make it. */
+/**
+ * `idunn region ended MACHINE` declares that a machine is off. If it still runs, its services get two writers, so only
+ * a person at a terminal may confirm this.
+ */
 export async function regionEnded(environment: Environment, machine: string, options: MemberOptions): Promise<number> {
   const opened = await openContext(environment, options);
   if (!opened.ok) return refuse(environment, options.json ?? false, opened.refusal);
@@ -23,12 +26,14 @@ export async function regionEnded(environment: Environment, machine: string, opt
   if (!facts.ok) return refuse(environment, json, facts.refusal);
   const view = await client.region();
   if (!view.ok) return refuse(environment, json, view.refusal);
+
   const { runs, beat, services } = facts.value;
   if (runs.length === 0) {
     const done = { schema: 'idunn.region-done/v1', action: 'ended', subject: machine };
     const answer = Promise.resolve({ ok: true, value: done } as const);
     return show(opened.value, answer, () => [`${machine} is already confirmed off.`]);
   }
+
   printLines(environment.err, factLines(facts.value, view.value));
   const words = `${machine} is off`;
   const typed = await environment.ask(`Type "${words}" to go on: `);
@@ -50,14 +55,14 @@ const lossText = ({ storesInServer }: RegionAnswer['services'][number]): string 
   storesInServer === 'all' ? '' : `; what it wrote ${storesInServer ? 'to the other stores ' : ''}after that is lost`;
 
 function factLines({ machine, silentForMs, routerAnswers, services }: RegionEndFacts, view: RegionAnswer): string[] {
-  const own = view.services.filter(({ service }) => services.includes(service));
+  const hosted = view.services.filter(({ service }) => services.includes(service));
   return [
     `${machine} has sent no heartbeat for ${span(silentForMs)}.`,
     routerAnswers
       ? 'ITS ROUTER STILL ANSWERS: the machine is on, and its services may be writing.'
       : 'Its router does not answer. A machine that is only cut off from the network looks the same.',
-    ...(own.length === 0 ? ['It runs no service.'] : []),
-    ...own.map((one) =>
+    ...(hosted.length === 0 ? ['It runs no service.'] : []),
+    ...hosted.map((one) =>
       one.copiedAgoMs === null
         ? `  ${one.service}: ${machine} has named no copy of it`
         : `  ${one.service}: ${copiedText(one)}${lossText(one)}`,
@@ -74,8 +79,8 @@ export async function regionLeave(
 ): Promise<number> {
   const opened = await openContext(environment, options);
   if (!opened.ok) return refuse(environment, options.json ?? false, opened.refusal);
-  const asked = opened.value.client.askRegion({ action: 'leave', machine, ...reasonIn(options) });
-  return show(opened.value, asked, ({ subject }) => [
+  const answer = opened.value.client.askRegion({ action: 'leave', machine, ...reasonIn(options) });
+  return show(opened.value, answer, ({ subject }) => [
     `${subject} has left the region.`,
     'It has known the bucket’s key and the region’s. If you no longer trust it, replace the first at your store,',
     'and the second with idunn region rekey on a member.',
@@ -93,20 +98,22 @@ export async function regionDismiss(
   const { client, json } = opened.value;
   const view = await client.region();
   if (!view.ok) return refuse(environment, json, view.refusal);
+
   const here = view.value.machines.find(({ name }) => name === view.value.machine);
   const kept = here?.kept.filter((one) => one.service === service) ?? [];
   // Also look in the troubles. `kept` comes from the machine's heartbeat, and the machine sends none while it is
   // displaced or the bucket is unreachable.
   const onDisk = view.value.troubles.filter(({ subject, code }) => subject === service && code === 'data-kept');
-  const found = kept.length > 0 ? kept.map(keptText) : onDisk.map(({ detail }) => detail);
-  const warning = ['This deletes data with writes that no copy has:', ...found.map((one) => `  ${one}`)];
-  const asked = { name: service, command: `idunn region dismiss ${service}`, warning };
-  const unconfirmed = found.length === 0 ? null : await confirmName(opened.value, asked, options.confirm);
+  const oldData = kept.length > 0 ? kept.map(keptText) : onDisk.map(({ detail }) => detail);
+  const warning = ['This deletes data with writes that no copy has:', ...oldData.map((one) => `  ${one}`)];
+  const prompt = { name: service, command: `idunn region dismiss ${service}`, warning };
+  const unconfirmed = oldData.length === 0 ? null : await confirmName(opened.value, prompt, options.confirm);
   if (unconfirmed !== null) return unconfirmed;
+
   const elsewhere = view.value.machines.filter((one) => one !== here && one.kept.some((k) => k.service === service));
   return show(opened.value, client.askRegion({ action: 'dismiss', service, ...reasonIn(options) }), () => [
-    ...(found.length === 0 ? [`This machine keeps no data of ${service} for you to look at.`] : []),
-    ...(found.length > kept.length ? [`Deleted the old data of ${service}.`] : []),
+    ...(oldData.length === 0 ? [`This machine keeps no data of ${service} for you to look at.`] : []),
+    ...(oldData.length > kept.length ? [`Deleted the old data of ${service}.`] : []),
     ...kept.map(({ path }) => `Deleted ${path}.`),
     ...elsewhere.map(({ name }) => `${name} keeps some; run this there to delete it.`),
   ]);

@@ -5,7 +5,7 @@ import { type Style, signsOf } from '../render/style.ts';
 import { table } from '../render/table.ts';
 
 /** How long a move or a loss is shown. `--json` and the history keep it longer. */
-const TOLD_MS = 7 * 86_400_000;
+const SHOWN_FOR_MS = 7 * 86_400_000;
 
 /** A length of time: `0.3 s`, `41 s`, `2 min 4 s`, `5 h 12 min`. */
 export function span(ms: number): string {
@@ -21,8 +21,8 @@ const when = (atMs: number, nowMs: number): string =>
   (isoOf(atMs).slice(0, 10) === isoOf(nowMs).slice(0, 10) ? timeOf : dateTimeOf)(isoOf(atMs));
 
 /**
- * The human-readable region: its machines, then its services. `told`: details that are already shown elsewhere on the
- * screen.
+ * Renders a region's machines, then its services. Troubles that appear in `told` are left out, because the screen
+ * already shows them elsewhere.
  */
 export function renderRegion(region: RegionAnswer, told: readonly string[], nowMs: number, style: Style): string[] {
   const { name, machines, services, headroomBytes, standing } = region;
@@ -79,12 +79,12 @@ function machineLines(one: RegionMachineAnswer, region: RegionAnswer, nowMs: num
   return [notes.join('  '), ...kept];
 }
 
-function absenceLines(one: RegionMachineAnswer, nowMs: number, style: Style): string[] {
-  const { name, state, services, end, routerAnswers } = one;
+function absenceLines(machine: RegionMachineAnswer, nowMs: number, style: Style): string[] {
+  const { name, state, services, end, routerAnswers } = machine;
   if (state === 'joined') return ['has joined, and has sent no heartbeat yet'];
   if (state === 'unknown') return [style.note('its heartbeat cannot be read')];
   if (end?.ended) return [`${style.bad('off')}, seen at ${when(end.ended.seenMs, nowMs)} by ${end.ended.by}`];
-  const silent = style.bad(`silent for ${span(one.silentForMs)}`);
+  const silent = style.bad(`silent for ${span(machine.silentForMs)}`);
   if (routerAnswers === true) return [`${silent}, but its router answers. Start its daemon: idunn daemon --detach`];
   if (services.length === 0) return [`${silent}; it has no service`];
   return [
@@ -106,11 +106,11 @@ function stateText({ state, wanted, next }: RegionServiceAnswer, style: Style): 
 
 const COPIES = { fetching: 'fetching to', warm: 'warm copy on', ready: 'ready on', unable: 'no copy on' } as const;
 
-/** `null` if the home has reported no copy. */
-export function copiedText(one: RegionServiceAnswer): string | null {
-  if (one.storesInServer === 'all') return 'its data stays in its database server';
-  const age = copyAgeText(one);
-  return age !== null && one.storesInServer === 'some' ? `${age}, except what is in its database server` : age;
+/** Says how old the service's copy is. Returns `null` if its home has reported no copy. */
+export function copiedText(service: RegionServiceAnswer): string | null {
+  if (service.storesInServer === 'all') return 'its data stays in its database server';
+  const age = copyAgeText(service);
+  return age !== null && service.storesInServer === 'some' ? `${age}, except what is in its database server` : age;
 }
 
 function copyAgeText({ copiedAgoMs, copiedByKind: ages }: RegionServiceAnswer): string | null {
@@ -118,8 +118,8 @@ function copyAgeText({ copiedAgoMs, copiedByKind: ages }: RegionServiceAnswer): 
   return copiedAgoMs === null ? null : `copied ${span(copiedAgoMs)} ago`;
 }
 
-function copyText(one: RegionServiceAnswer, style: Style): string {
-  const [{ firstCopy, copies }, copied] = [one, copiedText(one)];
+function copyText(service: RegionServiceAnswer, style: Style): string {
+  const [{ firstCopy, copies }, copied] = [service, copiedText(service)];
   const percent = typeof firstCopy?.percent === 'number' ? ` ${Math.floor(firstCopy.percent)} %` : ' under way';
   return [
     ...(firstCopy === null ? [] : [style.note(`first copy${percent}`)]),
@@ -140,11 +140,11 @@ function pastLines(one: RegionServiceAnswer, nowMs: number, style: Style): strin
     ...(copyProblem === null ? [] : [`${style.bad('copy')}: ${printable(copyProblem)}`]),
     ...one.copies.flatMap(({ machine, problem }) => (problem === null ? [] : [`${machine}: ${printable(problem)}`])),
     ...(stays === null ? [] : [`${style.note('stays')}: ${printable(stays)}`]),
-    ...(came === null || one.home === null || nowMs - came.atMs > TOLD_MS
+    ...(came === null || one.home === null || nowMs - came.atMs > SHOWN_FOR_MS
       ? []
       : [style.dim(`${how[came.how]} ${came.from} at ${when(came.atMs, nowMs)}`)]),
     ...one.losses
-      .filter(({ untilMs }) => nowMs - untilMs < TOLD_MS)
+      .filter(({ untilMs }) => nowMs - untilMs < SHOWN_FOR_MS)
       .map(({ machine, fromMs, untilMs, exact }) => {
         const [from, until] = [when(fromMs, nowMs), when(untilMs, nowMs)];
         if (exact && untilMs <= fromMs) return style.dim(`no write of ${machine} was lost at ${from}`);

@@ -8,7 +8,7 @@ import type { SshDestination } from './ssh.ts';
 import { SshTunnel } from './tunnel.ts';
 
 export const CONNECT_SECONDS = 5;
-const OF_REGION = /^(?:status|incidents|open|drain|rebalance|region (?:ended|code|policy))$/;
+const REGION_COMMANDS = /^(?:status|incidents|open|drain|rebalance|region (?:ended|code|policy))$/;
 
 /**
  * The services that the region must have before another member may take this command. `null` if no other member may
@@ -21,7 +21,7 @@ export function servicesNeeded(
 ): readonly string[] | null {
   if (command === 'region dismiss') return null;
   if (named !== undefined) return command === 'up' ? words : [named];
-  return OF_REGION.test(command) || (/^region (?:join|leave)$/.test(command) && words.length > 0) ? [] : null;
+  return REGION_COMMANDS.test(command) || (/^region (?:join|leave)$/.test(command) && words.length > 0) ? [] : null;
 }
 
 /** Connects to the repository's server, or else to another member that has `services` in its region. */
@@ -31,14 +31,16 @@ export async function reachRegion(
   server: SshDestination,
   services: readonly string[] | null,
 ): Promise<SshTunnel> {
-  const patient = new SshTunnel(environment, server, true);
+  const usualTunnel = new SshTunnel(environment, server, true);
   const members = services === null ? [] : await rememberedMembers(directory, server);
-  if (services === null || members.length === 0) return patient;
+  if (services === null || members.length === 0) return usualTunnel;
+
   const quick = { ...server, connectSeconds: CONNECT_SECONDS };
-  const own = new SshTunnel(environment, quick, true);
-  const found = await own.locate();
-  if (found.ok || found.refusal.code !== 'host-unreachable') return own;
-  own.close();
+  const quickTunnel = new SshTunnel(environment, quick, true);
+  const located = await quickTunnel.locate();
+  if (located.ok || located.refusal.code !== 'host-unreachable') return quickTunnel;
+  quickTunnel.close();
+
   for (const host of members.flatMap((url) => hostOf(url) ?? [])) {
     const other = new SshTunnel(environment, { ...quick, host, fleet: null }, true);
     const view = await createClient(other).region();
@@ -51,5 +53,6 @@ export async function reachRegion(
     }
     other.close();
   }
-  return patient;
+  // No member can stand in, so try the repository's server again with the usual timeout.
+  return usualTunnel;
 }

@@ -1,5 +1,5 @@
-// The server of a repository, in its Git configuration. That file is not committed, so no commit can send a colleague's
-// secrets to another machine (I11).
+// Remembers a repository's server in its Git configuration. That file is not committed, so no commit can send a
+// colleague's secrets to another machine (I11).
 import { readFile, stat } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { POINTER_FILE } from '@idunn/client';
@@ -21,19 +21,20 @@ async function gitConfig(directory: string, ...words: readonly string[]): Promis
   return error === null ? stdout.trim() : null;
 }
 
-/** The `.git` of the repository. `null` outside one, and in one whose `.idunn.toml` names a fleet of this machine. */
-async function gitOf(directory: string): Promise<string | null> {
+/** Finds the repository's `.git`. Returns `null` outside a repository, or if `.idunn.toml` names a local fleet. */
+async function findGit(directory: string): Promise<string | null> {
   const [pointer, git] = await Promise.all(
     [POINTER_FILE, '.git'].map((name) => stat(join(directory, name)).catch(() => null)),
   );
   if (pointer) return null;
   if (git) return join(directory, '.git');
-  return dirname(directory) === directory ? null : gitOf(dirname(directory));
+  return dirname(directory) === directory ? null : findGit(dirname(directory));
 }
 
 export async function rememberedServer(directory: string): Promise<RememberedServer | null> {
-  const git = await gitOf(directory);
-  // Every command asks this, so Git is started only if the setting may exist. In a linked work tree, `.git` is a file.
+  const git = await findGit(directory);
+  // Every command calls this, so Git is started only if the setting may exist. In a linked work tree, `.git` is a file
+  // and the read fails, so Git is asked anyway.
   const mayHave = git !== null && /\[idunn\]/i.test(await readFile(join(git, 'config'), 'utf8').catch(() => '[idunn]'));
   const host = mayHave ? await gitConfig(directory, '--get', HOST_SETTING) : null;
   return host ? { host, fleet: (await gitConfig(directory, '--get', FLEET_SETTING)) || null } : null;
@@ -44,7 +45,7 @@ export const isRemembered = (remembered: RememberedServer | null, { host, fleet 
 
 /** Stores the server in the repository's Git configuration. Returns false if that is not possible here. */
 export async function rememberServer(directory: string, { host, fleet }: RememberedServer): Promise<boolean> {
-  if ((await gitOf(directory)) === null) return false;
+  if ((await findGit(directory)) === null) return false;
   await gitConfig(directory, ...(fleet === null ? ['--unset', FLEET_SETTING] : [FLEET_SETTING, fleet]));
   return (await gitConfig(directory, HOST_SETTING, host)) !== null;
 }
@@ -59,7 +60,7 @@ export async function rememberedMembers(directory: string, server: SshDestinatio
 
 /** Notes that `other` has joined the region of `one`, so that any member can be the repository's server. */
 export async function rememberMember(directory: string, one: SshDestination, other: SshDestination): Promise<void> {
-  if ((await gitOf(directory)) === null || one.host.url === other.host.url) return;
+  if ((await findGit(directory)) === null || one.host.url === other.host.url) return;
   const earlier = (await rememberedMembers(directory, one)).flatMap((url) => hostOf(url) ?? []);
   const all = [one, other, ...earlier.map((host) => ({ ...other, host }))];
   for (const [server, { host, fleet }] of all.flatMap((from) => all.map((to) => [from, to] as const))) {

@@ -48,7 +48,8 @@ export const renderChanges = ({ target, changes }: SecretChanges): string[] =>
   ]);
 
 /**
- * The remaining steps before a program has the new values. `variables`: each secret's variable name in the env file.
+ * Lists what remains to do before a program has the new values. `variables` maps each secret to its name in the env
+ * file.
  */
 export function nextSteps({ target, changes, ref }: SecretChanges, variables?: ReadonlyMap<string, string>): string[] {
   const unbound = changes.filter(({ bound }) => !bound).map(({ name }) => name);

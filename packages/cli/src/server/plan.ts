@@ -5,12 +5,14 @@ import { isBefore } from '@idunn/install/upgrade';
 import { hostOf, type SshHost } from '../remote/host.ts';
 import { DEFAULT_PREFIX, type SurveyedServer } from './survey.ts';
 
-/** What a server needs before Idunn's own command can go on there. */
+/** What must be installed on a server before Idunn's own command can run there. */
 export interface InstallPlan {
   readonly packages: readonly string[];
-  /** Where Idunn is installed, and for which machine. `null` keeps the command that is there. */
+  /** Where to install Idunn, and for which architecture. `null` keeps the installed command. */
   readonly command: { readonly prefix: string; readonly architecture: Architecture } | null;
-  /** A line for sudoers. The bridge has no terminal on which sudo could ask. */
+  /**
+   * A line for sudoers that lets the bridge run without a password, because it has no terminal on which sudo could ask.
+   */
   readonly sudoRule: string | null;
   readonly privilege: 'login' | 'sudo' | 'sudo-with-password';
 }
@@ -32,6 +34,7 @@ export function planServerSetup(
     const remedy = 'Install their counterparts with the server’s package manager, and run this again.';
     return decline('server-install-failed', `${typed.url} has no apt-get, and lacks ${missing.join(', ')}`, { remedy });
   }
+
   const isUsersFleet = !typed.sudo && survey.installed !== null && (survey.hasOwnFleet || namesFleet);
   const sudo = privilege !== 'root' && !isUsersFleet;
   const host = hostOf(typed.url.replace(/^ssh(?:\+sudo)?/i, sudo ? 'ssh+sudo' : 'ssh')) ?? typed;
@@ -40,12 +43,13 @@ export function planServerSetup(
   const installed = sudo && isUsersCopy ? null : survey.installed;
   const command = installed === null ? commandFor(typed, { ...survey, installed }) : answered(null);
   if (!command.ok) return command;
+
   const bridge = `${installed?.prefix ?? DEFAULT_PREFIX}/bin/idunn bridge`;
   const sudoRule = sudo && privilege === 'password' ? `${user} ALL=(root) NOPASSWD: ${bridge}` : null;
   // The owner of a fleet without root may have no way to install packages. `doctor` names those that matter.
   const needs = { packages: isUsersFleet ? [] : missing, command: command.value, sudoRule };
-  const how = isUsersFleet ? answered('login' as const) : asRoot(typed, survey);
-  return how.ok ? answered({ ...needs, host, privilege: how.value }) : how;
+  const access = isUsersFleet ? answered('login' as const) : asRoot(typed, survey);
+  return access.ok ? answered({ ...needs, host, privilege: access.value }) : access;
 }
 
 /** Plans `upgrade --host`. `to` is `null` for an archive, whose build is unknown, so it is always installed. */
@@ -64,8 +68,8 @@ export function planServerUpgrade(
   }
   const command = commandFor(host, survey);
   if (!command.ok) return command;
-  const how = installed.isWritable && !host.sudo ? answered('login' as const) : asRoot(host, survey);
-  return how.ok ? answered({ ...nothing, command: command.value, privilege: how.value }) : how;
+  const access = installed.isWritable && !host.sudo ? answered('login' as const) : asRoot(host, survey);
+  return access.ok ? answered({ ...nothing, command: command.value, privilege: access.value }) : access;
 }
 
 function commandFor({ url }: SshHost, { machine, installed }: SurveyedServer): Answer<InstallPlan['command']> {

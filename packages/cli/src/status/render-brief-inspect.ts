@@ -29,7 +29,7 @@ export function renderBriefInspect(answer: Inspect, options: BriefOptions): stri
   ];
 }
 
-const ENDED: Partial<Record<OutcomeNameAnswer, string>> = {
+const OUTCOME_TEXTS: Partial<Record<OutcomeNameAnswer, string>> = {
   admitted: 'went live',
   restored: 'was live again',
   rejected: 'refused',
@@ -47,7 +47,7 @@ function operationLines(transaction: TransactionAnswer, isBuilt: boolean, { nowM
   // migration from the start.
   const isSure = kind === 'deploy' && step !== undefined && step !== 'migrate' && !(step === 'build' && isBuilt);
   const when = ago(phases[0]?.at ?? since, nowMs);
-  const ended = outcome && `${ENDED[outcome.outcome] ?? outcome.outcome} after ${seconds(outcome.durationMs)}`;
+  const ended = outcome && `${OUTCOME_TEXTS[outcome.outcome] ?? outcome.outcome} after ${seconds(outcome.durationMs)}`;
   return [
     `${style.bold(target)}  ${operationName(kind)} by ${actor}, ${when}  ${style.dim(id)}`,
     ...[

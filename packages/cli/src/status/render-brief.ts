@@ -56,6 +56,7 @@ export function renderBriefStatus(status: Status, options: BriefOptions): string
 
 export const renderBriefTarget = (target: TargetStatus, options: BriefOptions): string[] => [
   ...serviceLines([target], options),
+  // Drop the blank line and the service's name, with which the trouble lines begin.
   ...troubleLines(target, options.nowMs, options.style).slice(2),
 ];
 
@@ -84,7 +85,8 @@ function isObserverInTrouble({ health, incidents, continuity }: TargetStatus, { 
 const SUBJECT_WIDTH = { least: 12, most: 50 };
 
 /**
- * On a narrow terminal, first truncates the commit subject, then moves the URL to its own line. Never truncates a URL.
+ * Renders a row for each service. On a narrow terminal, it first truncates the commit subject, and then moves the URL
+ * to its own line. It never truncates a URL.
  */
 function serviceLines(
   targets: readonly TargetStatus[],
@@ -100,10 +102,11 @@ function serviceLines(
       const where = one.machine === undefined ? [] : [`on ${one.machine.name}`];
       const age = style.dim([...(since === undefined ? [] : [ago(since, nowMs)]), ...where].join('  '));
       const commit = `${shortCommit(revision)} ${subject}`.trimEnd();
-      return [nameAt(targets, at, style), markOf(one, style), commit, ...(hasUrl ? [urlOf(one)] : []), age];
+      return [nameAt(targets, at, style), stateMark(one, style), commit, ...(hasUrl ? [urlOf(one)] : []), age];
     });
     return table(cells).map((row) => row.trimEnd());
   };
+
   const roomBeside = (hasUrl: boolean): number =>
     Math.min(SUBJECT_WIDTH.most, style.columns - 2 - Math.max(0, ...rows(0, hasUrl).map(widthOf)));
   const room = roomBeside(true);
@@ -123,7 +126,7 @@ function nameAt(targets: readonly TargetStatus[], at: number, style: Style): str
   return `${targets[at + 1]?.partOf === partOf ? branch : last} ${target}`;
 }
 
-function markOf(target: TargetStatus, style: Style): string {
+function stateMark(target: TargetStatus, style: Style): string {
   if (target.move !== undefined && target.down !== undefined) return style.bold('moving');
   // In maintenance its clients get 503, even if the service is healthy.
   if (target.maintenance !== undefined && target.health === 'healthy') return style.note('! maintenance');
@@ -136,7 +139,7 @@ function troubleLines(target: TargetStatus, nowMs: number, style: Style): string
   const health = shownHealth(target);
   const isIll = health === 'degraded' || health === 'unhealthy' || health === 'unknown';
   const disagreements = incarnations.flatMap((one) => one.disagreements);
-  const found = [
+  const problems = [
     ...(hasNeverServed(target) && target.failed === undefined
       ? [`no deployment has succeeded; idunn history ${name} shows why`]
       : []),
@@ -145,8 +148,9 @@ function troubleLines(target: TargetStatus, nowMs: number, style: Style): string
     ...(target.health === 'healthy' ? brokenLinks(target).map(printable) : []),
     ...disagreements.map(({ code, detail }) => `${style.bad(code)}  ${printable(detail)}`),
   ];
+
   const lines = [
-    ...(isIll && found.length === 0 ? [ownWord(target)] : found),
+    ...(isIll && problems.length === 0 ? [selfReportText(target)] : problems),
     ...(isIll ? [`${style.bold('look further:')} idunn logs ${name}, idunn status ${name} --verbose`] : []),
   ];
   const signs = signsOf(style);
@@ -157,7 +161,7 @@ function troubleLines(target: TargetStatus, nowMs: number, style: Style): string
 const hasNeverServed = ({ health, desired, down, away }: TargetStatus): boolean =>
   health === 'down' && desired === 'up' && down === undefined && away === undefined;
 
-function ownWord({ incarnations }: TargetStatus): string {
+function selfReportText({ incarnations }: TargetStatus): string {
   const present = incarnations.find(({ role }) => role === 'admitted')?.present;
   const isIll = present?.fresh === true && present.state !== 'active';
   return isIll ? `it reports that it is ${present.state}` : 'Idunn has no fresh proof of its health';

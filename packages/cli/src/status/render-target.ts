@@ -214,7 +214,8 @@ function certificateLine({
   names,
   expiresAt,
 }: NonNullable<TargetStatus['route']>['certificates'][number]): string {
-  // A name without an expiry date is an ACME name: no other name is known before its certificate exists.
+  // A certificate with names but no expiry date is still to be issued by ACME. In every other case, the names are known
+  // only from the certificate itself.
   const lacking = names.length === 0 ? 'cannot be read' : 'has no certificate yet';
   const until = expiresAt === null ? lacking : `until ${expiresAt.slice(0, 10)}`;
   return `tls     ${names.length === 0 ? file : names.join(', ')} ${until}`;
@@ -251,9 +252,9 @@ function attendedLines({ attended, incarnations }: TargetStatus, nowMs: number, 
 
 function companionLines({ admitted }: TargetStatus, style: Style): string[] {
   return (admitted?.companions ?? []).map(({ name, state, pid, restarts, detail }) => {
-    const said = printable(state === 'unknown' ? `cannot be seen: ${detail}` : (detail ?? state));
+    const text = printable(state === 'unknown' ? `cannot be seen: ${detail}` : (detail ?? state));
     const facts = [...(pid === null ? [] : [`pid ${pid}`]), ...(restarts === 0 ? [] : [plural(restarts, 'restart')])];
-    return `process ${name} ${[state === 'running' ? said : style.note(said), ...facts].join(', ')}`;
+    return `process ${name} ${[state === 'running' ? text : style.note(text), ...facts].join(', ')}`;
   });
 }
 

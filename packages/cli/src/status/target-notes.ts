@@ -1,3 +1,5 @@
+// Renders single topics of a service's status, such as maintenance, traffic, polling and test restores.
+
 import type { DeepReadonly, DeploymentWatch, TargetStatus } from '@idunn/client';
 import { fileWritersText, writersText } from '@idunn/client/database-words';
 import { SERVERS } from '@idunn/kernel';
@@ -25,17 +27,17 @@ export function serverLines(status: TargetStatus): string[] {
 export function lastHourLines({ lastHour, lease, static: site }: TargetStatus): string[] {
   if (lastHour === undefined) return [];
   const { requests, errors, p50Ms, p95Ms, cpuPercent, memoryBytes, dataBytes } = lastHour;
-  const of = (name: string, value: number | null, text: (value: number) => string): string =>
+  const metric = (name: string, value: number | null, text: (value: number) => string): string =>
     `${name} ${value === null ? 'not measured' : text(value)}`;
   const failed = errors ? plural(errors, 'error') : 'none with a status of 500 or more';
   const traffic = [
-    of('requests', requests, (count) => (count === 0 && !errors ? '0' : `${count}, ${failed}`)),
+    metric('requests', requests, (count) => (count === 0 && !errors ? '0' : `${count}, ${failed}`)),
     ...(p50Ms === null || p95Ms === null ? [] : [`median ${duration(p50Ms)}, 95 % within ${duration(p95Ms)}`]),
   ];
   const used = [
-    of('CPU', cpuPercent, (part) => `${part.toFixed(1)} % of a core`),
-    of('memory', memoryBytes, (most) => `up to ${bytes(most)}`),
-    ...(lease === null && dataBytes === null ? [] : [of('data', dataBytes, bytes)]),
+    metric('CPU', cpuPercent, (part) => `${part.toFixed(1)} % of a core`),
+    metric('memory', memoryBytes, (most) => `up to ${bytes(most)}`),
+    ...(lease === null && dataBytes === null ? [] : [metric('data', dataBytes, bytes)]),
   ];
   return [`last hour: ${traffic.join('; ')}`, ...(site === null ? [`last hour: ${used.join('; ')}`] : [])];
 }
@@ -46,6 +48,7 @@ export const writeLines = ({ writes = [] }: Pick<DeepReadonly<TargetStatus>, 'wr
     ...remedy.split('\n').map((line) => `  ${printable(line)}`),
   ]);
 
+/** Whether the polled ref points to another commit than the one that serves. */
 const isBehind = ({ poll, admitted, static: site }: TargetStatus): boolean =>
   poll?.state === 'watching' && poll.head !== (admitted ?? site)?.revision;
 

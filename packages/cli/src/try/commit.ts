@@ -65,19 +65,22 @@ export async function prepareFirstUp(
   if (dialogue === null || targetIn(recipe) !== target || !isByInit(recipe)) return answered(null);
   const route = await routeOfCommits(context, target, directory, options);
   if (route === 'none') return answered(null);
-  const given = await giveValues(context, target, directory, dialogue);
-  if (!given.ok) return given;
+
+  const values = await giveValues(context, target, directory, dialogue);
+  if (!values.ok) return values;
   const git = await recipeGit(environment, directory);
   const paths: string[] = [];
   for (const path of [RECIPE, ...Object.keys(recipes).map((name) => `${dirname(RECIPE)}/${name}.toml`)]) {
     if (!(await git.isCommitted(path))) paths.push(path);
   }
   if (paths.length === 0) return answered(null);
+
   const agreed = await dialogue.confirm(`Idunn deploys only commits. Commit ${paths.join(' and ')}?`, true);
   if (!agreed.ok || !agreed.value) return agreed;
   const commit = await git.commit(paths, `Say how ${target} is deployed`);
   if (!commit.ok) return commit;
   dialogue.say(`Committed ${paths.join(' and ')} as ${short(commit.value)}.`);
+
   if (route === 'origin') return pushToOrigin(dialogue, git, target);
   const pushesAnyway =
     options.from !== undefined || (server !== undefined && (await rememberedServer(directory)) !== null);

@@ -60,6 +60,7 @@ async function tryTree(context: Context, tree: WorkTree, options: TryOptions): P
   if (noDaemon !== null) return { ok: false, refusal: noDaemon };
   const ref = await refToTry(context, tree);
   if (!ref.ok) return ref;
+
   const [target, recipe] = [targetIn(tree.recipe) ?? '', tree.recipe ?? ''];
   const changed = (tree.facts.changed ?? []).filter((path) => path !== RECIPE);
   if (changed.length > 0)
@@ -67,13 +68,16 @@ async function tryTree(context: Context, tree: WorkTree, options: TryOptions): P
   const tried = await observe(context, { target, ref: ref.value, recipe, facts: tree.facts });
   if (!tried.ok) return tried;
   const result = tried.value;
+
   const checked = await patchFiles(context, tree, result);
   if (!checked.ok) return checked;
   const { patch, faults } = checked.value;
   if (!json) printLines(environment.out, [...renderTrial(result, style), ...renderPatch(checked.value, style), '']);
+
   const applied = patch.length > 0 && faults.length === 0 && (options.apply ?? (await agrees(context)));
   const written = applied ? await patchFiles(context, tree, result, { apply: true }) : answered(null);
   if (!written.ok) return written;
+
   const isPatched = applied || !result.corrections.some(({ isNeeded }) => isNeeded);
   const works = isPatched && faults.length + faultsOf(result).length === 0;
   // Suggest no commands if the files have faults, because each fault is shown with its own remedy.
@@ -111,8 +115,8 @@ async function nextCommands(
   if (!isApplied && result.corrections.length > 0) return [`${idunn} try --apply`];
   const values = valueCommands(idunn, target, result.asked);
   if (faultsOf(result).length > 0) return [...values, `${idunn} try`];
-  const known = await client.secrets(target);
-  const lacksLogin = known.ok && known.value.secrets.some(({ name, version }) => name === SERVER_SECRET && !version);
+  const list = await client.secrets(target);
+  const lacksLogin = list.ok && list.value.secrets.some(({ name, version }) => name === SERVER_SECRET && !version);
   const isCommitted = !isApplied && facts.tracked.includes(RECIPE) && facts.changed?.includes(RECIPE) !== true;
   const pushes = environment.caller === undefined && (await hasNoOrigin(client, target));
   return [

@@ -36,6 +36,7 @@ export function isOnTimeline(
   of?: string,
 ): boolean {
   const { phase, commit, outcome, replica, code } = objectIn(body);
+  // The observer appears only on its own timeline. One subject's timeline also shows events that affect every service.
   if (subject !== of && (subject === OBSERVER || (of !== undefined && !OF_EVERY_SERVICE.test(kind)))) return false;
   if (kind === 'transaction.phase') return commit !== undefined || TELLING_PHASES.test(text(phase));
   // Skip this incident, because the failed deployment has its own entry.
@@ -50,23 +51,23 @@ export function isOnTimeline(
 export function timelineOf(history: Pick<History, 'entries' | 'commitSubjects'>, of?: string): TimelineEntry[] {
   const entries = history.entries.filter((entry) => isOnTimeline(entry, of)).filter(isOwnAct);
   // A backup that a deployment took gets no entry, because it is one of that deployment's steps.
-  const ofDeployments = new Set(entries.flatMap((entry) => objectIn(bodyOf(entry)['migration'])['backup'] ?? []));
+  const stepBackups = new Set(entries.flatMap((entry) => objectIn(bodyOf(entry)['migration'])['backup'] ?? []));
   const all = [...Map.groupBy(entries, keyOf).values()].flatMap((group): TimelineEntry[] => {
     const [happening] = happeningsOf(group);
     const first = group.at(-1);
     if (happening === undefined || first === undefined) return [];
     const description = describe(first, group, happening);
-    if (ofDeployments.has(description.backup ?? '')) return [];
+    if (stepBackups.has(description.backup ?? '')) return [];
     const { at, sequence } = group.find(({ kind }) => kind === 'transaction.outcome') ?? first;
     const { subject, who, why: reason } = happening;
     const service = /^(?:_|batch:)/.test(subject) ? null : subject.replace(/~\d+$/, '');
     const commitSubject = history.commitSubjects?.[description.commit ?? ''];
     return [{ sequence, at, service, who: nameOfActor(who), reason, commitSubject, ...description }];
   });
-  return withEnds(folded(all.toSorted((a, b) => b.sequence - a.sequence)));
+  return withReplacementTimes(mergeRepeats(all.toSorted((a, b) => b.sequence - a.sequence)));
 }
 
-function withEnds(newestFirst: readonly TimelineEntry[]): TimelineEntry[] {
+function withReplacementTimes(newestFirst: readonly TimelineEntry[]): TimelineEntry[] {
   const nextLiveMs = new Map<string | null, number>();
   return newestFirst.map((entry) => {
     const replacedAtMs = nextLiveMs.get(entry.service);
@@ -99,7 +100,7 @@ export function openFailureIn(entries: readonly TimelineEntry[]): TimelineEntry 
 }
 
 /** Merges events that Idunn repeats by itself, such as hourly backups or a crash loop's restarts, into one entry. */
-function folded(all: readonly TimelineEntry[]): TimelineEntry[] {
+function mergeRepeats(all: readonly TimelineEntry[]): TimelineEntry[] {
   let stretch = 0;
   const runs = Map.groupBy(all, ({ who, service, title, tone, commit, reason, liveAtMs }) => {
     const isRoutine = (who === 'Idunn' || who === 'schedule') && liveAtMs === undefined;

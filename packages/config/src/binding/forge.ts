@@ -22,15 +22,17 @@ export function forgeOf({ source, forge }: Pick<Binding, 'source'> & Partial<Pic
   const origin = parseOrigin(source.origin);
   const url = origin?.transport === 'https' ? new URL(source.origin) : null;
   const ssh = origin?.transport === 'ssh' ? origin : null;
-  // GitHub and GitLab offer ssh on port 443 under these names.
+  // Drop `ssh.` or `altssh.`, the host prefixes under which GitHub and GitLab offer ssh on port 443.
   const host = url?.host ?? ssh?.host.replace(/^(?:alt)?ssh\.(?=git(?:hub|lab)\.com$)/, '') ?? '';
   const kind = forge?.kind ?? HOSTS.find(([form]) => form.test(host))?.[1] ?? null;
+
   const path = (url?.pathname ?? ssh?.path ?? source.origin).replaceAll(/^\/+|(?:\.git)?\/*$/g, '');
   const names = path.split('/');
   if (kind === null || origin === null || names.length < 2 || (host === '' && forge?.api === undefined)) {
     return { kind, repository: null };
   }
-  // Only GitLab nests its groups. For the others, all before OWNER/NAME is the folder that the forge is served in.
+
+  // Only GitLab nests its groups. For the other forges, the path before OWNER/NAME is where the forge itself is served.
   const folder = url === null || kind === 'gitlab' ? [] : names.slice(0, -2);
   const usual = /^github\.com$|\.ghe\.com$/.test(host) ? `api.${host}` : [host, ...folder].join('/') + API_PATHS[kind];
   const api = (forge?.api ?? `https://${usual}`).replace(/\/+$/, '');
@@ -47,7 +49,8 @@ export function checkForge(document: Document, binding: Sections<BindingShape>):
     faultAt(document, ['forge', field], 'invalid-value', `forge.${field}: ${message}`),
   ];
   const { secret } = forge.token;
-  // A recipe can ask for any secret that has a table, or that a variable, runner or capability refers to (I11).
+  // The token must not reach a program. A recipe can ask for any secret that has its own table, or that a variable,
+  // runner or capability refers to, so such a secret is refused as the token (I11).
   if (Object.hasOwn(grants.secret ?? {}, secret) || JSON.stringify(grants).includes(`"secret":"${secret}"`)) {
     return not('token', `the binding also offers "${secret}" to programs; name a stored secret of its own`);
   }

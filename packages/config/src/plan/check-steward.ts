@@ -7,8 +7,9 @@ import type { HostFacts } from './host-facts.ts';
 import { overlap, problem } from './lineages.ts';
 
 /**
- * A steward authenticates by owning its store, and owns the whole directory. That directory must not be shared, must
- * not overlap the authority's directories, and must not be written by a workload.
+ * Checks a steward's user and store. Idunn recognizes a steward as the owner of its store, and the steward owns that
+ * whole directory. So the directory must not overlap Idunn's directories, a service's data or another steward's
+ * directory.
  */
 export function checkSteward(
   fleet: Fleet,
@@ -23,21 +24,21 @@ export function checkSteward(
     return [faultAt(document, ['steward', 'user'], 'steward-unusable', `the steward ${steward.user} ${why}`)];
   }
   const directory = dirname(steward.store);
-  const own = host.directories[directory];
-  if (own?.kind !== 'seen') {
-    const message = `${directory} ${problem(own, 'cannot be looked at')}`;
+  const resolved = host.directories[directory];
+  if (resolved?.kind !== 'seen') {
+    const message = `${directory} ${problem(resolved, 'cannot be looked at')}`;
     return [faultAt(document, ['steward', 'store'], 'host-directory-unreadable', message)];
   }
-  return others(fleet, binding.target).flatMap(([what, path]): ConfigFault[] => {
-    const found = overlap(own.value, host.directories[path]);
-    if (found === null) return [];
-    const message = `the directory of steward.store ${directory} ${found} ${what} ${path}`;
+  return reservedDirectories(fleet, binding.target).flatMap(([what, path]): ConfigFault[] => {
+    const relation = overlap(resolved.value, host.directories[path]);
+    if (relation === null) return [];
+    const message = `the directory of steward.store ${directory} ${relation} ${what} ${path}`;
     return [faultAt(document, ['steward', 'store'], 'steward-store-overlaps', message)];
   });
 }
 
 /** Every directory that a steward's directory must not overlap, with a description. */
-function others(fleet: Fleet, target: string): readonly (readonly [string, string])[] {
+function reservedDirectories(fleet: Fleet, target: string): readonly (readonly [string, string])[] {
   const own = Object.entries(fleet.directories).map(([name, path]) => [`Idunn’s ${name} directory`, path] as const);
   const bound = [...fleet.bindings.values()].flatMap(({ binding }) => [
     ...(binding.state === undefined ? [] : [[`the data directory of ${binding.target}`, binding.state.root] as const]),

@@ -1,3 +1,5 @@
+// Applies what a request chooses to its plan: prebuilt artifacts, a promoted build, pinned images or a cleared cache.
+
 import { type Digest, type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
 import { admitsPrebuilt, type PrebuiltTable } from '../binding/prebuilt.ts';
 import type { Binding } from '../binding/schema.ts';
@@ -16,11 +18,11 @@ export function whyNotAdmitted(
   const barred = brought.find(({ url }) => !admitsPrebuilt(prebuilt, url));
   if (barred === undefined) return null;
   const what = barred.url === null ? 'an uploaded artifact' : `an artifact from ${barred.url}`;
-  const ways = prebuilt === undefined ? 'it has no [prebuilt]' : `it allows only ${waysOf(prebuilt)}`;
+  const ways = prebuilt === undefined ? 'it has no [prebuilt]' : `it allows only ${allowedSources(prebuilt)}`;
   return refusal('prebuilt-not-admitted', `The binding of ${target} does not allow ${what}: ${ways}.`);
 }
 
-const waysOf = ({ upload, urls }: PrebuiltTable): string =>
+const allowedSources = ({ upload, urls }: PrebuiltTable): string =>
   [...(upload ? ['uploads'] : []), ...urls.map((url) => `URLs below ${url}`)].join(', ');
 
 /**
@@ -40,6 +42,7 @@ export function withChoices<P extends AnyPlan>(
     const pinned = withPinnedImages(plan, choices, served);
     return ok(cacheClearedBy === undefined || plan.steps.length === 0 ? pinned : { ...pinned, cacheClearedBy });
   }
+
   const { prebuilt: brought = [] } = choices;
   const ids = toBring(plan).map(({ id }) => id);
   const unknown = brought.find(({ id }) => !ids.includes(id));
@@ -47,9 +50,11 @@ export function withChoices<P extends AnyPlan>(
     const reason = `The recipe of ${plan.target} has no artifact ${unknown.id}; it has ${ids.join(', ')}.`;
     return refused(refusal('prebuilt-missing', reason));
   }
+
   const earlier = prebuiltIn(promoted ? null : served, plan).filter(({ url }) => admitsPrebuilt(binding.prebuilt, url));
   const artifacts = ids.flatMap((id) => {
     const [now, before] = [brought, earlier].map((list) => list.find((one) => one.id === id));
+    // If the same content is supplied again, keep the earlier entry, so that the plan does not change.
     return (now?.sha256 === before?.sha256 ? before : (now ?? before)) ?? [];
   });
   return ok({ ...plan, prebuilt: { ...plan.prebuilt, artifacts } });
@@ -69,7 +74,7 @@ function prebuiltIn(earlier: AnyPlan | null, plan: AnyPlan): readonly PrebuiltAr
 export const toBring = (plan: AnyPlan): readonly ArtifactSpec[] =>
   plan.artifacts.filter((spec) => spec.from === undefined && spec !== layersArtifact(plan));
 
-/** The refusal of a plan that lacks prebuilt artifacts. Such a plan can be shown, and says where the state is. */
+/** Refuses a plan that lacks prebuilt artifacts. Such a plan can still be shown, and still says where the state is. */
 export function whyIncomplete(plan: AnyPlan): Refusal | null {
   const { target, source, prebuilt } = plan;
   if (prebuilt === undefined) return null;
@@ -86,6 +91,6 @@ export function whyIncomplete(plan: AnyPlan): Refusal | null {
 export const namedBuild = ({ promoted, source }: Pick<AnyPlan, 'promoted' | 'source'>): Digest | null =>
   promoted?.build ?? source.authorization?.build ?? null;
 
-/** True if no artifact was supplied and the plan names a build, whose files may be here. */
+/** Whether no artifact was supplied but the plan names a build, whose files may already be on this machine. */
 export const awaitsCarriedBuild = (plan: AnyPlan): boolean =>
   plan.prebuilt?.artifacts.length === 0 && namedBuild(plan) !== null;

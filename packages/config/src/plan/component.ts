@@ -40,18 +40,20 @@ export function checkComponent(
   const commands = [launch, ...(launch.companions ?? []), ...(launch.jobs ?? []), ...migrationRuns(plan)];
   const interpreters = Object.entries(binding.interpreter);
   const runtimes = interpreters.filter(([name, one]) => isWasmtime(name, one));
-  // Any other interpreter already lets the recipe run code outside WebAssembly.
+  // Native code is reported only if every interpreter is wasmtime, because any other already runs code outside
+  // WebAssembly.
   const isNative =
     runtimes.length === interpreters.length &&
     (commands.some(({ program }) => program.kind === 'artifact') ||
       (health.kind === 'attended' && health.probe.kind === 'command'));
+
   return runtimes.flatMap(([name, { path, allowed_options: allowed = [], allow_native: mayBeNative }]) => {
     const fault = (message: string, line: string): ConfigFault => ({
       ...faultAt(document, ['interpreter', name], code, message),
       remedy: `To allow that, write below [interpreter.${name}] in the binding: ${line}`,
     });
-    const asked = new Set(commands.flatMap((command) => requestedOptions(command, path, launch)));
-    const lacking = [...asked].filter((one) => !allowed.includes(one) && !HARMLESS.some((form) => form.test(one)));
+    const requested = new Set(commands.flatMap((command) => requestedOptions(command, path, launch)));
+    const lacking = [...requested].filter((one) => !allowed.includes(one) && !HARMLESS.some((form) => form.test(one)));
     const list = [...allowed, ...lacking].map((one) => JSON.stringify(one)).join(', ');
     const options = `the recipe gives ${name} options that the binding does not allow: ${lacking.join(', ')}`;
     const native = 'the recipe runs a program or a health check command outside WebAssembly';
@@ -66,16 +68,18 @@ export function checkComponent(
 function requestedOptions({ program, args }: Command, path: string | undefined, launch: LaunchContract): string[] {
   if (program.kind !== 'interpreter' || program.origin !== 'host' || program.path !== path) return [];
   const { entry, module } = program;
-  const own = [...(program.args ?? []).map(textOf), ...(module === undefined ? [] : [module])];
-  const isServed = own[0] === 'serve';
+  const runtimeArgs = [...(program.args ?? []).map(textOf), ...(module === undefined ? [] : [module])];
+  const isServed = runtimeArgs[0] === 'serve';
   const options = [
-    ...optionsOf(own.slice(isServed || own[0] === 'run' ? 1 : 0)),
+    ...optionsOf(runtimeArgs.slice(isServed || runtimeArgs[0] === 'run' ? 1 : 0)),
     // `run` passes the words after the file to the component. `serve` reads them as its own.
     ...(isServed || module !== undefined ? optionsOf(args.map(textOf)) : []),
   ];
   if (isServed && !options.some((one) => one.startsWith('--addr '))) options.push(DEFAULT_ADDRESS);
+
   const compiled = launch.compiled ?? [];
-  // A file that wasmtime has compiled is WebAssembly, so the only machine code is that compiler's own.
+  // `--allow-precompiled` needs no grant for a file that wasmtime itself has compiled from WebAssembly, because all its
+  // machine code then comes from that compiler.
   const isCompiled = compiled.some((one) => one.artifact === entry.artifact && one.path === entry.path);
   return [
     ...options.filter((one) => one !== PRECOMPILED || !isCompiled),

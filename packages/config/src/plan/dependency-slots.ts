@@ -1,3 +1,5 @@
+// Replaces the placeholders (slots) for a dependency's host, port and secret in a plan.
+
 import { isDeepStrictEqual } from 'node:util';
 import { type Outcome, ok } from '@idunn/kernel';
 import type { BindingDocument } from '../binding/parse.ts';
@@ -12,7 +14,7 @@ export interface Documents {
   readonly binding: BindingDocument;
 }
 
-type Not = (slot: string, why: string) => void;
+type Report = (slot: string, why: string) => void;
 type OutOfReach = (provider: string, what: 'address' | 'secret') => string | null;
 
 const SLOT = /^dependency-(host|port|secret):(.+)$/;
@@ -33,10 +35,10 @@ export function fillDependencies(
   const faults: ConfigFault[] = [];
   const secrets = new Map(plan.launch.secrets.map((secret) => [secret.name, secret]));
   const environment: Record<string, LaunchValue> = {};
-  for (const [variable, asked] of Object.entries(plan.launch.environment)) {
-    const not: Not = (slot, why) =>
+  for (const [variable, template] of Object.entries(plan.launch.environment)) {
+    const fault: Report = (slot, why) =>
       void faults.push(faultAt(binding.document, ['environment', variable], 'not-admitted', `slot "${slot}" ${why}`));
-    const value = fill(plan, asked, not, outOfReach);
+    const value = fill(plan, template, fault, outOfReach);
     const parts = partsOf(value);
     const at = parts.findIndex((part) => 'slot' in part && SLOT.test(part.slot));
     const part = parts[at];
@@ -44,49 +46,54 @@ export function fillDependencies(
       environment[variable] = value;
       continue;
     }
+
     const dependency = dependencyOf(plan, part.slot);
     const granted = dependency === undefined ? null : credentialOf(dependency);
     if (granted === null) {
       const { provider = null } = dependency ?? {};
       const grant =
         outOfReach(provider ?? '', 'secret') ?? `a [[credential]] for "${plan.target}" in the binding of ${provider}`;
-      not(part.slot, `needs ${provider === null ? 'a secret in the [[external_capability]]' : grant}`);
+      fault(part.slot, `needs ${provider === null ? 'a secret in the [[external_capability]]' : grant}`);
       continue;
     }
-    if (parts.filter((one) => 'slot' in one).length > 1) not(part.slot, 'can stand only beside text and addresses');
+
+    if (parts.filter((one) => 'slot' in one).length > 1) fault(part.slot, 'can stand only beside text and addresses');
     if (parts.length > 1 && plan.health.kind === 'attended' && plan.health.probe.kind === 'command') {
-      not(part.slot, 'must be the whole value where health is probed by a command');
+      fault(part.slot, 'must be the whole value where health is probed by a command');
     }
-    // A link's password is among the launch's secrets already.
+    // An identical secret is no clash of names, because a link's password is already among the launch's secrets.
     if (
       dependency?.provider !== null &&
       plan.launch.secrets.some((one) => one.name === granted.name && !isDeepStrictEqual(one, granted))
     ) {
-      not(part.slot, `needs the name "${granted.name}", which a secret of this binding has`);
+      fault(part.slot, `needs the name "${granted.name}", which a secret of this binding has`);
     }
+
     const { variables = [], around } = secrets.get(granted.name) ?? {};
     const text = { before: textOf(parts.slice(0, at)), after: textOf(parts.slice(at + 1)) };
     const all = parts.length === 1 ? around : { ...around, [variable]: text };
     secrets.set(granted.name, { ...granted, variables: [...variables, variable], ...(all && { around: all }) });
   }
-  const not: Not = (slot, why) =>
+
+  const recipeFault: Report = (slot, why) =>
     void faults.push(faultAt(recipe.document, ['service'], 'undefined-reference', `slot "${slot}" ${why}`));
   const filled = mapWords({ ...plan, launch: { ...plan.launch, environment: {} } }, (word) => {
-    const value = fill(plan, word, not, outOfReach);
+    const value = fill(plan, word, recipeFault, outOfReach);
     for (const part of partsOf(value)) {
       if ('slot' in part && SLOT.test(part.slot))
-        not(part.slot, 'cannot stand in arguments, which every user can read');
+        recipeFault(part.slot, 'cannot stand in arguments, which every user can read');
     }
     return value;
   });
   if (faults.length > 0) return refusedFaults(faults);
+
   const { unasked = [], ...rest } = filled;
-  const left = unasked.filter((name) => !name.startsWith('secret.') || !secrets.has(name.slice('secret.'.length)));
+  const unused = unasked.filter((name) => !name.startsWith('secret.') || !secrets.has(name.slice('secret.'.length)));
   const launch = { ...filled.launch, environment, secrets: [...secrets.values()] };
-  return ok({ ...rest, launch, ...(left.length === 0 ? {} : { unasked: left }) });
+  return ok({ ...rest, launch, ...(unused.length === 0 ? {} : { unasked: unused }) });
 }
 
-/** Whether a word of the launch holds this slot. */
+/** Whether any argument or variable of the launch contains this slot. */
 export function hasSlot(launch: Plan['launch'], slot: string): boolean {
   let isFound = false;
   mapWords(launch, (word) => {
@@ -100,19 +107,20 @@ const dependencyOf = ({ graph }: Plan, slot: string): PlannedDependency | undefi
   graph?.dependencies.find(({ capability }) => capability === SLOT.exec(slot)?.[2]);
 
 /** Fills all dependency slots except credentials. A value that names an unmet optional dependency becomes empty. */
-function fill(plan: Plan, value: LaunchValue, not: Not, outOfReach: OutOfReach): LaunchValue {
+function fill(plan: Plan, value: LaunchValue, fault: Report, outOfReach: OutOfReach): LaunchValue {
   const parts: LaunchPart[] = [];
   for (const part of partsOf(value)) {
     const [slot, what, name] = ('slot' in part ? SLOT.exec(part.slot) : null) ?? [];
     const { address: outside, provider } = (slot === undefined ? null : dependencyOf(plan, slot)) ?? {};
     const link = plan.launch.links?.find((one) => one.name === linkNameOf(name ?? ''));
     const address = link && hasOwnNetwork(plan.launch) ? { host: link.name, port: link.port } : outside;
+    // `provider` is `undefined` if no such dependency is declared, and `null` if no service of the fleet provides it.
     if (slot === undefined) parts.push(part);
-    else if (provider === undefined) not(slot, `needs a [[dependency]] on "${name}" in the recipe, or a link`);
+    else if (provider === undefined) fault(slot, `needs a [[dependency]] on "${name}" in the recipe, or a link`);
     else if (provider === null && address === undefined) return { literal: '' };
     else if (what === 'secret') parts.push(part);
     else if (address === undefined) {
-      not(slot, `needs ${outOfReach(provider ?? '', 'address') ?? `a [route] in the binding of ${provider}`}`);
+      fault(slot, `needs ${outOfReach(provider ?? '', 'address') ?? `a [route] in the binding of ${provider}`}`);
     } else if (what === 'port') parts.push({ literal: String(address.port) });
     else parts.push({ literal: address.host.includes(':') && 'parts' in value ? `[${address.host}]` : address.host });
   }

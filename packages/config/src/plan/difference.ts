@@ -16,7 +16,7 @@ export function planChanges(before: AnyPlan, after: AnyPlan): readonly PlanChang
   const hidden = new Set(
     [before, after].flatMap(({ launch }) => (launch?.secrets ?? []).flatMap(({ variables = [] }) => variables)),
   );
-  const [old, next] = [settingsOf(before, hidden), settingsOf(after, hidden)];
+  const [old, next] = [flattenPlan(before, hidden), flattenPlan(after, hidden)];
   const changes = [...new Set([...next.keys(), ...old.keys()])]
     .map((setting) => ({ setting, before: old.get(setting) ?? null, after: next.get(setting) ?? null }))
     .filter((change) => change.before !== change.after);
@@ -28,7 +28,7 @@ export function planChanges(before: AnyPlan, after: AnyPlan): readonly PlanChang
  * Flattens a plan into fields by path, so a new field is compared without any code here. A variable in `hidden` is a
  * secret in one of the two plans, so its plain value in the other is not shown (F30).
  */
-function settingsOf(plan: AnyPlan, hidden: ReadonlySet<string>): ReadonlyMap<string, string> {
+function flattenPlan(plan: AnyPlan, hidden: ReadonlySet<string>): ReadonlyMap<string, string> {
   const { source, launch, signer, bindingDigest: _binding, unasked: _unasked, ...rest } = plan;
   const { environment = {}, secrets = [], companions = [], ...program }: Partial<LaunchContract> = launch ?? {};
   const { commit, origin, ref, minimumRevision, recipePath, lfsPointers, outsideLinks, authorization } = source;
@@ -80,7 +80,7 @@ function textOf(value: unknown): string | null {
   return 'host' in value && 'port' in value ? `${String(value.host)}:${String(value.port)}` : null;
 }
 
-/** An environment variable may also be named `slot`. Its value is then an object, not a string. */
+/** Checks the value's type as well as its key, because an environment variable may also be named `slot`. */
 const isLaunchValue = (value: object): value is LaunchValue =>
   ('parts' in value && Array.isArray(value.parts)) ||
   ('literal' in value && typeof value.literal === 'string') ||

@@ -1,3 +1,5 @@
+// Binds each dependency and link of a plan to its provider, and finds the provider's address and credential.
+
 import { digestJson, type Outcome, refusal, refused } from '@idunn/kernel';
 import { addressOf } from '../binding/graph.ts';
 import { isClusterBinding } from '../binding/in-cluster.ts';
@@ -18,7 +20,7 @@ export interface GraphInputs extends Documents {
   readonly providers?: Readonly<Record<string, string | null>>;
 }
 
-const IN_REGION =
+const REGION_REMEDY =
   'List it in a provider’s binding, and give both bindings [region], or neither. Or add an [[external_capability]].';
 
 /** The plan with its dependencies bound, and their addresses and credentials in its launch. */
@@ -27,6 +29,7 @@ export function withGraph(plan: Plan, inputs: GraphInputs): Outcome<Plan> {
   const { recipe } = inputs.recipe;
   const { binding } = inputs.binding;
   const { dependencies: open, after, before, conflicts } = declarationOf(fleet, recipe, binding);
+
   const site = conflicts.find((name) => isStaticBinding(fleet.bindings.get(name)?.binding ?? {}));
   if (site !== undefined) {
     return refused(
@@ -41,6 +44,7 @@ export function withGraph(plan: Plan, inputs: GraphInputs): Outcome<Plan> {
   }
   const faults = checkLinks(fleet, inputs);
   if (faults.length > 0) return refusedFaults(faults);
+
   const dependencies: PlannedDependency[] = [];
   for (const { kind, capability, schema, provider: named } of recipe.dependency) {
     const candidates = open.find((one) => one.capability === capability)?.candidates;
@@ -48,10 +52,11 @@ export function withGraph(plan: Plan, inputs: GraphInputs): Outcome<Plan> {
     if (candidates?.length === 0 && kind !== 'optional') {
       const who = named === undefined ? 'no binding of the fleet lists' : `no binding of ${named} lists`;
       const reason = `${plan.target} → needs ${schema}, and ${who} "${capability}" under capabilities.`;
-      return refused(refusal('provider-missing', reason, fleet.region && { remedy: IN_REGION }));
+      return refused(refusal('provider-missing', reason, fleet.region && { remedy: REGION_REMEDY }));
     }
     dependencies.push(bindDependency(fleet, binding, { kind, capability, schema, provider: provider ?? null }));
   }
+
   for (const { candidates, ...need } of linksOf(binding)) {
     const provider = candidates[0] ?? '';
     const bound = bindDependency(fleet, binding, { ...need, provider });
@@ -64,6 +69,7 @@ export function withGraph(plan: Plan, inputs: GraphInputs): Outcome<Plan> {
     }
     dependencies.push(bound);
   }
+
   const graph =
     isRelated(recipe) || dependencies.length > 0 ? { graph: { dependencies, after, before, conflicts } } : {};
   const credential = (dependency: PlannedDependency) => credentialOf(fleet, binding, dependency);
@@ -95,15 +101,17 @@ export function bindDependency(fleet: Fleet, binding: Binding, dependency: Plann
   if (endpoint === undefined || health === undefined) {
     const theirs = provider === null ? undefined : fleet.bindings.get(provider)?.binding;
     const address = theirs === undefined ? null : addressOfBinding(theirs);
-    const isInner = theirs !== undefined && isClusterBinding(theirs);
-    const isReached = address !== null && (theirs?.node === binding.node || !(isInner || isLoopback(address.host)));
+    const inCluster = theirs !== undefined && isClusterBinding(theirs);
+    // An address inside a cluster or on loopback can be reached only from the same node.
+    const isReached = address !== null && (theirs?.node === binding.node || !(inCluster || isLoopback(address.host)));
     return isReached ? { ...need, address } : need;
   }
+
   const address = addressOf(endpoint);
   const probed = { address: { ...address, port: health.port ?? address.port }, timeoutMs: health.timeout_ms };
-  const asked =
+  const check =
     health.kind === 'tcp' ? { kind: health.kind } : { kind: health.kind, path: health.path, statuses: health.status };
-  return { ...need, address, probe: { ...asked, ...probed } };
+  return { ...need, address, probe: { ...check, ...probed } };
 }
 
 /**
@@ -119,8 +127,8 @@ function credentialOf(fleet: Fleet, binding: Binding, { capability, provider }: 
   const [secret] = owner?.node !== binding.node || name === undefined ? [] : compileSecrets(owner, {}, [name]);
   if (secret === undefined || provider === null) return secret ?? null;
   // Prefix the provider's name, because the dependent may have a secret of the same name.
-  const own = `${provider}.${secret.name}`.slice(0, 100);
-  return { ...secret, name: own, ...('storedFor' in secret ? { storedAs: secret.name } : {}) };
+  const prefixed = `${provider}.${secret.name}`.slice(0, 100);
+  return { ...secret, name: prefixed, ...('storedFor' in secret ? { storedAs: secret.name } : {}) };
 }
 
 /** Whether the current bindings give a plan this secret as the credential of a dependency. */
@@ -133,8 +141,8 @@ export function stillGrantsCredential(fleet: Fleet, binding: Binding, plan: Plan
 /** Whether the current bindings would bind a dependency of an earlier plan in the same way. */
 export function stillGrantsDependency(fleet: Fleet, binding: Binding, dependency: PlannedDependency): boolean {
   const { capability, provider, address } = dependency;
-  const now = bindDependency(fleet, binding, dependency);
-  const isSamePlace = now.address?.host === address?.host && now.address?.port === address?.port;
+  const current = bindDependency(fleet, binding, dependency);
+  const isSamePlace = current.address?.host === address?.host && current.address?.port === address?.port;
   const theirs = fleet.bindings.get(provider ?? '')?.binding;
   const isLinked = binding.link?.[capability]?.service === provider && theirs !== undefined;
   if (dependency.link) return isSamePlace && isLinked && admitsLink(theirs, binding, capability);

@@ -43,6 +43,7 @@ export function compileLaunch(fleet: Fleet, recipe: Recipe, binding: Binding, ho
       .map((name) => [name, granted(binding.environment, name)] as const)
       .filter(([, value]) => !carriesLogin(value)),
   );
+
   const command = (asked: AskedProgram & Pick<typeof service, 'becomes' | 'args'>) => {
     const { becomes } = asked;
     const turned = becomes === undefined ? null : { ...becomes, artifact: becomes.artifact ?? asked.artifact };
@@ -52,19 +53,20 @@ export function compileLaunch(fleet: Fleet, recipe: Recipe, binding: Binding, ho
       args: asked.args.map((word) => launchValue(word, binding)),
     };
   };
-  const jobs = (recipe.job ?? []).map((asked) => ({
-    id: asked.id,
-    ...command({ ...asked, artifact: asked.artifact ?? service.artifact }),
-    schedule: { cron: asked.schedule, timeZone: asked.time_zone },
-    overlap: asked.overlap,
-    timeoutMs: asked.timeout_ms,
+
+  const jobs = (recipe.job ?? []).map((job) => ({
+    id: job.id,
+    ...command({ ...job, artifact: job.artifact ?? service.artifact }),
+    schedule: { cron: job.schedule, timeZone: job.time_zone },
+    overlap: job.overlap,
+    timeoutMs: job.timeout_ms,
   }));
-  const companions = (recipe.process ?? []).map((asked) => ({
-    name: asked.id,
-    ...command({ ...asked, artifact: asked.artifact ?? service.artifact }),
-    settleMs: asked.settle_ms,
-    rehearsed: asked.rehearse,
-    onExit: binding.process?.[asked.id]?.on_exit ?? 'restart-process',
+  const companions = (recipe.process ?? []).map((companion) => ({
+    name: companion.id,
+    ...command({ ...companion, artifact: companion.artifact ?? service.artifact }),
+    settleMs: companion.settle_ms,
+    rehearsed: companion.rehearse,
+    onExit: binding.process?.[companion.id]?.on_exit ?? 'restart-process',
   }));
   const compiled = allowedCompiled(recipe, binding).map(({ artifact, path = '', argv, timeout_ms: timeoutMs }) => ({
     artifact,
@@ -72,6 +74,7 @@ export function compileLaunch(fleet: Fleet, recipe: Recipe, binding: Binding, ho
     args: argv.slice(1),
     timeoutMs,
   }));
+
   return {
     ...command(service),
     ...(service.image === undefined ? {} : { program: imageProgram(service.image, service.entrypoint, binding) }),
@@ -111,7 +114,8 @@ export function compileLaunch(fleet: Fleet, recipe: Recipe, binding: Binding, ho
 }
 
 /**
- * Unless the binding allows compiling, the program gets the sealed files, and its runtime compiles them at each start.
+ * The files to compile in advance. The list is empty unless the binding allows compiling: the program then gets the
+ * sealed files, and its runtime compiles them at each start.
  */
 const allowedCompiled = ({ compiled = [], service }: Recipe, { interpreter }: Binding) =>
   interpreter[service?.interpreter ?? '']?.compile === true ? compiled : [];
@@ -141,18 +145,22 @@ export function compileProgram(
   // The `args` of a task are its whole command, unless it asks for the image's entrypoint before them.
   if (service?.image !== undefined) return imageProgram(service.image, use_entrypoint ? undefined : []);
   if (interpreter === undefined) return { kind: 'artifact', artifact, path };
+
   const admitted = granted(binding.interpreter, interpreter);
-  // A recipe names this option in case the binding allows compiling. Otherwise it would run the recipe's machine code.
+  // A recipe names `--allow-precompiled` in case the binding allows compiling. Drop the option unless the file is
+  // compiled or the binding allows the option, because wasmtime would otherwise run machine code that the recipe
+  // supplied.
   const keepsPrecompiled =
     !isWasmtime(interpreter, admitted) ||
     admitted.allowed_options?.includes(PRECOMPILED) === true ||
     allowedCompiled(recipe, binding).some((one) => one.artifact === artifact && (one.path ?? '') === path);
-  const kept = words?.filter((word) => keepsPrecompiled || word !== PRECOMPILED);
+  const allowedWords = words?.filter((word) => keepsPrecompiled || word !== PRECOMPILED);
   const entry = {
     entry: { artifact, path },
-    ...(kept === undefined ? {} : { args: kept.map((word) => launchValue(word, binding)) }),
+    ...(allowedWords === undefined ? {} : { args: allowedWords.map((word) => launchValue(word, binding)) }),
     ...(module === undefined ? {} : { module }),
   };
+
   if (admitted.origin === 'input') {
     const input = inputs.find(({ id }) => id === admitted.input);
     if (input === undefined) throw new TypeError('an unchecked interpreter');

@@ -15,8 +15,8 @@ import { traitsOf } from '../traits.ts';
 import { type Documents, hasSlot } from './dependency-slots.ts';
 
 /**
- * Turns a binding's links into dependencies. A link asks for no schema, so every release of its service meets it. A
- * service cannot wait for itself.
+ * Turns a binding's links into dependencies. A link asks for no schema, so every release of the linked service
+ * satisfies it. A link to the service itself is optional, because a service cannot wait for itself.
  */
 export const linksOf = ({ link = {}, target }: Binding): readonly OpenDependency[] =>
   Object.entries(link).map(([name, { service, port, wait = true }]) => ({
@@ -27,7 +27,9 @@ export const linksOf = ({ link = {}, target }: Binding): readonly OpenDependency
     link: { port },
   }));
 
-/** Only the provider's binding lets another tenant's service in (I11). */
+/**
+ * Whether a provider accepts a link. A service of another tenant needs a credential in the provider's binding (I11).
+ */
 export const admitsLink = ({ tenant, credential = [] }: Binding, from: Binding, name: string): boolean =>
   tenant === from.tenant || credential.some((one) => one.capability === name && one.targets.includes(from.target));
 
@@ -42,6 +44,7 @@ export function checkLinks(fleet: Fleet, { recipe: asked, binding: bound }: Docu
     const cell = refusedCell('links', placesOfBinding(binding));
     if (cell !== null)
       return cellFaults(cell, document, at, 'feature-not-yet-supported', `links: not with ${PLACES[cell.place]}`);
+
     const theirs = service === binding.target ? binding : fleet.bindings.get(service)?.binding;
     if (theirs === undefined) {
       const later = binding.region ? ' If another machine runs it, its binding comes here within a minute.' : '';
@@ -67,7 +70,7 @@ export function checkLinks(fleet: Fleet, { recipe: asked, binding: bound }: Docu
     if (asked.recipe.dependency.some(({ capability }) => capability === name)) {
       return not('service', 'invalid-value', 'the recipe has a [[dependency]] of that name', 'Keep one of the two.');
     }
-    // A program that listens on all addresses leaves its port to nobody else in its container.
+    // Inside a container, a link cannot use the program's own port, because the program may listen on all addresses.
     if (binding.workload.driver !== 'container' || port !== asked.recipe.service?.port || theirs === binding) return [];
     const other = port < 55_000 ? port + 10_000 : port - 10_000;
     const remedy = `Set port = ${other} in the link, and let the app call ${name}:${other}. Leave ${service} as is.`;
@@ -76,21 +79,22 @@ export function checkLinks(fleet: Fleet, { recipe: asked, binding: bound }: Docu
 }
 
 /**
- * A dependency on loopback becomes a link where a container asks for its host, which it could not reach. The plan stays
- * as it is where that address may already lead to the relay of the store's server (P5), or to the app itself.
+ * The port at which the program reaches a dependency through a link, or `undefined` if it gets no link. A container
+ * cannot reach the machine's loopback, so a dependency there becomes a link if the launch uses its host slot. No link
+ * is made if that address may already lead to the database server's relay (P5), or to the app itself.
  */
-function portOf({ link, address, capability }: PlannedDependency, { launch, state }: Plan): number | undefined {
+function linkPort({ link, address, capability }: PlannedDependency, { launch, state }: Plan): number | undefined {
   if (link !== undefined) return link.port;
   const { network = 'host', port } = containerOf(launch) ?? {};
   if (!address || !isLoopback(address.host)) return undefined;
   // Only a link leads out of a preview's network.
   if (launch.isolated) return address.port;
   if (['host', 'none'].includes(network)) return undefined;
-  const isAsked = hasSlot(launch, `dependency-host:${capability}`);
-  return isAsked && address.port !== port && !traitsOf(state).isFencedByLogin ? address.port : undefined;
+  const usesHostSlot = hasSlot(launch, `dependency-host:${capability}`);
+  return usesHostSlot && address.port !== port && !traitsOf(state).isFencedByLogin ? address.port : undefined;
 }
 
-/** The plan with the links in its launch, and with the passwords with which a container's relay logs in. */
+/** Adds the links to the plan's launch, together with the passwords that a container's relay needs to log in. */
 export function withLinks(
   plan: Plan,
   fleet: Fleet,
@@ -98,13 +102,14 @@ export function withLinks(
 ): Plan {
   const secrets = new Map(plan.launch.secrets.map((one) => [one.name, one]));
   const links = (plan.graph?.dependencies ?? []).flatMap((dependency): ProgramLink[] => {
-    const [{ capability, provider, address }, port] = [dependency, portOf(dependency, plan)];
+    const [{ capability, provider, address }, port] = [dependency, linkPort(dependency, plan)];
     if (port === undefined || address === undefined) return [];
     const { route, source } = fleet.bindings.get(provider ?? '')?.binding ?? {};
     const [server, http] = [
       source?.server,
       route && httpOf(route.internal ? { ...route, names: [], tls: undefined } : route),
     ];
+
     const kind = parseServer(server)?.kind;
     const grant = kind !== undefined && SERVERS[kind].store === null ? credentialOf(dependency) : null;
     if (grant !== null && hasOwnNetwork(plan.launch) && !secrets.has(grant.name)) secrets.set(grant.name, grant);

@@ -1,3 +1,5 @@
+// Confines the build of a preview: it runs in a sandbox, and reaches the network only through the egress proxy.
+
 import { imageName, isOfRegistries } from '@idunn/kernel/dockerfile';
 import { isFromGit } from '../binding/generated.ts';
 import type { BindingDocument } from '../binding/parse.ts';
@@ -9,12 +11,14 @@ import type { RecipeDocument } from '../recipe/parse.ts';
 import { DOCKERFILE } from '../recipe/schema.ts';
 import { compileNetwork } from './runners.ts';
 
-/** Only a package tool's own variables name a mirror. Any other URL may be that of production. */
+/**
+ * The variables in which package tools name a mirror. URLs in other variables are ignored, as they may be production's.
+ */
 const MIRROR =
   /^(?:\w*(?:npm|bun|yarn)\w*_registry\w*|(?:pip|uv)_\w*index\w*|goproxy|bundle_mirror\w+|conda_\w+_alias)$/i;
 const PROXY = /^(?:https?|no)_proxy$/i;
 /** A preview's network limits if its runner had none. Bun and Yarn open about fifty connections. */
-const OPEN = { name: 'preview', connections: 256, maxBytes: 16 * 1_024 ** 3 };
+const DEFAULT_LIMITS = { name: 'preview', connections: 256, maxBytes: 16 * 1_024 ** 3 };
 const NO_LIMITS = { memoryBytes: null, processes: null, cpuMillis: null };
 
 /** The grant as a preview gets it: in a sandbox, and with no network but the egress proxy. */
@@ -27,7 +31,8 @@ export function confinedForPreview(grant: RunnerGrant, { network: tables, compos
       port: Number(port || (protocol === 'http:' ? 80 : 443)),
     }));
   const hosts = Object.keys(tables).flatMap((name) => compileNetwork(name, tables).hosts);
-  const open: NetworkProfile = { ...OPEN, hosts: [...hosts, ...mirrors], preview: { isOpen: true, mirrors } };
+  const open: NetworkProfile = { ...DEFAULT_LIMITS, hosts: [...hosts, ...mirrors], preview: { isOpen: true, mirrors } };
+
   if (grant.kind === 'host-native')
     return { ...grant, kind: 'bubblewrap', mounts: [], limits: NO_LIMITS, network: open };
   if (grant.kind === 'compose') {
@@ -52,16 +57,19 @@ export function confinedProject(runners: Plan['runners'], launch: LaunchContract
   );
 }
 
-/** A domain name without a port. Any other registry is likely to be on this machine, or in its network. */
+/** Whether a registry is a domain name without a port. Any other is likely to be on this machine, or in its network. */
 export const isPublicRegistry = (registry: string): boolean => /^[\w.-]+\.(?!localhost$)[a-z]{2,}$/.test(registry);
 
-/** The container engine pulls a recipe's image itself, so a branch could point it at a port of the machine. */
+/**
+ * Refuses a preview's image unless its registry is public or named in the binding. The container engine pulls the image
+ * itself, so a branch could otherwise point it at a port of the machine.
+ */
 export function checkPreviewImage(asked: RecipeDocument, { binding }: BindingDocument): readonly ConfigFault[] {
   const image = asked.recipe.service?.image;
   if (binding.preview_of === undefined || typeof image !== 'string' || !isFromGit(binding.source)) return [];
   const name = imageName(image);
-  const named = [binding.registry?.host ?? [], binding.runner[DOCKERFILE]?.registries ?? []].flat();
-  if (name && (isPublicRegistry(name.registry) || isOfRegistries(name, named))) return [];
+  const allowed = [binding.registry?.host ?? [], binding.runner[DOCKERFILE]?.registries ?? []].flat();
+  if (name && (isPublicRegistry(name.registry) || isOfRegistries(name, allowed))) return [];
   const message = 'a preview pulls only from a registry with a domain name and no port, or from one in its binding';
   return [faultAt(asked.document, ['service', 'image'], 'not-admitted', message)];
 }

@@ -16,18 +16,18 @@ export const REPLICA_LIMIT = 32;
 /** The observer accepts 16 connections per user, and a candidate needs one of them. */
 const REPLICAS_OF_ONE_USER = 15;
 
-const whyAt = (place: TargetPlace): string =>
+const reasonAt = (place: TargetPlace): string =>
   place === 'region'
     ? 'a service of a region has one replica'
     : 'only the built-in router spreads requests over replicas';
 
-/** A plan with one replica omits the field, so its digest is unaffected. */
+/** Checks the number of replicas and adds it to the plan. The field is omitted for one replica, to keep the digest. */
 export function withReplicas({ binding: { replicas }, document }: BindingDocument, plan: Plan): Outcome<Plan> {
   const why = whyNotReplicated(plan, replicas);
   if (why === null) return ok(replicas === 1 ? plan : { ...plan, replicas });
   const fault = faultAt(document, ['replicas'], 'replicas-unsupported', `replicas: ${why}`);
   const cell = refusedCell('replicas', placesOfPlan(plan));
-  return refusedFaults([cell !== null && why === whyAt(cell.place) ? { ...fault, remedy: cell.wayOut } : fault]);
+  return refusedFaults([cell !== null && why === reasonAt(cell.place) ? { ...fault, remedy: cell.wayOut } : fault]);
 }
 
 /** Why a plan cannot run as `count` replicas; `null` if it can. */
@@ -41,6 +41,7 @@ export function whyNotReplicated(plan: Plan, count: number): string | null {
   if (lacksSharedWriters(plan)) {
     return 'the files beside its database need a deployment with shared_writers = true in [state] of the binding';
   }
+
   const { allowsManyWriters, sharesFiles, hasServer } = traitsOf(state);
   if (state !== null && state.fence !== 'sessions-ended' && !allowsManyWriters) {
     if (sharesFiles) return 'shared_writers allows replicas only for files beside PostgreSQL, and not for SQLite';
@@ -49,12 +50,14 @@ export function whyNotReplicated(plan: Plan, count: number): string | null {
   }
   if (rollout.strategy === 'stop-then-start') return 'its rollout is stop-then-start, so two never run side by side';
   if (state !== null && !allowsManyWriters) return 'its PostgreSQL store needs overlap = true in [state] for that';
+
   const cell = refusedCell('replicas', placesOfPlan(plan));
-  if (cell !== null) return whyAt(cell.place);
+  if (cell !== null) return reasonAt(cell.place);
   if (hasOwnUser(launch) && plan.health.kind === 'idunn' && count > REPLICAS_OF_ONE_USER) {
     const user = launch.identity === undefined ? 'dynamic users' : 'workload.user';
     return `a program that embeds Idunn has at most ${REPLICAS_OF_ONE_USER} replicas under ${user}`;
   }
+
   if (launch.endpoint === null || podContractOf(launch) !== null) return null;
   const { fromPort, toPort } = launch.endpoint;
   const ports = toPort - fromPort + 1;

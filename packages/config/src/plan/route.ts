@@ -4,7 +4,10 @@ import type { RouteContract, RouteLimits, RouteTls } from '../model/plan.ts';
 import { rulesOf } from '../proxies/check.ts';
 import type { BoundRoute } from '../proxies/rules.ts';
 
-/** A move or a migration gives a program at least this long to start. */
+/**
+ * The default time for which requests are held if the service can move or migrate, so that its program has time to
+ * start.
+ */
 export const SLOW_START_HOLD_MS = 15_000;
 
 /** Unset optional fields are omitted from the contract, so the plan's digest is unaffected. */
@@ -12,7 +15,7 @@ export function compileRoute(bound: BindingDocument, speaks: 'http' | 'h2c' | 't
   const { route, region, state } = bound.binding;
   const name = routeName(bound);
   if (route === undefined || name === null) return null;
-  const saysHold = Object.hasOwn(bound.document.value['route'] ?? {}, 'hold_ms');
+  const isHoldSet = Object.hasOwn(bound.document.value['route'] ?? {}, 'hold_ms');
   const isSlow = region !== undefined || state?.backup_on_deploy === true || (state?.transition ?? 'none') !== 'none';
   const proxy = rulesOf(route)?.contract(route);
   return {
@@ -30,7 +33,7 @@ export function compileRoute(bound: BindingDocument, speaks: 'http' | 'h2c' | 't
     ...(route.internal && { internal: route.internal }),
     proxyProtocol: route.proxy_protocol,
     idleMs: route.idle_ms,
-    holdMs: isSlow && !saysHold ? SLOW_START_HOLD_MS : route.hold_ms,
+    holdMs: isSlow && !isHoldSet ? SLOW_START_HOLD_MS : route.hold_ms,
     holdRequests: route.hold_requests,
     holdBytes: route.hold_bytes,
     ...(route.trusted_proxies === undefined ? {} : { trustedProxies: route.trusted_proxies }),

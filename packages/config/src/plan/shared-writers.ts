@@ -1,3 +1,5 @@
+// Checks `shared_writers`, the setting that lets two builds write to the same SQLite and file stores at once.
+
 import { canonicalJson, SERVERS } from '@idunn/kernel';
 import type { BindingDocument } from '../binding/parse.ts';
 import type { Binding } from '../binding/schema.ts';
@@ -12,7 +14,7 @@ import { isServerKind, serverStoreOf, traitsOf } from '../traits.ts';
 
 const FIELD = ['state', 'shared_writers'] as const;
 
-/** Whether the plan lets two builds write to the stores in the root. A project has the setting in its own part. */
+/** Whether two builds may write to the stores in the state root. A Compose project's plan records that separately. */
 export const sharesWriters = ({ state, rollout, compose }: Binding): boolean =>
   state?.shared_writers === true && rollout.strategy !== 'stop-then-start' && compose === undefined;
 
@@ -47,7 +49,10 @@ export function lacksSharedWriters(plan: Plan): boolean {
   return isFencedByLogin && !sharesFiles && !hasSqlite && writersOfFiles(plan)?.canShare === true;
 }
 
-/** What `status` says about a plan's stores in the root. Only a rehearsed program has the choice. */
+/**
+ * Tells `status` whether two builds share the stores in the state root, and whether they could. Returns `null` if the
+ * setting does not apply, as for a program without a rehearsal.
+ */
 export function writersOfFiles(plan: Plan): { readonly sharedWriters: boolean; readonly canShare: boolean } | null {
   const { state, rehearsal, rollout, transition, launch } = plan;
   if (state === null || state.stores.length === 0 || rehearsal === null || state.project !== undefined) return null;
@@ -65,7 +70,7 @@ export function writersOfFiles(plan: Plan): { readonly sharedWriters: boolean; r
 export const differsOnlyInOverlap = (plan: Plan, other: Plan): boolean =>
   withoutOverlap(plan) === withoutOverlap(other);
 
-/** Shared files need one user, so the users may change too. */
+/** The plan as comparable text. It leaves out the users too, because sharing files requires a single user. */
 const withoutOverlap = (plan: Plan): string =>
   canonicalJson({
     ...plan,

@@ -1,3 +1,5 @@
+// Checks a recipe's migrations and release command against the binding, and compiles them into the plan's `transition`.
+
 import { SERVERS } from '@idunn/kernel';
 import type { BindingDocument } from '../binding/parse.ts';
 import type { Binding } from '../binding/schema.ts';
@@ -16,24 +18,26 @@ import { sharesWriters } from './shared-writers.ts';
 const BACKUP_ONLY = { reversible: true, timeout_ms: 600_000 } as const;
 
 /**
- * Whether a migration between two schemas is needed depends on the state, so the engine checks the permissions for it.
+ * Checks that the binding permits what runs with every release. The engine checks the permissions for a migration
+ * between two schemas later, because only the state shows whether that migration is needed.
  */
 export function checkTransition(asked: RecipeDocument, bound: BindingDocument, host: HostFacts): ConfigFault[] {
   const { binding, document } = bound;
   const { state, workload } = binding;
   if (state === undefined) return [];
   const faults = checkCommandGranted(asked, bound, host);
-  const place = asked.recipe.migration.findIndex(({ from }) => from === undefined);
-  const not = (field: string, message: string): void =>
+  const index = asked.recipe.migration.findIndex(({ from }) => from === undefined);
+  const refuse = (field: string, message: string): void =>
     void faults.push(
-      faultAt(asked.document, ['migration', place], 'not-admitted', message, document.place(['state', field])),
+      faultAt(asked.document, ['migration', index], 'not-admitted', message, document.place(['state', field])),
     );
-  if (place !== -1 && state.transition !== 'migrate') {
-    not('transition', 'a migration for every release needs transition = "migrate" in [state] of the binding');
+  if (index !== -1 && state.transition !== 'migrate') {
+    refuse('transition', 'a migration for every release needs transition = "migrate" in [state] of the binding');
   }
-  if (asked.recipe.migration[place]?.reversible === false && state.irreversible_cut !== 'permit') {
-    not('irreversible_cut', 'an irreversible migration needs irreversible_cut = "permit" in [state] of the binding');
+  if (asked.recipe.migration[index]?.reversible === false && state.irreversible_cut !== 'permit') {
+    refuse('irreversible_cut', 'an irreversible migration needs irreversible_cut = "permit" in [state] of the binding');
   }
+
   const program = programsAsked(asked.recipe).find(({ at }) => at[0] === 'migration' || at[0] === 'release_command');
   const isRoot = host.uid === 0 && workload.user === undefined && !runtimeHas(workload, 'confines-tasks');
   if (program !== undefined && state.transition === 'migrate' && isRoot) {
@@ -60,31 +64,37 @@ function checkCommandGranted(asked: RecipeDocument, bound: BindingDocument, { un
   return faults;
 }
 
-/** Omitted if neither file mentions a transition, so the digest of such a plan is unaffected. */
+/**
+ * `transition` is omitted if neither the recipe nor the binding calls for one, so that such a plan keeps its digest.
+ */
 export function compileTransition(recipe: Recipe, binding: Binding, host: HostFacts): Pick<Plan, 'transition'> {
   const { state, service } = recipe;
   if (state === undefined || service === undefined || binding.state === undefined) return {};
   const { transition: kind, irreversible_cut: cut, backup_on_deploy: backsUp = false } = binding.state;
-  const asked: Recipe['migration'] = [...migrationsAsked(recipe)];
-  // Any program may change the schema when it starts. This step has the rehearsal look for that.
+
+  const steps: Recipe['migration'] = [...migrationsAsked(recipe)];
+  // Any program may change the schema when it starts. Adding a step without a program makes the rehearsal look for
+  // that.
   const needsStep = backsUp || serverStoreOf(binding.state) !== undefined || sharesWriters(binding);
-  if (needsStep && asked.every(({ from }) => from !== undefined)) asked.push(BACKUP_ONLY);
-  if (kind === 'none' && asked.length === 0) return {};
-  const migrations = asked.map((one): PlannedMigration => {
-    const run = migrationProgram(one, service);
+  if (needsStep && steps.every(({ from }) => from !== undefined)) steps.push(BACKUP_ONLY);
+  if (kind === 'none' && steps.length === 0) return {};
+
+  const migrations = steps.map((step): PlannedMigration => {
+    const run = migrationProgram(step, service);
     return {
-      from: one.from ?? [state.schema],
-      to: one.to ?? state.schema,
+      from: step.from ?? [state.schema],
+      to: step.to ?? state.schema,
       run: run && {
         program: compileProgram(run, recipe, binding, host),
         args: run.args.map((word) => launchValue(word, binding)),
       },
-      reversible: one.reversible,
-      timeoutMs: one.timeout_ms,
+      reversible: step.reversible,
+      timeoutMs: step.timeout_ms,
     };
   });
-  const everyRelease = asked.findIndex(({ from }) => from === undefined);
-  const standing = everyRelease === -1 ? {} : { everyRelease };
+
+  const everyRelease = steps.findIndex(({ from }) => from === undefined);
+  const every = everyRelease === -1 ? {} : { everyRelease };
   const server = serverStoreOf(binding.state);
   // The command cannot be skipped if a backup is wanted, because the backup is taken as a step of its run.
   const maySkip =
@@ -92,5 +102,5 @@ export function compileTransition(recipe: Recipe, binding: Binding, host: HostFa
   const skips = maySkip && ({ skipsIfUnchanged: true } as const);
   const command = recipe.release_command === undefined ? {} : ({ releaseCommand: true, ...skips } as const);
   const undo = binding.state.require_undo === true ? ({ requiresUndo: true } as const) : {};
-  return { transition: { kind, migrations, ...standing, ...command, ...undo, permitsIrreversible: cut === 'permit' } };
+  return { transition: { kind, migrations, ...every, ...command, ...undo, permitsIrreversible: cut === 'permit' } };
 }

@@ -9,31 +9,33 @@ import type { LaunchContract, LaunchPart, LaunchProgram, LaunchValue, StateContr
  */
 export function wayToState(launch: LaunchContract, state: StateContract): string | null {
   const ways = (launch.companions ?? []).flatMap((companion) => {
-    const way = companion.rehearsed ? wayOf(companionLaunch(launch, companion), state) : null;
+    const way = companion.rehearsed ? wayFromLaunch(companionLaunch(launch, companion), state) : null;
     return way === null ? [] : [`for its process ${companion.name}, ${way}`];
   });
-  return wayOf(launch, state) ?? ways[0] ?? null;
+  return wayFromLaunch(launch, state) ?? ways[0] ?? null;
 }
 
-function wayOf(launch: LaunchContract, { root, stores }: StateContract): string | null {
+function wayFromLaunch(launch: LaunchContract, { root, stores }: StateContract): string | null {
   const { program, becomes, args, environment } = launch;
-  // A copy's ownership cannot be adapted to that user. Only a sandbox can mount the copy at the state's path.
+  // A copy's ownership cannot be adapted to the program's own user. Only a sandbox can mount the copy at the state's
+  // path.
   if (hasOwnUser(launch)) return 'it has a user of its own';
   const words = [
     ...[program, becomes]
-      .flatMap(ownWords)
+      .flatMap(interpreterArgs)
       .map((value) => ({ name: 'an argument of its interpreter', parts: partsOf(value) })),
     ...args.map((value, index) => ({ name: `argument ${index + 1}`, parts: partsOf(value) })),
     ...Object.entries(environment).map(([name, value]) => ({ name, parts: partsOf(value) })),
   ];
+
   const naming = words.find(({ parts }) => parts.some((part) => 'literal' in part && namesPath(part.literal, root)));
   if (naming !== undefined) return `${naming.name} has the path ${root} written into it`;
   const slots = words.flatMap(({ parts }) => parts.flatMap((part) => ('slot' in part ? [part.slot] : [])));
-  const untold = stores.find(({ id }) => !slots.includes('state-root') && !slots.includes(`state-path:${id}`));
-  return untold === undefined ? null : `no slot tells it where the store "${untold.id}" is`;
+  const unnamed = stores.find(({ id }) => !slots.includes('state-root') && !slots.includes(`state-path:${id}`));
+  return unnamed === undefined ? null : `no slot tells it where the store "${unnamed.id}" is`;
 }
 
-const ownWords = (program: LaunchProgram | undefined): readonly LaunchValue[] =>
+const interpreterArgs = (program: LaunchProgram | undefined): readonly LaunchValue[] =>
   program?.kind === 'interpreter' ? (program.args ?? []) : [];
 
 const partsOf = (value: LaunchValue): readonly LaunchPart[] => ('parts' in value ? value.parts : [value]);
@@ -41,10 +43,10 @@ const partsOf = (value: LaunchValue): readonly LaunchPart[] => ('parts' in value
 /** Whether a text contains a path or one under it, even in a URL: `sqlite:////srv/app/db`, `file:%2Fsrv%2Fapp`. */
 export function namesPath(text: string, path: string): boolean {
   const plain = text.replaceAll(/%2f/gi, '/').replaceAll(/\/{2,}/g, '/');
-  const goesOn = /[\w.-]/;
+  const nameCharacter = /[\w.-]/;
   for (let at = plain.indexOf(path); at !== -1; at = plain.indexOf(path, at + 1)) {
     const [before = '', after = ''] = [plain[at - 1], plain[at + path.length]];
-    if (!goesOn.test(before) && !goesOn.test(after)) return true;
+    if (!nameCharacter.test(before) && !nameCharacter.test(after)) return true;
   }
   return false;
 }

@@ -16,7 +16,9 @@ export const rulesOf = ({ driver }: BoundRoute): ProxyRules | null =>
 /** Whether the route's driver can serve `route.internal`. */
 export const canServeInternal = (route: BoundRoute): boolean => rulesOf(route) === null;
 
-/** The fields that are rows of the table of combinations. A proxy's rules say why it refuses them. */
+/**
+ * Maps a binding's field to its feature in the table of combinations. A proxy's rules give the reason for a refusal.
+ */
 const FEATURE_OF_FIELD: Readonly<Record<string, Feature>> = {
   region: 'region',
   'route.tls.acme': 'acme',
@@ -33,28 +35,30 @@ export function checkProxy(
   { route, rollout, endpoint }: Sections<BindingShape>,
 ): readonly ConfigFault[] {
   if (route === undefined) return [];
-  const said = (field: string): boolean =>
+  const isSet = (field: string): boolean =>
     field.split('.').reduce<unknown>((table, key) => Object(table)[key], document.value) !== undefined;
   const [proxy, places] = [rulesOf(route), placesOfDrivers(route.driver)];
+  // Each entry is the reason why the driver cannot honour that field, or `false` if there is no problem.
   const unmet = {
     'endpoint.to_port':
       proxy?.needsSecondPort === true &&
       rollout?.strategy === 'stop-then-start' &&
-      said('endpoint.to_port') &&
+      isSet('endpoint.to_port') &&
       endpoint?.from_port === endpoint?.to_port &&
       "it sends to whoever has the old build's port, so the next build needs a second one",
     // A proxy's own rules replace this reason.
-    'route.configuration': said('route.configuration') && 'it has no such file',
+    'route.configuration': isSet('route.configuration') && 'it has no such file',
     'route.sticky':
       refusedCell('replicas', places) !== null &&
       Boolean(route.sticky) &&
       'only the built-in router has replicas; take it out, or use route.driver = "router"',
-    'route.password': proxy !== null && said('route.password') && 'only the built-in router asks for it',
-    'route.name_redirects': proxy !== null && said('route.name_redirects') && 'only the built-in router has them',
-    'route.sleep_after': proxy !== null && said('route.sleep_after') && 'only the built-in router wakes a service',
-    'route.internal': !canServeInternal(route) && said('route.internal') && 'only the built-in router has it',
-    ...proxy?.unmet(route, said),
+    'route.password': proxy !== null && isSet('route.password') && 'only the built-in router asks for it',
+    'route.name_redirects': proxy !== null && isSet('route.name_redirects') && 'only the built-in router has them',
+    'route.sleep_after': proxy !== null && isSet('route.sleep_after') && 'only the built-in router wakes a service',
+    'route.internal': !canServeInternal(route) && isSet('route.internal') && 'only the built-in router has it',
+    ...proxy?.unmet(route, isSet),
   };
+
   return Object.entries(unmet).flatMap(([field, why]) => {
     if (why === false) return [];
     const message = `${field}: with route.driver = "${route.driver}": ${why}`;

@@ -5,7 +5,7 @@ import { fieldName, type Path } from '../document/path.ts';
 import type { Sections } from '../document/sections.ts';
 import { programsAsked, type RecipeShape } from './schema.ts';
 
-type Asking = Sections<RecipeShape>;
+type RecipeSections = Sections<RecipeShape>;
 
 interface AskedPath {
   readonly at: Path;
@@ -13,15 +13,17 @@ interface AskedPath {
 }
 
 /** Every scratch path and store mount, with its location in the file. */
-export const writableAsked = ({ service, state }: Pick<Asking, 'service' | 'state'>): readonly AskedPath[] => [
+export const writableAsked = ({ service, state }: Pick<RecipeSections, 'service' | 'state'>): readonly AskedPath[] => [
   ...(service?.scratch ?? []).map((path, index) => ({ at: ['service', 'scratch', index], path })),
   ...(state?.store ?? []).flatMap(({ mount }, index) =>
     mount === undefined ? [] : [{ at: ['state', 'store', index, 'mount'], path: mount }],
   ),
 ];
 
-/** These paths are absolute in an image, and relative to the artifact of any other service. */
-export function checkWritable(document: Document, recipe: Asking): readonly ConfigFault[] {
+/**
+ * Checks scratch paths and store mounts. They must be absolute for an image, and otherwise relative to the artifact.
+ */
+export function checkWritable(document: Document, recipe: RecipeSections): readonly ConfigFault[] {
   const { service } = recipe;
   if (service === undefined) return [];
   const all = writableAsked(recipe);
@@ -34,7 +36,7 @@ export function checkWritable(document: Document, recipe: Asking): readonly Conf
 const whyNotInImage = (path: string): string | null =>
   path.startsWith('/') ? null : `a path in an image is absolute, such as "/app/${path}"`;
 
-function whyUnfit(path: string, earlier: readonly AskedPath[], recipe: Asking): string | null {
+function whyUnfit(path: string, earlier: readonly AskedPath[], recipe: RecipeSections): string | null {
   const { service, artifact = [] } = recipe;
   if (path.startsWith('/')) return 'only a service with an image has absolute paths; name one in the artifact';
   if (artifact.some(({ id, kind }) => id === service?.artifact && kind === 'file')) {
@@ -42,6 +44,7 @@ function whyUnfit(path: string, earlier: readonly AskedPath[], recipe: Asking): 
   }
   const other = earlier.find((one) => isWithin(path, one.path) || isWithin(one.path, path));
   if (other !== undefined) return `"${path}" overlaps "${other.path}" of ${fieldName(other.at)}; keep the outer one`;
+
   // I2: no program may start from a writable file.
   const started = programsAsked(recipe)
     .flatMap((one) => [one, { ...one.becomes, artifact: one.becomes?.artifact ?? one.artifact }])

@@ -1,6 +1,6 @@
 /**
- * Schedule dialects of other tools. Each is refused by name, with the equivalent cron expression if there is one. An
- * expression that means the same here and in every tool that accepts it does not count as another dialect.
+ * Recognizes schedules that are written for other tools, so that a refusal can name the tool and suggest the equivalent
+ * cron expression. An expression that means the same here and in every tool that accepts it is not refused.
  */
 
 const FIELDS = 'minute, hour, day, month, weekday';
@@ -65,7 +65,7 @@ function byFields(fields: readonly string[]): Dialect | null {
 
 function sixFields(fields: readonly string[]): Dialect | null {
   const [, , hour, , month, weekday = ''] = fields;
-  // Idunn would read the minute as a second, and run a daily job every hour.
+  // These signs mark an AWS schedule. Idunn would read its minute as a second, and run a daily job every hour.
   if (hour === '?' || month === '?' || /^\d{4}/.test(weekday)) return aws(fields);
   // Only Quartz has L alone for a weekday.
   if (weekday === 'L') return withSeconds('this is a Quartz schedule', fields, fromOne);
@@ -81,8 +81,8 @@ export function weekdayWarning(cron: string): string | null {
   const fields = cron.trim().split(/\s+/);
   const [, , , day, , weekday = ''] = fields;
   if (fields.length !== 6 || day !== '?' || fromOne(weekday) === weekday) return null;
-  const [own, quartz] = [String, fromOne].map((weekdays) => withSeconds('', fields, weekdays).cron);
-  const remedy = `To keep that, write "${own}". If it is from Quartz, write "${quartz}".`;
+  const [spring, quartz] = [String, fromOne].map((weekdays) => withSeconds('', fields, weekdays).cron);
+  const remedy = `To keep that, write "${spring}". If it is from Quartz, write "${quartz}".`;
   return `Idunn reads "${cron}" with Monday as 1. ${remedy}`;
 }
 
@@ -110,7 +110,7 @@ const fromOne = (field: string): string =>
 const standard = (fields: readonly string[]): string =>
   fields.map((field, at) => (field === '?' ? '*' : stepped(field, at))).join(' ');
 
-/** `5/15` is every 15th value from 5. */
+/** Rewrites a step after one number in standard form. For minutes, `5/15` becomes `5-59/15`. */
 function stepped(field: string, at: number): string {
   const [least, most] = RANGES[at] ?? RANGES[0];
   return field.replaceAll(/(?<=^|,)(\d+)\//g, (_, from: string) =>
@@ -119,10 +119,10 @@ function stepped(field: string, at: number): string {
 }
 
 function interval(schedule: string): Dialect | null {
-  const found = INTERVAL.exec(schedule);
-  if (found === null) return null;
+  const match = INTERVAL.exec(schedule);
+  if (match === null) return null;
   const what = `this is an interval as ${schedule.startsWith('@') ? 'Go’s cron' : 'AWS'} writes it, not a time`;
-  const [count, unit] = [Number(found[1]), found[2]?.charAt(0)];
+  const [count, unit] = [Number(match[1]), match[2]?.charAt(0)];
   if (unit === 'm' && 60 % count === 0) return { what, cron: `*/${count} * * * *` };
   if (unit === 'h' && 24 % count === 0) return { what, cron: `0 */${count} * * *` };
   return { what, cron: unit === 'd' && count === 1 ? '0 0 * * *' : null };
@@ -133,9 +133,9 @@ function onCalendar(text: string): Dialect | null {
   const schedule = text.replace(/^OnCalendar=/, '');
   const what = 'this is a time as systemd’s OnCalendar writes it';
   if (Object.hasOwn(SYSTEMD_WORDS, schedule)) return { what, cron: SYSTEMD_WORDS[schedule] ?? null };
-  const found = ON_CALENDAR.exec(schedule);
-  if (found === null) return schedule.includes(':') || schedule !== text ? { what, cron: null } : null;
-  const [, days = '*', year = '*', month = '*', day = '*', hour = '', minute = '', second = '0', zone] = found;
+  const match = ON_CALENDAR.exec(schedule);
+  if (match === null) return schedule.includes(':') || schedule !== text ? { what, cron: null } : null;
+  const [, days = '*', year = '*', month = '*', day = '*', hour = '', minute = '', second = '0', zone] = match;
   const weekday = days.replaceAll(/([a-z]{3})[a-z]*/gi, '$1');
   const both = day !== '*' && weekday !== '*' ? '+' : '';
   const fields = [second, minute, hour, day, month, both + weekday, year].map((field) =>

@@ -7,16 +7,17 @@ import { isTopLevel, pairNamed, splice, syntaxOf } from './syntax.ts';
 /** Sets a key of a top-level table, or removes it if `value` is `null`. */
 export function withSetting(text: string, section: string, name: string, value: string | null): string {
   const { pairs, tables, commas } = syntaxOf(text);
-  const isOwn = ([table, key]: Path): boolean => table === section && key === name;
-  const own = pairs.find(({ path }) => isOwn(path));
-  if (own?.path.length === 2 && value !== null) return splice(text, own.node.value.range, value);
-  const header = tables.find(({ resolvedKey }) => isOwn(resolvedKey));
+  const isSetting = ([table, key]: Path): boolean => table === section && key === name;
+  const existing = pairs.find(({ path }) => isSetting(path));
+  if (existing?.path.length === 2 && value !== null) return splice(text, existing.node.value.range, value);
+  const header = tables.find(({ resolvedKey }) => isSetting(resolvedKey));
   // A value may be spread over dotted keys or have its own table. Each removal shifts the remaining offsets, so
   // parse again.
-  if (own !== undefined) return withSetting(withoutPair(text, own.node, commas), section, name, value);
+  if (existing !== undefined) return withSetting(withoutPair(text, existing.node, commas), section, name, value);
   if (header !== undefined) return withSetting(withoutLine(text, header.range), section, name, value);
   if (value === null) return text;
 
+  // The key is new. Add it in the form that its table has: under a header, as a dotted key, or inline.
   const line = `${name} = ${value}`;
   const table = tables.find(({ resolvedKey }) => resolvedKey.length === 1 && resolvedKey[0] === section);
   if (table !== undefined) return afterLine(text, table.range[1], line);
@@ -41,17 +42,19 @@ export function withoutTable(text: string, section: string): string {
 /** Sets a key that belongs to no table. The text must have such a key already, as `schema`. */
 export function withTopLevel(text: string, name: string, value: string): string {
   const pairs = syntaxOf(text).pairs.filter(isTopLevel);
-  const own = pairs.find(({ path }) => path.join('.') === name);
-  if (own !== undefined) return splice(text, own.node.value.range, value);
+  const existing = pairs.find(({ path }) => path.join('.') === name);
+  if (existing !== undefined) return splice(text, existing.node.value.range, value);
   return afterLine(text, pairs.at(-1)?.node.range[1] ?? 0, `${name} = ${value}`);
 }
 
-/** Sets a key of a top-level table. A new key goes after the key `sibling`, and is not added without that one. */
+/**
+ * Sets a key of a top-level table. A new key goes after the key `sibling`, and is not added if `sibling` is missing.
+ */
 export function withSettingAfter(text: string, section: string, sibling: string, name: string, value: string): string {
-  const [own, before] = [name, sibling].map((key) => pairNamed(text, `${section}.${key}`));
-  if (own !== undefined) return splice(text, own.value.range, value);
-  if (before === undefined) return text;
-  const { parent, range, key } = before;
+  const [existing, siblingPair] = [name, sibling].map((key) => pairNamed(text, `${section}.${key}`));
+  if (existing !== undefined) return splice(text, existing.value.range, value);
+  if (siblingPair === undefined) return text;
+  const { parent, range, key } = siblingPair;
   const line = `${key.keys.length > 1 ? `${section}.` : ''}${name} = ${value}`;
   if (parent.type !== 'TOMLInlineTable') return afterLine(text, range[1], line);
   return splice(text, [range[1], range[1]], `, ${line}`);
@@ -59,17 +62,18 @@ export function withSettingAfter(text: string, section: string, sibling: string,
 
 function withoutPair(text: string, { range, parent }: AST.TOMLKeyValue, commas: readonly AST.Token[]): string {
   if (parent.type !== 'TOMLInlineTable') return withoutLine(text, range);
-  const comma = commas.find(({ range: [at] }) => at >= range[1] && at < parent.range[1]);
-  const before = comma ?? commas.findLast(({ range: [at] }) => at > parent.range[0] && at < range[0]);
-  const cuts = before === undefined ? [range] : [range, before.range].toSorted((a, b) => b[0] - a[0]);
+  // In an inline table, also remove the comma after the pair, or else the comma before it.
+  const commaAfter = commas.find(({ range: [at] }) => at >= range[1] && at < parent.range[1]);
+  const comma = commaAfter ?? commas.findLast(({ range: [at] }) => at > parent.range[0] && at < range[0]);
+  const cuts = comma === undefined ? [range] : [range, comma.range].toSorted((a, b) => b[0] - a[0]);
   return cuts.reduce((rest, cut) => splice(rest, cut, ''), text);
 }
 
 /** Removes a key or a header with its line. A comment at the end of the line stays. */
 function withoutLine(text: string, [from, to]: AST.Range): string {
   const [spaces = '', end] = /^[ \t]*(\n|$)?/.exec(text.slice(to)) ?? [];
-  const isBare = end !== undefined || to + spaces.length === text.length;
-  return splice(text, [isBare ? text.slice(0, from).lastIndexOf('\n') + 1 : from, to + spaces.length], '');
+  const endsLine = end !== undefined || to + spaces.length === text.length;
+  return splice(text, [endsLine ? text.slice(0, from).lastIndexOf('\n') + 1 : from, to + spaces.length], '');
 }
 
 function afterLine(text: string, at: number, line: string): string {

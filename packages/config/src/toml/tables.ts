@@ -21,22 +21,25 @@ export function withTableValues(given: string, table: string, values: Readonly<R
 }
 
 function withTableValue(text: string, name: string, key: string, value: Value, previous: string | null): string {
-  // The new header clashes with a table that the file spells inline.
+  // The header that is added below makes the text invalid if the file already has that table inline.
   if (!isToml(text)) return text;
   const ending = lineEndingOf(text);
   const table = syntaxOf(text).tables.find(({ resolvedKey }) => resolvedKey.join('.') === name);
   if (table === undefined) return withTableValue(`${text}${ending}[${name}]${ending}`, name, key, value, previous);
-  const own = pairIn(table, key);
-  if (value === null) return own === undefined ? text : splice(text, wholeLines(text, own.range), '');
+
+  const existing = pairIn(table, key);
+  if (value === null) return existing === undefined ? text : splice(text, wholeLines(text, existing.range), '');
   const line = `${key} = ${JSON.stringify(value)}`;
-  if (own === undefined) {
+  if (existing === undefined) {
     const [, below] = wholeLines(text, (pairIn(table, previous) ?? table.key).range);
     return splice(text, [below, below], line + ending);
   }
-  const lines = wholeLines(text, own.range);
+
+  const lines = wholeLines(text, existing.range);
   if (typeof value !== 'string') return splice(text, lines, line + ending);
-  const isSame = own.value.type === 'TOMLValue' && own.value.value === value;
-  return isSame ? text : splice(text, [lines[0], own.range[1]], line);
+  // A string is replaced only up to the end of the old value, so a comment after it stays.
+  const isSame = existing.value.type === 'TOMLValue' && existing.value.value === value;
+  return isSame ? text : splice(text, [lines[0], existing.range[1]], line);
 }
 
 /** Removes a table and its subtables, with their comments. Comments above the next table belong to it, and stay. */
@@ -47,6 +50,7 @@ export function withoutTableAndComments(text: string, name: string): string {
   const first = tables[at];
   if (first === undefined) return text;
   const before = text.slice(0, wholeLines(text, first.range)[0]);
+
   const nextAt = tables.findIndex(({ resolvedKey }, index) => index > at && resolvedKey[0] !== name);
   if (nextAt === -1) return withoutLastBlankLines(before);
   const last = tables[nextAt - 1] ?? first;

@@ -29,28 +29,30 @@ export function secretParts({ secrets, fleet, store }: DaemonContext): SecretPar
   const usedBy = async (target: string): Promise<readonly SecretGrant[]> =>
     withCommandSecrets(await admittedSecrets(store, target));
 
-  async function answerOf(target: string, changes: readonly SecretChange[]): Promise<SecretChanges> {
+  async function describeChanges(target: string, changes: readonly SecretChange[]): Promise<SecretChanges> {
     const [bound, used] = [boundFor(target), await usedBy(target)];
-    const told = changes.map(async (one) => {
-      const dependents = await credentialUsers(store, target, one.name);
-      const uses = { bound: isStored(bound, one.name), inUse: isStored(used, one.name) };
-      return { ...one, ...uses, ...(dependents.length > 0 && { dependents }) };
+    const described = changes.map(async (change) => {
+      const dependents = await credentialUsers(store, target, change.name);
+      const uses = { bound: isStored(bound, change.name), inUse: isStored(used, change.name) };
+      return { ...change, ...uses, ...(dependents.length > 0 && { dependents }) };
     });
     const isProject = fleet.last.fleet.bindings.get(target)?.binding.compose !== undefined;
     const live = isProject ? (await admittedDossier(store, target))?.plan : undefined;
     const ref = live && { ref: pinnedRef(live) };
-    return { schema: 'idunn.secret-changes/v1', target, changes: await Promise.all(told), ...ref };
+    return { schema: 'idunn.secret-changes/v1', target, changes: await Promise.all(described), ...ref };
   }
 
   return {
     dependents: (target) => credentialUsers(store, target),
     async list(only) {
-      const named = (await secrets.list(only)).filter(({ name }) => name !== WEBHOOK_SECRET && !isWildcardName(name));
-      const stored = named.map(({ target, name, version, changedAtMs, changedBy }): Listed => {
+      const visible = (await secrets.list(only)).filter(({ name }) => name !== WEBHOOK_SECRET && !isWildcardName(name));
+      const stored = visible.map(({ target, name, version, changedAtMs, changedBy }): Listed => {
         const bound = isStored(boundFor(target), name);
         const changedAt = new Date(changedAtMs).toISOString();
         return { target, name, source: 'stored', bound, version, changedAt, changedBy };
       });
+
+      // Add the secrets that a binding names but that have no stored value of their own.
       const others = (only === undefined ? fleet.last.targets : [only]).flatMap((target) =>
         boundFor(target)
           .filter(({ name }) => !stored.some((one) => one.bound && one.target === target && one.name === name))
@@ -75,7 +77,9 @@ export function secretParts({ secrets, fleet, store }: DaemonContext): SecretPar
         const reason = `The binding of ${target} takes ${elsewhere.name} from a ${source}.`;
         return refused(refusal('secret-not-stored', reason));
       }
-      // The daemon connects to this URL as its own user, and reads the files that it names.
+
+      // Only the operator may set the database server's URL, because the daemon connects to it as its own user and
+      // reads the files that it names.
       const server = serverStoreOf(fleet.last.fleet.bindings.get(target)?.binding.state);
       if (by.tenant !== 'local' && server && values.some(({ name }) => name === server.secret)) {
         return refused(
@@ -85,6 +89,7 @@ export function secretParts({ secrets, fleet, store }: DaemonContext): SecretPar
           ),
         );
       }
+
       const stored = request.existing === true ? await secrets.list(target) : values;
       const unset = values.find(({ name }) => !stored.some((one) => one.name === name));
       if (unset !== undefined) {
@@ -92,7 +97,7 @@ export function secretParts({ secrets, fleet, store }: DaemonContext): SecretPar
         return refused(refusal('secret-not-set', `${target} has no stored secret ${unset.name}.`, { remedy }));
       }
       const changes = await secrets.set(target, values, by);
-      return changes.ok ? ok(await answerOf(target, changes.value)) : changes;
+      return changes.ok ? ok(await describeChanges(target, changes.value)) : changes;
     },
     async remove(target, name, by) {
       if (isStored(await usedBy(target), name)) {
@@ -103,7 +108,7 @@ export function secretParts({ secrets, fleet, store }: DaemonContext): SecretPar
         return refused(refusal('secret-in-use', `${dependent} could not be restarted without ${name} of ${target}.`));
       }
       const removed = await secrets.remove(target, name, by);
-      return removed.ok ? ok(await answerOf(target, [removed.value])) : removed;
+      return removed.ok ? ok(await describeChanges(target, [removed.value])) : removed;
     },
     async rotateKey(by) {
       const rotated = await secrets.rotateKey(by);

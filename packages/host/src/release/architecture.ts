@@ -14,14 +14,14 @@ const LIBRARY = /\.(?:node|so(?:\.\d+)*)$/;
  * build tools and for other CPUs. Only an addon in `build/Release` counts, because it was built or fetched for the
  * machine of the build.
  */
-const STRAY = /(?:^|\/)node_modules\/(?!.*\/build\/Release\/[^/]+\.node$)/;
+const IRRELEVANT_BINARY = /(?:^|\/)node_modules\/(?!.*\/build\/Release\/[^/]+\.node$)/;
 
 /** Converts the name that images and Kubernetes use into that of `process.arch`. */
 export const fromImageName = (architecture: string): string => (architecture === 'amd64' ? 'x64' : architecture);
 
 /**
  * The CPU architectures that the release in `root` has machine code for; empty if it has no machine code. The image or
- * the main executable decides. Without either, every library and program counts, unless it matches `STRAY`.
+ * the main executable decides. Without either, every library and program counts, unless it matches `IRRELEVANT_BINARY`.
  */
 export async function architecturesOf(plan: AnyPlan, release: SealedRelease, root: string): Promise<string[]> {
   const { launch, artifacts } = plan;
@@ -33,19 +33,20 @@ export async function architecturesOf(plan: AnyPlan, release: SealedRelease, roo
     const archive = await readImageArchive(join(root, image.artifact)).catch(() => null);
     return archive?.architecture === undefined ? [] : [fromImageName(archive.architecture)];
   }
-  const found = new Set<string>();
+
+  const architectures = new Set<string>();
   for (const { id, files } of release.artifacts) {
     const directory = artifacts.find((one) => one.id === id)?.path ?? '';
     for (const { path, digest, executable, link } of files) {
       if (link !== undefined || !(executable || LIBRARY.test(path))) continue;
-      if (digest !== release.executableDigest && STRAY.test(`${directory}/${path}`)) continue;
+      if (digest !== release.executableDigest && IRRELEVANT_BINARY.test(`${directory}/${path}`)) continue;
       const architecture = await architectureOfFile(join(root, id, path));
       if (architecture === undefined) continue;
       if (digest === release.executableDigest) return [architecture];
-      found.add(architecture);
+      architectures.add(architecture);
     }
   }
-  return [...found].sort();
+  return [...architectures].sort();
 }
 
 async function architectureOfFile(path: string): Promise<string | undefined> {
@@ -69,8 +70,8 @@ export async function neededArchitectures(
     return held.ok ? ok(held.value?.layout.architectures) : held;
   }
   if (namedBuild(plan) === null) return ok(undefined);
-  const whole = await port.installed(release);
-  return whole.ok ? ok(await architecturesOf(plan, whole.value, releaseDirectory(releases, release))) : whole;
+  const sealed = await port.installed(release);
+  return sealed.ok ? ok(await architecturesOf(plan, sealed.value, releaseDirectory(releases, release))) : sealed;
 }
 
 /**

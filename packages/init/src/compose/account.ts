@@ -1,4 +1,4 @@
-// Compares the services of a translation with those of its files, and names each difference.
+// Reports to the operator how Idunn's translation of a compose project differs from what the compose files say.
 import { posix } from 'node:path';
 import { ignoring } from '@idunn/kernel/dockerfile';
 import { COMPOSE_FILES } from '../declared/files.ts';
@@ -14,14 +14,15 @@ import { mountGaps, sharedGaps } from './mounts.ts';
 import { imageOf, isProxy, isPublic, mayBeApp, runsOnce, serverIn } from './roles.ts';
 import { type ComposeService } from './service.ts';
 
-const PUBLISH = 'For visitors, change [route] in its binding: docs/guides/routes.md.';
-const FPM = 'Take a variant of its image that has a web server.';
+const PUBLISH_REMEDY = 'For visitors, change [route] in its binding: docs/guides/routes.md.';
+const FPM_REMEDY = 'Take a variant of its image that has a web server.';
 
+/** Explains why a compose service was not translated, and what the operator can do about it. */
 export function unusedGap(
   service: ComposeService,
   { services, files }: ComposeProject,
   app: string | undefined,
-  own: OwnApp | null,
+  ownApp: OwnApp | null,
 ): Doubt {
   if (isProxy(service)) {
     const what = `${service.name} is replaced by Idunn’s route, which leads only to ${app}`;
@@ -30,9 +31,10 @@ export function unusedGap(
       'Run idunn domain add NAME. For its other hosts, paths, files and logins: docs/guides/routes.md.',
     );
   }
+
   const what = `${service.name} (${service.image?.shown ?? `built from ${service.build?.context}`}) is not translated`;
   const isNeeded = services.some(({ dependsOn }) => dependsOn.has(service.name));
-  if (own?.isOutside) {
+  if (ownApp?.isOutside) {
     const remedy = `If the server runs the file as it is, add --compose ${files.join(' --compose ')}.`;
     if (!mayBeApp(service)) return gap(what, remedy);
     return { what: `${what}. Is it your app? Then that lacks its variables and volumes`, remedy, isUnsafe: true };
@@ -46,30 +48,33 @@ export function unusedGap(
   return leftOut(what, remedy, isNeeded);
 }
 
-/** Which files and which service were taken, where there was a choice. */
+/** Reports which compose files were read and which service was taken as the app, if there were alternatives. */
 export function choiceGaps(
   { files, sources }: ComposeProject,
   members: readonly ComposeMember[],
   facts: Facts,
-  own: OwnApp | null,
+  ownApp: OwnApp | null,
 ): readonly Doubt[] {
   const [app, ...siblings] = members.map(({ service }) => service);
   if (app === undefined) return [];
+
   const doubts: Doubt[] = [];
-  const passed = facts.tracked.filter((path) => COMPOSE_FILES.test(path) && !sources.includes(path));
-  const others = passed.length === 0 ? '' : `, and not ${passed.slice(0, 6).join(', ')}${passed[6] ? ' and more' : ''}`;
-  if (facts.compose?.chosen[0] === undefined && passed.length + files.length > 1)
+  const unread = facts.tracked.filter((path) => COMPOSE_FILES.test(path) && !sources.includes(path));
+  const others = unread.length === 0 ? '' : `, and not ${unread.slice(0, 6).join(', ')}${unread[6] ? ' and more' : ''}`;
+  if (facts.compose?.chosen[0] === undefined && unread.length + files.length > 1)
     doubts.push(
       gap(
         `init read ${files.join(' with ')}${others}`,
         `If the server runs other files, name each, as in --compose ${files[0]}.`,
       ),
     );
-  const rivals = siblings.filter((one) => own === null && mayBeApp(one) && (isPublic(one) || !isPublic(app)));
-  const taken = `is ${app.name} the app? It was taken, and not ${rivals.map(({ name }) => name).join(', ')}`;
+
+  const rivals = siblings.filter((one) => ownApp === null && mayBeApp(one) && (isPublic(one) || !isPublic(app)));
+  const question = `is ${app.name} the app? It was taken, and not ${rivals.map(({ name }) => name).join(', ')}`;
   if (rivals.length > 0)
-    doubts.push(gap(taken, 'To take another, publish only its ports, and run idunn init --overwrite.'));
-  if (own !== null && app.build === undefined) {
+    doubts.push(gap(question, 'To take another, publish only its ports, and run idunn init --overwrite.'));
+
+  if (ownApp !== null && app.build === undefined) {
     const what = `${app.name} is built from this repository, and does not run ${app.image?.shown}`;
     doubts.push(gap(what, 'To run that image, start a container engine, and leave out --builder.'));
   } else if (members.every(({ service }) => !service.build) && usedDockerfile(facts)) {
@@ -95,10 +100,10 @@ export function memberGaps(
         ...portGaps(one, groups.flat(), one === service ? port : undefined),
       );
     if (partOf && isPublic(service))
-      doubts.push(leftOut(`${service.name} was published, and now has another port, on loopback`, PUBLISH));
+      doubts.push(leftOut(`${service.name} was published, and now has another port, on loopback`, PUBLISH_REMEDY));
     if (!partOf && /[-:]fpm/.test(imageOf(service)))
-      doubts.push(leftOut(`${service.name} speaks FastCGI, not HTTP`, FPM, true));
-    doubts.push(...unseenGaps(member, facts));
+      doubts.push(leftOut(`${service.name} speaks FastCGI, not HTTP`, FPM_REMEDY, true));
+    doubts.push(...envFileGaps(member, facts));
   }
   return doubts;
 }
@@ -107,7 +112,7 @@ export function memberGaps(
  * Warns of untracked env files that a service sees only under Compose. Compose builds and mounts the work tree, whereas
  * Idunn builds a commit.
  */
-function unseenGaps({ service: { name, build, mounts }, dockerfile }: ComposeMember, facts: Facts): readonly Doubt[] {
+function envFileGaps({ service: { name, build, mounts }, dockerfile }: ComposeMember, facts: Facts): readonly Doubt[] {
   if (build === undefined) return [];
   const read = composeReader(facts);
   const rules = read(`${build.dockerfile}.dockerignore`) ?? read(posix.join(build.context, '.dockerignore'));
@@ -116,6 +121,7 @@ function unseenGaps({ service: { name, build, mounts }, dockerfile }: ComposeMem
   const isMounted = mounts.some(
     ({ source }) => source.text !== '' && posix.relative(source.text, build.context) === '',
   );
+
   const unseen = envFilesIn(build.context).filter(
     (path) => read(path)?.isTracked === false && (isMounted || isCopied(posix.basename(path))),
   );

@@ -12,7 +12,10 @@ import type { ComposeService } from './service.ts';
 
 export type ComposeServer = ProposedServer['wanted'] & { readonly service: ComposeService };
 
-/** An app that has a proposal of its own: it is built by its stack, Kamal runs it, or it is outside the file. */
+/**
+ * An app that was proposed separately from the compose file: its language's tools build it, Kamal runs it, or the file
+ * has no service for it (`isOutside`).
+ */
 export type OwnApp = { readonly service: ComposeService; readonly proposal: Proposal; readonly isOutside: boolean };
 
 export interface ComposeClient {
@@ -38,9 +41,10 @@ const REREAD =
   '{state-database:db}.';
 const NEXTCLOUD = ' Nextcloud reads NC_dbuser, NC_dbpassword and NC_dbname.';
 
-const mayBeLocked = ({ written }: ComposeService): boolean =>
+const mayNeedPassword = ({ written }: ComposeService): boolean =>
   /requirepass|aclfile|\.conf\b|(?:REDIS|VALKEY)_PASSWORD/.test(JSON.stringify(written));
 
+/** Pairs each server with the members that use it, and decides which of them get a login. */
 export function clientsOf(
   members: readonly ComposeMember[],
   servers: readonly ComposeServer[],
@@ -51,43 +55,50 @@ export function clientsOf(
   const mentions = (member: ComposeMember, { service }: ComposeServer) =>
     mentionsOf(service, member.environment).length;
   const isNamed = (server: ComposeServer): number => Number(members.some((one) => mentions(one, server)));
+  // A member gets only one database, so the servers that a variable names are assigned first.
   for (const server of servers.toSorted((one, other) => isNamed(other) - isNamed(one))) {
     const { store } = SERVERS[server.kind];
     const isOwnStore = own?.proposal.postgres !== undefined && store === 'postgres';
     const calls = (member: ComposeMember): boolean => mentions(member, server) > 0 || waitsFor(member, server.service);
     const hasStore = (member: ComposeMember): boolean =>
       clients.some((one) => one.member === member && one.isAdmitted && SERVERS[one.server.kind].store !== null);
-    const near = members.filter((member) => isNear(member, server.service));
-    const candidates = near.flatMap((member) => {
+
+    const neighbours = members.filter((member) => isNear(member, server.service));
+    const candidates = neighbours.flatMap((member) => {
       const isApp = member.partOf === undefined;
       const login = loginAt(server.service, server.kind, member, store === null || !hasStore(member));
-      // A member can be a client without naming the server in a variable: its code may name a Redis that it could
-      // access. A database that no member names is assumed to be the app's.
-      const isOpen = member.isContainer && (login.told.has('password') || !mayBeLocked(server.service));
-      const isImplied = store === null ? isOpen || isApp : isApp && (isOwnStore || !near.some(calls));
+      // A member can be a client although none of its variables names the server. Its code may name any Redis that it
+      // could access under Compose. A database that no member calls is assumed to be the app's.
+      const hadAccess = member.isContainer && (login.told.has('password') || !mayNeedPassword(server.service));
+      const isImplied = store === null ? hadAccess || isApp : isApp && (isOwnStore || !neighbours.some(calls));
       const isIdle = isApp && own?.isOutside && !isOwnStore && !calls(member) && login.told.size === 0;
-      const hasOther = !calls(member) && [...member.environment].some(([name, { text }]) => text && namesServer(name));
+      const namesOtherServer =
+        !calls(member) && [...member.environment].some(([name, { text }]) => text && namesServer(name));
       const isElsewhere =
-        isApp && store !== null && (hasOther || keepsDataElsewhere(store, calls(member), wishes, own));
+        isApp && store !== null && (namesOtherServer || keepsDataElsewhere(store, calls(member), wishes, own));
       return (calls(member) || isImplied) && !isIdle && !isElsewhere ? { member, login } : [];
     });
+
+    // A database belongs to its first client, so the members that have a variable for the password go first.
     const weight = ({ login }: (typeof candidates)[number]): number => Number(login.told.has('password'));
     for (const { member, login } of candidates.toSorted((one, other) => weight(other) - weight(one))) {
-      const isSame = ({ databases }: ComposeLogin): boolean =>
+      // A login that names no database is assumed to use the same database as any other login.
+      const sharesDatabase = ({ databases }: ComposeLogin): boolean =>
         databases.size * login.databases.size === 0 || [...databases].some((one) => login.databases.has(one));
-      const owner = clients.find((one) => one.server === server && one.isAdmitted && isSame(one.login));
+      const owner = clients.find((one) => one.server === server && one.isAdmitted && sharesDatabase(one.login));
       const isAdmitted = store === null || (owner === undefined && !hasStore(member));
       const client = { member, server, login, isAdmitted };
       const doubts = isAdmitted ? loginGaps(client, isOwnStore && !member.partOf, own) : [sharedGap(client, owner)];
       // If the app is outside the compose file, a second database there is for tests, so it gets no client.
       if (isAdmitted || !own?.isOutside) clients.push({ ...client, doubts });
     }
+
     // The other containers can still reach the server by its name. Without a login, that gives them no access.
-    for (const member of store === null || candidates.length === 0 || own?.isOutside ? [] : near) {
+    for (const member of store === null || candidates.length === 0 || own?.isOutside ? [] : neighbours) {
       if (!member.isContainer || candidates.some((one) => one.member === member)) continue;
       const login = loginAt(server.service, server.kind, { environment: new Map(), isContainer: true }, false);
-      const isBound = member.service.mounts.some(({ type }) => type === 'bind');
-      const hasFiles = member.port === undefined && (member.dockerfile !== undefined || isBound);
+      const hasBindMount = member.service.mounts.some(({ type }) => type === 'bind');
+      const hasFiles = member.port === undefined && (member.dockerfile !== undefined || hasBindMount);
       clients.push({ member, server, login, isAdmitted: false, doubts: [], hasFiles });
     }
   }
@@ -101,12 +112,13 @@ function keepsDataElsewhere(store: string, isCalled: boolean, { postgres }: Wish
   return !isCalled && (store === 'postgres' || hasSqlite);
 }
 
-/** Who can use a server now, where that differs from what the file allowed. */
+/** Reports the members whose access to a server differs from what the compose file gave them. */
 export function accessGaps(server: ComposeServer, clients: readonly ComposeClient[]): readonly Doubt[] {
   const { service, kind, target } = server;
   const isRedis = SERVERS[kind].store === null;
-  const isSaid = (one: ComposeClient) => (isRedis ? one.member.isContainer && mayBeLocked(service) : one.hasFiles);
-  const names = clients.flatMap((one) => (one.server === server && isSaid(one) ? one.member.service.name : []));
+  const isAffected = (one: ComposeClient) =>
+    isRedis ? one.member.isContainer && mayNeedPassword(service) : one.hasFiles;
+  const names = clients.flatMap((one) => (one.server === server && isAffected(one) ? one.member.service.name : []));
   const [what, remedy] = isRedis
     ? [`is reached only by ${names.join(', ')}, with no password`, `See [[credential]] in ${target}.`]
     : [`has no login for ${names.join(', ')}`, `If it needs one, make it on ${target}, and use idunn env set.`];
@@ -130,10 +142,10 @@ function sharedGap({ member, server, login }: Client, owner: Client | undefined)
 }
 
 /**
- * Warns of problems with a client's login. `isTold` means that the app's own proposal has already found the variables
- * for the login.
+ * Warns of problems with a client's login. `hasVariables` means that the app's own proposal has already found the
+ * variables for the login.
  */
-function loginGaps({ member, server, login }: Client, isTold: boolean, own: OwnApp | null): readonly Doubt[] {
+function loginGaps({ member, server, login }: Client, hasVariables: boolean, own: OwnApp | null): readonly Doubt[] {
   const { service, kind } = server;
   const isDatabase = SERVERS[kind].store !== null;
   const hadPassword = JSON.stringify(service.written).includes('requirepass');
@@ -144,16 +156,19 @@ function loginGaps({ member, server, login }: Client, isTold: boolean, own: OwnA
     ...(isDatabase ? (['user', 'password', 'database'] as const) : []),
     ...(!isDatabase && (!member.isContainer || (hadPassword && login.told.size > 0)) ? (['password'] as const) : []),
   ];
-  const lacking = isTold ? [] : needed.filter((part) => !login.told.has(part));
-  const slots = lacking.map((part) => serverSlot(kind, service.name, part)).join(', ');
+  const missingParts = hasVariables ? [] : needed.filter((part) => !login.told.has(part));
+  const slots = missingParts.map((part) => serverSlot(kind, service.name, part)).join(', ');
   const { name } = member.service;
-  const what = `${name}: no variable tells it the ${lacking.join(', ')} for ${service.name}, which Idunn chooses`;
+  const what = `${name}: no variable tells it the ${missingParts.join(', ')} for ${service.name}, which Idunn chooses`;
+
   const several = login.databases.size > 1 ? 'databases' : login.users.size > 1 && 'logins';
   const merged = `${name} uses several ${several} of ${service.name}, and all its variables now lead to one`;
+
   const saves = SAVES_LOGIN.test(imageOf(member.service));
   const reread = REREAD + (imageOf(member.service).includes('nextcloud') ? NEXTCLOUD : '');
   const maySave = member.service.mounts.some(({ target, isReadOnly }) => !isReadOnly && SETTINGS.test(target));
   const saved = `${name} ${saves ? 'saves' : 'may save'} its login for ${service.name} in a file, but Idunn changes it`;
+
   return [
     ...(slots
       ? [leftOut(what, `Under [environment] of its binding, set the variables that it reads to ${slots}.`, true)]

@@ -29,7 +29,7 @@ export interface ComposeProject {
   readonly top: ComposeTable;
 }
 
-/** Limits how deep `include` and `extends` nest, how often they are followed, and how many lines `parsed` indents. */
+/** Limits the depth and the total number of `include` and `extends`, and how many lines `parseLeniently` indents. */
 const LIMITS = { depth: 16, steps: 1_000, indented: 64 };
 
 interface Scope {
@@ -39,7 +39,7 @@ interface Scope {
   readonly steps: { count: number };
 }
 
-type Parsed = ReturnType<typeof documentOf>;
+type Parsed = ReturnType<typeof interpolated>;
 
 /** Later files override the first. `folder` names a project without a name. Throws for a missing or malformed file. */
 export function loadCompose(files: readonly string[], reader: ComposeReader, folder = ''): ComposeProject {
@@ -48,13 +48,15 @@ export function loadCompose(files: readonly string[], reader: ComposeReader, fol
     sources.add(path);
     return reader(path);
   };
+
   const directory = posix.dirname(files[0] ?? '');
-  const given = dotEnv([posix.join(directory, '.env')], read, new Map());
-  const named = files
-    .map((file) => parsed(read(file)?.text ?? '')[0]?.get('name'))
+  const fromEnv = dotEnv([posix.join(directory, '.env')], read, new Map());
+  const ownName = files
+    .map((file) => parseLeniently(read(file)?.text ?? '')[0]?.get('name'))
     .findLast((one) => typeof one === 'string');
-  const variables = new Map([['COMPOSE_PROJECT_NAME', interpolate(named ?? folder, given)], ...given]);
-  const { services, ...top } = projectOf(files, directory, { read, variables, depth: 0, steps: { count: 0 } });
+  const variables = new Map([['COMPOSE_PROJECT_NAME', interpolate(ownName ?? folder, fromEnv)], ...fromEnv]);
+
+  const { services, ...top } = mergeFiles(files, directory, { read, variables, depth: 0, steps: { count: 0 } });
   const links = Object.values(tableOf(services)).flatMap((one) => listed(tableOf(one)['links']).map(String));
   const networks = Object.entries(tableOf(top['networks'])).map(([key, one]) => [tableOf(one)['name'], key]);
   const all = Object.entries(tableOf(services)).map(([name, one]) =>
@@ -64,11 +66,12 @@ export function loadCompose(files: readonly string[], reader: ComposeReader, fol
     ]),
   );
   if (all.length === 0) throw new Error('it has no services');
+
   const chosen = valueOf(variables.get('COMPOSE_PROFILES') ?? '').text.split(/\s*,\s*/);
-  const on = all.filter(({ profiles }) => !profiles[0] || [...profiles, '*'].some((one) => chosen.includes(one)));
+  const enabled = all.filter(({ profiles }) => !profiles[0] || [...profiles, '*'].some((one) => chosen.includes(one)));
   // With no service active, Compose would start nothing. The profiles must then have come from its command line, so all
   // services are taken.
-  const active = on.length > 0 ? on : all;
+  const active = enabled.length > 0 ? enabled : all;
   return {
     files,
     name: valueOf(variables.get('COMPOSE_PROJECT_NAME') ?? '').text,
@@ -88,20 +91,22 @@ function deeper(scope: Scope): Scope {
   throw new Error('its extends or include go round in a circle, or are too many');
 }
 
-function projectOf(files: readonly string[], directory: string, scope: Scope): ComposeTable {
+function mergeFiles(files: readonly string[], directory: string, scope: Scope): ComposeTable {
   let project: ComposeTable = {};
   for (const document of files.flatMap((file) => documentsOf(file, scope))) {
     const { include, services, ...rest } = document.data;
     for (const entry of listed(include)) {
-      const { path = entry, project_directory: own, env_file } = tableOf(entry);
-      const at = (paths: unknown) => listed(paths).map((one) => pathFrom(directory, one));
-      const folder = at(own)[0] ?? posix.dirname(at(path)[0] ?? '');
-      const variables = dotEnv(env_file ? at(env_file) : [posix.join(folder, '.env')], scope.read, scope.variables);
-      project = merged(project, projectOf(at(path), folder, { ...deeper(scope), variables }));
+      const { path = entry, project_directory: projectDirectory, env_file } = tableOf(entry);
+      const locate = (paths: unknown) => listed(paths).map((one) => pathFrom(directory, one));
+      const folder = locate(projectDirectory)[0] ?? posix.dirname(locate(path)[0] ?? '');
+      const variables = dotEnv(env_file ? locate(env_file) : [posix.join(folder, '.env')], scope.read, scope.variables);
+      project = mergeTables(project, mergeFiles(locate(path), folder, { ...deeper(scope), variables }));
     }
-    const whole = Object.keys(tableOf(services)).map((name) => [name, extended(document, name, directory, scope)]);
-    project = merged(document.replaced.reduce(without, project), { ...rest, services: Object.fromEntries(whole) });
+
+    const whole = Object.keys(tableOf(services)).map((name) => [name, withExtends(document, name, directory, scope)]);
+    project = mergeTables(document.replaced.reduce(without, project), { ...rest, services: Object.fromEntries(whole) });
   }
+
   const services = Object.entries(tableOf(project['services'])).map(([name, one]) => [
     name,
     withEnvFiles(tableOf(one), scope),
@@ -114,17 +119,18 @@ const pathFrom = (directory: string, path: unknown): string => {
   return posix.isAbsolute(text) ? text : posix.join(directory, text);
 };
 
-function extended(document: Parsed, name: string, directory: string, scope: Scope): ComposeTable {
+function withExtends(document: Parsed, name: string, directory: string, scope: Scope): ComposeTable {
   const { file, data, replaced } = document;
   const written = tableOf(data['services'])[name];
   if (!isTable(written)) throw new Error(`${file} has no service ${name}, or it is empty`);
   const { extends: base, ...own } = longForm(written, (path) => pathFrom(directory, path));
   if (base === undefined) return own;
+
   const { service = base, file: other } = tableOf(base);
   const [from = document] = other === undefined ? [] : documentsOf(pathFrom(directory, other), scope);
-  const inherited = extended(from, String(service), other ? posix.dirname(from.file) : directory, deeper(scope));
+  const inherited = withExtends(from, String(service), other ? posix.dirname(from.file) : directory, deeper(scope));
   const paths = replaced.flatMap(([, owner, ...path]) => (owner === name ? [path] : []));
-  return merged(paths.reduce(without, inherited), own);
+  return mergeTables(paths.reduce(without, inherited), own);
 }
 
 /**
@@ -133,8 +139,8 @@ function extended(document: Parsed, name: string, directory: string, scope: Scop
  */
 function withEnvFiles(service: ComposeTable, { read, variables }: Scope): ComposeTable {
   const values = new Map<string, unknown>();
-  const own = Object.entries(tableOf(service['environment']));
-  const known = new Map([...own.filter((one): one is [string, string] => typeof one[1] === 'string'), ...variables]);
+  const inline = Object.entries(tableOf(service['environment']));
+  const known = new Map([...inline.filter((one): one is [string, string] => typeof one[1] === 'string'), ...variables]);
   const missing = listed(service['env_file']).filter((entry) => {
     const { path, required, format } = tableOf(entry);
     const file = read(String(path));
@@ -142,8 +148,9 @@ function withEnvFiles(service: ComposeTable, { read, variables }: Scope): Compos
       values.set(name, value);
     return file === undefined && required !== 'false';
   });
-  for (const [name, value] of own) values.set(name, value ?? variables.get(name) ?? unsetMark(name));
-  const passed = own.flatMap(([name, one]) => (one === null ? name : []));
+
+  for (const [name, value] of inline) values.set(name, value ?? variables.get(name) ?? unsetMark(name));
+  const passed = inline.flatMap(([name, one]) => (one === null ? name : []));
   return { ...service, environment: Object.fromEntries(values), env_file: missing, 'x-passed': passed };
 }
 
@@ -151,24 +158,24 @@ function withEnvFiles(service: ComposeTable, { read, variables }: Scope): Compos
  * Parses YAML as leniently as Compose, which lets a quoted value continue at any indentation. Such a line is indented,
  * which changes no value, and the text is parsed again.
  */
-function parsed(text: string, left = LIMITS.indented): readonly Document[] {
+function parseLeniently(text: string, retriesLeft = LIMITS.indented): readonly Document[] {
   const documents = parseAllDocuments(text, { merge: true, uniqueKeys: false, logLevel: 'error' });
   const [fault] = documents.flatMap(({ errors }) => errors);
-  if (fault?.code !== 'MISSING_CHAR' || left === 0) return documents;
+  if (fault?.code !== 'MISSING_CHAR' || retriesLeft === 0) return documents;
   const [before, after] = [text.slice(0, fault.pos[0]), text.slice(fault.pos[0])];
   const indented = after.replace(/^\s*\n/, `$&${' '.repeat(80)}`);
-  const again = indented === after ? documents : parsed(before + indented, left - 1);
-  return again.every(({ errors }) => errors.length === 0) ? again : documents;
+  const reparsed = indented === after ? documents : parseLeniently(before + indented, retriesLeft - 1);
+  return reparsed.every(({ errors }) => errors.length === 0) ? reparsed : documents;
 }
 
 function documentsOf(file: string, { read, variables }: Scope): readonly Parsed[] {
   const { text } = read(file) ?? {};
   if (text === undefined) throw new Error(`${file} is missing, too large, or outside the repository`);
-  return parsed(text).map((document) => documentOf(file, document, variables));
+  return parseLeniently(text).map((document) => interpolated(file, document, variables));
 }
 
 /** The interpolated document with every scalar as text, and the paths that are tagged `!reset` or `!override`. */
-function documentOf(file: string, document: Document, variables: ComposeVariables) {
+function interpolated(file: string, document: Document, variables: ComposeVariables) {
   const [fault] = document.errors;
   if (fault !== undefined) throw new Error(`${fault.message.split(/:?\n/)[0]} of ${file}`);
   const replaced: string[][] = [];
@@ -203,14 +210,14 @@ function without(table: ComposeTable, [key = '', ...rest]: readonly string[]): C
 }
 
 /** Merges tables and appends lists. A command is replaced instead, and so is a mount with the same target. */
-function merged(base: ComposeTable, over: ComposeTable): ComposeTable {
-  const entries = Object.entries(over).map(([key, own]) => {
+function mergeTables(base: ComposeTable, over: ComposeTable): ComposeTable {
+  const entries = Object.entries(over).map(([key, override]) => {
     const old = base[key];
-    if (isTable(old) && isTable(own)) return [key, merged(old, own)];
-    if (!Array.isArray(old) || !Array.isArray(own) || ['command', 'entrypoint', 'test'].includes(key))
-      return [key, own];
-    const idOf = (one: unknown) => (key === 'volumes' ? tableOf(one)['target'] : JSON.stringify(one));
-    return [key, [...new Map([...old, ...own].map((one) => [idOf(one), one])).values()]];
+    if (isTable(old) && isTable(override)) return [key, mergeTables(old, override)];
+    if (!Array.isArray(old) || !Array.isArray(override) || ['command', 'entrypoint', 'test'].includes(key))
+      return [key, override];
+    const identity = (one: unknown) => (key === 'volumes' ? tableOf(one)['target'] : JSON.stringify(one));
+    return [key, [...new Map([...old, ...override].map((one) => [identity(one), one])).values()]];
   });
   return { ...base, ...Object.fromEntries(entries) };
 }

@@ -37,14 +37,14 @@ export function memberOf(
 ) {
   const { services, files } = project;
   const described = describeService(files.at(-1) ?? '', project, [service, ...tasks], facts);
-  // A sibling serves the port that the others call.
+  // A service other than the app serves one port: the one that the other services call.
   const run = isApp ? described : { ...described, ports: portsOf(service, services).slice(0, 1) };
   const dockerfile = run.build && dockerfilesOf(facts, run).find(({ path }) => path === run.build?.dockerfile);
   // A task gets the variables of its service. A variable that only the task had is therefore added to the service,
   // unless it can be written into the task's command.
-  const further = tasks
+  const taskVariables = tasks
     .flatMap(({ environment }) => [...environment])
-    .filter(([key, value]) => !isPlain(key, value, services));
+    .filter(([key, value]) => !canInline(key, value, services));
   const port = namedPort(run, dockerfile?.image ?? null)?.value ?? usualPortOf(service);
   return {
     service,
@@ -56,7 +56,7 @@ export function memberOf(
     target: isApp ? app : idOf(`${app}-${service.name}`),
     partOf: isApp ? undefined : app,
     dockerfile,
-    environment: new Map([...further, ...service.environment]) as ComposeService['environment'],
+    environment: new Map([...taskVariables, ...service.environment]) as ComposeService['environment'],
     port,
     isContainer: true as boolean,
     /** The networks that the member is on. `null` means that it reaches every service. */
@@ -67,10 +67,12 @@ export function memberOf(
 export const waitsFor = ({ service, tasks }: ComposeMember, { name }: ComposeService): boolean =>
   [service, ...tasks].some(({ dependsOn }) => dependsOn.has(name));
 
+/** Whether the two services share a network. */
 export const isNear = ({ networks }: ComposeMember, other: Pick<ComposeMember, 'networks'>): boolean =>
   networks?.some((one) => other.networks?.includes(one) ?? true) ?? true;
 
-const isPlain = (name: string, value: ComposeValue, services: readonly ComposeService[]): boolean =>
+/** Whether a variable may be written into a command: it is public, and leads to no database or service. */
+const canInline = (name: string, value: ComposeValue, services: readonly ComposeService[]): boolean =>
   publicValue(name, value) !== null &&
   (!/DB|DATABASE|SQL|POSTGRES|REDIS/i.test(name) ||
     (isSetting(name, value.text) && Number.isNaN(Number(value.text)))) &&
@@ -84,9 +86,10 @@ export function proposalOf(member: ComposeMember, facts: Facts, wishes: Wishes):
   const route = isServed && speaksHttp(port) && !given.tcp ? 'http' : isServed || port !== undefined ? 'tcp' : null;
   const container = proposeContainer(facts, { ...given, tcp: route !== 'http' }, target, run, dockerfile);
   const { image, health, guesses, doubts } = container;
+
   const place = port === undefined ? 'its image’s port' : `port ${port}`;
   const served = route === null ? 'without a port' : `with ${route.toUpperCase()} on ${place}`;
-  const unsure = [
+  const uncertainty = [
     route !== null && !run.ports?.length && `${run.file} names no port for it`,
     route === 'http' && !isHttp && !given.health && 'nothing shows that it speaks HTTP; if not, use --tcp',
     route === null && !isPermanent(service) && MAY_END,
@@ -95,6 +98,7 @@ export function proposalOf(member: ComposeMember, facts: Facts, wishes: Wishes):
   const faults = dockerfile?.obstacle
     ? [gap(`${service.name}: ${dockerfile.obstacle}`, 'Correct that first.', true)]
     : [];
+
   return {
     ...container,
     ...(image && dockerfile === undefined && { image: { ...image, port: port ?? 0 } }),
@@ -105,7 +109,7 @@ export function proposalOf(member: ComposeMember, facts: Facts, wishes: Wishes):
       ...(!dockerfile && { ready: service.image, checksItself: !given.health && service.healthcheck === undefined }),
       ...(dockerfile && partOf && { recipe: idOf(`part-${service.name}`) }),
     },
-    guesses: [unsure ? suspicion(what, unsure) : declaredFact(what, `${run.file} has it`), ...guesses],
+    guesses: [uncertainty ? suspicion(what, uncertainty) : declaredFact(what, `${run.file} has it`), ...guesses],
     doubts: [...faults, ...(partOf === undefined ? doubts : [])],
   };
 }
@@ -113,12 +117,13 @@ export function proposalOf(member: ComposeMember, facts: Facts, wishes: Wishes):
 const SHARED = 'A service, its workers and its release command share their variables. See that this does no harm.';
 const MAY_END = 'it has no restart policy; if it is a tool that exits, make it a [release_command] or a [[job]]';
 
-/** Gives a container's workers and release command their words and their own variables, as Compose would. */
+/** Adds a container's workers and release command, each with the command and variables that Compose gives it. */
 export function withTasks(proposal: Proposal, member: ComposeMember, hasState: boolean): Proposal {
   const { service, tasks, workers, release, environment, isContainer } = member;
   const doubts = [...proposal.doubts];
   const shared = [...environment.keys()].filter((name) => [service, ...tasks].some((one) => one.environment.has(name)));
-  const taskOf = (task: ComposeService) => {
+
+  const translateTask = (task: ComposeService) => {
     const differing = [...task.environment].filter(([name, value]) => environment.get(name)?.text !== value.text);
     const words = [...publicWords(task.entrypoint), ...publicWords(task.command)];
     // The task's variables are passed by a leading `env`, which cannot go before the image's own entrypoint.
@@ -126,8 +131,10 @@ export function withTasks(proposal: Proposal, member: ComposeMember, hasState: b
     const [first = ''] = words;
     const isProgram =
       !usesEntrypoint || member.dockerfile?.image?.entrypoint === null || isShellName(first) || first.includes('/');
-    const given = isContainer && isProgram ? differing.filter(([name, value]) => isPlain(name, value, [service])) : [];
-    const lost = differing.filter((one) => !given.includes(one)).map(([name]) => name);
+    const inlined =
+      isContainer && isProgram ? differing.filter(([name, value]) => canInline(name, value, [service])) : [];
+
+    const lost = differing.filter((one) => !inlined.includes(one)).map(([name]) => name);
     const what = `${task.name} gets the variables of ${service.name}, and not its own ${lost.join(', ')}`;
     if (lost.length > 0) doubts.push(leftOut(what, 'Set them in its command in the recipe.', true));
     const gained = shared.filter((name) => !task.environment.has(name));
@@ -137,17 +144,21 @@ export function withTasks(proposal: Proposal, member: ComposeMember, hasState: b
       doubts.push(
         leftOut(`${task.name} gets the entrypoint of ${service.name}`, 'Correct its command in the recipe.', true),
       );
-    const lead = given.length === 0 ? [] : ['env', ...given.map(([name, { text }]) => `${name}=${text}`)];
-    return { program: IN_IMAGE, args: [...lead, ...words], usesEntrypoint };
+
+    const envPrefix = inlined.length === 0 ? [] : ['env', ...inlined.map(([name, { text }]) => `${name}=${text}`)];
+    return { program: IN_IMAGE, args: [...envPrefix, ...words], usesEntrypoint };
   };
-  const processes = workers.map((task) => ({ id: processIdOf(task.name), ...taskOf(task) }));
+
+  const processes = workers.map((task) => ({ id: processIdOf(task.name), ...translateTask(task) }));
   // A release command is rehearsed on a copy of the state, so a service without a state gets none.
-  const releaseCommand = release && hasState ? taskOf(release) : undefined;
-  const lent = [...new Set(tasks.flatMap((task) => [...task.environment.keys()]))].filter(
+  const releaseCommand = release && hasState ? translateTask(release) : undefined;
+
+  const onlyOfTasks = [...new Set(tasks.flatMap((task) => [...task.environment.keys()]))].filter(
     (name) => !service.environment.has(name) && environment.get(name)?.text,
   );
-  const what = `${service.name} also gets ${lent.join(', ')}, which only its workers had`;
-  if (lent.length > 0) doubts.push(leftOut(what, SHARED));
+  const what = `${service.name} also gets ${onlyOfTasks.join(', ')}, which only its workers had`;
+  if (onlyOfTasks.length > 0) doubts.push(leftOut(what, SHARED));
+
   const guesses = [...proposal.guesses];
   const because = `it has the image of ${service.name}`;
   for (const task of tasks) {
@@ -159,6 +170,7 @@ export function withTasks(proposal: Proposal, member: ComposeMember, hasState: b
       doubts.push(leftOut(`${task.name} runs once, and is not translated`, remedy, true));
     else guesses.push(declaredFact(`${task.name} becomes the release command of ${member.target}`, because));
   }
+
   // Without a container, the stack's proposal already has the commands of the tasks.
   if (!isContainer) return { ...proposal, doubts };
   return { ...proposal, processes, ...(releaseCommand && { releaseCommand }), doubts, guesses };

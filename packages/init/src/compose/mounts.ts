@@ -1,4 +1,4 @@
-// Which mounts of a compose service become stores, and what is said about the others.
+// Decides which mounts of a compose service become stores, and warns about the other mounts.
 import { posix } from 'node:path';
 import { TEMPORARY, TOOL_CACHE } from '../declared/files.ts';
 import { CODE, type Facts } from '../facts.ts';
@@ -9,7 +9,7 @@ import type { ComposeMount, ComposeService } from './service.ts';
 
 const OF_THE_SYSTEM = /^\/(?:$|(?:etc|dev|proc|sys|run|var\/run|var\/log|lib|usr|var\/lib\/docker)(?:\/|$))/;
 const FILE = /\w\.\w+$|\/\.(?:env|\w+rc|ht\w+)$|[a-z]file$/;
-/** Such a directory holds data, even if Git has a first database or a sample in it. */
+/** Matches the names of directories that hold data, even if Git tracks an initial database or a sample in them. */
 const DATA = /[/_.-](?:data|db|databases?|sqlite|storage|state|uploads?|media|files|attachments|backups?)(?:\/|$)/;
 const MOUNT = 'If it needs that, add a [[workload.mount]] to the binding, or copy the files into its image.';
 const COPY =
@@ -24,7 +24,7 @@ function filesIn({ type, source }: ComposeMount, { tracked }: Facts): readonly s
 
 const holdsCode = (mount: ComposeMount, facts: Facts): boolean => filesIn(mount, facts).some((one) => CODE.test(one));
 
-const isPassing = ({ type, source, target }: ComposeMount): boolean =>
+const isTemporary = ({ type, source, target }: ComposeMount): boolean =>
   type === 'tmpfs' || (source.shown === '' && (TEMPORARY.test(target) || TOOL_CACHE.test(target)));
 
 /**
@@ -33,7 +33,7 @@ const isPassing = ({ type, source, target }: ComposeMount): boolean =>
  */
 export function holdsData(mount: ComposeMount, facts: Facts): boolean {
   const { type, source, target, isReadOnly } = mount;
-  if (isPassing(mount) || TEMPORARY.test(target)) return false;
+  if (isTemporary(mount) || TEMPORARY.test(target)) return false;
   if (type !== 'bind') return type === 'volume' && !(source.unset && FILE.test(target));
   if (isReadOnly || FILE.test(target) || source.text === '.') return false;
   if (DATA.test(target)) return !holdsCode(mount, facts);
@@ -44,7 +44,7 @@ export const mountGaps = ({ name, mounts, build }: ComposeService, facts: Facts)
   mounts.flatMap((mount) => {
     const { type, source, target } = mount;
     const what = `${name}: ${source.shown || type} at ${target}`;
-    if (isPassing(mount)) return [];
+    if (isTemporary(mount)) return [];
     if (holdsData(mount, facts) && TOOL_CACHE.test(target))
       return gap(`${what} hides what later builds put there: is it only for development?`, 'If so, delete its store.');
     if (holdsData(mount, facts))
@@ -62,12 +62,12 @@ export const mountGaps = ({ name, mounts, build }: ComposeService, facts: Facts)
     return leftOut(`${what} is not mounted`, MOUNT, !TEMPORARY.test(target));
   });
 
-/** The data that several services share. Each group is one service of Idunn's, with its workers. */
+/** Warns of data that several services share. Each group is one Idunn service with its workers. */
 export function sharedGaps(groups: readonly (readonly ComposeService[])[], facts: Facts): readonly Doubt[] {
-  const placeOf = ({ source }: ComposeMount): string => posix.join(source.shown, '.');
-  const kept = groups.flat().flatMap(({ mounts }) => mounts.filter((one) => one.source.shown && holdsData(one, facts)));
-  return [...new Set(kept.map(placeOf))].flatMap((place) => {
-    const mountsIt = ({ mounts }: ComposeService): boolean => mounts.some((one) => isWithin(place, placeOf(one)));
+  const sourcePath = ({ source }: ComposeMount): string => posix.join(source.shown, '.');
+  const data = groups.flat().flatMap(({ mounts }) => mounts.filter((one) => one.source.shown && holdsData(one, facts)));
+  return [...new Set(data.map(sourcePath))].flatMap((place) => {
+    const mountsIt = ({ mounts }: ComposeService): boolean => mounts.some((one) => isWithin(place, sourcePath(one)));
     const names = groups.filter((group) => group.some(mountsIt)).map(([first]) => first?.name);
     const remedy =
       'If they exchange files, give each a writable [[workload.mount]] of one directory in place of its store.';

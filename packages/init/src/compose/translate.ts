@@ -44,34 +44,39 @@ export function proposeWithParts(facts: Facts, wishes: Wishes): Answer<AnyPropos
   const isDetached = facts.ref === '' && facts.commit !== '';
   const answer = needsSource && isDetached ? declined('init-repository-unusable', DETACHED, BRANCH) : whole;
   if (answer.ok || facts.compose?.chosen[0] !== undefined) return answer;
+
   const { file } = deploymentOf(facts).platform ?? {};
   // The remedy suggests another compose file. Suggesting the file that was just used would change nothing.
-  const [passed] = composeEntries(facts)
+  const [unused] = composeEntries(facts)
     .map(({ path }) => path)
     .filter((path) => !path.includes('/') && path !== file)
     .toSorted((one, other) => one.length - other.length);
   const { code, reason, remedy, detail } = answer.refusal;
-  return passed ? declined(code, reason, `${remedy} To run ${passed}, add --compose ${passed}.`, detail) : answer;
+  return unused ? declined(code, reason, `${remedy} To run ${unused}, add --compose ${unused}.`, detail) : answer;
 }
 
 function proposeWhole(facts: Facts, wishes: Wishes): Answer<AnyProposal> {
-  const own = proposeAny(facts, wishes);
+  const standalone = proposeAny(facts, wishes);
   const { platform } = deploymentOf(facts);
   const { project, service } = platform ?? {};
-  if (project === undefined) return own;
+  if (project === undefined) return standalone;
+
   const name = typeof project.top['name'] === 'string' ? valueOf(project.top['name']).shown : '';
-  const ofProject = wishes.target ?? targetName(name.includes('$') ? '' : name, facts);
-  const wantsOwn = wishes.start.length > 0 || wishes.builder === 'stack';
+  const projectTarget = wishes.target ?? targetName(name.includes('$') ? '' : name, facts);
+  const wantsOwnBuild = wishes.start.length > 0 || wishes.builder === 'stack';
   const isBuilt = service?.build !== undefined;
-  if (facts.commit === '' || (!own.ok && !wantsOwn && !isBuilt))
-    return translated(facts, wishes, project, ofProject, null);
+  // The file alone is translated if there is no commit, or if no app was recognised and nothing asks for a build.
+  if (facts.commit === '' || (!standalone.ok && !wantsOwnBuild && !isBuilt))
+    return translated(facts, wishes, project, projectTarget, null);
+  // An app that runs from a ready-made image keeps that image, unless the operator asks for a build.
   const mayPull = facts.engine?.answers === true || facts.compose?.chosen[0] !== undefined;
-  if (service && !isBuilt && mayPull && !wantsOwn && !wishes.builder)
-    return translated(facts, wishes, project, ofProject, null);
-  if (!own.ok || own.value.kind === 'static') return own;
-  const { target, image } = own.value;
+  if (service && !isBuilt && mayPull && !wantsOwnBuild && !wishes.builder)
+    return translated(facts, wishes, project, projectTarget, null);
+
+  if (!standalone.ok || standalone.value.kind === 'static') return standalone;
+  const { target, image } = standalone.value;
   if (isBuilt && image && isComposed(platform)) return translated(facts, wishes, project, target, null);
-  const app = { service: service ?? serviceOf(target, { build: {} }), proposal: own.value, isOutside: !service };
+  const app = { service: service ?? serviceOf(target, { build: {} }), proposal: standalone.value, isOutside: !service };
   return translated(facts, wishes, project, target, app);
 }
 
@@ -80,52 +85,57 @@ function translated(
   wishes: Wishes,
   project: ComposeProject,
   target: string,
-  own: OwnApp | null,
+  ownApp: OwnApp | null,
 ): Answer<AnyProposal> {
   const [file = ''] = project.files;
-  const { members, servers, left } = sorted(facts, project, target, own);
+  const { members, servers, left } = classifyServices(facts, project, target, ownApp);
   if (members[0] === undefined || (facts.commit === '' && left.some(({ build }) => build !== undefined))) {
     if (facts.commit !== '')
       return declined('init-unrecognised', `${file} has no app`, 'To give an app a server, use idunn add.');
     const remedy = 'Run git init, commit the program on a branch, and run idunn init again.';
     return declined('init-repository-unusable', `${file} has no app, or builds one that is in no commit`, remedy);
   }
-  const clients = clientsOf(members, servers, wishes, own);
+
+  const clients = clientsOf(members, servers, wishes, ownApp);
   const used = servers.filter((server) => clients.some((one) => one.server === server));
   const unused = [...left, ...servers.filter((one) => !used.includes(one)).map(({ service }) => service)];
   const [app, ...siblings] = members.map((member) =>
-    proposeMember(facts, wishes, member, { file, members, clients, unused }, member.partOf ? null : own),
+    proposeMember(facts, wishes, member, { file, members, clients, unused }, member.partOf ? null : ownApp),
   ) as [Proposal, ...Proposal[]];
   const all = [app, ...siblings];
-  const running = used.map(({ service, ...wanted }): ProposedServer => {
+
+  const proposedServers = used.map(({ service, ...wanted }): ProposedServer => {
     const callers = clients
       .filter((one) => one.server.service === service && one.isAdmitted)
       .map(({ member }) => member.target);
     return { kind: 'server', target: wanted.target, wanted: { ...wanted, clients: callers } };
   });
-  const { platform, doubts: ofFiles } = deploymentOf(facts);
-  const lacksEngine = facts.engine?.answers !== true && own === null;
+
+  const { platform, doubts: fileDoubts } = deploymentOf(facts);
+  const lacksEngine = facts.engine?.answers !== true && ownApp === null;
   const images = members.map(({ service }) => nameOfImage(imageOf(service)));
+  // Doubts about the file's other services, or about a MongoDB that is now a member, no longer apply.
   const isSettled = ({ about }: Doubt): boolean =>
     about?.servicesOf === platform?.file || (about?.server === 'MongoDB' && images.includes('mongo'));
   const doubts = [
     ...(lacksEngine
       ? [gap('no container engine answers', 'Start Podman or Docker: docs/guides/containers.md.', true)]
       : []),
-    ...(own === null ? ofFiles : []),
-    ...(isComposed(platform) ? choiceGaps(project, members, facts, own) : []),
+    ...(ownApp === null ? fileDoubts : []),
+    ...(isComposed(platform) ? choiceGaps(project, members, facts, ownApp) : []),
     ...all.flatMap((one) => one.doubts),
-    ...unused.map((one) => unusedGap(one, project, members[0]?.service.name, own)),
+    ...unused.map((one) => unusedGap(one, project, members[0]?.service.name, ownApp)),
     ...used.flatMap((one) => [...serverGaps(one.service, one.target), ...accessGaps(one, clients)]),
-    ...(own?.isOutside ? [] : [...projectGaps(project), ...memberGaps(members, used, facts)]),
+    ...(ownApp?.isOutside ? [] : [...projectGaps(project), ...memberGaps(members, used, facts)]),
   ].filter((one) => !isSettled(one));
+
   const guesses = used.map(({ service, target: server, kind }) =>
     declaredFact(`${service.name} becomes ${server}, a new and empty ${SERVERS[kind].title} server`, `${file} has it`),
   );
-  const parts = [...running, ...siblings];
+  const parts = [...proposedServers, ...siblings];
   const { service, port } = members[0];
   const published = service.ports.find((one) => one.target === port)?.published;
-  const isPartial = isComposed(platform) && !own?.isOutside && doubts.some(({ about }) => about?.isLeftOut);
+  const isPartial = isComposed(platform) && !ownApp?.isOutside && doubts.some(({ about }) => about?.isLeftOut);
   const wiring = { ...app.wiring, published, ...(isPartial && { partlyTranslated: project.files }) };
   return answered({ ...app, wiring, guesses: [...all.flatMap((one) => one.guesses), ...guesses], doubts, parts });
 }
@@ -146,6 +156,7 @@ function proposeMember(facts: Facts, wishes: Wishes, member: ComposeMember, wiri
     const others = wired.doubts.filter(({ about }) => !about?.isOfDevelopment);
     return { ...wired, doubts: [...developmentDoubts(wired), ...others] };
   }
+
   const { image = null } = member.dockerfile ?? {};
   const isProgram = image !== null && member.service === deploymentOf(facts).server?.service;
   let proposal = withVariables(proposalOf(member, facts, wishes), member, wiring, null);
@@ -160,7 +171,7 @@ function proposeMember(facts: Facts, wishes: Wishes, member: ComposeMember, wiri
 }
 
 /** Sorts the services into Idunn's services with the app first, servers, and the rest. */
-function sorted(facts: Facts, project: ComposeProject, target: string, own: OwnApp | null) {
+function classifyServices(facts: Facts, project: ComposeProject, target: string, own: OwnApp | null) {
   const { services } = project;
   const servers: ComposeServer[] = [];
   for (const service of services.filter((one) => one !== own?.service)) {
@@ -169,22 +180,24 @@ function sorted(facts: Facts, project: ComposeProject, target: string, own: OwnA
     const name = idOf(`${target}-${servers.some((one) => one.kind === kind) ? `${kind}-${service.name}` : kind}`);
     servers.push({ service, app: target, kind, version, target: name, link: service.name });
   }
+
   let rest = services.filter((one) => one !== own?.service && servers.every(({ service }) => service !== one));
   const mayRun = ({ build }: ComposeService): boolean =>
     build === undefined || facts.tracked.includes(build.dockerfile);
   const hasSiblings = own === null || (!own.isOutside && facts.engine?.answers === true);
-  // Proxies are left out only if they have something to front. A web server with nothing behind it is the app.
-  const fronts = own !== null || rest.some((one) => !isProxy(one));
+  // Proxies are left out only if there is another service behind them. A web server that stands alone is the app.
+  const hasApp = own !== null || rest.some((one) => !isProxy(one));
   const leaders = byRank(services).filter(
-    (one) => rest.includes(one) && hasSiblings && mayRun(one) && !(fronts && isProxy(one)) && !runsOnce(one, services),
+    (one) => rest.includes(one) && hasSiblings && mayRun(one) && !(hasApp && isProxy(one)) && !runsOnce(one, services),
   );
+
   const members: ComposeMember[] = [];
   for (const leader of own === null ? leaders : [own.service, ...leaders]) {
     if (members.length > 0 && !rest.includes(leader)) continue;
     const tasks = own?.isOutside ? [] : tasksBeside(leader, rest);
     rest = rest.filter((one) => one !== leader && !tasks.includes(one));
     const member = memberOf([leader, ...tasks], project, facts, target, members.length === 0);
-    members.push(own?.service === leader ? withKnown(member, own, facts) : member);
+    members.push(own?.service === leader ? withKnownVariables(member, own, facts) : member);
   }
   return { members, servers, left: rest };
 }
@@ -193,7 +206,7 @@ function sorted(facts: Facts, project: ComposeProject, target: string, own: OwnA
  * Adds the variables that only the app's code or an example file names. An app that runs outside the compose file's
  * network needs those to lead to its servers too.
  */
-function withKnown(member: ComposeMember, { proposal, isOutside }: OwnApp, facts: Facts): ComposeMember {
+function withKnownVariables(member: ComposeMember, { proposal, isOutside }: OwnApp, facts: Facts): ComposeMember {
   const { image, asked = [], open } = proposal;
   const known = [...asked, ...open, ...readVariables(facts), ...deploymentOf(facts).declared.variables];
   const environment = new Map([

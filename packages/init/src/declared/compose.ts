@@ -29,15 +29,19 @@ import type { DeploymentFile } from './model.ts';
  */
 const WAITS = /^.{0,200}?(?:wait-for|\/dev\/tcp|pg_isready|nc -z).*?(?:\bdone\s*(?:;|&&)| -- |&&)\s*/s;
 
-/** What a compose file says about the repository's program. It may have only the servers that the program needs. */
+/**
+ * Reads what a compose file says about the repository's program. The file may lack the program itself, and list only
+ * the servers that the program needs.
+ */
 export function readCompose(file: string, text: string, facts: Facts): DeploymentFile | null {
   const { chosen = [], model } = facts.compose ?? {};
   if (chosen.length === 0 && !file.includes('compose') && !text.includes('services:')) return null;
   const folder = posix.basename(posix.join(facts.repository, facts.prefix, posix.dirname(file)));
-  const own = projectAt(file, composeReader(facts), chosen, idOf(folder));
-  const project = model?.file === file && !facts.outer ? withPluginModel(own, model.text, facts) : own;
+  const loaded = projectAt(file, composeReader(facts), chosen, idOf(folder));
+  const project = model?.file === file && !facts.outer ? withPluginModel(loaded, model.text, facts) : loaded;
   const app = programIn(project, facts);
   if (app === undefined && file.includes('/') && chosen.length === 0) return null;
+
   const tasks = app === undefined ? [] : tasksBeside(app, project.services);
   const others = project.services
     .filter((one) => one !== app && !tasks.includes(one))
@@ -59,21 +63,22 @@ function programIn({ services }: ComposeProject, facts: Facts): ComposeService |
     dockerfilesOf(facts, null).some(
       ({ isOfApp, image }) => isOfApp && image?.ports.some(({ value }) => value === target),
     );
-  const mentionsName = (one: ComposeService): boolean =>
-    names.some((name) => `-${idOf(imageOf(one))}-`.includes(`-${name}-`));
-  const isOurs = (one: ComposeService): boolean =>
+  const mentionsName = (service: ComposeService): boolean =>
+    names.some((name) => `-${idOf(imageOf(service))}-`.includes(`-${name}-`));
+  const runsOurProgram = (service: ComposeService): boolean =>
     !hasProgram ||
-    one.build !== undefined ||
-    names.includes(idOf(nameOfImage(imageOf(one)))) ||
-    one.ports.some((port) => isExposed(port) && (mentionsName(one) || !WEB_PORTS.includes(port.target)));
+    service.build !== undefined ||
+    names.includes(idOf(nameOfImage(imageOf(service)))) ||
+    service.ports.some((port) => isExposed(port) && (mentionsName(service) || !WEB_PORTS.includes(port.target)));
+
   return (
     ranked.find(({ build, ports, command }) => build?.context === '.' && (ports.length > 0 || !command)) ??
     ranked.find(({ build }) => build !== undefined && hasManifest(facts, build.context)) ??
-    ranked.find((one) => mayBeApp(one) && isOurs(one))
+    ranked.find((one) => mayBeApp(one) && runsOurProgram(one))
   );
 }
 
-/** One service of a project, with the services that run its build or image as its tasks. */
+/** Describes one service of a project. Its tasks are the other services that run the same build or image. */
 export function describeService(
   file: string,
   project: ComposeProject,

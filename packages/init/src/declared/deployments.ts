@@ -42,28 +42,30 @@ export function deploymentFiles(facts: Facts): DeploymentFiles {
     .filter(isOfApp)
     .map((file) => unusable(file, 'it is too large, or missing in the work tree'));
   const isChosen = facts.compose?.chosen[0] !== undefined;
+
   const read = (paths: RegExp, reader: Reader): readonly DeploymentFile[] =>
     (paths === COMPOSE_FILES
       ? composeEntries(facts).filter(({ path }) => isChosen || isOfApp(path))
       : facts.texts.filter(({ path }) => paths.test(path) && isOfApp(path))
     )
-      .toSorted((one, other) => rank(one.path) - rank(other.path))
+      .toSorted((one, other) => pathRank(one.path) - pathRank(other.path))
       .flatMap(({ path, text }) => {
         try {
-          const found = reader(path, text.replace(/^\uFEFF/, ''), facts);
-          const commands = [found?.start, found?.releaseCommand, ...(found?.processes ?? []).flat()];
+          const parsed = reader(path, text.replace(/^\uFEFF/, ''), facts);
+          const commands = [parsed?.start, parsed?.releaseCommand, ...(parsed?.processes ?? []).flat()];
           if (commands.some((one = '') => one.length > COMMAND_CHARACTERS)) throw new Error(TOO_LONG);
-          return found ?? [];
+          return parsed ?? [];
         } catch (error) {
           doubts.push(unusable(path, faultOf(error), paths === COMPOSE_FILES));
           return [];
         }
       });
+
   const platforms = PLATFORMS.slice(isChosen ? -1 : 0).flatMap(([paths, reader]) => read(paths, reader));
   const [server = null, ...others] = platforms.filter(({ project, service }) => !project || service);
   const heroku = read(/^app\.json$/, readAppJson);
   const platform = server ?? platforms[0] ?? null;
-  // The translation of a compose file names the other compose files itself.
+  // Other compose files are not listed as rivals here, because the translation already reports them.
   const rivals = [...(isComposed(server) ? [] : others), ...(server ? heroku : [])].map(({ file }) => file);
   if (rivals.length > 0) {
     doubts.push({
@@ -72,7 +74,8 @@ export function deploymentFiles(facts: Facts): DeploymentFiles {
         'If another one holds, compare it with the recipe and the binding, or name a compose file with --compose.',
     });
   }
-  // Spring's settings are read with the framework. Here only a malformed file is named.
+
+  // Spring's settings are read with the framework. They are parsed here only to report a malformed file.
   read(/\/resources\/application[\w-]*\.ya?ml$/, (_, text) => yamlOf(text) && null);
   // An example env file in any other folder belongs to another program, and is ignored.
   const folders = ['.', posix.dirname(server?.file ?? '')];
@@ -85,8 +88,8 @@ const isOfApp = (path: string): boolean => !FOR_OTHERS.test(path.replace(ENV_EXA
 
 const TOO_LONG = `a line is longer than ${COMMAND_CHARACTERS} characters`;
 
-/** A name for production comes first, then the shortest path. */
-const rank = (path: string): number =>
+/** Sorts the files that are named for production first, and then the shortest paths. */
+const pathRank = (path: string): number =>
   path.split('/').length * 100 + path.length - Number(FOR_PRODUCTION.test(path)) * 1_000;
 
 const unusable = (file: string, why: string, isCompose = COMPOSE_FILES.test(file)): Doubt => ({

@@ -1,3 +1,5 @@
+// Helpers that the readers of deployment files share: parsing YAML, checking its shape, and describing variables.
+
 import { messageOf } from '@idunn/kernel';
 import { parseAllDocuments } from 'yaml';
 import { z } from 'zod';
@@ -11,7 +13,7 @@ export const yamlOf = (text: string): readonly unknown[] =>
     return JSON.parse(JSON.stringify(document.toJS()));
   });
 
-/** No documents if the text is malformed. */
+/** Like `yamlOf`, but returns no documents if the text is malformed. */
 export function yamlOrNone(text: string): readonly unknown[] {
   try {
     return yamlOf(text);
@@ -22,9 +24,9 @@ export function yamlOrNone(text: string): readonly unknown[] {
 
 /** The fields that `schema` asks for. Throws if one has another shape. */
 export function shaped<T>(schema: z.ZodType<T>, document: unknown): T {
-  const read = schema.safeParse(document);
-  if (read.success) return read.data;
-  throw new Error(`${read.error.issues[0]?.path.join('.') || 'its content'} is not as its format defines it`);
+  const result = schema.safeParse(document);
+  if (result.success) return result.data;
+  throw new Error(`${result.error.issues[0]?.path.join('.') || 'its content'} is not as its format defines it`);
 }
 
 /** What a parser threw, in one line. */
@@ -47,21 +49,21 @@ export const lineOf = (words: readonly string[]): string =>
 const EXAMPLE_VALUE = /(?<!@)\bexample\.(?:com|org|net)\b|\byour[-_.]|change[-_]?me/i;
 
 /**
- * A variable that a server's file sets. A secret in a repository is public and an example is no real value, so the
- * operator must replace either.
+ * Describes a variable that a deployment file sets. A committed secret is public and an example is no real value, so
+ * both are dropped, and the operator must supply the value.
  */
 export function variable(name: string, value: string | null, isRequired = false): Omit<DeclaredVariable, 'where'> {
   // By Docker's convention, NAME_FILE names a file that holds the value of NAME.
-  const held = name.replace(/_+FILE$/, '');
-  if (held !== name && value?.startsWith('/run/secrets/') === true)
-    return { ...variable(held, null, purposeOf(held) === 'secret'), isSecret: true };
+  const baseName = name.replace(/_+FILE$/, '');
+  if (baseName !== name && value?.startsWith('/run/secrets/') === true)
+    return { ...variable(baseName, null, purposeOf(baseName) === 'secret'), isSecret: true };
   const isSecret = (purposeOf(name) === 'secret' && !isSetting(name, value)) || /:\/\/[^/]*:[^/]*@/.test(value ?? '');
-  const isOpen = isSecret || EXAMPLE_VALUE.test(value ?? '');
+  const mustReplace = isSecret || EXAMPLE_VALUE.test(value ?? '');
   return {
     name,
-    value: isOpen ? null : value || null,
+    value: mustReplace ? null : value || null,
     written: value,
-    isRequired: isRequired || (isOpen && !!value),
+    isRequired: isRequired || (mustReplace && !!value),
     isSecret,
     isGenerated: false,
   };

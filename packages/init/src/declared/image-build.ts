@@ -9,7 +9,10 @@ import { type FoundDockerfile, MANIFEST } from './dockerfile.ts';
 import { TOOL_CACHE } from './files.ts';
 import { commandsOf, type RunCommand } from './run-line.ts';
 
-/** What a build does, in paths of the repository. `cwd` is `null` in a directory that the repository does not have. */
+/**
+ * One command or copy of a build, with paths of the repository. `cwd` is `null` if the command runs in a directory that
+ * the repository does not have.
+ */
 export type ImageAction = { readonly stage: BuildStage } & (
   | (RunCommand & { readonly cwd: string | null })
   | { readonly from: string; readonly to: string; readonly isFile: boolean }
@@ -18,9 +21,9 @@ export type ImageAction = { readonly stage: BuildStage } & (
 export interface StageLayout {
   readonly directory: string;
   readonly variables: Map<string, string>;
-  /** Directories of the image that are a project's folder in the repository. */
+  /** Maps each directory of the image that holds a project to that project's folder in the repository. */
   readonly roots: Map<string, string>;
-  /** What was copied to a place outside those directories. */
+  /** Maps each path that was copied outside `roots` to its source in the repository. */
   readonly placed: Map<string, string>;
 }
 
@@ -31,11 +34,11 @@ const movesBelowTop = ({ keyword, text }: BuildStage['instructions'][number]): b
   keyword === 'WORKDIR' && text !== '/';
 
 /** Maps an image's path to the repository's, through the deepest of `places` that contains it; `null` if none does. */
-function within(places: Iterable<readonly [string, string]>, path: string): string | null {
+function mapPath(places: Iterable<readonly [string, string]>, path: string): string | null {
   const [nearest] = [...places].filter(([top]) => isWithin(path, top)).toSorted(([a], [b]) => b.length - a.length);
   return nearest === undefined ? null : posix.join(nearest[1], posix.relative(nearest[0], path));
 }
-export const locate = ({ roots, placed }: StageLayout, path: string) => within([...roots, ...placed], path);
+export const locate = ({ roots, placed }: StageLayout, path: string) => mapPath([...roots, ...placed], path);
 
 /** Whether a glob selects committed files. Globs for manifests do not count, nor does `NAME*` for an optional file. */
 const namesFiles = (facts: Facts, pattern: string): boolean =>
@@ -44,7 +47,10 @@ const namesFiles = (facts: Facts, pattern: string): boolean =>
   !MANIFEST.test(posix.basename(pattern)) &&
   facts.tracked.some((one) => posix.dirname(one) === posix.dirname(pattern) && posix.matchesGlob(one, pattern));
 
-/** Follows the stages. `app` is the folder that the last working directory stands for, unless a COPY shows another. */
+/**
+ * Follows the build's stages. The final working directory is assumed to be the repository's folder `app`, unless a COPY
+ * shows otherwise.
+ */
 export function followImage(facts: Facts, { text, stage, args, context }: FoundDockerfile, app: string) {
   const { stages, wanted, globals } = readDockerfile(text, { stage, args, architecture: process.arch });
   const layouts = new Map<BuildStage, StageLayout>();
@@ -53,22 +59,25 @@ export function followImage(facts: Facts, { text, stage, args, context }: FoundD
   // `turbo prune` only copies part of the repository to out/, for layer caching. Paths there map to the originals.
   const unpruned = (path: string | null): string | null =>
     path !== null && /\bturbo\S* prune\b/.test(text) ? path.replace(/^out(?:\/json|\/full)?(?:\/|$)/, '') || '.' : path;
-  const walk = (at: BuildStage, known: StageLayout['roots']) => {
+
+  const walk = (at: BuildStage, knownRoots: StageLayout['roots']) => {
     const base = at.base.kind === 'stage' ? layouts.get(at.base.stage) : undefined;
     const [variables, placed] = [new Map(base?.variables), new Map(base?.placed)];
     const layout = {
       directory: base?.directory ?? '/',
       variables,
       placed,
-      roots: new Map([...(base?.roots ?? []), ...known]),
+      roots: new Map([...(base?.roots ?? []), ...knownRoots]),
     };
     const actions: ImageAction[] = [];
+
+    /** Records that the repository's path `from` was copied to the image's path `target`. */
     const place = (from: string, target: string, isFile: boolean): void => {
-      const [to, isRoot] = [within(layout.roots, target), layout.roots.has(target)];
+      const [to, isRoot] = [mapPath(layout.roots, target), layout.roots.has(target)];
       const isAtTop = at === wanted && layout.directory === '/';
       if (from === '.' || folders.has(from)) layout.roots.set(target, from);
       else if (isFile && MANIFEST.test(posix.basename(from))) {
-        // `/requirements.txt` does not make all of the image a project.
+        // A manifest at the top, such as `/requirements.txt`, does not make `/` a project if the WORKDIR is elsewhere.
         const isAside = posix.dirname(target) === '/' && at.instructions.some(movesBelowTop);
         if (!isAside && !layout.roots.has(posix.dirname(target)))
           layout.roots.set(posix.dirname(target), posix.dirname(from));
@@ -79,6 +88,8 @@ export function followImage(facts: Facts, { text, stage, args, context }: FoundD
       else if (to !== from && !(isRoot && !isFolder(from)) && !TOOL_CACHE.test(from))
         actions.push({ stage: at, from, to, isFile });
     };
+
+    /** Follows a COPY, `cp` or `mv`. `source` is the stage that it reads, or `null` for the build's context. */
     const copy = (words: readonly string[], source: StageLayout | null, cwd: string): void => {
       const target = posix.resolve(cwd, words.at(-1) ?? '');
       const pathOf = (word: string): string => posix.resolve(source === layout ? cwd : '/', word);
@@ -87,92 +98,99 @@ export function followImage(facts: Facts, { text, stage, args, context }: FoundD
       for (const word of words.slice(0, -1).map((one) => one.replace(/\/\*$/, ''))) {
         const pattern = originOf(pathOf(word)) ?? '';
         if (namesFiles(facts, pattern)) {
-          if (within(layout.roots, target) !== null) place(pattern, posix.join(target, posix.basename(pattern)), true);
+          if (mapPath(layout.roots, target) !== null) place(pattern, posix.join(target, posix.basename(pattern)), true);
           continue;
         }
+
         const path = pathOf(word.replace(/(?<=package)\*|\*$/, ''));
         const from = originOf(path);
         const below = [...(source?.roots ?? []), ...(source?.placed ?? [])].filter(
           ([one]) => one !== path && isWithin(one, path),
         );
-        for (const [one, its] of below)
-          place(its, posix.join(target, posix.relative(path, one)), isTracked(facts, its));
+        for (const [imagePath, origin] of below)
+          place(origin, posix.join(target, posix.relative(path, imagePath)), isTracked(facts, origin));
+        // Skip a source that has no path in the repository, is no literal path, or is not committed.
         if (
           from === null ||
           /[*?[:<]/.test(from) ||
           (source === null && from !== '.' && !isTracked(facts, from) && !isFolder(from))
         )
           continue;
+
         const isFile = isTracked(facts, from) || (!isFolder(from) && posix.extname(from) !== '');
-        const isInto =
+        const isIntoFolder =
           /(?:^|\/)\.*$/.test(words.at(-1) ?? '') ||
           layout.roots.has(target) ||
           isFolder(locate(layout, target) ?? '/');
         place(
           from,
-          isInto && (isFile || source === layout) ? posix.join(target, posix.basename(path)) : target,
+          isIntoFolder && (isFile || source === layout) ? posix.join(target, posix.basename(path)) : target,
           isFile,
         );
       }
     };
+
     const run = (line: string): void => {
-      const [own, outer] = [new Map(variables), [] as string[]];
+      const [shellVariables, outerCwds] = [new Map(variables), [] as string[]];
       let cwd = layout.directory;
-      for (const command of commandsOf(line, own)) {
+      for (const command of commandsOf(line, shellVariables)) {
         const [program, ...words] = command.argv;
         const paths = words.filter((word) => !word.startsWith('-'));
         const here = locate(layout, cwd);
         const leaves = here === null || paths.some((word) => locate(layout, posix.resolve(cwd, word)) === null);
-        if (program === '(') outer.push(cwd);
-        else if (program === ')') cwd = outer.pop() ?? cwd;
+        if (program === '(') outerCwds.push(cwd);
+        else if (program === ')') cwd = outerCwds.pop() ?? cwd;
         else if (program === 'cd') cwd = posix.resolve(cwd, paths[0] ?? '/');
         else if (program === 'export')
           for (const [name, value] of command.isPlain
-            ? assignments({ keyword: 'ARG', text: command.text.replace(/^export /, '') }, own)
+            ? assignments({ keyword: 'ARG', text: command.text.replace(/^export /, '') }, shellVariables)
             : [])
-            own.set(name, value ?? own.get(name) ?? '');
+            shellVariables.set(name, value ?? shellVariables.get(name) ?? '');
         else if ((program === 'cp' || program === 'mv') && leaves) copy(paths, layout, cwd);
         else {
-          const moved = (path: string): string => {
-            const found = locate(layout, path);
-            return found === null || here === null ? path : posix.relative(`/${here}`, `/${found}`) || '.';
+          const relocate = (path: string): string => {
+            const located = locate(layout, path);
+            return located === null || here === null ? path : posix.relative(`/${here}`, `/${located}`) || '.';
           };
-          const argv = command.argv.map((word) => word.replace(/(?<=^|=)\/[\w.].*/, moved));
+          const argv = command.argv.map((word) => word.replace(/(?<=^|=)\/[\w.].*/, relocate));
           actions.push({
             ...command,
             argv,
-            variables: [...new Map([...own, ...command.variables])],
+            variables: [...new Map([...shellVariables, ...command.variables])],
             stage: at,
             cwd: here,
           });
         }
       }
     };
-    for (const one of at.instructions) {
-      const words = (): readonly string[] => jsonWords(one.text) ?? expandWords(one.text, variables, one.line);
-      const origin = at.sources.get(one.flags.find(({ name }) => name === 'from')?.value ?? '');
+
+    for (const step of at.instructions) {
+      const words = (): readonly string[] => jsonWords(step.text) ?? expandWords(step.text, variables, step.line);
+      const origin = at.sources.get(step.flags.find(({ name }) => name === 'from')?.value ?? '');
+      // `null` stands for the build's context. `undefined` stands for a source whose files are unknown.
       const source = origin === undefined ? null : origin.kind === 'stage' ? layouts.get(origin.stage) : undefined;
-      if (one.keyword === 'WORKDIR') layout.directory = posix.resolve(layout.directory, words().join(' '));
-      if (/^(?:COPY|ADD)$/.test(one.keyword) && source !== undefined) copy(words(), source, layout.directory);
-      if (one.keyword === 'RUN')
+      if (step.keyword === 'WORKDIR') layout.directory = posix.resolve(layout.directory, words().join(' '));
+      if (/^(?:COPY|ADD)$/.test(step.keyword) && source !== undefined) copy(words(), source, layout.directory);
+      if (step.keyword === 'RUN')
         run(
-          one.text.startsWith('<<')
-            ? (one.heredocs[0]?.body ?? '')
-            : (jsonWords(one.text)
+          step.text.startsWith('<<')
+            ? (step.heredocs[0]?.body ?? '')
+            : (jsonWords(step.text)
                 ?.map((word) => `'${word}'`)
-                .join(' ') ?? one.text),
+                .join(' ') ?? step.text),
         );
-      for (const [name, value] of /^(?:ARG|ENV)$/.test(one.keyword) ? assignments(one, variables) : []) {
-        const chosen = one.keyword === 'ENV' ? value : (args.get(name) ?? value ?? globals.get(name) ?? null);
+      for (const [name, value] of /^(?:ARG|ENV)$/.test(step.keyword) ? assignments(step, variables) : []) {
+        const chosen = step.keyword === 'ENV' ? value : (args.get(name) ?? value ?? globals.get(name) ?? null);
         if (chosen !== null) variables.set(name, chosen);
       }
     }
     return { layout, actions };
   };
+
   // A stage may fill a directory before it copies the project there, so a first walk only finds the roots.
   const actions = stages.flatMap((one) => {
     const { roots, directory } = walk(one, new Map()).layout;
-    const hasApp = [...roots.values()].includes(app) || within(roots, directory) !== null;
+    const hasApp = [...roots.values()].includes(app) || mapPath(roots, directory) !== null;
     if (one === wanted && directory !== '/' && !hasApp) roots.set(directory, app);
     const walked = walk(one, roots);
     layouts.set(one, walked.layout);

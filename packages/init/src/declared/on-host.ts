@@ -12,9 +12,9 @@ import { UNKNOWN } from './shell-words.ts';
 
 /** Settings of a sidecar in the app's container. They are dropped, or the app might assume that the sidecar runs. */
 const OF_A_SIDECAR = /^(?:LITESTREAM|LITEFS|S6|NGINX|SUPERVISORD?)_/;
-/** A further port that the app opens, and that only its container kept private. */
+/** Matches a variable for an extra port of the app. Only the container kept that port private. */
 const FURTHER_PORT = /(?:EXPOSE|METRICS|DEBUG|PPROF|INSPECT|ADMIN)_PORT$/;
-/** The path of a request in a script. */
+/** Captures the URL path that a health check's script requests. */
 const REQUEST = /(?:https?:\/\/[^/\n]+|\bpath: *["'])(\/[\w./-]*)/;
 /** Variables for a login or an address. A script's values for them are wrong outside its container. */
 const LOGIN = /(?:HOST|PORT|USER(?:NAME)?|PASS\w*|(?:DB|DATABASE)_NAME)$/;
@@ -47,20 +47,22 @@ export function onHost(
   const isData = [...(file.volumes ?? []), ...(image?.volumes ?? []).map(({ value }) => value)].includes(
     image?.workingDirectory ?? '',
   );
-  const top = isData ? null : image?.workingDirectory;
+  const appRoot = isData ? null : image?.workingDirectory;
   // If the start delegates to a workspace package, the app runs in that package's folder. Paths must then be relative
   // to that folder.
   const { outer } = facts;
-  const back = outer && delegated(outer.facts, image?.command?.value ?? '') ? outer.folder : null;
-  const within = (text: string): string =>
+  const packageFolder = outer && delegated(outer.facts, image?.command?.value ?? '') ? outer.folder : null;
+  const relativePaths = (text: string): string =>
     text.replaceAll(/(?<=^|[\s='"]|:(?:\/{2,3})?)\/(?!\/)[\w./-]*/g, (path) =>
-      !`${path}/`.startsWith(`${top}/`)
+      !`${path}/`.startsWith(`${appRoot}/`)
         ? path
-        : back
-          ? `./${posix.relative(`${top}/${back}`, path)}`
-          : `.${path.slice(top?.length)}`,
+        : packageFolder
+          ? `./${posix.relative(`${appRoot}/${packageFolder}`, path)}`
+          : `.${path.slice(appRoot?.length)}`,
     );
-  const here = (line: string): string => within(line).replaceAll(/(?<=^|&& )\/\S*\//g, '');
+  // A program that has an absolute path in the image is called by its bare name.
+  const hostLine = (line: string): string => relativePaths(line).replaceAll(/(?<=^|&& )\/\S*\//g, '');
+
   const known = [
     ['DATABASE_URL', UNKNOWN] as const,
     ...[...(image?.environment ?? [])].map(([name, { value }]) => [name, value] as const),
@@ -71,6 +73,7 @@ export function onHost(
   const follow = (line: string) => entryOf(facts, line, known, image?.workingDirectory);
   const entrypoint = file.entrypoint === undefined ? image?.entrypoint : lineOf(file.entrypoint);
   const entry = file.start === undefined || file.isNative ? null : follow(`${entrypoint ?? ''} ${file.start}`.trim());
+
   const exported = (entry?.exported ?? [])
     .map(([name, value]) => ({
       ...variable(name, value),
@@ -83,32 +86,37 @@ export function onHost(
         !/localhost|127\.0\.0\.1/.test(value) &&
         new Map(known).get(name) !== value,
     );
+
   const stated = [...exported, ...(file.variables ?? [])];
   const dropped = stated.flatMap(({ name, value }) =>
     value && (OF_A_SIDECAR.test(name) || (FURTHER_PORT.test(name) && value !== `${all.port?.value}`)) ? name : [],
   );
   const what = `${file.file} sets ${dropped.join(', ')}, for a sidecar or a private port, which is not carried over`;
   const doubts = dropped.length === 0 ? [] : [{ what, remedy: 'If the app needs one, give it with idunn env set.' }];
+
   const variables = stated.flatMap(({ name, value, ...rest }) => {
-    const listens = /^(?:0\.0\.0\.0)?:\d+$|^0\.0\.0\.0$/.test(value ?? '') || name.endsWith('_PORT');
+    const isAddress = /^(?:0\.0\.0\.0)?:\d+$|^0\.0\.0\.0$/.test(value ?? '') || name.endsWith('_PORT');
     const moved =
       value &&
-      (listens
+      (isAddress
         ? value.replace('0.0.0.0', '{endpoint-host}').replace(new RegExp(`\\b${all.port?.value}$`), '{endpoint-port}')
-        : within(value));
+        : relativePaths(value));
     return !holdsInService(name) || dropped.includes(name) ? [] : { ...rest, name, value: moved };
   });
-  // A volume that only the start's arguments lead to becomes a folder beside the code, and so a store.
-  let start = entry === null ? undefined : here(entry.command);
-  const volumes = (file.volumes ?? []).map((path) => posix.join(within(path), '.'));
+
+  // If only the start command's arguments name a volume, they are rewritten to name a folder beside the code. That
+  // folder then becomes a store.
+  let start = entry === null ? undefined : hostLine(entry.command);
+  const volumes = (file.volumes ?? []).map((path) => posix.join(relativePaths(path), '.'));
   for (const path of new Set([...volumes, ...(start?.match(USUAL_VOLUME) ?? [])])) {
-    const [name, named] = [posix.basename(path), argumentIn(path)];
+    const [name, asArgument] = [posix.basename(path), argumentIn(path)];
     const isTaken = facts.tracked.some((one) => isWithin(one, name)) || known.some(([, one]) => one.includes(path));
-    if (!path.startsWith('/') || isTaken || isBuilt(name) || !start?.match(named)) continue;
-    start = start.replaceAll(named, `./${name}`);
+    if (!path.startsWith('/') || isTaken || isBuilt(name) || !start?.match(asArgument)) continue;
+    start = start.replaceAll(asArgument, `./${name}`);
     volumes.splice(volumes.includes(path) ? volumes.indexOf(path) : volumes.length, 1, name);
   }
   if (file.isNative === true) return { ...file, variables, volumes, doubts };
+
   const setup = entry?.setup ?? [];
   // A script that the Procfile runs starts its workers itself.
   const isRun = entry?.scripts.some(({ path }) => textOf(facts, 'Procfile')?.includes(path));
@@ -116,21 +124,22 @@ export function onHost(
   const replaced =
     all.releaseCommand === null ? [] : setup.filter((one) => one !== setup.find(migrates) && !one.startsWith('cd '));
   const skipped = [...replaced, ...(entry?.lost ?? [])];
-  const left = {
+  const skippedDoubt = {
     what: `${entry?.scripts.at(-1)?.path ?? file.file} also runs ${skipped.join('; ')}, which is not carried over`,
     remedy: 'Add what the app needs to the recipe: as a [[step]], as args, to [release_command], or as a [[process]].',
   };
-  const release = file.releaseCommand ?? (setup.map(here).join(' && ') || undefined);
+
+  const release = file.releaseCommand ?? (setup.map(hostLine).join(' && ') || undefined);
   const script = /[\w-]+\.(?:sh|py|[cm]?js|rb)\b/.exec(file.healthcheck?.value ?? '')?.[0];
   const check = facts.texts.find(({ path }) => posix.basename(path) === script);
   return {
     ...file,
     healthPath: file.healthPath ?? (check && REQUEST.exec(linesOf(check).join('\n'))?.[1]),
     start,
-    releaseCommand: release && here(release),
-    processes: [...(file.processes ?? []), ...workers].map(([name, line]) => [name, here(follow(line).command)]),
+    releaseCommand: release && hostLine(release),
+    processes: [...(file.processes ?? []), ...workers].map(([name, line]) => [name, hostLine(follow(line).command)]),
     volumes,
     variables,
-    doubts: skipped.length === 0 ? doubts : [left, ...doubts],
+    doubts: skipped.length === 0 ? doubts : [skippedDoubt, ...doubts],
   };
 }

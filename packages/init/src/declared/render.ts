@@ -1,3 +1,5 @@
+// Reads `render.yaml`, the deployment file of the hosting platform Render.
+
 import { z } from 'zod';
 import { generated, notScheduled, optionalText, several, shaped, variable, yamlOf } from './documents.ts';
 import type { DeploymentFile } from './model.ts';
@@ -20,21 +22,21 @@ const schema = z.object({ services: several(service), databases: several(z.objec
 
 export function readRender(file: string, text: string): DeploymentFile | null {
   const { services, databases } = shaped(schema, yamlOf(text)[0]);
-  const own = services.filter(({ rootDir }) => /^\.?\/?$/.test(rootDir));
-  const web = own.find(({ type }) => type === 'web');
+  const atRoot = services.filter(({ rootDir }) => /^\.?\/?$/.test(rootDir));
+  const web = atRoot.find(({ type }) => type === 'web');
   if (web === undefined) return null;
-  const commandOf = (one: typeof web) => one.dockerCommand ?? one.startCommand;
-  const workers = own.filter(
-    (one) => one.type === 'worker' && commandOf(one) && one.dockerfilePath === web.dockerfilePath,
+  const startCommand = (one: typeof web) => one.dockerCommand ?? one.startCommand;
+  const workers = atRoot.filter(
+    (one) => one.type === 'worker' && startCommand(one) && one.dockerfilePath === web.dockerfilePath,
   );
   const others = services.filter((one) => one !== web && one.type !== 'cron' && !workers.includes(one));
   return {
     file,
     build: { dockerfile: web.dockerfilePath, context: web.dockerContext },
     isNative: web.dockerCommand === undefined,
-    start: commandOf(web),
+    start: startCommand(web),
     releaseCommand: web.preDeployCommand,
-    processes: workers.map((one) => [one.name, commandOf(one) ?? '']),
+    processes: workers.map((one) => [one.name, startCommand(one) ?? '']),
     healthPath: web.healthCheckPath,
     // Without a Dockerfile, Render keeps the repository in this directory.
     volumes: web.disk.map(({ mountPath }) => mountPath.replace('/opt/render/project/src/', '')),
@@ -47,7 +49,7 @@ export function readRender(file: string, text: string): DeploymentFile | null {
     ],
     doubts: notScheduled(
       file,
-      services.flatMap((one) => (one.type === 'cron' ? (commandOf(one) ?? one.name) : [])),
+      services.flatMap((one) => (one.type === 'cron' ? (startCommand(one) ?? one.name) : [])),
     ),
   };
 }

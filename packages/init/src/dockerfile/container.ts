@@ -17,7 +17,7 @@ import { needOfRoot, rootFindings } from './root.ts';
 
 export const IN_IMAGE = { artifact: '', path: null, interpreter: null };
 
-/** Many images have no shell, so only a line that needs one gets it. */
+/** Turns a command line into argv. Many images have no shell, so `sh -c` is used only if the line needs it. */
 export function wordsInImage(line: string): readonly string[] {
   const plain = line.includes('$') ? null : plainWords(line);
   return plain === null || plain.variables.length > 0 ? ['sh', '-c', line] : plain.argv;
@@ -33,26 +33,32 @@ export function proposeContainer(
 ): Proposal {
   const { path = '', context = '', stage, args = [], registries = [], image = null } = dockerfile ?? {};
   const [port, health] = [portOf(run, image), healthOf(facts, wishes, run, image)];
-  const { stores, scratch, guesses: kept } = volumesOf(facts, wishes, target, run, image);
+  const { stores, scratch, guesses: volumeGuesses } = proposeVolumes(facts, wishes, target, run, image);
+
   const given = wishes.start.map((word) => word.replaceAll(/\{(?:endpoint-)?port\}/g, String(port.value)));
-  const command = given.length > 0 ? given : commandOf(run);
+  const command = given.length > 0 ? given : declaredCommand(run);
   // An empty entrypoint removes the image's own, so the command takes its place.
   const [entrypoint = [], words] = run?.entrypoint?.length === 0 ? [command, []] : [run?.entrypoint, command];
-  const own = { value: [...entrypoint, ...words].join(' '), where: given.length > 0 ? 'your command' : `${run?.file}` };
-  const start = own.value === '' ? image?.command : own;
-  const ofRoot = image && needOfRoot(facts, image, start?.value ?? '');
-  const root = rootFindings(facts, ofRoot, target);
-  const chosen = run?.build?.dockerfile === path ? `${run.file} names it` : 'Git tracks it';
-  const built = [
+  const override = {
+    value: [...entrypoint, ...words].join(' '),
+    where: given.length > 0 ? 'your command' : `${run?.file}`,
+  };
+  const start = override.value === '' ? image?.command : override;
+
+  const rootNeed = image && needOfRoot(facts, image, start?.value ?? '');
+  const root = rootFindings(facts, rootNeed, target);
+  const whyChosen = run?.build?.dockerfile === path ? `${run.file} names it` : 'Git tracks it';
+  const buildGuesses = [
     declaredFact(
       `${target} is built from ${stage === undefined ? '' : `the stage ${stage} of `}${path}`,
-      `${chosen}; --builder stack builds without it`,
+      `${whyChosen}; --builder stack builds without it`,
     ),
     start
       ? declaredFact(`it is started by ${start.value}`, start.where)
       : suspicion(`${target} is started by the command of its base image`, `no CMD in ${path}`),
     ...root.guesses,
   ];
+
   return {
     kind: 'dockerfile',
     name: target,
@@ -64,8 +70,8 @@ export function proposeContainer(
       args: Object.fromEntries(args),
       ...(entrypoint.length > 0 && { entrypoint }),
       port: port.value,
-      // Under Compose, a container has its image's own users.
-      ...((ofRoot !== null || image === null || isComposed(run)) && { needsRoot: true }),
+      // Compose lets a container use the users of its image, so a service from a compose file needs root too.
+      ...((rootNeed !== null || image === null || isComposed(run)) && { needsRoot: true }),
       registries,
     },
     steps: [],
@@ -82,18 +88,18 @@ export function proposeContainer(
     variables: [],
     open: [],
     singleProcess: false,
-    guesses: image === null ? kept : [...built, ...port.guesses, ...health.guesses, ...kept],
+    guesses: image === null ? volumeGuesses : [...buildGuesses, ...port.guesses, ...health.guesses, ...volumeGuesses],
     doubts: image === null ? [] : [...root.doubts, ...port.doubts, ...health.doubts],
   };
 }
 
-function commandOf(run: DeploymentFile | null): readonly string[] {
+function declaredCommand(run: DeploymentFile | null): readonly string[] {
   if (run?.service !== undefined) return publicWords(run.service.command);
   return run?.start === undefined || run.isNative === true ? [] : wordsInImage(run.start);
 }
 
 /** Each volume becomes a store at the same path. */
-function volumesOf(
+function proposeVolumes(
   facts: Facts,
   wishes: Wishes,
   target: string,
@@ -108,21 +114,23 @@ function volumesOf(
   const sources = new Map(
     named.map(({ value, where }) => [posix.resolve(image?.workingDirectory ?? '/', value), where]),
   );
+
   const all = [...sources.keys()];
   const outermost = all.filter((path) => !all.some((outer) => outer !== path && isWithin(path, outer)));
-  const kept = outermost.filter((path) => !TEMPORARY.test(path));
+  const persistent = outermost.filter((path) => !TEMPORARY.test(path));
+
   // The stores of the repository's own program are named after the last part of their paths.
-  const isOwn = image !== null && run?.service?.name === deploymentOf(facts).server?.service?.name;
-  const names = isOwn ? kept.map((path) => `/${posix.basename(path)}`) : kept;
-  const stores = volumeStores(names, isOwn ? [] : [POSTGRES_STORE]).map((store, at) => ({
+  const isOwnProgram = image !== null && run?.service?.name === deploymentOf(facts).server?.service?.name;
+  const names = isOwnProgram ? persistent.map((path) => `/${posix.basename(path)}`) : persistent;
+  const stores = volumeStores(names, isOwnProgram ? [] : [POSTGRES_STORE]).map((store, at) => ({
     ...store,
     id: store.id === POSTGRES_STORE ? `${store.id}-files` : store.id,
-    mount: kept[at] ?? store.mount,
+    mount: persistent[at] ?? store.mount,
   }));
   return {
     stores,
-    scratch: outermost.filter((path) => !kept.includes(path) && path !== '/tmp'),
-    guesses: kept.map((path) => ({
+    scratch: outermost.filter((path) => !persistent.includes(path) && path !== '/tmp'),
+    guesses: persistent.map((path) => ({
       ...declaredFact(`all that ${target} writes to ${path} is kept`, `${sources.get(path)} names it`),
       keptPath: path,
     })),

@@ -35,27 +35,28 @@ function healthcheckOf(run: DeploymentFile | null, image: Described | null): Des
   return run.healthcheck && { ...run.healthcheck, where: run.file };
 }
 
-const portsOf = (run: DeploymentFile | null, image: Described | null): readonly Stated<number>[] =>
+const declaredPorts = (run: DeploymentFile | null, image: Described | null): readonly Stated<number>[] =>
   run?.ports?.length ? run.ports.map((value) => ({ value, where: run.file })) : (image?.ports ?? []);
 
-/** Among several ports, the health check, the command or `PORT` shows the one to serve. */
+/** Chooses the port to serve. If several are declared, the health check, the command or `PORT` decides. */
 export function namedPort(run: DeploymentFile | null, image: Described | null): Stated<number> | undefined {
-  const named = portsOf(run, image);
-  if (image === null) return named[0];
-  const within = (said: Stated<string> | null | undefined, pattern?: RegExp): readonly Stated<number>[] =>
-    said ? tcpPort(pattern?.exec(said.value)?.[1] ?? said.value).map((value) => ({ ...said, value })) : [];
-  const own = run?.variables?.find(({ name }) => name === 'PORT')?.value;
+  const declared = declaredPorts(run, image);
+  if (image === null) return declared[0];
+
+  const portIn = (source: Stated<string> | null | undefined, pattern?: RegExp): readonly Stated<number>[] =>
+    source ? tcpPort(pattern?.exec(source.value)?.[1] ?? source.value).map((value) => ({ ...source, value })) : [];
+  const portVariable = run?.variables?.find(({ name }) => name === 'PORT')?.value;
   const hints = [
-    ...within(healthcheckOf(run, image), LOCAL_URL),
-    ...within(run?.start ? { value: run.start, where: run.file } : image.command, PORT_WORD),
-    ...within(own ? { value: own, where: run.file } : image.environment.get('PORT')),
+    ...portIn(healthcheckOf(run, image), LOCAL_URL),
+    ...portIn(run?.start ? { value: run.start, where: run.file } : image.command, PORT_WORD),
+    ...portIn(portVariable ? { value: portVariable, where: run.file } : image.environment.get('PORT')),
   ];
-  const usual = BASE_PORTS[nameOfImage(image.base ?? '')];
+  const basePort = BASE_PORTS[nameOfImage(image.base ?? '')];
   return (
-    hints.flatMap(({ value }) => named.find((one) => one.value === value) ?? [])[0] ??
-    named.find(({ value }) => value !== 443 && value !== 22) ??
+    hints.flatMap(({ value }) => declared.find((one) => one.value === value) ?? [])[0] ??
+    declared.find(({ value }) => value !== 443 && value !== 22) ??
     hints[0] ??
-    (usual === undefined ? named[0] : { value: usual, where: `${image.base}` })
+    (basePort === undefined ? declared[0] : { value: basePort, where: `${image.base}` })
   );
 }
 
@@ -69,7 +70,7 @@ export function portOf(run: DeploymentFile | null, image: Described | null): Rea
   const { value, where } = chosen;
   // The translation of a compose file reports on the ports itself, so nothing is said here.
   if (isComposed(run)) return { value, guesses: [], doubts: [] };
-  const ports = [...new Set(portsOf(run, image).map((one) => one.value))];
+  const ports = [...new Set(declaredPorts(run, image).map((one) => one.value))];
   const guess = declaredFact(`it listens on port ${value}, in a network of its own`, `${where} says so`);
   const doubt = {
     what: `it has the ports ${ports.join(', ')}, and only ${value} is served`,
@@ -94,15 +95,16 @@ export function healthOf(
           doubts: wishes.tcp ? [] : [{ what: 'it is served as HTTP', remedy: 'Use --tcp if it does not speak HTTP.' }],
         };
   if (wishes.tcp) return byCommand ?? { ...ACCEPTS_CONNECTIONS, ...(isComposed(run) && { guesses: [] }), doubts: [] };
+
   const host = image && guessHost(facts)?.host;
   const http = { kind: 'http', ...(host && { host }) } as const;
   // Only a check that does nothing but ask for a path can be replaced by Idunn's own request.
   const isPlain = check !== null && isPlainCheck(check.value) && !check.value.includes(HIDDEN);
-  const own = isPlain && (image !== null || byCommand === null) ? pathOf(check.value) : undefined;
+  const checkPath = isPlain && (image !== null || byCommand === null) ? pathOf(check.value) : undefined;
   const path = run?.healthPath
     ? { value: run.healthPath, where: run.file }
-    : check && own
-      ? { ...check, value: own }
+    : check && checkPath
+      ? { ...check, value: checkPath }
       : null;
   const named = namedHealth(wishes, path);
   if (named !== undefined) {
@@ -110,6 +112,7 @@ export function healthOf(
     return { value: { ...http, ...named.value }, guesses: [guess], doubts: [] };
   }
   if (byCommand !== null) return byCommand;
+
   const isCommand = check !== null && check.value.toUpperCase() !== 'NONE';
   const why = isCommand
     ? `the health check of ${check.where} needs a variable from outside`

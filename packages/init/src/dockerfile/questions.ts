@@ -20,31 +20,37 @@ import { storesOf } from '../stores.ts';
 
 const KEEP = 'If it keeps data in files, name their directory: by VOLUME, or from WORKDIR by --state files:DIRECTORY.';
 
-/** Adds the questions. One about data or a key also sets `untried`, which asks for a trial before deploying. */
-export function withQuestions(all: Facts, proposal: Proposal, wishes: Wishes, image: Described): Proposal {
-  const facts = reachedBy(all, []);
+/**
+ * Adds the questions to the proposal. A question about data or a key also sets `untried`, which asks for a trial before
+ * deploying.
+ */
+export function withQuestions(allFacts: Facts, proposal: Proposal, wishes: Wishes, image: Described): Proposal {
+  const facts = reachedBy(allFacts, []);
   const hasServer = proposal.postgres !== undefined || wishes.hasServer === true;
   const postgres = proposal.postgres !== undefined;
   const settings = settingsOf(frameworksOf(facts), facts, { ...wishes, postgres, builder: 'dockerfile' });
   const doubts = [...proposal.doubts, ...settings.doubts.filter(({ isUnsafe }) => isUnsafe)];
-  const places = unkeptPlaces(facts, proposal, settings, image, hasServer).join(', ');
+
+  const places = dataOutsideVolumes(facts, proposal, settings, image, hasServer).join(', ');
   const untried = places && `it may keep data in ${places}, which no volume holds`;
   if (untried) doubts.push({ what: `${untried}, and would lose that at each start`, remedy: KEEP, isUnsafe: true });
   else if (proposal.stores.length === 0 && !hasServer)
     doubts.push({ what: 'no volume is named, so all that it writes is lost at each start', remedy: KEEP });
   if (wishes.stores.some(({ kind }) => kind === 'sqlite'))
     doubts.push({ what: '--state sqlite:FILE is not used: an image keeps whole directories', remedy: KEEP });
-  const isReleased = proposal.releaseCommand !== undefined;
-  if (!isReleased) doubts.push(...unrunMigration(facts, proposal, settings, image));
+
+  const hasReleaseCommand = proposal.releaseCommand !== undefined;
+  if (!hasReleaseCommand) doubts.push(...migrationQuestion(facts, proposal, settings, image));
+
   // Backups before each deployment are proposed without a question, because they do not change how the app runs.
   const hasState = proposal.stores.length > 0 || hasServer;
-  const own = hasState && !isReleased && !postgres ? guessMigrations(facts, proposal) : null;
-  const backedUp = own && { migrations: own.migrations, guesses: [...proposal.guesses, own.guess] };
-  const asked = { ...proposal, ...backedUp, ...(untried && { untried }), doubts };
-  return withAskedVariables(facts, asked, wishes, image.environment, settings.generatedSecrets);
+  const guessed = hasState && !hasReleaseCommand && !postgres ? guessMigrations(facts, proposal) : null;
+  const backedUp = guessed && { migrations: guessed.migrations, guesses: [...proposal.guesses, guessed.guess] };
+  const withDoubts = { ...proposal, ...backedUp, ...(untried && { untried }), doubts };
+  return withAskedVariables(facts, withDoubts, wishes, image.environment, settings.generatedSecrets);
 }
 
-function unkeptPlaces(
+function dataOutsideVolumes(
   facts: Facts,
   proposal: Proposal,
   settings: MergedSettings,
@@ -57,6 +63,7 @@ function unkeptPlaces(
     // The data is then probably kept there.
     ({ kind, guess }) => kind === 'files' || !(hasServer || (stores.length > 0 && guess !== undefined)),
   );
+
   const values = new Map<string, { readonly value: unknown }>([
     ...image.environment,
     ...proposal.variables.map((one) => [one.name, one] as const),
@@ -66,17 +73,18 @@ function unkeptPlaces(
       ? value.replace(SQLITE_URL, '')
       : [],
   );
+
   const dockerfile = stores.length > 0 ? '' : (textOf(facts, proposal.image?.dockerfile ?? '') ?? '');
   const usual = dockerfile.replaceAll('=', ' ').match(USUAL_VOLUME) ?? [];
   const outside = [...inCode.flatMap(({ mount }) => mount ?? []), ...inVariables, ...usual]
     .map((path) => posix.resolve(image.workingDirectory, path))
     .filter((path) => !stores.some(({ mount }) => isWithin(path, mount)));
-  // Without a variable that names its place, the program chooses one itself.
+  // If no variable names a place for the data, the program chooses one itself, which may be outside the volumes.
   const unplaced = inCode.filter(({ mount, guess }) => !mount && !inVariables[0] && (!guess || stores.length === 0));
   return [...new Set([...outside, ...unplaced.map(({ path }) => path)])];
 }
 
-function unrunMigration(
+function migrationQuestion(
   facts: Facts,
   proposal: Proposal,
   settings: MergedSettings,

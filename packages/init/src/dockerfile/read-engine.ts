@@ -11,24 +11,27 @@ import type { Facts } from '../facts.ts';
 const ANSWER_MS = 5_000;
 const ALL_IDS = String(2 ** 32 - 1);
 
-/** Asks the fleet's container engine, if the repository has files that need one. */
+/**
+ * Checks whether Docker or Podman answers, and whether it maps user ids. Does nothing if the repository has no files
+ * for containers.
+ */
 export async function readEngine(
   { tracked, compose }: Pick<Facts, 'tracked' | 'compose'>,
   fleet: string | null,
   variable: (name: string) => string | undefined,
 ): Promise<Pick<Facts, 'engine'>> {
   if (compose === undefined && !tracked.some((path) => IMAGE_FILES.test(path))) return {};
-  const read = fleet === null ? null : await readTextFile(join(fleet, 'fleet.toml'));
+  const file = fleet === null ? null : await readTextFile(join(fleet, 'fleet.toml'));
   // An invalid fleet.toml is read as empty, because the daemon reports the error.
-  const named = valueAt(tomlOrEmpty(read && 'text' in read ? read.text : ''), ['containers', 'socket']);
-  const socket = engineSocket(typeof named === 'string' ? named : undefined, variable('XDG_RUNTIME_DIR'));
-  const ping = (await ask(socket, '/_ping'))?.resume();
+  const configured = valueAt(tomlOrEmpty(file && 'text' in file ? file.text : ''), ['containers', 'socket']);
+  const socket = engineSocket(typeof configured === 'string' ? configured : undefined, variable('XDG_RUNTIME_DIR'));
+  const ping = (await httpGet(socket, '/_ping'))?.resume();
   if (ping?.statusCode !== 200) return { engine: { socket, answers: false } };
   const mapsIds = mapsIdsOf(await readInfo(socket), await ownIds());
   return { engine: { socket, answers: true, ...(mapsIds !== undefined && { mapsIds }) } };
 }
 
-const ask = (socketPath: string, path: string): Promise<IncomingMessage | null> =>
+const httpGet = (socketPath: string, path: string): Promise<IncomingMessage | null> =>
   new Promise((resolve) => {
     const options = { socketPath, path, agent: false, signal: AbortSignal.timeout(ANSWER_MS) };
     get(options, resolve).on('error', () => resolve(null));
@@ -42,7 +45,7 @@ interface EngineInfo {
 }
 
 async function readInfo(socket: string): Promise<EngineInfo | null> {
-  const answer = await ask(socket, '/info');
+  const answer = await httpGet(socket, '/info');
   const info = answer && (await json(answer).catch(() => null));
   return answer?.statusCode === 200 ? (info as EngineInfo | null) : null;
 }

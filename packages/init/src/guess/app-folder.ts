@@ -29,19 +29,20 @@ export function inAppFolder(
   here: Answer<AnyProposal>,
   propose: (app: Facts) => Answer<Proposal>,
 ): Answer<AnyProposal> {
-  const top = findStart(facts, []);
-  const started = top.ok && top.value.isSuspected !== true ? top.value.started : null;
+  const topStart = findStart(facts, []);
+  const started = topStart.ok && topStart.value.isSuspected !== true ? topStart.value.started : null;
   const image = usedDockerfile(facts);
   const signs = [...facts.tracked, ...(image?.text.match(/^FROM .*/gm) ?? [])];
-  const other = OTHER_LANGUAGES.find(([, sign]) => signs.some((one) => sign.test(one)))?.[0];
-  if (other !== undefined && (started?.language ?? null) === null) {
-    const reason = `it is written in ${other}, which Idunn builds only from a Dockerfile`;
+  const otherLanguage = OTHER_LANGUAGES.find(([, sign]) => signs.some((one) => sign.test(one)))?.[0];
+  if (otherLanguage !== undefined && (started?.language ?? null) === null) {
+    const reason = `it is written in ${otherLanguage}, which Idunn builds only from a Dockerfile`;
     return declined('init-unrecognised', reason, 'Commit one, and run idunn init again: docs/guides/containers.md.');
   }
-  const sent = delegationOf(facts)?.folder;
+
+  const delegate = delegationOf(facts)?.folder;
   const command = textOf(facts, 'Procfile') ?? scriptOf(facts, 'start') ?? '';
   const isNamed = (folder: string): boolean =>
-    sent ? folder === sent : command.split(/[\s=]/).some((word) => basename(word) === basename(folder));
+    delegate ? folder === delegate : command.split(/[\s=]/).some((word) => basename(word) === basename(folder));
   const { platform } = deploymentOf(facts);
   const isBuilt = (folder: string): boolean =>
     platform?.build !== undefined && image?.context === '.' && isWithin(image.path, folder);
@@ -50,14 +51,17 @@ export function inAppFolder(
     image?.path === 'Dockerfile' && isTracked(facts, `${folder}/Dockerfile`) && !image.text.includes(basename(folder));
   const isDjango = (folder: string): boolean =>
     isTracked(facts, `${folder}/manage.py`) && !isTracked(facts, 'manage.py');
+
   const isBetter = (folder: string): boolean => {
-    if (folder === sent) return true;
+    if (folder === delegate) return true;
     if (isSidecar(folder) && !isNamed(folder)) return false;
     if (started === null) return !here.ok || BACK_END.test(folder) || isDjango(folder) || isNamed(folder);
+    // `wholeShellLine` appends `exit` to a start line whose program init could not identify.
     const isFollowed = started.service.interpreterArgs?.[1]?.endsWith('\nexit') !== true;
     return (started.language === 'python' && isDjango(folder)) || (!isFollowed && isNamed(folder));
   };
-  const servers = foldersOf(facts).filter((folder) => isBetter(folder) && isServer(factsIn(facts, folder), folder));
+
+  const servers = appFolders(facts).filter((folder) => isBetter(folder) && isServer(factsIn(facts, folder), folder));
   const named = [isNamed, isBuilt].map((is) => servers.filter(is)).find((some) => some.length > 0);
   const [folder, ...others] = named ?? servers;
   if (folder === undefined) return here;
@@ -65,6 +69,7 @@ export function inAppFolder(
     const reason = `there are several programs in ${servers.slice(0, 10).join(', ')}`;
     return declined('init-unrecognised', reason, `Run init once for each: idunn init --repository ${folder}.`);
   }
+
   const proposed = propose(factsIn(facts, folder, true));
   if (!proposed.ok) return proposed;
   const { steps, artifacts, guesses } = proposed.value;
@@ -78,7 +83,7 @@ export function inAppFolder(
   });
 }
 
-function foldersOf(facts: Facts): readonly string[] {
+function appFolders(facts: Facts): readonly string[] {
   // A manage.py inside a package that does not mention Django is just a module, so its folder is not an app.
   const isModule = (path: string): boolean =>
     isTracked(facts, path.replace(/manage\.py$/, '__init__.py')) && /^(?![^]*django)/i.test(textOf(facts, path) ?? '');
@@ -96,9 +101,9 @@ function foldersOf(facts: Facts): readonly string[] {
  * only in a folder such as `server/`.
  */
 function isServer(app: Facts, folder: string): boolean {
-  const found = findStart(app, []);
-  if (!found.ok) return false;
-  const { isSuspected, isPackageEntry } = found.value;
+  const start = findStart(app, []);
+  if (!start.ok) return false;
+  const { isSuspected, isPackageEntry } = start.value;
   const isWeak = (isSuspected === true && declaredOf(app).start === null) || isPackageEntry === true;
   return !isWeak || (BACK_END.test(folder) && !folder.startsWith('packages/'));
 }

@@ -33,9 +33,9 @@ const IN_SHELL: readonly RegExp[] = [
   /\$\{?((?:[A-Z]+_)*(?:DATA|STATE|STORAGE|UPLOADS?)_DIR)\b(?::?-([^}]*))?/g,
 ];
 /** `const { PORT, DATABASE_PATH = 'x' } = process.env` */
-const TAKEN_APART = /\{([^{}]*)\}\s*=\s*process\.env\b/g;
+const DESTRUCTURING = /\{([^{}]*)\}\s*=\s*process\.env\b/g;
 
-/** The rest of a statement, over continued lines, up to a SQLite address that is its default. */
+/** Captures a SQLite URL that is given as a default later in the statement, which may span several lines. */
 const SQLITE_DEFAULT =
   /^(?:[^\n;]|(?<=(?:[\\(,]|\bor|\|\||\?\?)\r?)\n)*?(?:\bor|\|\||\?\?|,)[\s\\]*f?["'`](sqlite(?:\+\w+)?:[^"'`\n]*)/;
 
@@ -49,20 +49,20 @@ const REQUIRED_TAG = /\benv:"([A-Z]\w+),(?:required|notEmpty)"(?!.*[dD]efault)/g
 
 /** Every environment variable that the sources read, once each, with its first location. */
 export function readVariables(facts: Facts, withScripts = true): readonly ReadVariable[] {
-  const found = new Map<string, ReadVariable>();
-  const own = ownPrefix(facts);
+  const variables = new Map<string, ReadVariable>();
+  const appPrefix = ownPrefix(facts);
   for (const source of sources(facts)) {
     const { path, text } = source;
     if (!withScripts && isShell(source)) continue;
     const add = (name: string, index: number, written: string | null = null, need?: ReadVariable['need']): void => {
-      const known = found.get(name);
-      const later = purposeOf(name) === 'state-url' && !written ? SQLITE_DEFAULT.exec(text.slice(index)) : null;
-      const fallback = known?.fallback ?? later?.[1] ?? written;
+      const known = variables.get(name);
+      const sqlite = purposeOf(name) === 'state-url' && !written ? SQLITE_DEFAULT.exec(text.slice(index)) : null;
+      const fallback = known?.fallback ?? sqlite?.[1] ?? written;
       const line = text.slice(text.lastIndexOf('\n', index) + 1).split('\n', 1)[0] ?? '';
       // Skip comments, and Ruby's lower-case `env`, which is the request and not the environment.
       if (/^\s*(?:#|\/\/)/.test(line) || (path.endsWith('.rb') && text.startsWith('env[', index))) return;
-      const purpose = shownPurpose(name.toUpperCase().replace(own, ''), fallback, line);
-      found.set(name, {
+      const purpose = confirmedPurpose(name.toUpperCase().replace(appPrefix, ''), fallback, line);
+      variables.set(name, {
         name,
         where: known?.where ?? placeOf(path, text, index),
         fallback,
@@ -70,12 +70,14 @@ export function readVariables(facts: Facts, withScripts = true): readonly ReadVa
         need: known?.need === 'required' ? known.need : need,
       });
     };
+
     for (const pattern of isShell(source) ? IN_SHELL : READS) {
       for (const { 1: name = '', 2: fallback, index } of text.matchAll(pattern))
         add(name, index, fallback, path.endsWith('.py') ? needInPython(name, text, index) : undefined);
     }
     for (const { 1: name = '', index } of /envPrefix:|[ ,]prefix=/.test(text) ? [] : text.matchAll(REQUIRED_TAG))
       add(name, index, null, 'required');
+
     for (const { 1: body = '', index } of text.matchAll(SETTINGS_CLASS)) {
       const prefix = /\benv_prefix\s*=\s*["'](\w+)/.exec(body)?.[1] ?? '';
       for (const { 1: name = '', 2: type = '', 3: assigned, 4: fallback } of body.matchAll(FIELD)) {
@@ -84,7 +86,8 @@ export function readVariables(facts: Facts, withScripts = true): readonly ReadVa
         add(`${prefix}${name}`.toUpperCase(), index, fallback, isRequired ? 'required' : undefined);
       }
     }
-    for (const { 1: parts = '', index } of text.matchAll(TAKEN_APART)) {
+
+    for (const { 1: parts = '', index } of text.matchAll(DESTRUCTURING)) {
       for (const part of parts.split(',')) {
         const [, name, fallback] =
           /^\s*([A-Za-z_]\w*)(?:\s*:\s*\w+)?(?:\s*=\s*["'`]?([^"'`]*)["'`]?)?\s*$/.exec(part) ?? [];
@@ -92,7 +95,7 @@ export function readVariables(facts: Facts, withScripts = true): readonly ReadVa
       }
     }
   }
-  return [...found.values()].filter(({ name }) => !/^(?:IDUNN|TEST(?:ING)?)_/.test(name));
+  return [...variables.values()].filter(({ name }) => !/^(?:IDUNN|TEST(?:ING)?)_/.test(name));
 }
 
 /**
@@ -127,10 +130,10 @@ const NAMES_DATABASE = /^(?:(?:CACHE|SESSIONS?|QUEUE)_)?(?:DB|DATABASE)_?(?:PATH
 const OPENS_DATABASE = /sqlite|Database(?:Sync)?\(/;
 
 /**
- * A name such as `STATSD_HOST` or `DB` may mean anything. It stands for the program's own address or file only if it
- * can mean nothing else, or if its default or the line that reads it shows that.
+ * Decides what a variable is for. A name such as `STATSD_HOST` or `DB` may mean anything. It counts as the program's
+ * own address or file only if the name is unambiguous, or if the default or the line of code confirms that.
  */
-function shownPurpose(name: string, fallback: string | null, line: string): Purpose {
+function confirmedPurpose(name: string, fallback: string | null, line: string): Purpose {
   const purpose = purposeOf(name);
   if (purpose.startsWith('state-') && /^(?:true|false|yes|no|on|off|\d+)$/i.test(fallback ?? '')) return 'other';
   if (SQLITE_FILE.test(fallback ?? '')) return purpose === 'state-url' ? purpose : 'state-path';

@@ -15,13 +15,13 @@ const PYTHON_TOOL = /^(?:django-admin|flask|pybabel|mkdocs|sphinx-build)$/;
  * are installed too.
  */
 export function asTolerant(
-  { argv: [program, ...own], ...step }: BuildStep,
+  { argv: [program, ...stackArgs], ...step }: BuildStep,
   { argv }: ImageCommand,
   builds: boolean,
 ): BuildStep {
-  const isWhole = builds && !FOR_SERVING.test(argv.join(' '));
-  const words = own
-    .filter((word) => !isWhole || !FOR_SERVING.test(` ${word}`))
+  const needsDevPackages = builds && !FOR_SERVING.test(argv.join(' '));
+  const words = stackArgs
+    .filter((word) => !needsDevPackages || !FOR_SERVING.test(` ${word}`))
     .map((word) => (word === 'ci' && !argv.includes(word) ? 'install' : word));
   return { ...step, argv: [program, ...new Set([...words, ...argv.filter((word) => TOLERATES.test(word))])] };
 }
@@ -40,59 +40,63 @@ export function argvOf(
   const script = PYTHON_TOOL.test(name) ? [`${programs[0]}/${name}`] : name === 'manage.py' ? [first] : [];
   const isPython = script.length > 0 || name.startsWith('python');
   const argv: BuildStep['argv'] = [isPython ? 'python3' : first, ...script, ...words];
-  const set = [...new Map(variables)].filter(
+
+  const exportable = [...new Map(variables)].filter(
     ([one, value]) => holdsInBuild(one) && !/^(?:file:|\w+:\/\/)?\/|\$/.test(value),
   );
   const isAllowed = /^(?:npm|pnpm|yarn|bun|node|go|python3|mvn|gradle|make|sh|bash)$/.test(argv[0]);
   // Installed programs go on the PATH, as in an image. npm and similar tools add node_modules/.bin themselves.
   const installed = programs.filter((one) => !isAllowed || !one.endsWith('node_modules/.bin'));
-  const own = /^(?:tsc|vite|webpack|ng|gulp|tailwindcss)$|\//.test(argv[0])
+  const searchPath = /^(?:tsc|vite|webpack|ng|gulp|tailwindcss)$|\//.test(argv[0])
     ? ['node_modules/.bin', ...programs]
     : installed;
-  if (set.length + own.length + tools.length === 0 && isAllowed && !mayFail) return argv;
-  const folders = [...new Set([...own, ...tools])].map((one) => `$PWD/${one}:`).join('');
+  if (exportable.length + searchPath.length + tools.length === 0 && isAllowed && !mayFail) return argv;
+
+  const folders = [...new Set([...searchPath, ...tools])].map((one) => `$PWD/${one}:`).join('');
   const path = folders === '' ? [] : [`PATH="${folders}$PATH"`];
-  const exported = [...set.map(([one, value]) => `${one}=${quotedWord(value)}`), ...path].join(' ');
+  const exported = [...exportable.map(([one, value]) => `${one}=${quotedWord(value)}`), ...path].join(' ');
   const line = argv.map((word) => (/^[\w./*-]+$/.test(word) ? word : quotedWord(word))).join(' ');
   return ['sh', '-c', `${exported && `export ${exported}; `}${line}${mayFail ? ' || true' : ''}`];
 }
 
-export function isSameBuild(own: readonly string[], { argv, cwd }: ImageCommand): boolean {
+/** Whether the Dockerfile's command builds the same thing as the stack's command. */
+export function isSameBuild(stackArgv: readonly string[], { argv, cwd }: ImageCommand): boolean {
   if (argv[0] !== 'go')
     return argv.includes('collectstatic')
-      ? own.includes('collectstatic')
-      : posix.basename(argv[0] ?? '').startsWith(own[0] ?? '');
+      ? stackArgv.includes('collectstatic')
+      : posix.basename(argv[0] ?? '').startsWith(stackArgv[0] ?? '');
   const last =
     argv.length < 3 || argv.at(-1)?.startsWith('-') || /^-(?:o|tags|ldflags)$/.test(argv.at(-2) ?? '')
       ? '.'
       : (argv.at(-1) ?? '');
   const directory = posix.join(last.endsWith('.go') ? posix.dirname(last) : last, '.');
-  return cwd !== null && own[0] === 'go' && directory === posix.join(own.at(-1) ?? '', '.');
+  return cwd !== null && stackArgv[0] === 'go' && directory === posix.join(stackArgv.at(-1) ?? '', '.');
 }
 
-/** The stack's command, with the declared flags of Go, or the profiles, properties and further goals of Java. */
-export function withFlags(own: readonly string[], { argv, isPlain }: ImageCommand): readonly string[] {
-  if (!isPlain || own[0] === 'python3') return own;
-  if (own[0] === 'go') {
+/** Adds the Dockerfile's options to the stack's command: flags for Go, and profiles, properties and goals for Java. */
+export function withFlags(stackArgv: readonly string[], { argv, isPlain }: ImageCommand): readonly string[] {
+  if (!isPlain || stackArgv[0] === 'python3') return stackArgv;
+  if (stackArgv[0] === 'go') {
     const flags = argv.flatMap((word, at) =>
       /^--?(?:tags|ldflags|gcflags|mod|buildvcs)\b/.test(word) ? argv.slice(at, at + (word.includes('=') ? 1 : 2)) : [],
     );
     // The flags are dropped if they ask for static linking, which needs libraries that only the image has.
     return flags.length === 0 || /extldflags|linkmode/.test(flags.join())
-      ? own
-      : [...own.slice(0, 3), ...flags, ...own.slice(-3)];
+      ? stackArgv
+      : [...stackArgv.slice(0, 3), ...flags, ...stackArgv.slice(-3)];
   }
+
   const words = argv
     .slice(1)
     .join(' ')
     .replaceAll(/(?<=^| )(-[PD]) /g, '$1')
     .replaceAll(/(?<=^| )(?:-x|-pl|-f|-s|-T|--projects) \S+/g, '')
     .split(' ');
-  const more = words.filter(
+  const extraWords = words.filter(
     (word) =>
       /^-[PD]|^(?!(?:\S*:)?(?:clean|package|install|verify|build|assemble|test|check)$)[a-z:]/.test(word) &&
-      !own.includes(word) &&
+      !stackArgv.includes(word) &&
       !word.includes('=/'),
   );
-  return [own[0] ?? '', ...more, ...own.slice(1)];
+  return [stackArgv[0] ?? '', ...extraWords, ...stackArgv.slice(1)];
 }

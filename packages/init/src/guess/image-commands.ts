@@ -12,7 +12,7 @@ export type ImageCommand = Extract<ImageAction, { readonly argv: unknown }>;
 const PURPOSES = {
   tools: /^(?:npm (?=(?:.* )?(?:i|install) )(?:.* )?(?:-g|--global)(?: |$)|yarn global add |pnpm (?:add|i\w*) -g )/,
   system: /^(?:apt(?:-get)?|apk|(?:micro)?dnf|yum) (?:.* )?(?:install|add) /,
-  // These prepare an image, check the code, or do what the stack does in its own way.
+  // These commands need no step: they prepare an image, check the code, or do what the stack's steps already do.
   none: anyOf(
     /^(?:apt\S*|apk|dpkg\S*|(?:user|group)(?:add|mod|del)|add(?:user|group)|ch(?:own|mod|grp)|setcap|corepack)\b/,
     /^(?:set|rm|ls|true|echo|printf|source|\.|strip|upx|update-ca-\S+|locale-gen|jlink|pipx|virtualenv)(?: |$)/,
@@ -57,6 +57,7 @@ function purposeOfCommand(facts: Facts, { argv, cwd, isPlain, text }: ImageComma
   const [purpose = isScript ? 'build' : 'unknown'] =
     Object.entries(PURPOSES).find(([, pattern]) => pattern.test(line)) ?? [];
   const isOutside = cwd === null || argv.some((word) => /^(?:[\w-]+=)?\/[\w.]/.test(word));
+
   if (purpose === 'none') return /^(?:echo|printf).*> *[\w.]/.test(text) ? 'unknown' : purpose;
   if (program === 'ln') return isOutside ? 'none' : 'unknown';
   if (purpose === 'tools') return toolsIn(argv).length === 0 ? 'none' : isPlain ? purpose : 'unknown';
@@ -79,30 +80,33 @@ function unwrapped(facts: Facts, command: ImageCommand, depth = 0): readonly Ima
   const [program, ...words] = command.argv;
   if (/(?:^|\/)(?:uv|poetry|pipenv)$/.test(program ?? '') && words[0] === 'run')
     return [{ ...command, argv: words.slice(words.findIndex((word, at) => at > 0 && !word.startsWith('-'))) }];
-  const named = command.argv.flatMap((word) => word.split(/(?<=^--(?:prefix|cwd|dir))=/));
+
+  const splitArgv = command.argv.flatMap((word) => word.split(/(?<=^--(?:prefix|cwd|dir))=/));
   const at = /^(?:npm|pnpm|yarn|bun|make)$/.test(program ?? '')
-    ? named.findIndex((word) => /^-(?:C|-prefix|-cwd|-dir)$/.test(word))
+    ? splitArgv.findIndex((word) => /^-(?:C|-prefix|-cwd|-dir)$/.test(word))
     : -1;
-  const folder = named[at + 1] ?? '/';
+  const folder = splitArgv[at + 1] ?? '/';
   if (at !== -1 && command.cwd !== null && !folder.startsWith('/'))
-    return [{ ...command, argv: named.toSpliced(at, 2), cwd: posix.join(command.cwd, folder, '.') }];
+    return [{ ...command, argv: splitArgv.toSpliced(at, 2), cwd: posix.join(command.cwd, folder, '.') }];
+
   if (program !== 'make' || depth > MAKE_DEPTH || !words.every((word) => /^\w[\w-]*$/.test(word))) return [command];
   const makefile = textOf(facts, posix.join(command.cwd ?? '/', 'Makefile'))?.replaceAll('\\\n', ' ') ?? '';
   const commands = words.flatMap((target) => {
     const [rule, needs = '', recipe = ''] =
       new RegExp(`^${target}:([\\w -]*)(?:#.*)?\\n((?:\\t.*\\n?)*)`, 'm').exec(makefile) ?? [];
     if (rule === undefined) return command;
-    const first = (needs.match(/\S+/g) ?? []).flatMap((one) =>
+    const prerequisites = (needs.match(/\S+/g) ?? []).flatMap((one) =>
       unwrapped(facts, { ...command, argv: ['make', one] }, depth + 1),
     );
-    const own = [...commandsOf(recipe.replaceAll(/^\t[@ ]*/gm, ''), new Map())].map((one) => ({
+    const recipeCommands = [...commandsOf(recipe.replaceAll(/^\t[@ ]*/gm, ''), new Map())].map((one) => ({
       ...command,
       ...one,
       variables: [...command.variables, ...one.variables],
       isPlain: command.isPlain && one.isPlain && !/\$|^(?:cd|export) /.test(one.text),
     }));
-    return [...first, ...own];
+    return [...prerequisites, ...recipeCommands];
   });
+
   const isKnown = (one: ImageCommand): boolean => one.argv[0] !== 'make' && purposeOfCommand(facts, one) !== 'unknown';
   return commands.length > 0 && commands.every(isKnown) ? commands : [command];
 }

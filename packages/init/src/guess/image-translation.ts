@@ -1,4 +1,4 @@
-// Turns the commands and copies of a Dockerfile into steps, around those of the stack.
+// Turns the commands and copies of a Dockerfile into build steps, and interleaves them with the stack's steps.
 
 import { posix } from 'node:path';
 import type { Facts } from '../facts.ts';
@@ -12,7 +12,7 @@ import { quotedWord } from './shell-line.ts';
 const TOOLS = '.tools';
 
 interface ImageBuild {
-  /** The facts of the repository's top, where the paths of the actions begin. */
+  /** The facts of the repository's top folder. The paths in `actions` are relative to that folder. */
   readonly top: Facts;
   readonly app: string;
   /** Converts a path from the repository's top into one relative to the app's directory. */
@@ -44,20 +44,20 @@ export function isProgram({ top, actions }: ImageBuild, path: string): boolean {
 
 export function translated(build: ImageBuild): { readonly steps: BuildStep[]; readonly fronts: string[] } {
   const state: Translation = { ...build, steps: [], pending: [...build.usual], fronts: new Set() };
-  for (const [at, one] of build.actions.entries()) {
-    if (!('argv' in one)) copy(state, one, at);
-    else if (one.purpose === 'tools' && commandsFor(build.actions, 'build').length > 0)
-      add(state, 'tools', ['npm', 'install', '-g', '--prefix', TOOLS, ...toolsIn(one.argv)]);
-    else if (one.purpose === 'install') install(state, one);
-    else if (one.purpose === 'compile' || (one.purpose === 'python' && one.argv.includes('collectstatic')))
-      replaceBuild(state, one);
-    else if (one.purpose === 'python' || one.purpose === 'build') run(state, one);
-    else if (one.purpose === 'arrange') arrange(state, one, at);
+  for (const [at, action] of build.actions.entries()) {
+    if (!('argv' in action)) copy(state, action, at);
+    else if (action.purpose === 'tools' && commandsFor(build.actions, 'build').length > 0)
+      addStep(state, 'tools', ['npm', 'install', '-g', '--prefix', TOOLS, ...toolsIn(action.argv)]);
+    else if (action.purpose === 'install') install(state, action);
+    else if (action.purpose === 'compile' || (action.purpose === 'python' && action.argv.includes('collectstatic')))
+      replaceBuild(state, action);
+    else if (action.purpose === 'python' || action.purpose === 'build') run(state, action);
+    else if (action.purpose === 'arrange') arrange(state, action, at);
   }
   return { steps: [...state.steps, ...state.pending], fronts: [...state.fronts] };
 }
 
-function add({ steps }: Translation, name: string, argv: BuildStep['argv'], cwd = '.'): void {
+function addStep({ steps }: Translation, name: string, argv: BuildStep['argv'], cwd = '.'): void {
   steps.push(buildStep(`${name}-${steps.length + 1}`, argv, { cwd }));
 }
 
@@ -68,9 +68,10 @@ function placeUpTo({ steps, pending }: Translation, isNext: (step: BuildStep) =>
 }
 
 /** The step that installs the packages of a server in Node. */
-const ownInstall = ({ language, usual }: ImageBuild): BuildStep | undefined =>
+const serverInstall = ({ language, usual }: ImageBuild): BuildStep | undefined =>
   language === 'node' ? usual.find(({ id }) => id === 'install') : undefined;
-const covers = (own: BuildStep | undefined, cwd: string): boolean => own !== undefined && ['.', own.cwd].includes(cwd);
+const covers = (step: BuildStep | undefined, cwd: string): boolean =>
+  step !== undefined && ['.', step.cwd].includes(cwd);
 
 function copy(state: Translation, one: ImageCopy, at: number): void {
   const { here, language, pending, usual, actions } = state;
@@ -83,61 +84,66 @@ function copy(state: Translation, one: ImageCopy, at: number): void {
   const line = `${folder === '.' ? '' : `mkdir -p ${folder} && `}cp -R ${paths}`;
   // The copy is allowed to fail if its source may come from a command that was left out.
   const mayLack = commandsFor(actions.slice(0, at), 'unknown').some(({ stage }) => stage !== one.stage);
-  add(state, 'copy', ['sh', '-c', mayLack ? `${line} || true` : line]);
+  addStep(state, 'copy', ['sh', '-c', mayLack ? `${line} || true` : line]);
 }
 
 function install(state: Translation, one: ClassifiedCommand): void {
   const { steps, pending, fronts } = state;
-  const [own, cwd] = [ownInstall(state), state.here(one.cwd ?? '.')];
-  if (covers(own, cwd)) {
+  const [npmStep, cwd] = [serverInstall(state), state.here(one.cwd ?? '.')];
+  if (covers(npmStep, cwd)) {
     const at = pending.findIndex(({ id }) => id === 'install');
-    const builds = commandsFor(state.actions, 'build').some((other) => own?.cwd !== undefined || other.cwd === one.cwd);
+    const builds = commandsFor(state.actions, 'build').some(
+      (other) => npmStep?.cwd !== undefined || other.cwd === one.cwd,
+    );
     const step = pending[at];
     if (step !== undefined && one.argv[0] === step.argv[0]) pending[at] = asTolerant(step, one, builds);
     return;
   }
+
   const argv = argvOf(one, []);
   const isRepeated = steps.some((step) => step.cwd === cwd && step.argv.join() === argv.join());
   // All stages share one folder here, so a later production install is skipped: it would remove what a build needs.
   const removes = fronts.has(cwd) && FOR_SERVING.test(one.argv.join(' '));
-  if (!isRepeated && !removes) add(state, 'install', argv, cwd);
+  if (!isRepeated && !removes) addStep(state, 'install', argv, cwd);
   fronts.add(cwd);
 }
 
 /** Puts the stack's equivalent step in this command's place, with this command's flags. */
-function replaceBuild(state: Translation, one: ClassifiedCommand): void {
-  const step = state.pending.find(({ id, argv }) => /^(?:build|assets)\b/.test(id) && isSameBuild(argv, one));
+function replaceBuild(state: Translation, command: ClassifiedCommand): void {
+  const step = state.pending.find(({ id, argv }) => /^(?:build|assets)\b/.test(id) && isSameBuild(argv, command));
   if (step === undefined) return;
   placeUpTo(state, (next) => next === step);
   state.pending.shift();
-  state.steps.push({ ...step, argv: argvOf({ ...one, argv: withFlags(step.argv, one) }, []) });
+  state.steps.push({ ...step, argv: argvOf({ ...command, argv: withFlags(step.argv, command) }, []) });
 }
 
 function run(state: Translation, one: ClassifiedCommand): void {
   const { language, pending, fronts, programs } = state;
-  const [own, cwd] = [ownInstall(state), state.here(one.cwd ?? '.')];
-  const isOfServer = !fronts.has(cwd) && (own !== undefined || (language === 'python' && cwd === '.'));
+  const [npmStep, cwd] = [serverInstall(state), state.here(one.cwd ?? '.')];
+  const isOfServer = !fronts.has(cwd) && (npmStep !== undefined || (language === 'python' && cwd === '.'));
   // A build at the top of a workspace also builds its packages, so their separate steps are dropped.
-  if (own?.cwd === cwd && cwd !== '.' && /^\S+ (?:run )?(?:turbo (?:run )?)?build(?: |$)/.test(one.argv.join(' ')))
+  if (npmStep?.cwd === cwd && cwd !== '.' && /^\S+ (?:run )?(?:turbo (?:run )?)?build(?: |$)/.test(one.argv.join(' ')))
     pending.splice(0, Infinity, ...pending.filter(({ id }) => !id.startsWith('build-package-')));
   if (one.purpose === 'python' || isOfServer) placeUpTo(state, ({ id }) => /^(?:build|assets|test|prune)$/.test(id));
-  if (covers(own, cwd) && pending[0]?.id === 'build' && /\b(?:build|compile|tsc)/.test(one.argv.join(' ')))
+  // The Dockerfile's build command replaces the stack's.
+  if (covers(npmStep, cwd) && pending[0]?.id === 'build' && /\b(?:build|compile|tsc)/.test(one.argv.join(' ')))
     pending.shift();
+
   const hasTools = state.steps.some(({ id }) => id.startsWith('tools-'));
   const tools = hasTools ? [posix.relative(`/${one.cwd}`, `/${state.app}/${TOOLS}/bin`)] : [];
   // pip installs its programs for every directory, and npm only for its package's.
-  const found = cwd === '.' || one.purpose === 'python' ? programs : [];
-  const fromHere = found.map((path) => posix.relative(`/${one.cwd ?? ''}`, `/${state.app}/${path}`));
-  add(state, 'run', argvOf(one, fromHere, tools), cwd);
+  const programFolders = cwd === '.' || one.purpose === 'python' ? programs : [];
+  const fromHere = programFolders.map((path) => posix.relative(`/${one.cwd ?? ''}`, `/${state.app}/${path}`));
+  addStep(state, 'run', argvOf(one, fromHere, tools), cwd);
 }
 
-function arrange(state: Translation, one: ClassifiedCommand, at: number): void {
-  const inStage = (actions: ImageBuild['actions']) => actions.filter(({ stage }) => stage === one.stage);
+function arrange(state: Translation, command: ClassifiedCommand, at: number): void {
+  const inStage = (actions: ImageBuild['actions']) => actions.filter(({ stage }) => stage === command.stage);
   const later = commandsFor(inStage(state.actions.slice(at + 1)), 'build', 'python', 'arrange');
   const makesDirectory = ({ argv }: ClassifiedCommand): boolean => argv[0] === 'mkdir';
-  // A mkdir that nothing follows creates a directory for data, so it needs no step.
-  if ([one, ...later].every(makesDirectory)) return;
-  const argv = makesDirectory(one) ? [...new Set(['mkdir', '-p', ...one.argv])] : one.argv;
-  const mayFail = one.mayFail || commandsFor(inStage(state.actions.slice(0, at)), 'unknown').length > 0;
-  add(state, 'files', argvOf({ ...one, argv, mayFail, variables: [] }, []), state.here(one.cwd ?? '.'));
+  // A mkdir with no later build or file command in its stage is taken to create a data directory, and gets no step.
+  if ([command, ...later].every(makesDirectory)) return;
+  const argv = makesDirectory(command) ? [...new Set(['mkdir', '-p', ...command.argv])] : command.argv;
+  const mayFail = command.mayFail || commandsFor(inStage(state.actions.slice(0, at)), 'unknown').length > 0;
+  addStep(state, 'files', argvOf({ ...command, argv, mayFail, variables: [] }, []), state.here(command.cwd ?? '.'));
 }

@@ -22,18 +22,21 @@ export function interpreted(facts: Facts, program: string, words: readonly strin
   const interpreter = program.startsWith('python') ? 'python3' : program === 'nodejs' ? 'node' : program;
   const language = LANGUAGES[interpreter] ?? null;
   const at = words.findIndex((word, index) => !word.startsWith('-') && !TAKES_NEXT.has(words[index - 1] ?? ''));
-  const named = words[at];
-  if (named === undefined || program.includes('/')) return null;
-  const own = words.slice(0, at).filter((word) => language !== 'node' || !isForDevelopment(facts, word));
+  const entry = words[at];
+  if (entry === undefined || program.includes('/')) return null;
+
+  const options = words.slice(0, at).filter((word) => language !== 'node' || !isForDevelopment(facts, word));
   const args = words.slice(at + 1);
-  const flags = own.length === 0 ? {} : { interpreterArgs: own };
-  const several = language === 'python' ? preforks(named, args) : null;
+  const flags = options.length === 0 ? {} : { interpreterArgs: options };
+  const several = language === 'python' ? preforks(entry, args) : null;
   const common = { ...ALONE, args, language, several };
-  const byName = interpreter === 'python3' && own.at(-1) === '-m' ? moduleFile(facts, named) : classFile(facts, own);
+
+  const byName =
+    interpreter === 'python3' && options.at(-1) === '-m' ? moduleFile(facts, entry) : classFile(facts, options);
   if (byName !== null) {
-    return { ...common, service: { artifact: 'app', path: byName, interpreter, ...flags, module: named } };
+    return { ...common, service: { artifact: 'app', path: byName, interpreter, ...flags, module: entry } };
   }
-  const path = own.at(-1) === '-m' ? null : fileOf(facts, interpreter, relative(named));
+  const path = options.at(-1) === '-m' ? null : entryFile(facts, interpreter, relative(entry));
   return path === null ? null : { ...common, service: { artifact: 'app', path, interpreter, ...flags } };
 }
 
@@ -51,34 +54,37 @@ const LANGUAGES: Readonly<Record<string, Started['language']>> = {
   java: 'java',
 };
 
-/** Node and Python accept a directory, and Node also a name without its extension. */
-function fileOf(facts: Facts, interpreter: string, path: string): string | null {
+/**
+ * Finds the file that an interpreter runs for `path`. Node and Python accept a directory, and Node also accepts a name
+ * without its extension.
+ */
+function entryFile(facts: Facts, interpreter: string, path: string): string | null {
   const inside = (name: string): string => (path === '.' ? name : `${path}/${name}`);
   const main = manifestOf(facts)?.main;
-  const meant =
+  const candidates =
     LANGUAGES[interpreter] === 'node'
       ? [`${path}.js`, ...(path === '.' && typeof main === 'string' ? [relative(main)] : []), inside('index.js')]
       : interpreter === 'python3'
         ? [inside('__main__.py')]
         : [];
   if (LANGUAGES[interpreter] === 'node' && /^(?:build|dist)$/.test(path)) return inside('index.js');
-  // `node dist/main`, for a build output that does not exist yet.
+  // In `node dist/main`, the file is a build output that does not exist yet, so `.js` is assumed.
   const isBare = interpreter === 'node' && /^(?:build|dist)\/[^.]+$/.test(path);
-  if (isBare && firstTracked(facts, [path, ...meant]) === null) return `${path}.js`;
-  return firstTracked(facts, [path, ...meant]) ?? (path !== '.' && isThere(facts, path) ? path : null);
+  if (isBare && firstTracked(facts, [path, ...candidates]) === null) return `${path}.js`;
+  return firstTracked(facts, [path, ...candidates]) ?? (path !== '.' && isThere(facts, path) ? path : null);
 }
 
 /** The file of `python3 -m NAME`: committed, or installed by pip. */
 function moduleFile(facts: Facts, name: string): string | null {
   const path = name.replaceAll('.', '/');
-  const own = firstTracked(facts, [`${path}.py`, `${path}/__main__.py`]);
+  const committed = firstTracked(facts, [`${path}.py`, `${path}/__main__.py`]);
   const [top = ''] = name.split('.');
-  return own ?? (needed(facts).includes(top.toLowerCase()) ? `packages/${path}/__main__.py` : null);
+  return committed ?? (needed(facts).includes(top.toLowerCase()) ? `packages/${path}/__main__.py` : null);
 }
 
 /** `java -cp app.jar:lib/* CLASS` finds its class in a file of the class path. */
-function classFile(facts: Facts, own: readonly string[]): string | null {
-  const at = own.findIndex((word) => /^(?:-cp|-classpath|--class-path)$/.test(word));
-  const places = at === -1 ? [] : (own[at + 1] ?? '').split(':').map(relative);
+function classFile(facts: Facts, options: readonly string[]): string | null {
+  const at = options.findIndex((word) => /^(?:-cp|-classpath|--class-path)$/.test(word));
+  const places = at === -1 ? [] : (options[at + 1] ?? '').split(':').map(relative);
   return places.find((path) => path.endsWith('.jar') && isThere(facts, path)) ?? null;
 }

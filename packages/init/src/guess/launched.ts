@@ -42,6 +42,7 @@ export function launched(
   const isDone = ({ argv, cwd = '.' }: BuildStep): boolean =>
     assets.steps.some((one) => one.cwd === cwd && one.argv.join() === argv.join());
   const steps = [...assets.steps, ...withSteps(usual, moved.steps).filter((one) => !isDone(one)), ...assets.lastSteps];
+
   const loadsApp = language === 'node' ? steps.some(({ id }) => id !== 'install') : settings.steps.length > 0;
   const buildVariables = {
     ...image?.buildVariables,
@@ -49,14 +50,16 @@ export function launched(
     ...built.buildVariables,
     ...settings.buildVariables,
   };
+
   const variables = [
     ...started.variables.map(([name, value]): Variable => ({ name, value: wordFrom(value), why: because })),
     ...settings.variables,
     ...settings.generatedSecrets.map((name) => generatedSecret(name, 'a random value, generated once')),
-    ...searchVariable(facts, commands, built),
+    ...pathVariable(facts, commands, built),
     ...(built.variables ?? []),
     ...(image?.variables ?? []),
   ];
+
   const { buildCaches: cacheDirectories } = settings;
   const builder = cacheDirectories.length > 0 && steps.findLast(({ id, argv }) => [id, ...argv].includes('build'));
   return {
@@ -98,27 +101,30 @@ function placeholders(facts: Facts, { postgres, generatedSecrets }: MergedSettin
   );
 }
 
-/** A framework's `generate` step produces code for the build. Its other steps come before `test` and `prune`. */
-function withSteps(own: readonly BuildStep[], added: readonly BuildStep[]): readonly BuildStep[] {
+/**
+ * Inserts `added` among the stack's steps. A `generate` step goes before the build, which needs its code. Other steps
+ * go after the build, but before `test` and `prune`.
+ */
+function withSteps(stackSteps: readonly BuildStep[], added: readonly BuildStep[]): readonly BuildStep[] {
   const rank = ({ id }: BuildStep): number => ['install', 'generate', '', 'test', 'prune'].indexOf(id);
-  const placed = (step: BuildStep): number => (rank(step) === -1 ? 2 : rank(step));
+  const position = (step: BuildStep): number => (rank(step) === -1 ? 2 : rank(step));
   // The stack's own steps keep their order.
   return added.reduce((steps, step) => {
     const installed = steps.findIndex(({ id }) => id === 'install');
-    const at = steps.findIndex((one, index) => index > installed && placed(one) > placed(step));
+    const at = steps.findIndex((one, index) => index > installed && position(one) > position(step));
     return steps.toSpliced(at === -1 ? steps.length : at, 0, step);
-  }, own);
+  }, stackSteps);
 }
 
 /** A shell or a package's program needs a PATH to find the programs that it starts. */
-function searchVariable(facts: Facts, commands: readonly Started[], built: StackBuild): readonly Variable[] {
+function pathVariable(facts: Facts, commands: readonly Started[], built: StackBuild): readonly Variable[] {
   const shells = commands.filter(({ service }) => isShellName(service.interpreter));
   if (shells.length === 0 && commands.every(({ brought }) => brought === null)) return [];
   const runs = commands.flatMap(({ service }) => [service.becomes?.interpreter, service.interpreter]);
   const tools = built.steps.map(({ argv }) => argv[0]);
-  const own = shells.length === 0 ? [] : (built.programDirectories ?? []).map((path) => `{artifact:app}/${path}`);
+  const binDirs = shells.length === 0 ? [] : (built.programDirectories ?? []).map((path) => `{artifact:app}/${path}`);
   const machine = searchPath(facts, [...runs.filter((name) => !isShellName(name ?? null)), ...tools, ...runs]);
-  return [{ name: 'PATH', value: [...own, machine].join(':'), why: 'where it finds the programs that it starts' }];
+  return [{ name: 'PATH', value: [...binDirs, machine].join(':'), why: 'where it finds the programs that it starts' }];
 }
 
 /** Describes how a program is started. */

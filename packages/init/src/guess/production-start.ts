@@ -1,3 +1,5 @@
+// Checks that a start command is fit for production, and makes it listen on the address that Idunn chooses.
+
 import { followShell } from '../declared/shell.ts';
 import { anyOf, type Facts, textOf } from '../facts.ts';
 import { scriptOf } from './manifest.ts';
@@ -16,7 +18,7 @@ export function unfitness(
 ): string | null {
   const line = (interpreterArgs[0] === '-c' ? interpreterArgs : [module ?? path, ...args]).join(' ');
   const isFlask = /^\w+ *= *Flask\([^]*\bapp\.run\(/m.test(textOf(facts, path ?? '') ?? '');
-  if (isFlask || DEVELOPMENT.test(line) || develops(facts, line))
+  if (isFlask || DEVELOPMENT.test(line) || startsDev(facts, line))
     return 'starts a server for development, and is not used';
   if (/\b(?:turbo|lerna|concurrently|npm-run-all|run-p) /.test(line)) return 'starts other packages, and is not used';
   return /\buwsgi /.test(line) ? 'is not used: the settings of uWSGI name users, paths and ports of their own' : null;
@@ -26,12 +28,12 @@ export function unfitness(
 const DEPTH = 3;
 
 /** Whether the shell scripts behind a line certainly start a server for development. */
-function develops(facts: Facts, line: string, depth = 0): boolean {
+function startsDev(facts: Facts, line: string, depth = 0): boolean {
   return followShell(facts, line, [['NODE_ENV', 'production']], '/').calls.some(({ words, isCertain }) => {
     const text = words.join(' ');
     const script = scriptOf(facts, /\b(?:npm|pnpm|yarn|bun) (?:run )?(\S+)/.exec(text)?.[1] ?? '');
     return (
-      isCertain && (DEVELOPMENT.test(text) || (script !== null && depth < DEPTH && develops(facts, script, depth + 1)))
+      isCertain && (DEVELOPMENT.test(text) || (script !== null && depth < DEPTH && startsDev(facts, script, depth + 1)))
     );
   });
 }
@@ -41,7 +43,7 @@ const FIXED_PORT = /(?<=(?:^|\s)(?:-p|--port)[\s=]|(?:^|[\s=])(?:0\.0\.0\.0|127\
 /** Replaces a fixed address in the command with Idunn's, because two builds run side by side on private ports. */
 export function onOwnPort(started: Started): Started {
   const { service, args, variables } = started;
-  const own = args
+  const rewritten = args
     .join('\n')
     .replaceAll(FIXED_PORT, '{port}')
     .replaceAll(/0\.0\.0\.0|(?<=^|=)(?:\[::\])?(?=:\{port\})/gm, '{host}');
@@ -53,7 +55,7 @@ export function onOwnPort(started: Started): Started {
   return {
     ...started,
     service: { ...service, ...(interpreterArgs && { interpreterArgs }) },
-    args: args.length === 0 ? [] : own.split('\n'),
+    args: args.length === 0 ? [] : rewritten.split('\n'),
     variables: variables.filter(([name]) => name !== 'PORT'),
   };
 }

@@ -12,23 +12,25 @@ const FLAGS = /^\$\{?\w*(?:OPTS|OPTIONS|FLAGS|ARGS)\b/;
 const MASK = /-%flags(\d+)%|%word(\d+)%/g;
 
 /** The arguments that start a program in a shell. Paths are relative to the app's directory. */
-const wordsOf = ({ service: { interpreter, interpreterArgs = [], module, path }, args }: Started): string[] => [
+const shellWords = ({ service: { interpreter, interpreterArgs = [], module, path }, args }: Started): string[] => [
   ...(interpreter === null ? [`./${path}`] : [interpreter, ...interpreterArgs, module ?? path ?? '']),
   ...args,
 ];
 
 /**
- * A command line from `file` that needs a shell: `sh -c LINE FILE`. The shell runs the last command with `exec`, so
- * that Idunn can verify that program. `null` if that command resolves to no program.
+ * Wraps a command line from `file` that needs a shell as `sh -c LINE FILE`. The shell runs the last command with
+ * `exec`, so that Idunn can verify that program. Returns `null` if that command resolves to no program.
  */
 export function shellLine(facts: Facts, command: string, file: string, follow: Follow): Started | null {
   const [, before = '', last = ''] = LAST_COMMAND.exec(command.trim().replace(/;$/, '')) ?? [];
-  // One `cd` at the start is followed, unless it leads to a package of its own.
+  // Only one `cd` is supported, at the start of the line, and only into a folder without its own package.json.
   const [entered = '', folder] = /^cd ([\w./-]+) *&& */.exec(before) ?? [];
   const inFolder = (word: string): string => posix.join(folder ?? '.', word);
   if (/(?:^|[;&]\s*)cd\s/.test(before.slice(entered.length))) return null;
   if (folder !== undefined && !/^(?:\w+=\S* )*(?:node|npx) /.test(last)) return null;
   if (folder !== undefined && isTracked(facts, inFolder('package.json'))) return null;
+
+  // Variables are masked so that the command can be parsed as plain words. `unmasked` restores them.
   const variables: string[] = [];
   const masked = last.replaceAll(
     VARIABLE,
@@ -46,20 +48,22 @@ export function shellLine(facts: Facts, command: string, file: string, follow: F
   if (inner === null || inner.service.artifact !== 'app') return null;
   const { path, interpreter, module, becomes } = inner.service;
   if ([path, interpreter, module].some((word) => word?.includes('%word'))) return null;
-  const shown = (word: string): string =>
+
+  const unmasked = (word: string): string =>
     quotedWord(word)
       .replaceAll(MASK, (_, flags, one) => (flags === undefined ? `"${variables[one]}"` : `${variables[flags]}`))
       .replaceAll(/\{(port|host)\}/g, (_, name) => (name === 'port' ? '"$PORT"' : `"\${HOST:-127.0.0.1}"`));
-  const own = inner.variables.map(([name, value]) => `${name}=${shown(value)} `).join('');
+  const assignments = inner.variables.map(([name, value]) => `${name}=${unmasked(value)} `).join('');
   // The build puts a compiled program at another path, so the earlier commands of the line need that path too.
   const earlier = before.replaceAll(/(?<=^|&& *|; *)[\w./-]+/g, (program) => {
     const built = follow({ argv: [program], variables: [] });
     return built?.language && built.service.interpreter === null ? `./${built.service.path}` : program;
   });
-  const words = wordsOf(inner).map((word) =>
-    folder !== undefined && word === path ? `"$OLDPWD"/${shown(word)}` : shown(word),
+
+  const words = shellWords(inner).map((word) =>
+    folder !== undefined && word === path ? `"$OLDPWD"/${unmasked(word)}` : unmasked(word),
   );
-  const script = `${earlier}${own}exec ${words.join(' ')}`;
+  const script = `${earlier}${assignments}exec ${words.join(' ')}`;
   const turnsInto = becomes ?? { path, interpreter, ...(module === undefined ? {} : { module }) };
   return { ...inner, service: { ...shell(script, file), becomes: turnsInto }, args: [], variables: [] };
 }
@@ -68,8 +72,8 @@ export function shellLine(facts: Facts, command: string, file: string, follow: F
 export function withoutCommand(started: Started, release: Started): Started {
   const [flag, line = ''] = started.service.interpreterArgs ?? [];
   const [first = ''] = /^.*? && /.exec(line) ?? [];
-  const bare = (command: string): string => command.replaceAll(/(?<=^python)3| --no-?input| && $/g, '');
-  if (flag !== '-c' || bare(first) !== bare(wordsOf(release).join(' '))) return started;
+  const normalized = (command: string): string => command.replaceAll(/(?<=^python)3| --no-?input| && $/g, '');
+  if (flag !== '-c' || normalized(first) !== normalized(shellWords(release).join(' '))) return started;
   return { ...started, service: { ...started.service, interpreterArgs: [flag, line.slice(first.length)] } };
 }
 

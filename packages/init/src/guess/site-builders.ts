@@ -41,7 +41,7 @@ const BUILDERS = [
     output: '_site',
   },
   { name: 'hugo', configs: HUGO_CONFIGS, key: 'publish[dD]ir', flag: '--destination|-d', output: 'public' },
-  // These two get here only in their static modes. Otherwise they are handled as frameworks.
+  // Next and SvelteKit reach this list only in their static modes. Otherwise they are handled as frameworks.
   { name: 'next', configs: configsOf('next.config'), key: 'distDir', flag: null, output: 'out' },
   { name: '@sveltejs/kit', configs: configsOf('svelte.config'), key: 'pages', flag: null, output: 'build' },
   { name: 'react-scripts', configs: [], key: 'BUILD_PATH', flag: null, output: 'build' },
@@ -55,24 +55,27 @@ export function siteBuilder(facts: Facts, stripped: readonly string[]): SiteBuil
     dependsOn(facts, name) !== null && (name !== 'vitepress' || /^$|vitepress/.test(script));
   const builder = BUILDERS.find(({ name }) => (name === 'hugo' ? isHugo(facts) : uses(name)));
   if (builder === undefined) return null;
+
   const { name } = builder;
   const file = firstTracked(facts, builder.configs);
   const config = configText(facts, file);
   const root = name === 'vite' ? (setting(config, 'root') ?? '.') : '.';
-  // Without a page of its own, Vite builds a library or a framework's server.
+  // A Vite project without an HTML page builds a library or a framework's server, and not a site.
   if (name === 'vite' && !config.includes('.html') && !facts.tracked.some((path) => isPageIn(root, path))) return null;
   if (name === 'astro' && astroAdapter(facts) !== null) return null;
+
   const flagged =
     builder.flag === null ? undefined : new RegExp(`\\s(?:${builder.flag})[= ]["']?([^\\s"']+)`).exec(script)?.[1];
-  const named = flagged ?? setting(config, builder.key);
-  const within =
+  const configured = flagged ?? setting(config, builder.key);
+  const siteRoot =
     name === 'vitepress'
       ? (/vitepress build ([^\s-]\S*)/.exec(script)?.[1] ?? (file?.startsWith('docs/') ? 'docs' : '.'))
       : root;
-  const words = name === '@11ty/eleventy' ? ['eleventy'] : [name, 'build', ...(name === 'vitepress' ? [within] : [])];
-  const output = joined(within, named ?? builder.output);
-  const isComputed = named === undefined && new RegExp(`\\b(?:${builder.key})\\s*[:(,]`).test(config);
+  const words = name === '@11ty/eleventy' ? ['eleventy'] : [name, 'build', ...(name === 'vitepress' ? [siteRoot] : [])];
+  const output = joined(siteRoot, configured ?? builder.output);
+  const isComputed = configured === undefined && new RegExp(`\\b(?:${builder.key})\\s*[:(,]`).test(config);
   const base = setting(config, 'base|pathPrefix')?.replace(/\/$/, '') ?? '';
+
   return {
     name,
     because: name === 'hugo' ? `${file} is committed` : `package.json depends on ${name}`,
@@ -82,7 +85,7 @@ export function siteBuilder(facts: Facts, stripped: readonly string[]): SiteBuil
       name === 'react-scripts' ||
       (name === 'vite' && setting(config, 'appType') !== 'mpa' && isTracked(facts, posix.join(root, 'index.html'))),
     guesses:
-      named === undefined
+      configured === undefined
         ? []
         : [declaredFact(`the build writes to ${output}/`, `${flagged === undefined ? file : 'scripts.build'} says so`)],
     doubts: [
@@ -106,7 +109,7 @@ const CORRECT = 'Correct the path of the [[artifact]] in the recipe.';
 const isPageIn = (root: string, path: string): boolean =>
   path.endsWith('.html') && posix.dirname(path) === posix.join(root, '.');
 
-/** Many programs have a config.toml. Hugo's is next to its content directory. */
+/** Many programs have a config.toml, so that file counts as Hugo's only with a `baseURL` and a content directory. */
 function isHugo(facts: Facts): boolean {
   const file = firstTracked(facts, HUGO_CONFIGS);
   if (file === null) return false;
@@ -133,6 +136,6 @@ export const configText = (facts: Facts, file: string | null): string =>
  */
 function setting(config: string, key: string): string | undefined {
   const literal = `\\s*[:=(]\\s*(?:[\\w.]+\\((?:__dirname|import\\.meta\\.dirname),\\s*)?["'\`]([^"'\`$\\n]+)["'\`]`;
-  const found = new RegExp(`\\b(?:${key})["']?${literal}|^(?=publish)(?:${key}):[ \\t]*([\\w./-]+)`, 'm').exec(config);
-  return found?.[1] ?? found?.[2];
+  const match = new RegExp(`\\b(?:${key})["']?${literal}|^(?=publish)(?:${key}):[ \\t]*([\\w./-]+)`, 'm').exec(config);
+  return match?.[1] ?? match?.[2];
 }

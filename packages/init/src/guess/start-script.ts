@@ -4,10 +4,12 @@ import { VARIABLE } from './shell-line.ts';
 import { type CommandLine, plainWords } from './split-command.ts';
 import { isShellName, type Started } from './started.ts';
 
-/** Match the script's own directory, and the forwarding of its arguments. */
+/** These patterns match where a script names its own directory, and where it forwards its arguments. */
 const OWN_DIRECTORY = /\$\(dirname (?:-- )?(?:"\$0"|\$0|"\$\{BASH_SOURCE(?:\[0\])?\}")\)\//g;
-const OWN_WORDS = /\s+(?:"\$@"|\$@|\$\*)/g;
-/** The script expands its variables itself. They matter only if one of them names the program. */
+const OWN_ARGS = /\s+(?:"\$@"|\$@|\$\*)/g;
+/**
+ * Stands in for any shell variable. The script expands those itself, so a value matters only if it names the program.
+ */
 const UNKNOWN = '%variable%';
 
 /** Records which program a shell script becomes through `exec`, or that the shell keeps running next to it. */
@@ -16,13 +18,14 @@ export function startScript(facts: Facts, script: Started, follow: (line: Comman
   if (service.path === null || !isShellName(service.interpreter)) return script;
   const lines = (textOf(facts, service.path) ?? '').replaceAll(/\\\n/g, ' ').split('\n');
   const last = lines.findLast((line) => /^\s*[^#\s]/.test(line))?.trim() ?? '';
-  const line = plainWords(last.replaceAll(OWN_DIRECTORY, '').replaceAll(OWN_WORDS, '').replaceAll(VARIABLE, UNKNOWN));
+  const line = plainWords(last.replaceAll(OWN_DIRECTORY, '').replaceAll(OWN_ARGS, '').replaceAll(VARIABLE, UNKNOWN));
   const followed = line === null ? null : follow(line);
   const named = [followed?.service.path, followed?.service.interpreter, followed?.service.module];
   const inner = named.some((word) => word?.includes(UNKNOWN)) ? null : followed;
-  const turns = /^exec\s/.test(last);
+
+  const endsInExec = /^exec\s/.test(last);
   const language = inner?.language ?? null;
-  if (!turns) {
+  if (!endsInExec) {
     const several = `${service.path} stays beside what it starts`;
     return { ...script, language, several, doubts: [staysBeside(service.path)] };
   }

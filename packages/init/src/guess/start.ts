@@ -32,17 +32,17 @@ export const CORRECT = 'Correct the file, commit it, and run idunn init again.';
 
 /** How the service starts: from the user's command, else a deployment file, a framework or a stack, in order. */
 export function findStart(facts: Facts, words: readonly string[]): Answer<FoundStart> {
-  const found = words.length > 0 ? given(facts, words) : shown(facts);
-  if (!found.ok || found.value.started.language !== null) return found;
-  const { started } = found.value;
-  if (!isShellName(started.service.interpreter)) return found;
+  const start = words.length > 0 ? startFromCommand(facts, words) : startFromRepository(facts);
+  if (!start.ok || start.value.started.language !== null) return start;
+  const { started } = start.value;
+  if (!isShellName(started.service.interpreter)) return start;
   // A script whose program is unknown still needs the repository's packages.
   const [used] = [...frameworksOf(facts), ...stacksOf(facts).filter((one) => one.isUsed(facts))];
-  return answered({ ...found.value, started: { ...started, language: used?.language ?? null } });
+  return answered({ ...start.value, started: { ...started, language: used?.language ?? null } });
 }
 
-function given(facts: Facts, argv: readonly string[]): Answer<FoundStart> {
-  const found = followed(facts, { argv, because: `you start it with ${argv.join(' ')}` });
+function startFromCommand(facts: Facts, argv: readonly string[]): Answer<FoundStart> {
+  const found = resolveStart(facts, { argv, because: `you start it with ${argv.join(' ')}` });
   if (found !== null) return answered(found);
   return declined(
     'init-unrecognised',
@@ -52,61 +52,67 @@ function given(facts: Facts, argv: readonly string[]): Answer<FoundStart> {
   );
 }
 
-function shown(facts: Facts): Answer<FoundStart> {
+function startFromRepository(facts: Facts): Answer<FoundStart> {
   const frameworks = frameworksOf(facts);
   const [obstacle] = frameworks.flatMap((one) => one.obstacle?.(facts) ?? []);
   const declared = declaredStarts(facts);
   const manifested = stacksOf(facts).filter(({ manifests }) => manifests.some((one) => isTracked(facts, one)));
-  // A guessed script in a language without a manifest is taken for a maintainer's tool, if another manifest or a
-  // declared start identifies the app.
+  // A guessed script is assumed to be a maintainer's tool if its language has no manifest here, and another manifest or
+  // a declared start identifies the app.
   const isStray = ({ started, isSuspected }: FoundStart): boolean =>
     isSuspected === true &&
     !manifested.some(({ language }) => language === started.language) &&
     (manifested.some(({ language }) => language !== 'node') || passedOver(facts, started) !== null);
+
   const all = [
     ...declared,
     ...frameworks.flatMap((one) => one.starts?.(facts) ?? []),
     ...(obstacle === undefined ? stacksOf(facts).flatMap((one) => one.starts(facts)) : []),
-  ].flatMap((one) => followed(facts, one) ?? []);
-  const fit = all.filter(({ started }) => unfitness(facts, started) === null).filter((one) => !isStray(one));
+  ].flatMap((one) => resolveStart(facts, one) ?? []);
+  const usable = all.filter(({ started }) => unfitness(facts, started) === null).filter((one) => !isStray(one));
+
   const line = declaredOf(facts).start?.value ?? '';
   const language = Object.entries(STARTS).find(([, program]) => program.test(line))?.[0];
   const isTooling = ({ isPackageEntry }: FoundStart): boolean =>
     isPackageEntry === true && manifestOf(facts)?.dependencies === undefined;
-  // Even a declared start that cannot be taken over shows the server's language.
-  const own = fit.filter((one, at) =>
+  // Even if the declared start cannot be used, it shows the server's language, so starts in that language are
+  // preferred.
+  const preferred = usable.filter((one, at) =>
     language === undefined
       ? !isTooling(one)
       : (at === 0 && one.because.includes(line)) || one.started.language === language,
   );
-  const fitting = own.some(
+  const fitting = preferred.some(
     ({ started }) => started.language !== 'node' && stackOf(facts, started.language)?.isUsed(facts),
   )
-    ? own
-    : fit;
-  const sure = fitting.filter(({ isSuspected }) => isSuspected !== true);
-  // Beside a server in another language, a program from npm only builds its assets.
-  const other = sure[0]?.started.brought ? sure.find(({ started }) => started.language !== 'node') : undefined;
-  const found = other ?? sure[0] ?? fitting[0];
+    ? preferred
+    : usable;
+
+  const certain = fitting.filter(({ isSuspected }) => isSuspected !== true);
+  // If there is also a server in another language, a program from an npm package only builds that server's assets.
+  const nonNode = certain[0]?.started.brought ? certain.find(({ started }) => started.language !== 'node') : undefined;
+  const chosen = nonNode ?? certain[0] ?? fitting[0];
+
   const unfit = all[0] === undefined ? null : unfitness(facts, all[0].started);
-  const passed = unfit === null ? [] : [{ what: `${all[0]?.because}, which ${unfit}`, remedy: GIVE }];
-  if (found !== undefined) {
-    const started = onOwnPort({ ...found.started, doubts: [...found.started.doubts, ...passed] });
-    const dropped = found.because === declared[0]?.because ? null : passedOver(facts, started);
+  const unfitDoubts = unfit === null ? [] : [{ what: `${all[0]?.because}, which ${unfit}`, remedy: GIVE }];
+  if (chosen !== undefined) {
+    const started = onOwnPort({ ...chosen.started, doubts: [...chosen.started.doubts, ...unfitDoubts] });
+    const dropped = chosen.because === declared[0]?.because ? null : passedOver(facts, started);
     return answered({
-      ...found,
+      ...chosen,
       started,
-      ...(dropped && { because: `${found.because}; ${dropped}`, isSuspected: true }),
+      ...(dropped && { because: `${chosen.because}; ${dropped}`, isSuspected: true }),
     });
   }
+
   const broken = manifestFault(facts);
   if (broken !== null) return declined('init-unrecognised', broken, CORRECT);
-  const doubt = obstacle ?? passed[0];
+  const doubt = obstacle ?? unfitDoubts[0];
   if (doubt !== undefined) return declined('init-unrecognised', doubt.what, doubt.remedy);
   return declined('init-unrecognised', NO_START, GIVE, subcode('no-start-command'));
 }
 
-function followed(facts: Facts, start: StartCandidate): FoundStart | null {
+function resolveStart(facts: Facts, start: StartCandidate): FoundStart | null {
   const line = 'argv' in start ? withoutVariables(start.argv) : null;
   const started = 'started' in start ? start.started : line && startedBy(facts, line);
   const { because, doubts = [], isSuspected = false, isPackageEntry = false } = start;

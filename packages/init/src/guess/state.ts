@@ -13,7 +13,7 @@ import { DECLARE, serverSigns, sqliteSign } from './state-signs.ts';
 const DATABASE_FILE = /["'`](?!django\.|\w+\.\w+\.db\b)([^"'`\n]*?[\w-]\.(?:db|sqlite3?))(?:\?[^"'`\n]*)?["'`]/;
 /** The code before a path that is relative to its source file's directory. */
 const BESIDE_SOURCE = /(?:__dirname|import\.meta\.dirname|dirname\(__file__\)|Path\(__file__\)\.parent)\s*[,/]\s*$/;
-/** The directory is a separate option: `{ db: 'a.db', dir: './var' }`. */
+/** Matches a directory that is given as a separate option, as in `{ db: 'a.db', dir: './var' }`. */
 const DIRECTORY_OPTION = /[{(,]\s*dir(?:ectory)?\s*[:=]/;
 /** The prefixes of URLs that name a SQLite file. */
 export const SQLITE_URL = /^(?:sqlite(?:\+\w+)?:\/\/\/|(?:jdbc:)?sqlite:(?:\/\/)?|file:)/;
@@ -34,20 +34,23 @@ export function guessStores(
   hasPostgres: boolean,
 ): readonly Store[] {
   const roots = variables.filter(({ purpose }) => purpose === 'state-root' || purpose === 'state-file');
-  const directories = [...new Map(roots.map((one) => [directoryOf(one), one]))].map(
+  const directories = [...new Map(roots.map((one) => [storeIdFor(one), one]))].map(
     ([id, { name, where }]): Store => ({ id, kind: 'files', path: id, guess: `${name} is read in ${where}` }),
   );
-  const named = ['state-path', 'state-url'].flatMap((kind) => variables.filter(({ purpose }) => purpose === kind))[0];
+
+  const locator = ['state-path', 'state-url'].flatMap((kind) => variables.filter(({ purpose }) => purpose === kind))[0];
   const url = variables.find(({ purpose }) => purpose === 'state-url');
-  // With drivers for both, SQLite may be for development only. The variable's default decides.
+  // An app with drivers for SQLite and for a server may use SQLite only in development. The URL's default decides.
   const hasServer = serverSigns(facts).some(({ name }) => name !== 'Redis');
-  const isReplaced = url !== undefined && (hasPostgres || (hasServer && named === url && !defaultsToSqlite(url)));
+  const isReplaced = url !== undefined && (hasPostgres || (hasServer && locator === url && !defaultsToSqlite(url)));
   const isChosen = hasPostgres && serverSigns(facts)[0]?.isDeclared === true;
   const sqlite = isReplaced || isChosen ? null : sqliteSign(facts);
-  if (sqlite === null || (named === undefined && roots.length > 0)) return directories;
+  if (sqlite === null || (locator === undefined && roots.length > 0)) return directories;
+
   const literal = evidence(sources(facts), DATABASE_FILE);
-  const mount = named === undefined && literal !== null ? placeInTree(facts, literal) : null;
-  const path = fileName(named?.fallback) ?? fileName(literal?.match[1]) ?? fileName(lyingIn(facts)) ?? `${target}.db`;
+  const mount = locator === undefined && literal !== null ? placeInTree(facts, literal) : null;
+  const path =
+    fileName(locator?.fallback) ?? fileName(literal?.match[1]) ?? fileName(untrackedDatabase(facts)) ?? `${target}.db`;
   const id = directories.some((one) => one.id === 'data') ? 'database' : 'data';
   const guess = literal === null ? sqlite : `${sqlite}, and ${literal.where} names the file`;
   return [{ id, kind: 'sqlite', path, ...(mount === null ? {} : { mount }), guess }, ...directories];
@@ -85,23 +88,23 @@ export const holdsFiles = ({ tracked }: Facts, directory: string): boolean =>
   isBuilt(directory) ||
   tracked.some((one) => one.startsWith(`${directory}/`) && !/\/(?:\.\w+|README[.\w]*)$/.test(one));
 
-const lyingIn = ({ untracked }: Facts): string | null =>
+const untrackedDatabase = ({ untracked }: Facts): string | null =>
   untracked.find((path) => isSqliteFile(path) && !/(?:development|test)[\w-]*\.\w+$/.test(path)) ?? null;
 
 /** Warns that a database in the working copy or the repository is not copied into the service's state. */
 export function existingData(facts: Facts, stores: readonly Store[]): readonly Doubt[] {
-  const lying = lyingIn(facts) ?? facts.tracked.find((path) => stores.some(({ mount }) => mount === path));
-  return lying === undefined ? [] : [{ ...doubtOf(lying, stores), about: { unsettled: lying } }];
+  const file = untrackedDatabase(facts) ?? facts.tracked.find((path) => stores.some(({ mount }) => mount === path));
+  return file === undefined ? [] : [{ ...existingDataDoubt(file, stores), about: { unsettled: file } }];
 }
 
-function doubtOf(lying: string, stores: readonly Store[]): Doubt {
+function existingDataDoubt(file: string, stores: readonly Store[]): Doubt {
   const database = stores.find(({ kind }) => kind === 'sqlite');
   if (stores.length === 0) {
-    return { what: `${lying} looks like persistent data of an unknown kind`, remedy: DECLARE };
+    return { what: `${file} looks like persistent data of an unknown kind`, remedy: DECLARE };
   }
-  const place = database?.path ?? `${stores[0]?.path}/${basename(lying)}`;
+  const place = database?.path ?? `${stores[0]?.path}/${basename(file)}`;
   return {
-    what: `${lying} may be its existing data`,
+    what: `${file} may be its existing data`,
     remedy: `Stop the program and copy it to the state’s directory as ${place} before the first idunn up.`,
   };
 }
@@ -118,18 +121,19 @@ export function placeOfState(variable: ReadVariable, stores: readonly Store[]): 
     const before = SQLITE_URL.exec(fallback ?? '')?.[0] ?? (where.includes('.py') ? 'sqlite:///' : 'file:');
     return database === undefined ? null : `${before}{state-path:${database.id}}`;
   }
+
   const directories = stores.filter(({ kind }) => kind === 'files');
-  const own = directories.find(({ id }) => id === directoryOf({ name })) ?? directories[0];
-  if (purpose === 'state-file') return `{state-path:${(own ?? first).id}}/${basename(fallback ?? '') || 'data'}`;
-  return { slot: own === undefined ? 'state-root' : `state-path:${own.id}` };
+  const store = directories.find(({ id }) => id === storeIdFor({ name })) ?? directories[0];
+  if (purpose === 'state-file') return `{state-path:${(store ?? first).id}}/${basename(fallback ?? '') || 'data'}`;
+  return { slot: store === undefined ? 'state-root' : `state-path:${store.id}` };
 }
 
 /** The id of the store whose path a variable holds. */
 export const storeNamedBy = ({ value }: Variable): string | undefined =>
   /state-path:([a-z0-9-]+)/.exec(typeof value === 'string' ? value : value.slot)?.[1];
 
-/** For example, `UPLOADS_DIR` maps to `uploads`. */
-const directoryOf = ({ name }: Pick<ReadVariable, 'name'>): string =>
+/** Derives a store's id from a variable's name: `UPLOADS_DIR` gives `uploads`. */
+const storeIdFor = ({ name }: Pick<ReadVariable, 'name'>): string =>
   /(DATA|STATE|STORAGE|STORE|UPLOADS?|HOME)[A-Z_]*$/.exec(name.toUpperCase())?.[1]?.toLowerCase() ?? 'data';
 
 /** The file name of a path, if it is a valid database name. A variable's default may be anything. */

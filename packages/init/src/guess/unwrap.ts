@@ -5,7 +5,7 @@ import { type CommandLine, plainWords, withoutVariables } from './split-command.
 
 /** npm commands that are short for `npm run NAME`. */
 const SHORT = /^(?:start|stop|restart|test)$/;
-const SELECTS = / (?:workspace|-[wFC]|--(?:workspace|filter|prefix|cwd|dir|scope))[ =]["']?([^\s"']+)["']?/;
+const SELECTS_PACKAGE = / (?:workspace|-[wFC]|--(?:workspace|filter|prefix|cwd|dir|scope))[ =]["']?([^\s"']+)["']?/;
 const MAX_SCRIPTS = 4;
 
 /**
@@ -15,13 +15,13 @@ const MAX_SCRIPTS = 4;
 export function delegated(facts: Facts, line: string, depth = 0): { folder: string; line: string } | null {
   const script = scriptOf(facts, /^(?:npm|pnpm|yarn|bun) (?:run )?(\S+)$/.exec(line)?.[1] ?? '');
   if (script !== null) return depth < MAX_SCRIPTS ? delegated(facts, script, depth + 1) : null;
-  const [selector, name = ''] = SELECTS.exec(line) ?? [];
+  const [selector, name = ''] = SELECTS_PACKAGE.exec(line) ?? [];
   if (!selector || !/^(?:\w+=\S* |cross-env |npx )*(?:p?npm|yarn|bun|turbo|lerna) [^&;|]*$/.test(line)) return null;
   const folder = facts.tracked
     .flatMap((path) => (path.endsWith('/package.json') ? posix.dirname(path) : []))
     .find((one) => one === posix.join(name, '.') || manifestOf(facts, one)?.name === name);
-  const own = line.replace(selector, '').replace(/(?:\w+ )?(?:turbo|lerna)(?: run)? (\S+).*/, 'npm run $1');
-  return folder === undefined ? null : { folder, line: own };
+  const lineInPackage = line.replace(selector, '').replace(/(?:\w+ )?(?:turbo|lerna)(?: run)? (\S+).*/, 'npm run $1');
+  return folder === undefined ? null : { folder, line: lineInPackage };
 }
 
 /**
@@ -68,20 +68,22 @@ export function unwrapped(
     default:
       return null;
   }
-  // Such a command runs the script of another package.
-  if (argv.includes('-r') || SELECTS.test(argv.join(' '))) return 'unknown';
+
+  // With `-r` or a package selector, the command runs another package's script, which is not followed here.
+  if (argv.includes('-r') || SELECTS_PACKAGE.test(argv.join(' '))) return 'unknown';
   if (first === 'exec') return withoutVariables(rest.filter((word) => word !== '--'));
-  const runs = /^run(?:-script)?$/.test(first);
-  const name = runs ? (rest[0] ?? '') : first;
-  if (!runs && program === 'npm' && !SHORT.test(first)) return 'unknown';
-  const passed = (runs ? rest.slice(1) : rest).filter((word, index) => index > 0 || word !== '--');
+  const hasRun = /^run(?:-script)?$/.test(first);
+  const name = hasRun ? (rest[0] ?? '') : first;
+  if (!hasRun && program === 'npm' && !SHORT.test(first)) return 'unknown';
+  const scriptArgs = (hasRun ? rest.slice(1) : rest).filter((word, index) => index > 0 || word !== '--');
+
   const script = scriptOf(facts, name);
   // npm's default for a package without a start script.
   const command = script ?? (name === 'start' && isTracked(facts, 'server.js') ? 'node server.js' : null);
-  // pnpm and Yarn also run the programs of packages.
-  if (command === null) return program === 'npm' || runs ? 'unknown' : withoutVariables(argv.slice(1));
-  const before = scriptOf(facts, `pre${name}`);
-  const line = before === null ? plainWords(command) : null;
-  if (line !== null) return { ...line, argv: [...line.argv, ...passed] };
-  return { script: [...(before === null ? [] : [before, '&&']), command, ...passed].join(' ') };
+  // If no script has that name, pnpm and Yarn run an installed package's program instead.
+  if (command === null) return program === 'npm' || hasRun ? 'unknown' : withoutVariables(argv.slice(1));
+  const preScript = scriptOf(facts, `pre${name}`);
+  const line = preScript === null ? plainWords(command) : null;
+  if (line !== null) return { ...line, argv: [...line.argv, ...scriptArgs] };
+  return { script: [...(preScript === null ? [] : [preScript, '&&']), command, ...scriptArgs].join(' ') };
 }

@@ -24,15 +24,15 @@ export interface FoundDatabase {
   readonly variables: readonly Variable[];
 }
 
-/** These drivers reach only their maker's service. */
+/** These drivers connect only to their vendor's hosted database, so they cannot use one that Idunn creates. */
 const HOSTED_ONLY = /^(?:@neondatabase\/serverless|@vercel\/postgres|@prisma\/(?:adapter-neon|extension-accelerate))$/;
 /** A SQLite file, or a host that is neither the developer's machine nor a service of the same file. */
 const ELSEWHERE = /^(?:sqlite|file:)|^(?:[\w+:]+\/\/(?:[^/]*@)?)?(?!127\.0\.0\.1|host\.docker)[\w-]+\.[^@]*$/;
 export const ASKED = 'you said --postgres';
 
 /**
- * Rules PostgreSQL out where the app's declaration lacks it, where Idunn cannot manage it, or where one of the `given`
- * variables names a server.
+ * Sets `postgres: false` if the deployment files show no need for it, if Idunn cannot manage it, or if one of the
+ * `given` variables already names a server. An explicit choice by the operator stays.
  */
 export function decidePostgres(facts: Facts, wishes: Wishes, given: readonly string[]): Wishes {
   const { platform, files } = deploymentOf(facts);
@@ -69,14 +69,17 @@ export function findDatabase(facts: Facts, { postgres }: Wishes): FoundDatabase 
   const variables = loginsOf(facts);
   if (postgres === true)
     return { ...sign, variables: variables.length > 0 ? variables : [urlLogin(facts, 'DATABASE_URL', ASKED)] };
-  // With drivers for both, SQLite wins unless the program needs a URL that has no SQLite default.
+  // If the app also has a SQLite driver, SQLite wins, unless the app needs a URL that has no SQLite default.
   const urls = readVariables(facts).filter(({ purpose }) => purpose === 'state-url');
   const isDeclared = serverSigns(facts)[0]?.isDeclared === true;
   const isSqlite = !isDeclared && sqliteSign(facts) !== null && (urls.length === 0 || urls.some(defaultsToSqlite));
   return isSqlite || variables.length === 0 ? null : { ...sign, variables };
 }
 
-/** The settings of an ORM whose file at `where` takes a URL from these variables. The sources may read others. */
+/**
+ * The database of an ORM whose configuration at `where` reads a URL from `variables`. Login variables that the app's
+ * sources read are added.
+ */
 export function databaseAt(
   facts: Facts,
   variables: readonly (string | undefined)[],
@@ -106,13 +109,13 @@ export function withDatabase(proposal: Proposal, database: FoundDatabase | null,
   if (database === null) return postgres ? { ...proposal, doubts: [NO_LOGIN, ...proposal.doubts] } : proposal;
   const { stores, health, variables, guesses, doubts } = proposal;
   const names = database.variables.map(({ name }) => name);
-  // A driver shows only that the app can use PostgreSQL.
-  const kept = (database.isSuspected ? suspicion : declaredFact)(
+  // A driver shows only that the app can use PostgreSQL, so it gives a suspicion and not a fact.
+  const databaseGuess = (database.isSuspected ? suspicion : declaredFact)(
     `Idunn creates its PostgreSQL database, and gives each build a login${names[0] ? ` in ${names.join(', ')}` : ''}`,
     database.because,
   );
   const files = stores.map(({ path, mount }) => mount ?? path).join(' and ');
-  const waits = {
+  const pause = {
     what: `it also keeps ${files}, so each deployment stops the old build first, and requests wait meanwhile`,
     remedy:
       'If two versions may write those files at once, add shared_writers = true to [state] in the binding. ' +
@@ -122,8 +125,8 @@ export function withDatabase(proposal: Proposal, database: FoundDatabase | null,
     ...proposal,
     postgres: { id: POSTGRES_STORE, overlap: stores.length === 0 && protocolOf(health) === 'http' },
     variables: [...variables.filter(({ name }) => !names.includes(name)), ...database.variables],
-    guesses: [...guesses, kept],
-    doubts: [...doubts.filter(({ about }) => about?.server !== 'PostgreSQL'), ...(stores.length === 0 ? [] : [waits])],
+    guesses: [...guesses, databaseGuess],
+    doubts: [...doubts.filter(({ about }) => about?.server !== 'PostgreSQL'), ...(stores.length === 0 ? [] : [pause])],
   };
 }
 

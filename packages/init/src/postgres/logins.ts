@@ -52,9 +52,10 @@ export function urlLogin(facts: Facts, name: string, why: string, fallback: stri
   const has = (names: RegExp): boolean => findDependency(facts, names) !== null;
   const named = evidence(sources(facts), /\bpostgresql\+(psycopg|asyncpg)\b/)?.match[1];
   const installed = has(/^psycopg2/) ? undefined : ['asyncpg', 'psycopg'].find((one) => has(new RegExp(`^${one}`)));
-  // The app's own URL shows the form that it takes.
-  const own = /^postgres(?:ql)?(?:\+(psycopg|asyncpg))?:/.exec(fallback ?? '');
-  const dbapi = own ? own[1] : (named ?? (has(/sqlalchemy|^sqlmodel$/) ? installed : undefined));
+  // If the variable has a default URL, its scheme shows which driver the app expects.
+  const defaultUrl = /^postgres(?:ql)?(?:\+(psycopg|asyncpg))?:/.exec(fallback ?? '');
+  const dbapi = defaultUrl ? defaultUrl[1] : (named ?? (has(/sqlalchemy|^sqlmodel$/) ? installed : undefined));
+
   const [user, password] = [loginSlot('user'), loginSlot('password')];
   const tls = `${dbapi === 'asyncpg' ? 'ssl' : 'sslmode'}=${loginSlot('sslmode')}`;
   if (dbapi !== undefined) return { name, value: `postgresql+${dbapi}://${LOGIN_AND_PLACE}?${tls}`, why };
@@ -64,32 +65,37 @@ export function urlLogin(facts: Facts, name: string, why: string, fallback: stri
 
 /** The variables from which the program takes a login. Empty if Idunn could not give it one. */
 export function loginsOf(facts: Facts): readonly Variable[] {
-  const own = ownPrefix(facts);
+  const appPrefix = ownPrefix(facts);
   const declared = declaredOf(facts).variables.map(({ name, written, where }) => ({ name, where, fallback: written }));
   const valued = declared.filter(({ fallback }) => fallback !== null);
   const all = new Map([...declared, ...readVariables(facts), ...valued].map((one) => [one.name, one]));
+
   // A deployment file omits the parts of a login whose defaults suit its server, so those are looked for in the code.
-  const prefix = valued.find(({ name }) => loginPartOf(name.replace(own, '')) === 'host')?.name.replace(/[A-Z]+$/, '');
+  const prefix = valued
+    .find(({ name }) => loginPartOf(name.replace(appPrefix, '')) === 'host')
+    ?.name.replace(/[A-Z]+$/, '');
   for (const ending of prefix ? ['PORT', 'USER', 'USERNAME', 'PASSWORD', 'NAME', 'DATABASE'] : []) {
     const name = `${prefix}${ending}`;
     const where = all.has(name) ? undefined : evidence(sources(facts), new RegExp(`\\b${name}\\b`))?.where;
     if (where !== undefined) all.set(name, { name, where, fallback: null });
   }
+
   const parts = new Set<LoginPart>();
-  const read = [...all.values()].flatMap(({ name, where, fallback }) => {
+  const logins = [...all.values()].flatMap(({ name, where, fallback }) => {
     const isUrl = /^(?:jdbc:)?postgres(?:ql)?(?:\+\w+)?:(?!\/*$)/.test(fallback ?? '') && !name.includes('TEST');
-    const part = isUrl ? 'url' : loginPartOf(name.toUpperCase().replaceAll('__', '_').replace(own, ''));
+    const part = isUrl ? 'url' : loginPartOf(name.toUpperCase().replaceAll('__', '_').replace(appPrefix, ''));
     if (part === null) return [];
     parts.add(part);
     return part === 'url'
       ? urlLogin(facts, name, `named in ${where}`, fallback)
       : login(name, part, `named in ${where}`);
   });
+
   const has = (part: LoginPart): boolean => parts.has(part);
-  if (has('url')) return read;
+  if (has('url')) return logins;
   if (LOGIN_PARTS.every((part) => part === 'port' || has(part)))
-    return has('port') ? read : [...read, libpqLogin('port')];
-  const usual = evidence(sources(facts), USUAL_URL);
-  if (usual !== null) return [urlLogin(facts, 'DATABASE_URL', `named in ${usual.where}`)];
+    return has('port') ? logins : [...logins, libpqLogin('port')];
+  const mention = evidence(sources(facts), USUAL_URL);
+  if (mention !== null) return [urlLogin(facts, 'DATABASE_URL', `named in ${mention.where}`)];
   return evidence(sources(facts), NO_ADDRESS) === null ? [] : LOGIN_PARTS.map(libpqLogin);
 }

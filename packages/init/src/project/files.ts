@@ -1,4 +1,4 @@
-// Which files of a repository make up a Compose project. Paths begin at the repository's top.
+// Finds the files of a repository that make up a Compose project. All paths are relative to the repository's top.
 
 import { posix } from 'node:path';
 import { DOCKERFILES } from '../declared/files.ts';
@@ -8,7 +8,7 @@ export interface FoundProjectFiles {
   /** Empty for a lone Dockerfile. */
   readonly files: readonly string[];
   readonly dockerfile?: string;
-  /** Compose takes these by itself at the repository's top, so the binding need not name them. */
+  /** Compose finds these files by default at the repository's top, so the binding need not name them. */
   readonly isImplied?: true;
 }
 
@@ -42,10 +42,10 @@ export const settingOfFiles = ({ files, dockerfile, isImplied }: FoundProjectFil
 export const besideProject = (project: FoundProjectFiles, name: string): string =>
   posix.join(posix.dirname(pathsOf(project)[0] ?? '.'), name);
 
-const upwards = (directory: string): readonly string[] =>
-  directory === '' || directory === '.' ? ['.'] : [directory, ...upwards(posix.dirname(directory))];
+const withParents = (directory: string): readonly string[] =>
+  directory === '' || directory === '.' ? ['.'] : [directory, ...withParents(posix.dirname(directory))];
 
-function usualIn(paths: readonly string[], directory: string): FoundProjectFiles | null {
+function defaultIn(paths: readonly string[], directory: string): FoundProjectFiles | null {
   const first = (names: readonly string[]) =>
     names.map((name) => posix.join(directory, name)).find((path) => paths.includes(path));
   const [base, override] = [first(USUAL_COMPOSE_FILES), first(OVERRIDES)];
@@ -55,14 +55,14 @@ function usualIn(paths: readonly string[], directory: string): FoundProjectFiles
 
 /** The projects that `idunn up` could run from the directory `prefix`. The list may be empty. */
 export function projectChoices(paths: readonly string[], prefix: string): FileChoices {
-  const directories = upwards(prefix);
+  const directories = withParents(prefix);
   const wanted = paths.filter((path) => !NOT_FOR_A_SERVER.test(path));
   const composeFiles = wanted.filter((path) => COMPOSE_FILE.test(path));
   const dockerfiles = wanted.filter(isDockerfile);
-  const alone = (file: string): FoundProjectFiles => {
+  const asChoice = (file: string): FoundProjectFiles => {
     if (isDockerfile(file)) return { files: [], dockerfile: file };
     return (
-      (USUAL_COMPOSE_FILES.includes(posix.basename(file)) && usualIn(paths, posix.dirname(file))) || { files: [file] }
+      (USUAL_COMPOSE_FILES.includes(posix.basename(file)) && defaultIn(paths, posix.dirname(file))) || { files: [file] }
     );
   };
   const limited = (choices: readonly FoundProjectFiles[], hasDefault: boolean): FileChoices => ({
@@ -70,28 +70,29 @@ export function projectChoices(paths: readonly string[], prefix: string): FileCh
     hasDefault,
   });
 
-  const usual = directories.map((directory) => usualIn(paths, directory)).find((one) => one !== null);
+  const usual = directories.map((directory) => defaultIn(paths, directory)).find((one) => one !== null);
   const [base] = usual?.files ?? [];
   if (usual && base !== undefined) {
     const others = composeFiles.filter((file) => isProductionBelow(file, posix.dirname(base)) && file !== base);
     // A production file does not show whether it stands alone or overrides the usual file, so both are offered.
     const forms = (file: string) =>
-      posix.dirname(file) === posix.dirname(base) ? [{ files: [base, file] }, { files: [file] }] : [alone(file)];
+      posix.dirname(file) === posix.dirname(base) ? [{ files: [base, file] }, { files: [file] }] : [asChoice(file)];
     return limited([usual, ...others.flatMap(forms)], true);
   }
+
   const nearest = directories.map((one) => posix.join(one, 'Dockerfile')).find((path) => paths.includes(path));
-  if (nearest === undefined) return limited([...composeFiles, ...dockerfiles].map(alone), false);
+  if (nearest === undefined) return limited([...composeFiles, ...dockerfiles].map(asChoice), false);
   const directory = posix.dirname(nearest);
   const others = [
     ...composeFiles.filter((file) => !posix.relative(directory, file).startsWith('../')),
     ...dockerfiles.filter((file) => isProductionBelow(file, directory)),
   ];
-  return limited([nearest, ...others].map(alone), true);
+  return limited([nearest, ...others].map(asChoice), true);
 }
 
 function isProductionBelow(file: string, directory: string): boolean {
-  const way = posix.relative(directory, file);
-  return !way.startsWith('../') && FOR_PRODUCTION.test(way);
+  const relativePath = posix.relative(directory, file);
+  return !relativePath.startsWith('../') && FOR_PRODUCTION.test(relativePath);
 }
 
 /** Derives a service's name from a folder's. Empty if the folder's name has no usable letter or digit. */

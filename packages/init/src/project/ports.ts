@@ -8,9 +8,9 @@ type Service = DeepReadonly<ProjectSurvey>['services'][number];
 
 export interface WebsiteChoice {
   readonly service: string;
-  /** In the container. */
+  /** The port inside the container. */
   readonly port: number;
-  /** Where the file publishes it; `null` if it is only exposed. */
+  /** The address at which the compose file publishes the port; `null` if the port is only exposed. */
   readonly published: { readonly host: string; readonly port: number } | null;
   /** Its service publishes both 80 and 443, as a proxy with its own certificates does. */
   readonly isProxy: boolean;
@@ -33,14 +33,14 @@ export const hasOnlyHelpers = (services: readonly Service[]): boolean =>
 export const appServices = (services: readonly Service[]): readonly string[] =>
   services.filter((one) => !one.isOneOff && !isDatabase(one) && !isHelper(one)).map(({ name }) => name);
 
-/** Every TCP port of the containers that keep running, once. */
+/** Lists each TCP port of each long-running container, without duplicates. */
 export function portsOf(services: readonly Service[]): readonly WebsiteChoice[] {
   return services.flatMap(({ name, ports, isOneOff }) => {
     const tcp = isOneOff ? [] : ports.filter(({ protocol }) => protocol === 'tcp');
     const ownsBoth = [80, 443].every((port) => tcp.some(({ published }) => published === port));
-    return [...Map.groupBy(tcp, ({ port }) => port)].map(([port, alike]) => {
-      const open = alike.find(({ published }) => published !== null);
-      const published = open?.published ? { host: open.host || '0.0.0.0', port: open.published } : null;
+    return [...Map.groupBy(tcp, ({ port }) => port)].map(([port, mappings]) => {
+      const mapping = mappings.find(({ published }) => published !== null);
+      const published = mapping?.published ? { host: mapping.host || '0.0.0.0', port: mapping.published } : null;
       return { service: name, port, published, isProxy: ownsBoth && published?.port === 80 };
     });
   });
@@ -55,6 +55,7 @@ export function websiteChoices(services: readonly Service[], isTcp: boolean): re
   });
   const proxy = all.find(({ choice }) => choice.isProxy);
   if (proxy !== undefined) return [proxy.choice];
+
   const apps = all.filter(({ service }) => !isHelper(service));
   const likely = apps.length > 0 ? apps : all;
   const published = likely.filter(({ choice }) => choice.published !== null);

@@ -1,11 +1,14 @@
-// How the files of variables that Git does not track become settings of a project.
+// Turns the env files that Git does not track into the variables and secrets of a Compose project.
 
 import { envFileOf, valueOf } from '../compose/interpolate.ts';
 import { isVariableName } from '../names.ts';
 
 export type ProjectVariables = ReadonlyMap<string, string>;
 
-/** Reads a file of variables as Compose does. `outer` wins in references. Throws an error that quotes no value. */
+/**
+ * Reads an env file as Compose does. A reference such as `$NAME` takes its value from `outer` first. An error that this
+ * throws never quotes a value.
+ */
 export function readEnvFile(path: string, text: string, outer: ProjectVariables = new Map()): ProjectVariables {
   const clean = text.replace(/^\uFEFF/, '').replaceAll('\r\n', '\n');
   const read = envFileOf({ path, text: clean, isTracked: true }, outer);
@@ -65,29 +68,32 @@ export function placeEnvFiles(
   composeText: string,
 ): EnvFilePlacement {
   const all = new Map(known);
-  const words = new Set([...composeText.matchAll(TAKEN_FROM_OUTSIDE)].map((found) => found[1] ?? found[2]));
+  const referenced = new Set([...composeText.matchAll(TAKEN_FROM_OUTSIDE)].map((match) => match[1] ?? match[2]));
+  // A variable fits if it keeps the value that it already has, or if it is new and the compose files do not use it.
   const fits = ([name, value]: readonly [string, string]): boolean =>
     name.startsWith('COMPOSE_') ||
-    (isStorable(name, value) && (all.has(name) ? all.get(name) === value : !words.has(name)));
+    (isStorable(name, value) && (all.has(name) ? all.get(name) === value : !referenced.has(name)));
+
   const [split, whole]: [{ path: string; names: string[] }[], string[]] = [[], []];
   for (const { path, variables } of files) {
     if (![...variables].every(fits)) {
       whole.push(path);
       continue;
     }
-    const own = [...variables].filter(([name, value]) => isStorable(name, value));
-    for (const [name, value] of own) all.set(name, value);
-    split.push({ path, names: own.map(([name]) => name) });
+    const storable = [...variables].filter(([name, value]) => isStorable(name, value));
+    for (const [name, value] of storable) all.set(name, value);
+    split.push({ path, names: storable.map(([name]) => name) });
   }
-  // A variable that is set later reaches only an env file without a list. So one file is left unlisted, provided that
-  // it still gets the same variables.
-  const rest = split.find((file) => {
+
+  // A variable that the operator sets later goes only to an env file that is not in `listed`. So one file is left out
+  // of `listed`, provided that this does not change which variables it gets now.
+  const unlisted = split.find((file) => {
     const taken = new Set(split.flatMap((other) => (other === file ? [] : other.names)));
     return [...all.keys()].every((name) => file.names.includes(name) !== taken.has(name));
   });
   return {
     variables: new Map([...all].filter(([name]) => !known.has(name))),
-    listed: Object.fromEntries(split.filter((file) => file !== rest).map(({ path, names }) => [path, names])),
+    listed: Object.fromEntries(split.filter((file) => file !== unlisted).map(({ path, names }) => [path, names])),
     whole,
   };
 }

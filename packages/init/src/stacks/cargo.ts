@@ -8,14 +8,14 @@ import { buildStep, type Stack, unlocked } from './stack.ts';
 const INSTALLED = 'out/bin';
 
 const nameIn = (table: string): string | undefined => /^\s*name\s*=\s*["']([^"']+)["']/m.exec(table)?.[1];
-const tablesOf = (facts: Facts, header: string): string[] =>
+const cargoTables = (facts: Facts, header: string): string[] =>
   (textOf(facts, 'Cargo.toml') ?? '').split(/^(?=\[)/m).filter((table) => table.startsWith(header));
-const packageName = (facts: Facts): string => nameIn(tablesOf(facts, '[package]')[0] ?? '') ?? '';
+const packageName = (facts: Facts): string => nameIn(cargoTables(facts, '[package]')[0] ?? '') ?? '';
 
 /** The package's binaries. The default of `cargo run` comes first. */
-function binariesOf(facts: Facts): readonly string[] {
+function binaryNames(facts: Facts): readonly string[] {
   const preferred = /^\s*default-run\s*=\s*["']([^"']+)["']/m.exec(textOf(facts, 'Cargo.toml') ?? '')?.[1];
-  const tables = tablesOf(facts, '[[bin]]');
+  const tables = cargoTables(facts, '[[bin]]');
   const hasMain = isTracked(facts, 'src/main.rs') && !tables.some((table) => table.includes('src/main.rs'));
   const files = facts.tracked.flatMap((path) => /^src\/bin\/([^/]+?)(?:\/main)?\.rs$/.exec(path)?.[1] ?? []);
   const all = [preferred, hasMain ? packageName(facts) : '', ...tables.map(nameIn), ...files];
@@ -29,7 +29,7 @@ export const cargo: Stack = {
   isUsed: (facts) => isTracked(facts, 'Cargo.toml'),
   nameOf: packageName,
   starts(facts) {
-    const [first, ...others] = binariesOf(facts);
+    const [first, ...others] = binaryNames(facts);
     if (first === undefined) return [];
     const several = {
       what: `there are several programs: ${[first, ...others].join(', ')}`,
@@ -40,12 +40,12 @@ export const cargo: Stack = {
     ];
   },
   resolve(facts, [program = '', ...rest]) {
-    const binaries = binariesOf(facts);
-    const runs = program === 'cargo' && rest[0] === 'run';
+    const binaries = binaryNames(facts);
+    const isCargoRun = program === 'cargo' && rest[0] === 'run';
     const chosen = rest.includes('--bin') ? rest[rest.indexOf('--bin') + 1] : binaries[0];
-    const name = binaries.find((one) => one === (runs ? chosen : posix.basename(program)));
+    const name = binaries.find((one) => one === (isCargoRun ? chosen : posix.basename(program)));
     if (name === undefined || isTracked(facts, posix.normalize(program))) return null;
-    const args = runs ? (rest.includes('--') ? rest.slice(rest.indexOf('--') + 1) : []) : rest;
+    const args = isCargoRun ? (rest.includes('--') ? rest.slice(rest.indexOf('--') + 1) : []) : rest;
     const service = { artifact: 'app', path: `${INSTALLED}/${name}`, interpreter: null };
     return { ...ALONE, service, args, language: 'rust' };
   },

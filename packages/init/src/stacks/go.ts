@@ -8,7 +8,7 @@ import { type BuildStep, declaredFact, suspicion } from '../model.ts';
 import { type BuildNeeds, buildStep, type Stack, type StackBuild } from './stack.ts';
 
 const TEST = buildStep('test', ['go', 'test', './...'], { stage: 'test' });
-/** The binary of the first main package. Any other is built to `out/NAME`. */
+/** Where the binary of the first main package is built. Any other main package is built to `out/NAME`. */
 const PROGRAM = 'out/program';
 const SERVER = /(?:^|\/)(?:server|serve|web|api|app)$/;
 
@@ -25,16 +25,18 @@ interface MainPackage {
 function mainPackages(facts: Facts): readonly MainPackage[] {
   const module = goModuleOf(facts)?.replace(/\/v\d+$/, '');
   if (module === undefined) return [];
-  const tags = new Set(tagsOf(facts)?.split(/[ ,]/));
+  const tags = new Set(buildTags(facts)?.split(/[ ,]/));
   const isMain = ({ path, text }: SourceText): boolean =>
     path.endsWith('.go') && /^package (\w+)/m.exec(text)?.[1] === 'main' && isCompiled(text, tags);
   const files = sources(facts).filter((one) => isMain(one) && !CHORES.test(one.path));
   const all = [...new Set(files.map(({ path }) => posix.dirname(path)))];
+
   const built = buildLines(facts).flatMap((line) => {
     const words = line.replace(/ -o[ =]\S+/, '').split(/\s+/);
     const named = all.filter((one) => words.some((word) => packageIn(word.replace(module, '.')) === one));
     return named.length > 0 ? named : '.';
   });
+
   const rank = (directory: string): number =>
     (built.includes(directory) ? 0 : directory === '.' ? 50 : 100) +
     (directory === '.' || SERVER.test(directory)
@@ -86,23 +88,26 @@ export const go: Stack = {
   build,
 };
 
-/** `go run PACKAGE`, or a program that is named after its package, as `bin/NAME` in a Procfile. */
+/**
+ * Finds the main package that a command starts. The command is `go run PACKAGE`, or a program that is named after its
+ * package, such as `bin/NAME` in a Procfile.
+ */
 function resolve(facts: Facts, [program = '', ...rest]: readonly string[]): Started | null {
   if (isTracked(facts, posix.normalize(program))) return null;
-  const runs = program === 'go' && rest[0] === 'run';
-  const named = posix.join(rest[1] ?? '', '.');
+  const isGoRun = program === 'go' && rest[0] === 'run';
+  const packagePath = posix.join(rest[1] ?? '', '.');
   // The first package's program is often named after the module.
   const module = /^module\s+\S*?([^/\s]+)(?:\/v\d+)?\s*$/m.exec(textOf(facts, 'go.mod') ?? '')?.[1];
   const all = mainPackages(facts);
-  const own = all.find(({ directory, name, output }) =>
-    runs
-      ? directory === (named.endsWith('.go') ? posix.dirname(named) : named)
+  const matching = all.find(({ directory, name, output }) =>
+    isGoRun
+      ? directory === (packagePath.endsWith('.go') ? posix.dirname(packagePath) : packagePath)
       : name === posix.basename(program) || output === posix.normalize(program),
   );
-  const main = own ?? (posix.basename(program) === module ? all[0] : undefined);
+  const main = matching ?? (posix.basename(program) === module ? all[0] : undefined);
   if (main === undefined) return null;
   const service = { artifact: 'app', path: main.output, interpreter: null };
-  return { ...ALONE, service, args: runs ? rest.slice(2) : rest, language: 'go' };
+  return { ...ALONE, service, args: isGoRun ? rest.slice(2) : rest, language: 'go' };
 }
 
 function build(facts: Facts, { commands }: BuildNeeds): StackBuild {
@@ -115,22 +120,23 @@ function build(facts: Facts, { commands }: BuildNeeds): StackBuild {
   );
   const started = all.filter(({ output }) => paths.has(output));
   const built = started.length > 0 ? started : all.slice(0, 1);
-  const from = ({ directory }: MainPackage): string => (directory === '.' ? '.' : `./${directory}`);
-  const command = ['go', 'build', '-trimpath', ...flagsOf(facts)] as const;
+  const packageArg = ({ directory }: MainPackage): string => (directory === '.' ? '.' : `./${directory}`);
+  const command = ['go', 'build', '-trimpath', ...buildFlags(facts)] as const;
   const steps = built.map((main, at) =>
-    buildStep(at === 0 ? 'build' : `build-${at + 1}`, [...command, '-o', main.output, from(main)]),
+    buildStep(at === 0 ? 'build' : `build-${at + 1}`, [...command, '-o', main.output, packageArg(main)]),
   );
+
   // This SQLite driver needs cgo, so cgo is forced on. Without a C compiler, Go would otherwise turn it off silently,
   // and the driver would fail only at run time.
   const needsC = /mattn\/go-sqlite3 \S+$|driver\/sqlite /m.test(textOf(facts, 'go.mod') ?? '');
   const inImage = /^ENV\b.*\bCGO_ENABLED[= ]"?([01])/im.exec(usedDockerfile(facts)?.text ?? '')?.[1];
   const cgo = /CGO_ENABLED=([01])/.exec(buildLines(facts)[0] ?? '')?.[1] ?? (needsC ? '1' : (inImage ?? null));
-  const said = all.length > 1 ? suspicion : declaredFact;
+  const guess = all.length > 1 ? suspicion : declaredFact;
   return {
     steps: [...steps, ...(facts.tracked.some((file) => file.endsWith('_test.go')) ? [TEST] : [])],
     ...(cgo !== null && { buildVariables: { CGO_ENABLED: cgo, ...(cgo === '1' && { CC: 'cc' }) } }),
     registries: isTracked(facts, 'go.sum') ? ['proxy.golang.org', 'sum.golang.org'] : [],
-    guesses: built.map((main) => said(`go builds ${from(main)} to ${main.output}`, 'it is a main package')),
+    guesses: built.map((main) => guess(`go builds ${packageArg(main)} to ${main.output}`, 'it is a main package')),
     doubts: [],
   };
 }
@@ -145,19 +151,19 @@ export function orMade(facts: Facts, step: BuildStep, paths: readonly string[]):
   return made ? { ...step, argv: ['sh', '-c', `install -D ${quotedWord(made)} ${output} || ${line}`] } : step;
 }
 
-/** The tags and linker settings of the project's own build. Those that need a variable are left out. */
-function flagsOf(facts: Facts): readonly string[] {
+/** The tags and linker flags of the project's own build. Flags that contain a variable are left out. */
+function buildFlags(facts: Facts): readonly string[] {
   const lines = buildLines(facts);
-  const tags = tagsOf(facts);
+  const tags = buildTags(facts);
   const values = new Set(lines.flatMap((line) => line.match(/-X [\w./-]+=[\w.-]+(?=["'\s])/g) ?? []));
   const linker = values.size === 0 ? [] : ['-ldflags', [...values].join(' ')];
   return [...(tags ? ['-tags', tags] : []), ...linker];
 }
 
-const tagsOf = (facts: Facts): string | undefined =>
+const buildTags = (facts: Facts): string | undefined =>
   /-tags[ =]+(?:["']([\w, ]+)["']|([\w,]+)(?:\s|$))/.exec(buildLines(facts).join('\n'))?.slice(1).join('');
 
-/** The `go build` commands of its Dockerfiles, and then of its Makefile. */
+/** The `go build` commands in the repository's Dockerfiles, followed by those in its Makefile. */
 const buildLines = ({ texts }: Facts): readonly string[] =>
   [/dockerfile(?!.*dev)/i, /^Makefile$/]
     .flatMap((name) => texts.filter(({ path }) => name.test(path)))
@@ -173,7 +179,7 @@ function subcommand(facts: Facts): { readonly words: readonly string[]; readonly
   const { start } = declaredOf(facts);
   const declared = / (serve|server|web|start|run)(?: |$)/.exec(start?.value ?? '')?.[1];
   const code = start === null ? sources(facts).filter(({ path }) => path.endsWith('.go')) : [];
-  const found = evidence(code, /\b(?:Use|Name):\s+"(serve|server|web)[" ][^]{0,400}?\b(?:Run|RunE|Action):/);
-  const word = declared ?? found?.match[1];
-  return { words: word === undefined ? [] : [word], where: found?.where ?? null };
+  const inCode = evidence(code, /\b(?:Use|Name):\s+"(serve|server|web)[" ][^]{0,400}?\b(?:Run|RunE|Action):/);
+  const word = declared ?? inCode?.match[1];
+  return { words: word === undefined ? [] : [word], where: inCode?.where ?? null };
 }

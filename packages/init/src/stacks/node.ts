@@ -22,12 +22,12 @@ export const node: Stack = {
   nameOf,
   starts,
   build(facts, { commands, keepsDevelopmentPackages, tests }) {
-    const keeps = keepsDevelopmentPackages || commands.some((one) => mayNeedDevelopmentPackage(facts, one));
+    const keepsAllPackages = keepsDevelopmentPackages || commands.some((one) => mayNeedDevelopmentPackage(facts, one));
     const member = facts.workspace?.member;
     return {
       ...npmSteps(
         facts,
-        keeps ? 'all-packages' : 'packages',
+        keepsAllPackages ? 'all-packages' : 'packages',
         tests,
         scriptOf(facts, 'heroku-postbuild') === null ? 'build' : 'heroku-postbuild',
       ),
@@ -49,7 +49,10 @@ function mayNeedDevelopmentPackage(facts: Facts, { service, builds = [] }: Start
   return packages.some((name) => named.some((word) => isWithin(word, name)));
 }
 
-/** A start script, else the output of Nest or Nx, else the file that package.json names, else a usual name. */
+/**
+ * The candidates for the start: the start scripts, and then one file. That file is the output of Nest or Nx, or else
+ * the file that package.json names, or else a file with a usual name.
+ */
 function starts(facts: Facts): readonly StartCandidate[] {
   const manifest = manifestOf(facts);
   const { program } = packageManager(facts);
@@ -59,8 +62,9 @@ function starts(facts: Facts): readonly StartCandidate[] {
       ? []
       : { argv: [program, 'run', name], because: `scripts.${name} of package.json is "${script}"` };
   });
+
   const output = builtServer(facts);
-  const named = output ?? (manifest === null ? null : mainOf(facts, manifest));
+  const named = output ?? (manifest === null ? null : entryFile(facts, manifest));
   const path = named?.path ?? firstTracked(facts, ENTRIES);
   // With a src/index.html, a file such as src/main.ts is browser code and not a server.
   if (path === null || (named === null && isTracked(facts, 'src/index.html'))) return scripted;
@@ -78,24 +82,24 @@ function builtServer(facts: Facts): { readonly path: string; readonly because: s
   const output = nx && (/"outputPath":\s*"(.+?)"/.exec(nx.text)?.[1] ?? `dist/${posix.dirname(nx.path)}`);
   if (nx !== undefined) return { path: `${output}/main.js`, because: `${nx.path} builds it` };
   if (dependsOn(facts, '@nestjs/cli') === null) return null;
-  // A TypeScript file outside src/ moves the root of the output up.
+  // If a TypeScript file lies outside src/, the compiler keeps `src/` in the output's paths.
   const isNested = facts.tracked.some((path) => /^(?!src\/|test\/).*(?<!\.d|spec)\.ts$/.test(path));
   return { path: isNested ? 'dist/src/main.js' : 'dist/main.js', because: 'nest build makes it' };
 }
 
-const notFollowed = (said: string, path: string): Doubt => ({
-  what: `${said}, which cannot be followed; ${path} is started instead`,
+const notFollowed = (source: string, path: string): Doubt => ({
+  what: `${source}, which cannot be followed; ${path} is started instead`,
   remedy: 'If that is wrong, give the command: idunn init -- node server.js.',
 });
 
-/** `main`, else `bin`. */
-function mainOf(facts: Facts, manifest: Manifest): { readonly path: string; readonly because: string } | null {
+/** The entry file that package.json names in `main`, or else in `bin`. */
+function entryFile(facts: Facts, manifest: Manifest): { readonly path: string; readonly because: string } | null {
   const named = [manifest.main, ...binaries(manifest.bin)].find((path) => typeof path === 'string');
   // `npm init` writes any top-level script into `main`, so configuration and task files are ignored.
   if (typeof named !== 'string' || /\.config\.|^(?:gulp|grunt)file/i.test(named)) return null;
   const path = relative(named);
-  const made = typeof manifest.scripts?.['build'] === 'string' && isThere(facts, path);
-  if (!isTracked(facts, path) && !made) return null;
+  const isBuilt = typeof manifest.scripts?.['build'] === 'string' && isThere(facts, path);
+  if (!isTracked(facts, path) && !isBuilt) return null;
   return { path, because: `package.json names it as ${named === manifest.main ? 'main' : 'bin'}` };
 }
 

@@ -25,12 +25,15 @@ const ASSET_STEPS: readonly (readonly [message: RegExp, id: string, args: readon
   [/OfflineGenerationError|offline compression enabled/, 'compress', ['compress', '--force']],
 ];
 
-/** The output of what failed. An error page counts as a failure of the service. */
+/**
+ * The output of the runs that failed, and the bodies of error pages. An error page or a missing answer counts as a
+ * failure of the service.
+ */
 export function errorsOf({ seen: { runs, pages } }: TrialStart): string {
   const broken = pages.filter(({ status }) => status === null || status >= 500);
-  const isSilent = pages.length === 0 || broken.length > 0;
+  const failsToServe = pages.length === 0 || broken.length > 0;
   const failed = runs.filter(
-    (run) => run.kind !== 'command' && (hasFailed(run) || (run.kind === 'service' && isSilent)),
+    (run) => run.kind !== 'command' && (hasFailed(run) || (run.kind === 'service' && failsToServe)),
   );
   return [...failed.map(({ output }) => output.replaceAll(INFORMS, '')), ...broken.map(({ body }) => body ?? '')].join(
     '\n',
@@ -42,7 +45,10 @@ export function messageFindings(start: TrialStart): readonly TrialFinding[] {
   return [...missingVariables(start, errors), ...missingTables(start, errors), ...missingAssets(start, errors)];
 }
 
-/** The variables whose absence an app's output complains of. Without its sources, a name needs an underscore. */
+/**
+ * The variables that an app's output reports as missing. By default, a word in a free-form message counts as a variable
+ * only if it has an underscore.
+ */
 export function missingVariablesIn(
   errors: string,
   isVariable = (name: string): boolean => name.includes('_'),
@@ -60,9 +66,9 @@ function missingVariables(start: TrialStart, errors: string): readonly TrialFind
   const missing = missingVariablesIn(errors, (name) => mayBeVariable(start, name));
   // An app may validate a value's format, so a failed start is retried with realistic placeholders.
   const placeholders = errors === '' ? [] : start.seen.placeholders.filter((name) => name === name.toUpperCase());
-  // If the errors mention a variable that already has a value, it was not the cause, so nothing is tried for it.
+  // A variable that already has a real value cannot be missing, so no correction is tried for it.
   const attemptsFor = (name: string): readonly TrialAttempt[] =>
-    placeholders.includes(name) ? [asking(name)] : given.includes(name) ? [] : [valueFor(start, name)];
+    placeholders.includes(name) ? [askFor(name)] : given.includes(name) ? [] : [valueFor(start, name)];
   return [...new Set([...missing, ...placeholders])]
     .slice(0, VARIABLES_LIMIT)
     .map((name) => ({ id: `variable ${name}`, kind: 'hint', what: `it needs ${name}`, attempts: attemptsFor(name) }));
@@ -78,7 +84,7 @@ function mayBeVariable(start: TrialStart, name: string): boolean {
   return lines.length === 0 ? name.includes('_') : lines.some((line) => asVariable.test(line));
 }
 
-const asking = (name: string): TrialAttempt => ({ change: `${name} is required`, edits: [{ kind: 'asked', name }] });
+const askFor = (name: string): TrialAttempt => ({ change: `${name} is required`, edits: [{ kind: 'asked', name }] });
 
 export const generating = (name: string): TrialAttempt => ({
   change: `${name} gets a random value`,
@@ -90,17 +96,17 @@ function valueFor(start: TrialStart, name: string): TrialAttempt {
   const server = storesOfRecipe(start.recipe).find(({ kind }) => kind === 'postgres');
   const part = /(?:^|_)(?:DATABASE|DB|POSTGRES(?:QL)?|PG)_?([A-Z]+)$/.exec(name)?.[1] ?? '';
   const slot = partNamed(part);
-  return server === undefined || slot === null ? asking(name) : setting(name, `{state-${slot}:${server.id}}`);
+  return server === undefined || slot === null ? askFor(name) : setting(name, `{state-${slot}:${server.id}}`);
 }
 
 function missingTables(start: TrialStart, errors: string): readonly TrialFinding[] {
   const { service = {}, release_command: command, migration = [] } = start.recipe;
   if (!NO_TABLES.test(errors) || command !== undefined || migration.length > 0) return [];
-  const running = (values: Readonly<Record<string, unknown>>, words: string): TrialAttempt => ({
+  const asRelease = (values: Readonly<Record<string, unknown>>, words: string): TrialAttempt => ({
     change: `the release command ${words}`,
     edits: [{ kind: 'table', section: 'release_command', values }],
   });
-  const own = service.path === undefined ? {} : { path: service.path };
+  const program = service.path === undefined ? {} : { path: service.path };
   const subcommands = service.interpreter !== undefined || service.image !== undefined ? [] : ['migrate', '-migrate'];
   const django = { path: manageFile(start), interpreter: service.interpreter, args: ['migrate', '--noinput'] };
   return [
@@ -110,9 +116,9 @@ function missingTables(start: TrialStart, errors: string): readonly TrialFinding
       what: 'nothing creates the tables of its database',
       remedy: 'Add the app’s migration command to the recipe as [release_command]: docs/guides/migrations.md.',
       attempts: [
-        ...(isDjango(start) && service.image === undefined ? [running(django, 'manage.py migrate')] : []),
+        ...(isDjango(start) && service.image === undefined ? [asRelease(django, 'manage.py migrate')] : []),
         ...(linesWith(start, '"migrate"').length === 0 ? [] : subcommands).map((word) =>
-          running({ ...own, args: [word] }, word),
+          asRelease({ ...program, args: [word] }, word),
         ),
       ],
     },

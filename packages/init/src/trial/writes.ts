@@ -40,7 +40,8 @@ export function writeFindings(start: TrialStart): readonly TrialFinding[] {
       !(place === 'home' && NEEDLESS_AT_HOME.test(path)) &&
       !((place === 'release' || place === 'elsewhere') && writable.some((one) => isWithin(path, one))),
   );
-  const places = Map.groupBy(writes, (write) => `${write.place} ${write.store ?? placeOf(start, write)}`);
+
+  const places = Map.groupBy(writes, (write) => `${write.place} ${write.store ?? pathToKeep(start, write)}`);
   // Only the outermost places get findings, because keeping a directory keeps everything below it.
   const outermost = [...places].filter(([id]) => [...places.keys()].every((other) => !id.startsWith(`${other}/`)));
   const unseen = seen.unseen.filter(({ what }) => what === 'written');
@@ -54,7 +55,7 @@ export function writeFindings(start: TrialStart): readonly TrialFinding[] {
   ];
 }
 
-const volumesOf = (start: TrialStart): readonly string[] =>
+const imageVolumes = (start: TrialStart): readonly string[] =>
   linesWith(start, 'VOLUME').flatMap((line) => (/^VOLUME\b/.test(line) && line.match(PATHS)) || []);
 
 /**
@@ -64,7 +65,7 @@ const volumesOf = (start: TrialStart): readonly string[] =>
 function volumeFindings(start: TrialStart): readonly TrialFinding[] {
   const { service = {} } = start.recipe;
   if (service.image !== undefined || !hasAnswered(start.seen)) return [];
-  const volumes = volumesOf(start);
+  const volumes = imageVolumes(start);
   const settings = start.facts.texts.filter(({ path }) => IMAGE_SETTINGS.test(path));
   const keys = new Map(settings.flatMap(({ text }) => [...text.matchAll(KEYED)].map(([, key, path]) => [key, path])));
   return [...keys].flatMap(([key = '', path = '']): readonly TrialFinding[] => {
@@ -72,6 +73,7 @@ function volumeFindings(start: TrialStart): readonly TrialFinding[] {
     const isFlag = linesWith(start, key).some((line) => FLAG_OF.exec(line)?.[1] === key);
     const isGiven = service.args?.some((one) => typeof one === 'string' && one.startsWith(`--${key}`));
     if (volume === undefined || !isFlag || isGiven) return [];
+
     const name = posix.basename(volume);
     const existing = storesOfRecipe(start.recipe).find((one) => one.path === name);
     const value = `--${key}={state-path:${existing?.id ?? freeId(start, name)}}${path.slice(volume.length)}`;
@@ -92,7 +94,7 @@ function failedWrites(start: TrialStart): readonly ObservedWrite[] {
   const named = start.recipe.service?.image === undefined ? (errors.match(ABSOLUTE_PATHS) ?? []) : [];
   const paths = [
     ...refusedWrites(errors).flatMap(({ path }) => (path.startsWith('/') ? path : [])),
-    ...volumesOf(start).flatMap((volume) => named.filter((path) => isWithin(path, volume))),
+    ...imageVolumes(start).flatMap((volume) => named.filter((path) => isWithin(path, volume))),
   ];
   return [...new Set(paths)].map((path) => {
     const kind = /\.(?:db|sqlite3?)$/.test(path) ? 'sqlite' : posix.extname(path) === '' ? 'directory' : 'file';
@@ -100,25 +102,31 @@ function failedWrites(start: TrialStart): readonly ObservedWrite[] {
   });
 }
 
-/** The directory to keep for a path, or the path itself if its directory is the app's own. */
-function placeOf(start: TrialStart, { place, path, kind }: ObservedWrite): string {
+/**
+ * The directory to keep for a written path. Returns the path itself if that directory is the app's working directory,
+ * or if the path is a database among code.
+ */
+function pathToKeep(start: TrialStart, { place, path, kind }: ObservedWrite): string {
   if (place === 'home') return '';
   if (TEMPORARY_PATH.test(path)) return path;
   const parts = path.split('/');
   if (place === 'state') return parts[0] ?? '';
   const directories = parts.slice(0, kind === 'directory' ? undefined : -1);
   const upTo = (at: number): string => parts.slice(0, at + 1).join('/');
-  const named = directories.findIndex(
+  const dataIndex = directories.findIndex(
     (part, at) =>
       (PASSING_DIRECTORY.test(part) || DATA.test(part) || (place === 'release' && isDataParent(start, upTo(at)))) &&
       !hasCode(start, upTo(at)),
   );
-  const directory = named === -1 ? directories.join('/') : upTo(named);
-  const isOwn = directory === '' || directory === start.recipe.service?.cwd;
-  return isOwn || (kind === 'sqlite' && hasCode(start, directory)) ? path : directory;
+  const directory = dataIndex === -1 ? directories.join('/') : upTo(dataIndex);
+  const isAppDirectory = directory === '' || directory === start.recipe.service?.cwd;
+  return isAppDirectory || (kind === 'sqlite' && hasCode(start, directory)) ? path : directory;
 }
 
-/** The app fills several folders of a directory that Git does not have. It may add more later, so all of it is kept. */
+/**
+ * Whether the app fills several folders of a directory that Git does not track. It may add more folders later, so the
+ * whole directory is kept.
+ */
 function isDataParent({ seen, facts }: TrialStart, directory: string): boolean {
   const inside = seen.written.filter(({ place, path }) => place === 'release' && isWithin(path, directory));
   const folders = new Set(inside.map(({ path }) => path.slice(directory.length + 1).split('/')[0] ?? ''));
@@ -134,21 +142,22 @@ function hasCode({ facts }: TrialStart, directory: string): boolean {
   );
 }
 
-function findingsFor(start: TrialStart, id: string, all: readonly ObservedWrite[]): readonly TrialFinding[] {
-  const [first] = all;
+function findingsFor(start: TrialStart, id: string, writes: readonly ObservedWrite[]): readonly TrialFinding[] {
+  const [first] = writes;
   if (first === undefined) return [];
-  const place = placeOf(start, first);
-  const databases = all.filter(({ kind }) => kind === 'sqlite').map(({ path }) => path);
-  const lost = (what: string, attempts: readonly TrialAttempt[]): readonly TrialFinding[] => {
+  const place = pathToKeep(start, first);
+  const databases = writes.filter(({ kind }) => kind === 'sqlite').map(({ path }) => path);
+  const fault = (what: string, attempts: readonly TrialAttempt[]): readonly TrialFinding[] => {
     return [{ id, kind: 'fault', what, remedy: ADD_STORE, attempts }];
   };
   const keeping = (edits: readonly TrialEdit[]): readonly TrialAttempt[] => [
     { change: `a store keeps ${place}`, edits },
   ];
+
   if (first.place === 'store') return inStore(start, id, first.store ?? '', databases);
   if (first.place === 'state') {
     const edits = databases.includes(place) ? [store(start, 'sqlite', place)] : directory(start, place, '', databases);
-    return lost(`it writes ${place} beside its stores, where no backup holds it`, keeping(edits));
+    return fault(`it writes ${place} beside its stores, where no backup holds it`, keeping(edits));
   }
   if (first.place === 'home') {
     const edits = directory(
@@ -157,8 +166,9 @@ function findingsFor(start: TrialStart, id: string, all: readonly ObservedWrite[
       '',
       databases.map((path) => `home/${path}`),
     );
-    return lost(`it writes ~/${first.path}`, [setting('HOME', `{state-path:${freeId(start, 'home')}}`, ...edits)]);
+    return fault(`it writes ~/${first.path}`, [setting('HOME', `{state-path:${freeId(start, 'home')}}`, ...edits)]);
   }
+
   const name = freePath(start, posix.basename(place).replace(/^\.+/, ''));
   const inside = databases.map((path) => `${name}${path.slice(place.length)}`);
   const isMountable = first.place === 'release' || start.recipe.service?.image !== undefined;
@@ -167,18 +177,20 @@ function findingsFor(start: TrialStart, id: string, all: readonly ObservedWrite[
   if (!isMountable || (isFile && databases.length === 0)) {
     const remedy = 'It cannot write there when it is live. Point it to a store, or to its standard output for a log.';
     const attempts = byVariable(start, first.path, isFile ? null : place);
-    if (databases.length > 0) return lost(`${what}, a SQLite database that Idunn does not keep`, attempts);
+    if (databases.length > 0) return fault(`${what}, a SQLite database that Idunn does not keep`, attempts);
     return [{ id, kind: 'question', what, remedy, attempts }];
   }
-  if (isFile) return lost(`${what}, a SQLite database`, keeping([store(start, 'sqlite', name, place)]));
-  const isPassing = PASSING_DIRECTORY.test(posix.basename(place)) || all.every(({ path }) => PASSING_FILE.test(path));
-  if (databases.length > 0 || !(isPassing || hasCode(start, place))) {
-    return lost(databases.length > 0 ? `${what}, with a SQLite database` : what, [
+
+  if (isFile) return fault(`${what}, a SQLite database`, keeping([store(start, 'sqlite', name, place)]));
+  const isScratch =
+    PASSING_DIRECTORY.test(posix.basename(place)) || writes.every(({ path }) => PASSING_FILE.test(path));
+  if (databases.length > 0 || !(isScratch || hasCode(start, place))) {
+    return fault(databases.length > 0 ? `${what}, with a SQLite database` : what, [
       ...keeping(directory(start, name, place, inside)),
     ]);
   }
   const edit: TrialEdit = { kind: 'item', section: 'service', key: 'scratch', value: place };
-  return lost(what, [{ change: `${place} is writable, and is not kept between starts`, edits: [edit] }]);
+  return fault(what, [{ change: `${place} is writable, and is not kept between starts`, edits: [edit] }]);
 }
 
 /**
@@ -197,21 +209,26 @@ function inStore(start: TrialStart, id: string, name: string, databases: readonl
   return [kept, { id, kind: 'hint', what: `${paths.join(', ')} is a SQLite database`, attempts }];
 }
 
-/** Tries the variables that stand beside the path in the sources, and then the usual ones. */
+/**
+ * Proposes variables that may redirect the write into a store: first those on the source lines that mention the path,
+ * then conventional names. `place` is the directory to keep, or `null` for a single file.
+ */
 function byVariable(start: TrialStart, path: string, place: string | null): readonly TrialAttempt[] {
-  const beside = (text: string): readonly string[] => namesIn(linesWith(start, text), NAMES_PLACE).slice(0, 2);
+  const namesNear = (text: string): readonly string[] => namesIn(linesWith(start, text), NAMES_PLACE).slice(0, 2);
   const existing = storesOfRecipe(start.recipe).find(({ kind }) => kind === 'files');
   const edits = existing === undefined ? directory(start, freePath(start, 'data'), '', []) : [];
   const slot = `{state-path:${existing?.id ?? freeId(start, freePath(start, 'data'))}}`;
   const file = posix.basename(path);
-  if (place === null) return beside(file).map((name) => setting(name, `${slot}/${file}`, ...edits));
-  const names = [...beside(place), ...namesIn(linesWith(start, 'DATA'), /DATA(?:_DIR|_PATH|_FOLDER)$/).slice(0, 1)];
+  if (place === null) return namesNear(file).map((name) => setting(name, `${slot}/${file}`, ...edits));
+  const names = [...namesNear(place), ...namesIn(linesWith(start, 'DATA'), /DATA(?:_DIR|_PATH|_FOLDER)$/).slice(0, 1)];
   return [...new Set([...names, `${prefixOf(start)}_DATA`, `${prefixOf(start)}_DATA_DIR`])].map((name) =>
     setting(name, slot, ...edits),
   );
 }
 
-/** `databases` are paths in the state's directory. */
+/**
+ * The edits that add a store for a directory, and one for each database. Paths are relative to the state's directory.
+ */
 const directory = (start: TrialStart, path: string, mount: string, databases: readonly string[]): TrialEdit[] => [
   store(start, 'files', path, mount),
   ...databases.map((one) => store(start, 'sqlite', one)),
@@ -224,17 +241,17 @@ function store(start: TrialStart, kind: 'sqlite' | 'files', path: string, mount 
 
 function freeId({ recipe }: TrialStart, path: string): string {
   const id = path.toLowerCase().replaceAll(/[^a-z0-9]+/g, '-');
-  return free(
+  return uniqueName(
     id.slice(-50).replaceAll(/^-|-$/g, '') || 'files',
     storesOfRecipe(recipe).map((one) => one.id),
   );
 }
 
 const freePath = ({ recipe }: TrialStart, name: string): string =>
-  free(
+  uniqueName(
     name,
     storesOfRecipe(recipe).map(({ path = '' }) => path.split('/')[0] ?? ''),
   );
 
-const free = (name: string, taken: readonly string[]): string =>
-  taken.includes(name) ? free(`${name}-${taken.length + 1}`, taken) : name;
+const uniqueName = (name: string, taken: readonly string[]): string =>
+  taken.includes(name) ? uniqueName(`${name}-${taken.length + 1}`, taken) : name;

@@ -28,9 +28,10 @@ const OF_ONE_PROPOSAL = [
 export function mergedText(file: string, earlier: string | null, proposal: string, keeps: Keeps): string | null {
   if (file === earlier || file === '') return proposal;
   try {
-    const [own, next] = [sectionsOf(file), sectionsOf(proposal)];
-    const before = earlier === null ? presumed(own, next) : sectionsOf(earlier);
-    const text = textOfSections(merged(own, before, next, earlier === null ? () => false : keeps));
+    const [current, next] = [sectionsOf(file), sectionsOf(proposal)];
+    const before = earlier === null ? presumedEarlier(current, next) : sectionsOf(earlier);
+    const text = textOfSections(merged(current, before, next, earlier === null ? () => false : keeps));
+    // Parsing the result throws if the merge produced invalid TOML.
     sectionsOf(text);
     return text;
   } catch {
@@ -40,13 +41,15 @@ export function mergedText(file: string, earlier: string | null, proposal: strin
 
 type Keeps = (name: string) => boolean;
 type Sections = readonly TomlSection[];
-const named = (sections: Sections, name: string): TomlSection | undefined => sections.find((one) => one.name === name);
+const sectionIn = (sections: Sections, name: string): TomlSection | undefined =>
+  sections.find((one) => one.name === name);
 const entryIn = (section: TomlSection | undefined, key: string): TomlEntry | undefined =>
   section?.entries.find((one) => one.key === key);
 
-function presumed(own: Sections, next: Sections): Sections {
-  return own.flatMap((section) => {
-    const proposed = named(next, section.name);
+/** Stands in for an unknown earlier proposal. It has the file's entries that the new proposal may replace or remove. */
+function presumedEarlier(current: Sections, next: Sections): Sections {
+  return current.flatMap((section) => {
+    const proposed = sectionIn(next, section.name);
     const isDatabase = entryIn(section, 'kind')?.value === 'postgres';
     const entries = section.entries.filter(({ key, text }) =>
       entryIn(proposed, key) === undefined
@@ -57,9 +60,9 @@ function presumed(own: Sections, next: Sections): Sections {
   });
 }
 
-function merged(own: Sections, earlier: Sections, next: Sections, keeps: Keeps): Sections {
-  let result: Sections = own.flatMap((section) => {
-    const [before, proposed] = [named(earlier, section.name), named(next, section.name)];
+function merged(current: Sections, earlier: Sections, next: Sections, keeps: Keeps): Sections {
+  let result: Sections = current.flatMap((section) => {
+    const [before, proposed] = [sectionIn(earlier, section.name), sectionIn(next, section.name)];
     const entries = mergedEntries(keeps, section, before, proposed);
     const isUntouched = section.entries.every(({ key, value }) => isSame(entryIn(before, key)?.value, value));
     if (before !== undefined && proposed === undefined) {
@@ -70,11 +73,13 @@ function merged(own: Sections, earlier: Sections, next: Sections, keeps: Keeps):
     }
     return [{ ...section, entries }];
   });
+
+  // Add the proposal's new sections. A section that was deleted from the file returns only if its proposal changed.
   for (const [at, section] of next.entries()) {
-    const before = named(earlier, section.name);
+    const before = sectionIn(earlier, section.name);
     const wasRemoved = before !== undefined && isSame(valuesOf(before), valuesOf(section));
-    if (named(result, section.name) !== undefined || wasRemoved) continue;
-    const above = next.slice(0, at).findLast(({ name }) => named(result, name) !== undefined);
+    if (sectionIn(result, section.name) !== undefined || wasRemoved) continue;
+    const above = next.slice(0, at).findLast(({ name }) => sectionIn(result, name) !== undefined);
     result = withSection(result, section, (name) => name === above?.name);
   }
   return result;
@@ -83,37 +88,37 @@ function merged(own: Sections, earlier: Sections, next: Sections, keeps: Keeps):
 const valuesOf = ({ entries }: TomlSection): unknown => entries.map(({ key, value }) => [key, value]);
 
 /** Merges one value. `keeps` is asked only if the file and the proposal have both changed it, in different ways. */
-const chosen = (own: unknown, earlier: unknown, next: unknown, keeps: () => boolean): unknown =>
-  isSame(earlier, next) || (!isSame(own, earlier) && !isSame(own, next) && keeps()) ? own : next;
+const mergeValue = (current: unknown, earlier: unknown, next: unknown, keeps: () => boolean): unknown =>
+  isSame(earlier, next) || (!isSame(current, earlier) && !isSame(current, next) && keeps()) ? current : next;
 
-function mergedEntries(keeps: Keeps, own: TomlSection, earlier?: TomlSection, next?: TomlSection): TomlEntry[] {
-  const kept = own.entries.flatMap((entry) => {
+function mergedEntries(keeps: Keeps, current: TomlSection, earlier?: TomlSection, next?: TomlSection): TomlEntry[] {
+  const existing = current.entries.flatMap((entry) => {
     const [before, proposed] = [entryIn(earlier, entry.key)?.value, entryIn(next, entry.key)];
-    const name = own.name === '' ? entry.key : `${own.name}.${entry.key}`;
+    const name = current.name === '' ? entry.key : `${current.name}.${entry.key}`;
     // Only the operator may give or revoke this grant, so a merge never changes it.
     if (name === 'workload.container_root' && entry.value === 'unmapped') return entry;
     const items = COLLECTIONS.test(entry.key) && mergedItems(entry.value, before, proposed?.value, name, keeps);
-    const value = items || chosen(entry.value, before, proposed?.value, () => keeps(name));
+    const value = items || mergeValue(entry.value, before, proposed?.value, () => keeps(name));
     if (isSame(value, entry.value) || isSame(before, proposed?.value)) return entry;
     return items ? entryFor(entry.key, items, entry.lead) : (proposed ?? []);
   });
   const added = (next?.entries ?? []).filter(
-    ({ key, value }) => entryIn(own, key) === undefined && !isSame(entryIn(earlier, key)?.value, value),
+    ({ key, value }) => entryIn(current, key) === undefined && !isSame(entryIn(earlier, key)?.value, value),
   );
-  return [...kept, ...added];
+  return [...existing, ...added];
 }
 
-function mergedItems(own: unknown, earlier: unknown, next: unknown, name: string, keeps: Keeps): unknown {
-  if (Array.isArray(own)) {
+function mergedItems(current: unknown, earlier: unknown, next: unknown, name: string, keeps: Keeps): unknown {
+  if (Array.isArray(current)) {
     const [before = [], proposed = []] = [earlier, next].map((list) => (Array.isArray(list) ? list : []));
-    const kept = own.filter((one) => proposed.includes(one) || !before.includes(one));
+    const kept = current.filter((one) => proposed.includes(one) || !before.includes(one));
     return [...new Set([...kept, ...proposed.filter((one) => !before.includes(one))])];
   }
-  if (!isTable(own)) return undefined;
+  if (!isTable(current)) return undefined;
   const [before = {}, proposed = {}] = [earlier, next].map((table) => (isTable(table) ? table : {}));
-  const items = Object.keys({ ...own, ...proposed }).map((key) => [
+  const items = Object.keys({ ...current, ...proposed }).map((key) => [
     key,
-    chosen(own[key], before[key], proposed[key], () => keeps(`${name}.${key}`)),
+    mergeValue(current[key], before[key], proposed[key], () => keeps(`${name}.${key}`)),
   ]);
   return Object.fromEntries(items.filter(([, value]) => value !== undefined));
 }

@@ -14,7 +14,7 @@ export interface Moved {
   readonly paths: Data['paths'];
 }
 
-/** A resolved path as a slot, if it is inside a store. */
+/** Rewrites a resolved path with its store's `{state-path:ID}` placeholder. `null` if no store contains the path. */
 export function slotOf(path: string, stores: readonly AdoptedStore[]): string | null {
   const store = stores.find(({ original }) => isWithin(path, original));
   return store === undefined ? null : `{state-path:${store.id}}${path.slice(store.original.length)}`;
@@ -29,14 +29,17 @@ export function withSlots(word: string, name: string | null, { listen, stores, p
     const slot = slotOf(paths.get(text) ?? '', stores);
     if (slot !== null) return `${before}${slot}${after}`;
   }
+
   if (name !== null && !LISTEN_NAME.test(name)) return word;
   const [, option = '', host = '', colon = '', port] = ADDRESS.exec(word) ?? [];
   if (port === String(listen.port)) return `${option}${host === '' ? '' : '{endpoint-host}'}${colon}{endpoint-port}`;
   // A wildcard address is always the service's own. Any other may name a different service on this machine, so it is
   // replaced only in an argument or a variable such as HOST.
-  const isOwn = name === null || /^(?:HOST|BIND|LISTEN)/.test(name);
+  const mayBeOwnHost = name === null || /^(?:HOST|BIND|LISTEN)/.test(name);
   const [, flag = '', value] = /^(--?[\w-]+=)?(.*)$/s.exec(word) ?? [];
-  return value === '0.0.0.0' || value === '::' || (isOwn && value === listen.host) ? `${flag}{endpoint-host}` : word;
+  return value === '0.0.0.0' || value === '::' || (mayBeOwnHost && value === listen.host)
+    ? `${flag}{endpoint-host}`
+    : word;
 }
 
 /** The option whose value looks secret, or the position of such an argument. `null` if there is none. */
@@ -61,7 +64,7 @@ export function commandIn({ argv, directory: from }: Service, directory: string)
     const path = resolve(from, word);
     const isInside = isWithin(path, directory) && path !== directory;
     if (index > 0) return isInside && (word.startsWith('/') || /\.\w+$/.test(word)) ? relative(directory, path) : word;
-    const isOwn = isInside && word.includes('/') && !PACKAGE_PROGRAM.test(word);
-    return isOwn ? `./${relative(directory, path)}` : basename(word);
+    const isOwnProgram = isInside && word.includes('/') && !PACKAGE_PROGRAM.test(word);
+    return isOwnProgram ? `./${relative(directory, path)}` : basename(word);
   });
 }

@@ -13,7 +13,7 @@ export function proposeStores({ databases, directories }: Data, named: Named): r
   const all = [...databases, ...directories];
   const outermost = all.filter((path) => !directories.some((other) => other !== path && isWithin(path, other)));
   const holdsDatabase = (path: string): boolean => databases.some((database) => isWithin(database, path));
-  const taken = new Set(named.keys());
+  const takenIds = new Set(named.keys());
   const paths = new Set<string>();
   return outermost.map((original) => {
     const word = basename(original)
@@ -21,7 +21,7 @@ export function proposeStores({ databases, directories }: Data, named: Named): r
       .replaceAll(/[^a-z0-9]+/g, '-')
       .replaceAll(/^-|-$/g, '');
     const given = [...named].find(([, path]) => path === original)?.[0];
-    const id = given ?? unique(holdsDatabase(original) ? 'data' : word.slice(0, 50) || 'files', taken);
+    const id = given ?? unique(holdsDatabase(original) ? 'data' : word.slice(0, 50) || 'files', takenIds);
     const kind = databases.includes(original) ? 'sqlite' : 'files';
     return { id, kind, path: unique(kind === 'sqlite' ? basename(original) : id, paths), original };
   });
@@ -34,11 +34,15 @@ function unique(name: string, taken: Set<string>): string {
   return chosen;
 }
 
-/** Finds the original of each store of a recipe. Every database and data directory must be part of one. */
+/**
+ * Matches each store of a recipe to the unit's existing file or directory. Refuses if a database or data directory
+ * would belong to no store.
+ */
 export function matchStores(declared: readonly Store[], data: Data, named: Named): Answer<readonly AdoptedStore[]> {
   const unclear = (reason: string, remedy?: string): Answer<never> => decline('adopt-state-unclear', reason, remedy);
-  const odd = [...named.keys()].find((id) => !declared.some((store) => store.id === id));
-  if (odd !== undefined) return unclear(`The recipe declares no store ${odd}.`);
+  const undeclared = [...named.keys()].find((id) => !declared.some((store) => store.id === id));
+  if (undeclared !== undefined) return unclear(`The recipe declares no store ${undeclared}.`);
+
   const proposed = proposeStores(data, named);
   const stores: AdoptedStore[] = [];
   for (const store of declared) {
@@ -54,13 +58,14 @@ export function matchStores(declared: readonly Store[], data: Data, named: Named
     if (data.databases.includes(original) !== (kind === 'sqlite')) {
       return unclear(`The store ${id} is of kind ${kind}, and ${original} is not.`);
     }
-    const other = stores.find((one) => isWithin(one.original, original) || isWithin(original, one.original));
-    if (other !== undefined) return unclear(`The stores ${other.id} and ${id} would both hold part of ${original}.`);
+    const clash = stores.find((one) => isWithin(one.original, original) || isWithin(original, one.original));
+    if (clash !== undefined) return unclear(`The stores ${clash.id} and ${id} would both hold part of ${original}.`);
     stores.push({ ...store, original });
   }
-  const touches = (path: string): boolean =>
+
+  const overlapsStore = (path: string): boolean =>
     stores.some(({ original }) => isWithin(path, original) || isWithin(original, path));
-  const lost = [...data.databases, ...data.directories].find((path) => !touches(path));
+  const lost = [...data.databases, ...data.directories].find((path) => !overlapsStore(path));
   if (lost === undefined) return answered(stores);
   return unclear(`${lost} is data of the unit, and no store holds it.`, 'Add a [[state.store]] for it to the recipe.');
 }

@@ -1,3 +1,5 @@
+// Keeps track of the versions of Idunn that a fleet has installed, and of an upgrade that is in progress.
+
 import { existsSync } from 'node:fs';
 import { readdir, readFile, rename } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -44,28 +46,33 @@ const intact = (version: KeptVersion | null): KeptVersion | null =>
 async function keepRunning(versions: string, daemon: Version): Promise<KeptVersion | null> {
   const { installation, node } = await examine(daemon);
   if (daemon.build !== undefined && installation === null) return linked(versions, daemon.build);
-  // This command reports its build, so a daemon that reports none was started from other files.
+  // The version that runs this code always reports its build. A daemon that reports none was therefore started from
+  // other files, even if it has the same directory.
   if (installation === null || (daemon.build === undefined && installation.root === ownInstallation().root))
     return null;
   const unnamed = daemon.build === undefined ? { unnamed: true as const } : {};
   return keep(versions, { ...installation, storeFormat: daemon.storeFormat ?? 1, ...unnamed }, [node]);
 }
 
-/** Deletes versions that are neither linked nor running, record copies that no fallback needs, and drafts. */
+/**
+ * Deletes the versions that are neither linked nor running, the copies of the record store that no fallback needs, and
+ * the temporary directories of processes that have ended.
+ */
 export async function prune(versions: string, state: string): Promise<void> {
   const pending = await pendingIn(versions);
   const previous = await linked(versions, 'previous');
   const needed = [await linked(versions, 'current'), previous, pending?.to, pending?.fallback];
   for (const name of existsSync(state) ? await readdir(state) : []) {
     const build = /^records\.sqlite\.of-([0-9a-f]{12})/.exec(name)?.[1];
-    const isWayBack = [previous, pending?.fallback].some((version) => version?.build === build);
-    if (build !== undefined && !isWayBack) await removeTree(join(state, name));
+    const isFallback = [previous, pending?.fallback].some((version) => version?.build === build);
+    if (build !== undefined && !isFallback) await removeTree(join(state, name));
   }
+
   const running = await processes();
   for (const name of await readdir(versions)) {
     const path = join(versions, name);
-    const maker = /^\.[a-z]+-(\d+)$/.exec(name)?.[1];
-    if (maker !== undefined && !existsSync(`/proc/${maker}`)) await removeTree(path);
+    const creatorPid = /^\.[a-z]+-(\d+)$/.exec(name)?.[1];
+    if (creatorPid !== undefined && !existsSync(`/proc/${creatorPid}`)) await removeTree(path);
     if (!/^[0-9a-f]{12}$/.test(name) || needed.some((version) => version?.build === name)) continue;
     if (running.some(({ executable, words }) => [executable, ...words].some((word) => word.includes(`/${name}/dist/`))))
       continue;

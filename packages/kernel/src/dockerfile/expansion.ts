@@ -5,7 +5,7 @@ export type Variables = ReadonlyMap<string, string>;
 const VARIABLE = /\\([$\\])|\$(\w+)|\$\{(\w+)(?:(:?)([-+?])((?:[^{}]|\{[^{}]*\})*))?\}/g;
 /** `${A/old/new}`, `${A//old/new}`, `${A#prefix}` and `${A%suffix}`, without wildcards. */
 const EDIT = /\$\{(\w+)(\/\/?|##?|%%?)((?:\\.|[^\\/{}*?$])+)(?:\/([^{}$]*))?\}/g;
-/** How much the variables of one text may add to it. Without a limit, each line could double a value. */
+/** How many characters expansion may add to one text. Without a limit, each line could double a value. */
 const EXPANSION_CHARACTERS = 65_536;
 const TOO_LONG = `its variables expand to more than ${EXPANSION_CHARACTERS} characters`;
 const WORD = /(?:"(?:[^"\\]|\\.)*"|'[^']*'|\$\{[^}]*\}|\\.|\S)+/g;
@@ -27,13 +27,13 @@ export const expand = (text: string, variables: Variables): string =>
     },
   );
 
-function edited(value: string, [sign = '', written = '', other = '']: readonly (string | undefined)[]): string {
+function edited(value: string, [operator = '', written = '', newText = '']: readonly (string | undefined)[]): string {
   const part = written.replaceAll(/\\(.)/g, '$1');
-  if (sign.startsWith('#')) return value.startsWith(part) ? value.slice(part.length) : value;
-  if (sign.startsWith('%')) return value.endsWith(part) ? value.slice(0, -part.length) : value;
+  if (operator.startsWith('#')) return value.startsWith(part) ? value.slice(part.length) : value;
+  if (operator.startsWith('%')) return value.endsWith(part) ? value.slice(0, -part.length) : value;
   const pieces = value.split(part);
-  if (pieces.length * other.length > EXPANSION_CHARACTERS) throw new DockerfileFault(1, TOO_LONG);
-  return sign === '/' ? value.replace(part, () => other) : pieces.join(other);
+  if (pieces.length * newText.length > EXPANSION_CHARACTERS) throw new DockerfileFault(1, TOO_LONG);
+  return operator === '/' ? value.replace(part, () => newText) : pieces.join(newText);
 }
 
 /** The words of a text, without their quotes and with their variables replaced. Throws a `DockerfileFault`. */

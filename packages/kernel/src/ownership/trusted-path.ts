@@ -55,25 +55,29 @@ export class PathTrust {
     return this.#walk(path, 'given');
   }
 
+  /**
+   * Checks each component of the path, following symlinks. With `given`, the last component belongs to another user, so
+   * its parent is checked in its place.
+   */
   async #walk(path: string, end: 'own' | 'given'): Promise<Untrusted | null> {
     if (ON_WINDOWS) return untrustedByLists(resolve(path));
-    const names = ['.', ...namesOf(resolve(path))];
-    let above = '/';
+    const names = ['.', ...segments(resolve(path))];
+    let parent = '/';
     let links = 0;
     for (let name = names.shift(); name !== undefined && links <= LINK_LIMIT; name = names.shift()) {
-      const at = join(above, name);
-      const status = await this.#statusOf(at);
+      const current = join(parent, name);
+      const status = await this.#statusOf(current);
       const isEnd = names.length === 0 && status?.isSymbolicLink() !== true;
-      if (isEnd && end === 'given') return this.#judge(above, 'end');
+      if (isEnd && end === 'given') return this.#judge(parent, 'end');
       if (status === null) return null;
-      const untrusted = await this.#judge(at, isEnd ? 'end' : 'way');
+      const untrusted = await this.#judge(current, isEnd ? 'end' : 'way');
       if (untrusted !== null) return untrusted;
       if (status.isSymbolicLink()) {
-        const aim = await readlink(at);
+        const target = await readlink(current);
         links += 1;
-        names.unshift(...namesOf(aim));
-        if (aim.startsWith('/')) above = '/';
-      } else above = at;
+        names.unshift(...segments(target));
+        if (target.startsWith('/')) parent = '/';
+      } else parent = current;
     }
     return null;
   }
@@ -89,26 +93,28 @@ export class PathTrust {
       needsMove,
       mend: needsMove ? `move it out of ${path}` : `run ${command} ${quotedPath(path)}`,
     });
-    // In a user namespace, the machine's root has a different uid.
+
+    // In a user namespace, the machine's root has a different uid, so the owner of `/` is trusted too.
     if (uid !== this.#uid && uid !== 0 && uid !== (await this.#statusOf('/'))?.uid) {
-      const [name = uid] = (await entries('passwd', String(uid)))?.[0] ?? [];
+      const [name = uid] = (await getent('passwd', String(uid)))?.[0] ?? [];
       return untrusted(`belongs to user ${name}`, `chown -h ${this.#uid === 0 ? 'root' : this.#uid}`);
     }
+
     if (status.isSymbolicLink() || (role === 'way' && (mode & STICKY) !== 0)) return null;
     if ((mode & OTHERS_WRITE) !== 0) return untrusted('is writable by everybody', 'chmod go-w');
     if ((mode & GROUP_WRITES) === 0 || path === SYSTEM_LOGS) return null;
     const other = hasAcl(path)
       ? 'whom its access list names'
-      : await remembered(this.#members, gid, () => otherMember(gid, this.#uid));
+      : await cached(this.#members, gid, () => otherMember(gid, this.#uid));
     return other === null ? null : untrusted(`is writable by ${other}`, 'chmod g-w');
   }
 
   #statusOf(path: string): Promise<Stats | null> {
-    return remembered(this.#statuses, path, () => lstat(path).catch(() => null));
+    return cached(this.#statuses, path, () => lstat(path).catch(() => null));
   }
 }
 
-const namesOf = (path: string): string[] => path.split('/').filter((name) => name !== '' && name !== '.');
+const segments = (path: string): string[] => path.split('/').filter((name) => name !== '' && name !== '.');
 
 /** Quotes a path as one argument of a command for the user to paste. */
 export const quotedPath = (path: string): string =>
@@ -120,17 +126,17 @@ const hasAcl = (path: string): boolean =>
 
 /** Describes a member of the group other than the user and root. Returns `null` if there is none. */
 async function otherMember(gid: number, uid: number): Promise<string | null> {
-  const [groups, users] = await Promise.all([entries('group', String(gid)), entries('passwd')]);
+  const [groups, users] = await Promise.all([getent('group', String(gid)), getent('passwd')]);
   if (groups === null || users === null) return `group ${gid}, whose members cannot be looked up`;
   const [group = gid, , , listed = ''] = groups[0] ?? [];
-  const own = users.filter(([, , number]) => number === '0' || number === String(uid)).map(([name]) => name);
+  const trusted = users.filter(([, , number]) => number === '0' || number === String(uid)).map(([name]) => name);
   const primary = users.filter((user) => user[3] === String(gid)).map(([name]) => name);
-  const other = [...listed.split(','), ...primary].find((name) => name !== '' && !own.includes(name));
+  const other = [...listed.split(','), ...primary].find((name) => name !== '' && !trusted.includes(name));
   return other === undefined ? null : `${other}, who is in its group ${group}`;
 }
 
-/** Returns `null` if the lookup fails. */
-async function entries(...words: readonly string[]): Promise<readonly (readonly string[])[] | null> {
+/** Looks up users or groups, and splits each line into its fields. Returns `null` if the lookup fails. */
+async function getent(...words: readonly string[]): Promise<readonly (readonly string[])[] | null> {
   try {
     const stdout = await outputOf('/usr/bin/getent', words, GETENT);
     return stdout.split('\n').map((line) => line.split(':'));
@@ -140,8 +146,8 @@ async function entries(...words: readonly string[]): Promise<readonly (readonly 
   }
 }
 
-function remembered<K, V>(known: Map<K, V>, key: K, find: () => V): V {
-  const value = known.get(key) ?? find();
-  known.set(key, value);
+function cached<K, V>(cache: Map<K, V>, key: K, find: () => V): V {
+  const value = cache.get(key) ?? find();
+  cache.set(key, value);
   return value;
 }

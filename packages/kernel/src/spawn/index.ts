@@ -23,18 +23,18 @@ const ALL_SIGNALS = Buffer.alloc(128, 0xff);
  */
 export const spawnWithoutFork = ((program: string, args: readonly string[], options: SpawnOptions): ChildProcess => {
   const calls = spawnCalls();
-  const argv = [...userWords(options), program, ...args];
-  const child = calls !== null && isPlain(program, argv, options) ? start(calls, argv, options) : null;
+  const argv = [...setprivPrefix(options), program, ...args];
+  const child = calls !== null && isSupported(program, argv, options) ? start(calls, argv, options) : null;
   return (child as ChildProcess | null) ?? spawn(program, args, options);
 }) as typeof spawn;
 
-const userWords = ({ uid, gid }: SpawnOptions): string[] =>
+const setprivPrefix = ({ uid, gid }: SpawnOptions): string[] =>
   uid === undefined ? [] : [SETPRIV, `--reuid=${uid}`, `--regid=${gid}`, '--clear-groups', '--'];
 
-function isPlain(program: string, argv: readonly string[], options: SpawnOptions): boolean {
+function isSupported(program: string, argv: readonly string[], options: SpawnOptions): boolean {
   const { cwd, env, stdio, uid, gid } = options;
   if (typeof cwd !== 'string' || env === undefined || !Array.isArray(stdio) || stdio.length < 3) return false;
-  // Behind `setpriv`, a missing program would be an exit code instead of Node's ENOENT.
+  // Under `setpriv`, a missing program would give an exit code instead of ENOENT, so that case is left to Node.
   const canSwitchUser = (): boolean => process.geteuid?.() === 0 && existsSync(SETPRIV) && existsSync(program);
   return (
     program.includes('/') &&
@@ -45,11 +45,13 @@ function isPlain(program: string, argv: readonly string[], options: SpawnOptions
   );
 }
 
+/** Starts the program with `posix_spawn`. Returns `null` after any failure, so that the caller falls back to Node. */
 function start(calls: SpawnCalls, argv: readonly string[], { cwd, env = {}, stdio, detached }: SpawnOptions) {
   const streams = stdio as readonly ('pipe' | 'ignore' | number)[];
   const pairs = streams.map((one) => (one === 'pipe' ? socketPair(calls) : null));
   const sources = streams.map((one, at) => (one === 'pipe' ? (pairs[at]?.theirs ?? -1) : one));
   const pid = new Int32Array(1);
+
   listenForExits(calls);
   calls.posix_spawn_file_actions_init(actions);
   const isStarted =
@@ -61,6 +63,7 @@ function start(calls: SpawnCalls, argv: readonly string[], { cwd, env = {}, stdi
     calls.posix_spawnattr_setflags(attributes, SETSIGDEF | SETSIGMASK | (detached ? SETSID : 0)) === 0 &&
     calls.posix_spawn(pid, argv[0] ?? '', actions, attributes, stringList(argv), stringList(variables(env))) === 0;
   calls.posix_spawn_file_actions_destroy(actions);
+
   for (const pair of pairs) if (pair !== null) closeSync(pair.theirs);
   if (isStarted) {
     const open = (fd: number, at: number): Socket => new Socket({ fd, readable: at > 0, writable: at === 0 || at > 2 });
@@ -74,15 +77,15 @@ function start(calls: SpawnCalls, argv: readonly string[], { cwd, env = {}, stdi
   return null;
 }
 
-function inherit(calls: SpawnCalls, source: number | 'ignore', at: number): number {
-  const isStandard = at < 3;
+function inherit(calls: SpawnCalls, source: number | 'ignore', childFd: number): number {
+  const isStandard = childFd < 3;
   if (source === 'ignore') {
-    const flags = at === 0 ? constants.O_RDONLY : constants.O_RDWR;
-    return isStandard ? calls.posix_spawn_file_actions_addopen(actions, at, '/dev/null', flags, 0) : 0;
+    const flags = childFd === 0 ? constants.O_RDONLY : constants.O_RDWR;
+    return isStandard ? calls.posix_spawn_file_actions_addopen(actions, childFd, '/dev/null', flags, 0) : 0;
   }
   // Programs expect their standard streams to block.
   if (isStandard) calls.ioctl(source, FIONBIO, new Int32Array(1));
-  return calls.posix_spawn_file_actions_adddup2(actions, source, at);
+  return calls.posix_spawn_file_actions_adddup2(actions, source, childFd);
 }
 
 function socketPair(calls: SpawnCalls): { readonly ours: number; readonly theirs: number } | null {
@@ -96,12 +99,12 @@ const variables = (env: NodeJS.ProcessEnv): string[] => Object.entries(env).map(
 
 /** A `char *[]` that ends in a null pointer. Its texts follow in the same buffer, so they live as long as it does. */
 function stringList(texts: readonly string[]): Buffer {
-  let at = (texts.length + 1) * POINTER_BYTES;
-  const list = Buffer.alloc(texts.reduce((bytes, text) => bytes + Buffer.byteLength(text) + 1, at));
+  let offset = (texts.length + 1) * POINTER_BYTES;
+  const list = Buffer.alloc(texts.reduce((bytes, text) => bytes + Buffer.byteLength(text) + 1, offset));
   const address = process.getBuiltinModule('node:ffi').getRawPointer(list);
   for (const [index, text] of texts.entries()) {
-    list.writeBigUInt64LE(address + BigInt(at), index * POINTER_BYTES);
-    at += list.write(text, at) + 1;
+    list.writeBigUInt64LE(address + BigInt(offset), index * POINTER_BYTES);
+    offset += list.write(text, offset) + 1;
   }
   return list;
 }

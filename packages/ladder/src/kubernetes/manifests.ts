@@ -39,48 +39,52 @@ export async function applyManifests(
   documents: readonly string[],
   conflicts: FieldConflicts,
 ): Promise<Outcome<void>> {
-  const placed = await place(api, namespace, documents);
+  const placed = await resolvePaths(api, namespace, documents);
   if (!placed.ok) return placed;
-  const apply = async (some: readonly Placed[], dryRun: boolean): Promise<Outcome<void>> => {
-    for (const { manifest, path } of some) {
-      const asked = await applyFields(api, path, manifest, { manager: MANAGERS.manifests, conflicts, dryRun });
+
+  const apply = async (objects: readonly Placed[], dryRun: boolean): Promise<Outcome<void>> => {
+    for (const { manifest, path } of objects) {
+      const reply = await applyFields(api, path, manifest, { manager: MANAGERS.manifests, conflicts, dryRun });
       // An apply creates a missing object, so only the namespace can be absent.
-      const outcome = accepted(asked, `namespace ${namespace} for ${nameOf(manifest)}`);
+      const outcome = accepted(reply, `namespace ${namespace} for ${nameOf(manifest)}`);
       if (!outcome.ok) return outcome;
     }
     return ok(undefined);
   };
-  const brought = placed.value.filter(({ manifest }) => manifest.kind === 'Namespace');
-  for (const one of brought) {
-    const there = await ask(api, { method: 'GET', path: one.path });
-    const made = there.kind === 'absent' ? await apply([one], false) : ok(undefined);
-    if (!made.ok) return made;
+
+  const namespaces = placed.value.filter(({ manifest }) => manifest.kind === 'Namespace');
+  for (const one of namespaces) {
+    const existing = await ask(api, { method: 'GET', path: one.path });
+    const created = existing.kind === 'absent' ? await apply([one], false) : ok(undefined);
+    if (!created.ok) return created;
   }
+
   const tried = await apply(placed.value, true);
   return tried.ok ? apply(placed.value, false) : tried;
 }
 
-async function place(
+async function resolvePaths(
   api: KubeApi,
   namespace: string,
   documents: readonly string[],
 ): Promise<Outcome<readonly Placed[]>> {
   const manifests = readManifests(documents);
   if (!manifests.ok) return manifests;
-  const known = new Map<string, z.infer<typeof resourcesSchema>>();
+  const discovered = new Map<string, z.infer<typeof resourcesSchema>>();
   const placed: Placed[] = [];
   for (const manifest of manifests.value) {
     const { apiVersion, kind, metadata } = manifest;
     const root = apiVersion.includes('/') ? `/apis/${apiVersion}` : `/api/${apiVersion}`;
-    let found = known.get(root);
-    if (found === undefined) {
-      const asked = await ask(api, { method: 'GET', path: root });
-      const read = objectOf(asked, resourcesSchema, `API ${apiVersion}`);
+    let discovery = discovered.get(root);
+    if (discovery === undefined) {
+      const reply = await ask(api, { method: 'GET', path: root });
+      const read = objectOf(reply, resourcesSchema, `API ${apiVersion}`);
       if (!read.ok) return read;
-      found = read.value;
-      known.set(root, found);
+      discovery = read.value;
+      discovered.set(root, discovery);
     }
-    const resource = found.resources.find((one) => one.kind === kind && !one.name.includes('/'));
+
+    const resource = discovery.resources.find((one) => one.kind === kind && !one.name.includes('/'));
     if (resource === undefined) return unusable(`The cluster knows no ${kind} in ${apiVersion}`);
     const outside = whyOutside(namespace, manifest, resource.namespaced);
     if (outside !== null) return unusable(outside);
@@ -93,12 +97,15 @@ async function place(
   return ok(placed);
 }
 
-/** A clearance is for one namespace. It does not cover objects in another namespace, or cluster-wide ones. */
+/**
+ * Why an object may not be applied, or `null` if it may. The guard clears a change for one namespace only, so objects
+ * of another namespace or of the whole cluster are refused.
+ */
 function whyOutside(namespace: string, manifest: Manifest, namespaced: boolean): string | null {
   const { kind, metadata } = manifest;
   if (!namespaced) {
-    const own = kind === 'Namespace' && metadata.name === namespace;
-    return own ? null : `${nameOf(manifest)} belongs to the whole cluster`;
+    const isOwnNamespace = kind === 'Namespace' && metadata.name === namespace;
+    return isOwnNamespace ? null : `${nameOf(manifest)} belongs to the whole cluster`;
   }
   if (metadata.namespace === undefined || metadata.namespace === namespace) return null;
   return `${nameOf(manifest)} is for ${metadata.namespace}`;

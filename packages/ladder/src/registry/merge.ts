@@ -17,8 +17,9 @@ export interface Merge {
 }
 
 /**
- * Merges a configuration over a baseline. It may add slots, change unguarded ones, and guard any. A slot that the
- * baseline guards stays guarded with all its identities, and each attempt to change that is reported.
+ * Merges the configured slots over the baseline that the code declares. A configuration may add slots, change unguarded
+ * slots, and guard any slot. A slot that the baseline guards stays guarded with all its identities, and each attempt to
+ * change that is reported.
  */
 export function merge(baseline: readonly Slot[], config: readonly Slot[]): Merge {
   const demotions: Demotion[] = [];
@@ -31,12 +32,13 @@ export function merge(baseline: readonly Slot[], config: readonly Slot[]): Merge
     else owned.set(owner, base);
     for (const slot of touching.filter((one) => !one.guarded)) {
       const how = slot === owner ? 'lowered' : 'claimed';
-      demotions.push({ slot: base.name, how, because: because(base, slot) });
+      demotions.push({ slot: base.name, how, because: describeDemotion(base, slot) });
     }
   }
-  const present = config.map((slot) => keeping(slot, owned.get(slot), baseline));
-  const kept = [...owned.values()];
-  const omitted = baseline.filter((slot) => slot.guarded && !kept.includes(slot));
+
+  const present = config.map((slot) => withGuards(slot, owned.get(slot), baseline));
+  const represented = [...owned.values()];
+  const omitted = baseline.filter((slot) => slot.guarded && !represented.includes(slot));
   const names = new Set([...present, ...omitted].map(({ name }) => name));
   const standing = omitted.map((slot) => ({ ...slot, promotes_to: slot.promotes_to.filter((to) => names.has(to)) }));
   return { slots: [...present, ...standing], demotions };
@@ -52,8 +54,8 @@ function touches(base: Slot, slot: Slot): boolean {
 }
 
 /**
- * The entry that represents the baseline's slot: by name, else by namespace, else by any identity, preferring a guarded
- * one.
+ * Picks the configured slot that stands for `base`: the one with its name, else with its namespace, else a guarded
+ * candidate, else the first.
  */
 const ownerAmong = (candidates: readonly Slot[], base: Slot): Slot | undefined =>
   candidates.find(({ name }) => name === base.name) ??
@@ -67,11 +69,11 @@ const omission = ({ name }: Slot): Demotion => ({ slot: name, how: 'omitted', be
  * Gives a configured slot all identities of `base`, its guarded slot in the baseline. An unguarded slot without a
  * `base` loses any host that it shares with a guarded slot of the baseline.
  */
-function keeping(slot: Slot, base: Slot | undefined, baseline: readonly Slot[]): Slot {
+function withGuards(slot: Slot, base: Slot | undefined, baseline: readonly Slot[]): Slot {
   if (base === undefined) return slot.guarded ? slot : withoutClaims(slot, baseline);
-  const own = [slot.name, slot.namespace];
+  const ownNames = [slot.name, slot.namespace];
   const known = [...(slot.aliases ?? []), ...basesOf(base)];
-  const aliases = [...new Set(known)].filter((text) => !own.includes(text));
+  const aliases = [...new Set(known)].filter((text) => !ownNames.includes(text));
   return {
     ...slot,
     role: slot.guarded ? slot.role : base.role,
@@ -89,7 +91,7 @@ function withoutClaims(slot: Slot, baseline: readonly Slot[]): Slot {
   return { ...slot, hosts: slot.hosts.filter((host) => !taken.has(host)) };
 }
 
-function because(base: Slot, slot: Slot): string {
+function describeDemotion(base: Slot, slot: Slot): string {
   const where = slot.declaredAt === undefined ? '' : ` at ${slot.declaredAt.file}:${slot.declaredAt.line}`;
   const shared = identitiesOf(base).find(({ text }) => identitiesOf(slot).some((own) => own.text === text));
   return `${slot.name}${where} is not guarded and has ${shared?.text ?? 'the name of a generation'} of ${base.name}.`;

@@ -20,10 +20,11 @@ export function stubOf<Port extends keyof CarriedPorts>(
   port: Port,
   seal?: SealSecret,
 ) {
-  async function ask(method: string, row: CallRow, given: readonly unknown[]): Promise<unknown> {
-    const signal = given.find((one) => one instanceof AbortSignal);
-    const listener = given.find((one) => typeof one === 'function') as ReleaseProgress | undefined;
-    const sent = given.filter((one) => one !== undefined && one !== signal && one !== listener);
+  async function callAgent(method: string, row: CallRow, args: readonly unknown[]): Promise<unknown> {
+    const signal = args.find((one) => one instanceof AbortSignal);
+    const listener = args.find((one) => typeof one === 'function') as ReleaseProgress | undefined;
+    const sent = args.filter((one) => one !== undefined && one !== signal && one !== listener);
+
     const subject = seal === undefined ? {} : row.about(...sent);
     const needed = storedSecretsOf(subject);
     const stored = [...needed, ...storedSecretsOf({ secrets: subject.optionalSecrets ?? [] })];
@@ -34,6 +35,7 @@ export function stubOf<Port extends keyof CarriedPorts>(
       const why = await sendSecrets(secrets, seal, subject.target ?? stored[0].storedFor, stored);
       if (why !== null && needed.length > 0) return answerFor(row, why);
     }
+
     const progress = (notes: Json): void => {
       for (const note of notesSchema.safeParse(notes).data ?? []) listener?.(note);
     };
@@ -41,30 +43,31 @@ export function stubOf<Port extends keyof CarriedPorts>(
     let reply = replySchema.safeParse(await caller.call({ method, args: JSON.parse(JSON.stringify(sent)) }, deps)).data;
     if (reply !== undefined && 'parts' in reply && port !== 'agent') reply = await fetchParts(reply);
     if (reply !== undefined && 'refusal' in reply) return answerFor(row, reply.refusal);
-    const read = row.answer.safeParse(reply !== undefined && 'value' in reply ? reply.value : undefined);
-    if (read.success && row.fits?.(read.data, sent) !== false) return read.data;
-    const why = read.success ? 'it is about something else' : z.prettifyError(read.error).slice(0, 500);
+
+    const parsed = row.answer.safeParse(reply !== undefined && 'value' in reply ? reply.value : undefined);
+    if (parsed.success && row.fits?.(parsed.data, sent) !== false) return parsed.data;
+    const why = parsed.success ? 'it is about something else' : z.prettifyError(parsed.error).slice(0, 500);
     return answerFor(row, refusal('agent-answer-invalid', `The answer of ${machine} to ${method} is invalid: ${why}.`));
   }
 
   async function fetchParts({ id, parts }: { readonly id: string; readonly parts: number }) {
     const agent: CarriedPorts['agent'] = stubOf(caller, machine, 'agent');
-    const all: Buffer[] = [];
+    const chunks: Buffer[] = [];
     for (let index = 0; index < parts; index += 1) {
       const part = await agent.part(id, index);
-      // The agent has restarted and lost the reply. Treat that like silence.
+      // The agent has restarted and lost the reply, so the call counts as unanswered.
       if (part === null) throw new MachineSilent(machine);
-      all.push(Buffer.from(part, 'base64'));
+      chunks.push(Buffer.from(part, 'base64'));
     }
-    return replySchema.safeParse(JSON.parse(Buffer.concat(all).toString())).data;
+    return replySchema.safeParse(JSON.parse(Buffer.concat(chunks).toString())).data;
   }
 
   const stub: object = {};
   for (const [method, row] of CALLS) {
     if (row.port !== port) continue;
-    const value = (...given: unknown[]) => ask(method, row, given);
+    const value = (...given: unknown[]) => callAgent(method, row, given);
     const get = () => (caller.greeting()?.reads.includes(method) === true ? value : undefined);
-    // Configurable, so that the proxy of a replica may wrap the method.
+    // The property is configurable, so that a replica's proxy may wrap the method.
     const member = row.optional ? { get } : { value };
     Object.defineProperty(stub, row.name, { enumerable: true, configurable: true, ...member });
   }

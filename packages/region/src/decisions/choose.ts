@@ -40,23 +40,26 @@ const fullnessWith = (claim: Claim, peer: SeenMember, claims: readonly Claim[]):
 /** The members that may take a service, best first. Its current home is never included. */
 export function choose(claim: Claim, peers: readonly SeenMember[], claims: readonly Claim[]): readonly string[] {
   const others = othersThan(claim, claims);
-  return peers
-    .filter((peer) => whyIneligible(claim, peer, claims) === null)
-    .map((peer) => ({
-      name: peer.member.name,
-      group: Number(hasGroup(claim, peer.member.name, claims)),
-      full: Math.floor(fullnessWith(claim, peer, claims) / FULLNESS_STEP),
-      used: usedShare(peer, others) + shareOf(claim, peer),
-      lot: digestBytes(`${claim.service}\n${peer.member.name}`),
-    }))
-    .sort((a, b) => a.group - b.group || a.full - b.full || a.used - b.used || (a.lot < b.lot ? 1 : -1))
-    .map(({ name }) => name);
+  return (
+    peers
+      .filter((peer) => whyIneligible(claim, peer, claims) === null)
+      .map((peer) => ({
+        name: peer.member.name,
+        group: Number(hasGroup(claim, peer.member.name, claims)),
+        full: Math.floor(fullnessWith(claim, peer, claims) / FULLNESS_STEP),
+        used: usedShare(peer, others) + shareOf(claim, peer),
+        lot: digestBytes(`${claim.service}\n${peer.member.name}`),
+      }))
+      // Prefer a member without a service of the same group, then the emptier one. A hash breaks ties.
+      .sort((a, b) => a.group - b.group || a.full - b.full || a.used - b.used || (a.lot < b.lot ? 1 : -1))
+      .map(({ name }) => name)
+  );
 }
 
 /** Where a new service should run instead of on the member that deployed it. `null` if none is clearly better. */
 export function betterFirstHome(claim: Claim, peers: readonly SeenMember[], claims: readonly Claim[]): string | null {
-  // Consider only members that report measurements. Any other would look empty, and may be too old to take forwarded
-  // commands.
+  // Consider only members that report measurements. Any other member would look empty, and its version of Idunn may be
+  // too old to accept forwarded commands.
   const measuring = peers.filter(({ beat }) => beat?.offer.measured !== undefined);
   const [here, best] = [claim.home?.member, choose(claim, measuring, claims)[0]].map((name) =>
     measuring.find(({ member }) => member.name === name),
@@ -74,12 +77,12 @@ export function whyNowhere(
   peers: readonly SeenMember[],
   claims: readonly Claim[],
 ): string | null {
-  const asked = peers.filter(({ member }) =>
+  const candidates = peers.filter(({ member }) =>
     to === null ? member.wanted !== 'left' && member.name !== claim.home?.member : member.name === to,
   );
   // An operator who names a machine may retry one that failed before.
   const judged = to === null ? claim : { ...claim, avoid: [] };
-  const reasons = asked.map((peer) => ({ name: peer.member.name, why: whyIneligible(judged, peer, claims) }));
+  const reasons = candidates.map((peer) => ({ name: peer.member.name, why: whyIneligible(judged, peer, claims) }));
   if (reasons.some(({ why }) => why === null)) return null;
   return reasons.map(({ name, why }) => `${name} ${why}`).join('; ') || 'the region has no other member';
 }

@@ -12,7 +12,7 @@ const UNLIMITED_WEIGHT_BYTES = 128 * 1024 * 1024;
 /** A disk with this much free space is no reason to prefer another machine, however large that one's disk is. */
 const AMPLE_DISK_BYTES = 10 * 1024 ** 3;
 
-/** Measurements change with every beat, so a smaller difference in fullness decides nothing. */
+/** The smallest difference in fullness that counts. Measurements change with every beat, so less is only noise. */
 export const FULLNESS_STEP = 0.1;
 
 export const isAlive = ({ member, beat, silentMs, ended }: SeenMember): boolean =>
@@ -39,7 +39,7 @@ export const freeBytes = ({ member, beat }: SeenMember, claims: readonly Claim[]
 export const shareOf = ({ needs }: Claim, { beat }: SeenMember): number =>
   (needs.memoryBytes || UNLIMITED_WEIGHT_BYTES) / (beat?.offer.memoryBytes || 1);
 
-/** How full a member is; 1 is full. */
+/** The fraction of a member's memory that is reserved, by the machine itself and by its services. */
 export const usedShare = (peer: SeenMember, claims: readonly Claim[]): number =>
   (peer.beat?.offer.reservedBytes ?? 0) / (peer.beat?.offer.memoryBytes || 1) +
   sum(placedOn(peer.member.name, claims).map((claim) => shareOf(claim, peer)));
@@ -52,14 +52,15 @@ export function fullness(peer: SeenMember, claims: readonly Claim[]): number {
   const reserved = usedShare(peer, claims);
   const { measured, memoryBytes = 0 } = peer.beat?.offer ?? {};
   if (measured === undefined) return reserved;
-  const coming = placedOn(peer.member.name, claims).filter(({ next, settled }) => next !== null || !settled);
-  const memory = 1 - measured.freeMemoryBytes / (memoryBytes || 1) + sum(coming.map((claim) => shareOf(claim, peer)));
+  const arrivals = placedOn(peer.member.name, claims).filter(({ next, settled }) => next !== null || !settled);
+  const memory = 1 - measured.freeMemoryBytes / (memoryBytes || 1) + sum(arrivals.map((claim) => shareOf(claim, peer)));
   return Math.max(reserved, memory, 1 - (measured.freeDiskBytes ?? AMPLE_DISK_BYTES) / AMPLE_DISK_BYTES);
 }
 
 /**
- * Whether `others` can take the memory that `leaving` uses, and still have a tenth of theirs free. A member whose disk
- * is nearly full takes nothing. Members of format 1 measure nothing, so only the limits count for them.
+ * Whether `others` can take the memory that `leaving` uses, and still have a tenth of their own memory free. A member
+ * whose disk is nearly full takes nothing. If `leaving` reports no measurements, as in format 1, the check passes, and
+ * only the services' memory limits count.
  */
 export function hasMeasuredRoom(leaving: SeenMember, others: readonly SeenMember[], claims: readonly Claim[]): boolean {
   const { measured, memoryBytes = 0 } = leaving.beat?.offer ?? {};
@@ -74,8 +75,8 @@ export function hasMeasuredRoom(leaving: SeenMember, others: readonly SeenMember
 }
 
 /**
- * The memory that would be free after the worst loss of one active member, once every service of the region has a
- * place on the others. It is a sum, so it does not promise that each service fits. `null`: no member is active.
+ * The memory that would be left if the largest active member were lost and all services ran on the others. This is a
+ * sum, so it does not promise that each service fits on one machine. `null` if no member is active.
  */
 export function headroomBytes(peers: readonly SeenMember[], claims: readonly Claim[]): number | null {
   const offers = peers

@@ -1,9 +1,13 @@
+// Decides when a region asks its scaling group for another machine, and when it gives a spare machine back.
+
 import type { Claim } from '../model/claim.ts';
 import type { SeenMember } from '../ports/roster.ts';
 import { planDrain } from './planned-moves.ts';
 import { freeBytes, hasMeasuredRoom, headroomBytes, isActive, isAlive, placedOn } from './room.ts';
 
-/** A spare machine is drained first. It is kept if it is needed again before it is empty. */
+/**
+ * A spare machine gets `drain` first, and `shrink` once it is empty. `keep` cancels the drain if it is needed again.
+ */
 export type ScaleStep =
   | { readonly step: 'grow' }
   | { readonly step: 'drain' | 'keep' | 'shrink'; readonly machine: string };
@@ -35,8 +39,8 @@ export function scaleStep(
 ): ScaleStep | null {
   const active = peers.filter(isActive);
   const living = peers.filter(takesPart);
-  const [asker] = (active.length > 0 ? active : living).map(({ member }) => member.name).sort();
-  if (asker !== self) return null;
+  const [requester] = (active.length > 0 ? active : living).map(({ member }) => member.name).sort();
+  if (requester !== self) return null;
 
   const lacksRoom = claims.some(
     (claim) =>
@@ -47,12 +51,13 @@ export function scaleStep(
   );
   const isShort = living.length < least || lacksRoom || (headroomBytes(peers, claims) ?? -1) < 0;
 
-  // Only a drain that scaling started ends in a shrink. An operator drains a machine for maintenance.
+  // Only a machine that scaling has drained is given back. An operator's drain is for maintenance, so that machine
+  // stays.
   const leaving = living.find(({ member }) => member.isSpare === true);
   if (leaving !== undefined) {
     const machine = leaving.member.name;
-    const isBack = standbys.includes(machine);
-    if (isBack || isShort || !canGo(leaving, least, peers, claims)) return { step: 'keep', machine };
+    const wasStandby = standbys.includes(machine);
+    if (wasStandby || isShort || !canGo(leaving, least, peers, claims)) return { step: 'keep', machine };
     return claims.some((claim) => stillNeeds(claim, machine, peers)) ? null : { step: 'shrink', machine };
   }
   if (isShort) return { step: 'grow' };
@@ -60,7 +65,7 @@ export function scaleStep(
   const isMoving = claims.some(({ wanted, next, settled }) => wanted === 'running' && (next !== null || !settled));
   if (isMoving || active.length < living.length) return null;
   const load = ({ member }: SeenMember): number => placedOn(member.name, claims).length;
-  // An operator brought the former standbys back on purpose. So one is drained only if no other member is active.
+  // An operator brought the former standbys back on purpose, so they are drained only if no other member is active.
   const others = active.filter(({ member }) => !standbys.includes(member.name));
   const spare = (others.length > 0 ? others : active)
     .toSorted((a, b) => load(a) - load(b) || (a.member.name < b.member.name ? 1 : -1))

@@ -6,14 +6,15 @@ import type { EndRecord } from '../model/ended.ts';
 import type { RegionMember } from '../model/member.ts';
 import type { SeenMember } from '../ports/roster.ts';
 
-/** A silent machine's router must have given no answer for this long. */
+/** A member asks about a silent machine only after that machine's router has not answered for this long. */
 export const ROUTER_QUIET_MS = 10_000;
 /** For this long, a question is reserved for the member that asked it. */
 export const QUESTION_MS = 300_000;
 /** A member calls the driver only this early in `QUESTION_MS`, so that the call ends while it holds the question. */
 const LAST_CALL_MS = 230_000;
 /**
- * After `QUESTION_MS`, the asker waits this much longer than the others, which may reach a power switch that it cannot.
+ * Once a question's reservation has expired, its asker waits this much longer before asking again. Other members go
+ * first, because they may reach a power switch that the asker cannot.
  */
 const OTHERS_FIRST_MS = 10_000;
 
@@ -63,15 +64,15 @@ export const endOf = (ends: readonly KnownEnd[], member: string, run: string): K
 
 /** The boots that a member's record and the claims name, and that have no end proof. */
 export function unprovenRuns(member: RegionMember, claims: readonly Claim[], ends: readonly KnownEnd[]): string[] {
-  const named = claims.flatMap(({ home }) => (home?.member === member.name ? [home.run] : []));
-  return [...new Set([member.run, ...named.sort()])].filter((run) => !endOf(ends, member.name, run)?.record.ended);
+  const claimed = claims.flatMap(({ home }) => (home?.member === member.name ? [home.run] : []));
+  return [...new Set([member.run, ...claimed.sort()])].filter((run) => !endOf(ends, member.name, run)?.record.ended);
 }
 
 /** The one machine whose end proof this member should request now. Silence alone never lets it take a claim (R4). */
 export function questionToAsk(facts: SilenceFacts): EndQuestion | null {
   const waitedMs = ({ open }: EndQuestion): number => open?.ageMs ?? Number.MAX_SAFE_INTEGER;
-  // Every member sorts the same way, so that askers compete for one record, and a machine that cannot be ended starves
-  // no other.
+  // The machine that has waited longest comes first, so one that cannot be ended starves no other. Every member sorts
+  // the same way, so that askers compete for the same record.
   const [first] = facts.peers
     .flatMap((peer) => questionAbout(peer, facts) ?? [])
     .sort((a, b) => waitedMs(b) - waitedMs(a) || (a.member.name < b.member.name ? -1 : 1));
@@ -93,9 +94,9 @@ function questionAbout({ member, silentMs }: SeenMember, facts: SilenceFacts): E
   if (run === undefined || ends.some((end) => holdsBack(end, member.name, facts.pauseMs))) return null;
 
   const open = endOf(ends, member.name, run) ?? null;
-  const isOwn = open?.record.asked.by === self;
-  const isHeld = open !== null && isOwn && open.ageMs < LAST_CALL_MS;
-  const isFree = open === null || open.ageMs >= QUESTION_MS + (isOwn ? OTHERS_FIRST_MS : 0);
+  const isAskedBySelf = open?.record.asked.by === self;
+  const isHeld = open !== null && isAskedBySelf && open.ageMs < LAST_CALL_MS;
+  const isFree = open === null || open.ageMs >= QUESTION_MS + (isAskedBySelf ? OTHERS_FIRST_MS : 0);
   return isHeld || isFree ? { member, run, runs, open, isHeld } : null;
 }
 

@@ -1,3 +1,5 @@
+// Builds the operator's view of a region's machines and services from their beats and claims.
+
 import type { Sending } from '../model/beat.ts';
 import type { Claim } from '../model/claim.ts';
 import type { RegionMachineView, RegionServiceView } from '../model/view.ts';
@@ -66,6 +68,7 @@ export function serviceView(claim: Claim, facts: ViewFacts): RegionServiceView {
     facts.routerStamps === undefined
       ? null
       : [...facts.routerStamps].filter(([, stamps]) => (stamps?.[service] ?? 0) < stamp).map(([name]) => name);
+
   const requested = wishFor(claim, facts.peers)?.to ?? null;
   // Both times come from the home's clock, so clock skew has no effect.
   const agoMs = (atMs: number): number => Math.max(0, Math.round((beat?.atMs ?? 0) - atMs + (home?.silentMs ?? 0)));
@@ -121,8 +124,8 @@ export function serviceView(claim: Claim, facts: ViewFacts): RegionServiceView {
 }
 
 /**
- * Which of the service's stores are in a database server. A whole copy has a position for each store that it holds, so
- * a copy without positions means all of them.
+ * Whether all or some of the service's stores are in a database server. A complete copy has a position for each store
+ * that it contains. If it has no positions, all stores must be in the server.
  */
 function storesInServerOf({ needs }: Claim, sending: Sending | null): 'all' | 'some' | null {
   if (needs.hasServer !== true || sending === null) return null;
@@ -131,15 +134,16 @@ function storesInServerOf({ needs }: Claim, sending: Sending | null): 'all' | 's
 
 function homelessState(claim: Claim, { peers, claims, ends, unread }: ViewFacts): RegionServiceView['state'] {
   const { home } = claim;
-  const isFree = home === null || Boolean(endOf(ends, home.member, home.run)?.record.ended);
+  const hasNoHome = home === null || Boolean(endOf(ends, home.member, home.run)?.record.ended);
   // A member that has rebooted takes its own claims back.
   const isBack = peers.some((peer) => peer.member.name === (home?.member ?? claim.source?.from) && isAlive(peer));
   const isUnplaced =
-    isFree && !isBack && unread.size === 0 && whyNowhere({ ...claim, avoid: [] }, null, peers, claims) !== null;
+    hasNoHome && !isBack && unread.size === 0 && whyNowhere({ ...claim, avoid: [] }, null, peers, claims) !== null;
   if (claim.wanted !== 'held' && isUnplaced) return 'unplaced';
   return home === null ? 'open' : 'unknown';
 }
 
+/** Why a service that should move, or that has no home, is not moving. `null` if nothing is known to block it. */
 function whyItStays(
   claim: Claim,
   state: RegionServiceView['state'],
@@ -153,6 +157,7 @@ function whyItStays(
   if (!isAlive(home) && home.ended !== true) return `${home.member.name} does not answer`;
   if (home.beat?.offer.updating === true) return `${home.member.name} is being updated`;
   if (claim.next === null) return whyNowhere(claim, wish?.to ?? null, peers, claims);
+
   const problems = (wish?.to ? [wish.to] : choose(claim, peers, claims)).map((name) => {
     const copies = peers.find(({ member }) => member.name === name)?.beat?.copies;
     const copy = copies?.find(({ service }) => service === claim.service);

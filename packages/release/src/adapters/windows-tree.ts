@@ -7,7 +7,7 @@ import { ON_WINDOWS, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { absentAsNull } from './files.ts';
 
 /** Digests cover the executable bit, but Windows has none. There, a list next to the stage's tree records the bits. */
-const listOf = (tree: string): string => `${tree}.executables`;
+const listPath = (tree: string): string => `${tree}.executables`;
 
 /** A file or link that is about to be written, by its path in the tree. */
 export interface ComingFile {
@@ -21,14 +21,14 @@ export function unfitTree(files: readonly ComingFile[]): string | null {
   const folded = new Map<string, string>();
   for (const { path, isLink } of files) {
     if (isLink) return `${JSON.stringify(path)} is a symbolic link`;
-    let at = '';
+    let prefix = '';
     for (const name of path.split('/')) {
-      at = at === '' ? name : `${at}/${name}`;
+      prefix = prefix === '' ? name : `${prefix}/${name}`;
       const why = unfitForWindows(name);
-      if (why !== null) return `${JSON.stringify(at)}: ${why}`;
-      const first = folded.get(foldedName(at)) ?? at;
-      if (first !== at) return `${JSON.stringify(first)} and ${JSON.stringify(at)} are one name there`;
-      folded.set(foldedName(at), at);
+      if (why !== null) return `${JSON.stringify(prefix)}: ${why}`;
+      const first = folded.get(foldedName(prefix)) ?? prefix;
+      if (first !== prefix) return `${JSON.stringify(first)} and ${JSON.stringify(prefix)} are one name there`;
+      folded.set(foldedName(prefix), prefix);
     }
   }
   return null;
@@ -43,13 +43,13 @@ export async function prepareTree(tree: string, coming: () => readonly ComingFil
   const files = coming();
   const unfit = unfitTree(files);
   if (unfit !== null) return refused(refusal('unfit-for-windows', `Windows cannot hold these files: ${unfit}.`));
-  await writeFile(listOf(tree), files.flatMap(({ path, executable }) => (executable ? path : [])).join('\n'));
+  await writeFile(listPath(tree), files.flatMap(({ path, executable }) => (executable ? path : [])).join('\n'));
   return ok('fit');
 }
 
 /** The executable paths that `prepareTree` recorded. Empty on Linux, where the files have the bit. */
 export async function notedExecutables(tree: string): Promise<ReadonlySet<string>> {
-  const text = ON_WINDOWS ? await readFile(listOf(tree), 'utf8').catch(absentAsNull) : null;
+  const text = ON_WINDOWS ? await readFile(listPath(tree), 'utf8').catch(absentAsNull) : null;
   return new Set(text?.split('\n'));
 }
 

@@ -1,3 +1,5 @@
+// Adapts a plan that another machine made to this machine, without building it again.
+
 import {
   type AnyPlan,
   type Binding,
@@ -35,7 +37,8 @@ export interface Relocation {
 }
 
 /**
- * The binding may have been edited since the plan was made. The plan is what runs, so check the plan's users and state.
+ * The binding with the plan's users and state root. The binding may have been edited since the plan was made, but the
+ * plan is what runs, so its values must be checked.
  */
 function asPlanned({ plan, bound }: Relocation): BindingDocument {
   if (isStaticPlan(plan)) return bound;
@@ -58,14 +61,15 @@ function withBinding(fleet: Fleet, bound: BindingDocument): Fleet {
 }
 
 /**
- * Omits the questions that only a build needs. Also omits the sources of secrets, because their values are transferred.
+ * What must be looked up on this machine to relocate the plan. Facts that only a build needs are omitted. So are the
+ * sources of secrets, because their values are transferred.
  */
 export function relocationQuestions(relocation: Relocation): HostQuestions {
   const bound = asPlanned(relocation);
   const { launch } = relocation.plan;
   const interpreters = launch === undefined ? [] : hostInterpreters(launch).map(({ path }) => path);
-  const all = hostQuestions(withBinding(relocation.fleet, bound), bound);
-  return { ...all, interpreters, programs: [], secrets: [], mounts: [], users: [], sandbox: false };
+  const questions = hostQuestions(withBinding(relocation.fleet, bound), bound);
+  return { ...questions, interpreters, programs: [], secrets: [], mounts: [], users: [], sandbox: false };
 }
 
 /** Returns the plan that this machine would have made from the same commit and binding. */
@@ -73,6 +77,7 @@ export function relocatePlan(relocation: Relocation, host: HostFacts): Outcome<A
   const { plan, machine } = relocation;
   const bound = asPlanned(relocation);
   const fleet = withBinding(relocation.fleet, bound);
+
   const lacking = isStaticPlan(plan) ? null : whyNotRunnable(plan, host);
   if (lacking !== null) return refused(refusal('package-unfit', `${plan.target} needs ${lacking}.`));
   const others = [...fleet.bindings.values()].filter((other) => other !== bound);
@@ -85,6 +90,7 @@ export function relocatePlan(relocation: Relocation, host: HostFacts): Outcome<A
     ...(isStaticPlan(plan) ? checkSitePlaces(fleet, bound, host) : checkEnd(bound, plan, host)),
   ];
   if (faults.length > 0) return refusedFaults(faults);
+
   if (host.signer.kind !== 'seen') throw new TypeError('an unchecked signer');
   const { source } = plan;
   const authorization = source.authorization && { fleet: plan.fleet, ...source.authorization };
@@ -111,8 +117,8 @@ function relocatedTransition(transition: TransitionContract, { interpreters }: H
   const migrations = transition.migrations.map((one) => {
     const { run } = one;
     if (run?.program.kind !== 'interpreter' || run.program.origin !== 'host') return one;
-    const found = interpreters[run.program.path];
-    return found?.kind === 'seen' ? { ...one, run: { ...run, program: { ...run.program, digest: found.value } } } : one;
+    const hash = interpreters[run.program.path];
+    return hash?.kind === 'seen' ? { ...one, run: { ...run, program: { ...run.program, digest: hash.value } } } : one;
   });
   return { ...transition, migrations };
 }
@@ -125,25 +131,26 @@ function whyNotRunnable({ launch }: Plan, { interpreters, endsProvable = true }:
 }
 
 function relocatedLaunch(launch: LaunchContract, { ports }: Fleet, binding: Binding, host: HostFacts): LaunchContract {
-  const here = (program: LaunchProgram): LaunchProgram => {
+  const withLocalDigest = (program: LaunchProgram): LaunchProgram => {
     if (program.kind !== 'interpreter' || program.origin !== 'host') return program;
-    const found = host.interpreters[program.path];
-    if (found?.kind !== 'seen') throw new TypeError('an unchecked interpreter');
-    return { ...program, digest: found.value };
+    const digest = host.interpreters[program.path];
+    if (digest?.kind !== 'seen') throw new TypeError('an unchecked interpreter');
+    return { ...program, digest: digest.value };
   };
-  const started = <T extends Pick<LaunchContract, 'program' | 'becomes'>>(one: T): T => ({
-    ...one,
-    program: here(one.program),
-    ...(one.becomes === undefined ? {} : { becomes: here(one.becomes) }),
+  const relocated = <T extends Pick<LaunchContract, 'program' | 'becomes'>>(command: T): T => ({
+    ...command,
+    program: withLocalDigest(command.program),
+    ...(command.becomes === undefined ? {} : { becomes: withLocalDigest(command.becomes) }),
   });
+
   const { endpoint, companions, jobs } = launch;
   const { from_port: fromPort = ports.from, to_port: toPort = ports.to } = binding.endpoint ?? {};
   const identity = compileIdentity(binding, host);
   return {
-    ...started(launch),
+    ...relocated(launch),
     endpoint: endpoint && { ...endpoint, fromPort, toPort },
     ...(identity === null ? {} : { identity }),
-    ...(companions === undefined ? {} : { companions: companions.map(started) }),
-    ...(jobs === undefined ? {} : { jobs: jobs.map(started) }),
+    ...(companions === undefined ? {} : { companions: companions.map(relocated) }),
+    ...(jobs === undefined ? {} : { jobs: jobs.map(relocated) }),
   };
 }

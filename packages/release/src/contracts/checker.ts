@@ -5,8 +5,8 @@ import type { ContractPort, ContractVerdict } from '../ports/contract-port.ts';
 import { orDiskRefusal } from '../service/work.ts';
 import type { Workbench } from './workbench.ts';
 
-/** How much of a checker's output a refusal carries. It is stored with the transaction. */
-const WORDS = { lines: 30, characters: 300 };
+/** How much of a checker's output a refusal includes. The output is limited because the transaction stores it. */
+const OUTPUT_LIMIT = { lines: 30, characters: 300 };
 
 const unknown = (because: string, words: readonly string[] = []): Outcome<ContractVerdict> =>
   ok({ verdict: 'unknown', because, words });
@@ -32,6 +32,7 @@ export const createContractChecker = (
             return unknown(`${path} of the ${side} release is missing, or is not what was sealed`);
           }
         }
+
         const places = { old: posix.join('both/old', old.name), new: posix.join('both/new', next.name), both: 'both' };
         const tool = {
           id: `checker.${old.kind}`,
@@ -40,14 +41,15 @@ export const createContractChecker = (
           limits: { memoryBytes: checker.memory_bytes ?? null, processes: null, cpuMillis: null },
           mounts: checker.mounts,
         };
+
         const words: string[] = [];
         const ran = await bench.run(tool, signal, (line) => {
-          if (line.trim() !== '') words.push(line.slice(0, WORDS.characters));
-          if (words.length > WORDS.lines) words.shift();
+          if (line.trim() !== '') words.push(line.slice(0, OUTPUT_LIMIT.characters));
+          if (words.length > OUTPUT_LIMIT.lines) words.shift();
         });
         if (ran.ok) return ok({ verdict: 'compatible', because: '', words });
         if (ran.refusal.code === 'work-aborted') return ran;
-        if (exitOf(ran.refusal) === checker.breaking) return ok({ verdict: 'breaking', because: '', words });
+        if (exitCode(ran.refusal) === checker.breaking) return ok({ verdict: 'breaking', because: '', words });
         return unknown(clauseOf(ran.refusal), words);
       }),
     );
@@ -59,6 +61,9 @@ export const createContractChecker = (
 
 const clauseOf = ({ reason }: Refusal): string => reason.replace(/^Step |\.$/g, '');
 
-/** Only a program that ran to completion has an exit code here. A sandbox that fails to start also exits with 1. */
-const exitOf = ({ code, detail }: Refusal): unknown =>
+/**
+ * The checker's exit code, or `null` unless it ran to completion. A sandbox that fails to start also exits with 1,
+ * which must not count as the checker's verdict.
+ */
+const exitCode = ({ code, detail }: Refusal): unknown =>
   code === 'step-failed' && typeof detail === 'object' && detail !== null && 'exit' in detail ? detail['exit'] : null;

@@ -30,21 +30,22 @@ function documentAt(
   artifacts: readonly SealedArtifact[],
 ): Pick<ContractDocument, 'digest' | 'name' | 'files'> | string {
   const all = artifacts.find(({ id }) => id === artifact)?.files ?? [];
-  const one = regularFile(all, path);
+  const single = regularFile(all, path);
   // Checkers detect the format from the file extension.
   const name =
-    one === null ? '' : posix.basename(path || (plan.artifacts.find(({ id }) => id === artifact)?.path ?? ''));
+    single === null ? '' : posix.basename(path || (plan.artifacts.find(({ id }) => id === artifact)?.path ?? ''));
   const prefix = path === '' ? '' : `${path}/`;
-  const files: [string, ArtifactFile][] = one === null ? [] : [[name, one]];
-  for (const entry of one === null ? all.filter((file) => file.path.startsWith(prefix)) : []) {
+  const files: [string, ArtifactFile][] = single === null ? [] : [[name, single]];
+  for (const entry of single === null ? all.filter((file) => file.path.startsWith(prefix)) : []) {
     const file = entry.link === undefined ? entry : regularFile(all, entry.path);
     if (file === null) return `holds ${entry.path}, a link that leads to no file`;
     files.push([entry.path.slice(prefix.length), file]);
   }
+
   if (files.length === 0) return 'is missing';
   const bytes = files.reduce((sum, [, file]) => sum + file.bytes, 0);
   if (bytes > DOCUMENT_LIMIT_BYTES) return `has ${bytes} bytes, more than 32 MiB`;
-  return { name, files, digest: one?.digest ?? digestJson(files.map(([below, file]) => [below, file.digest])) };
+  return { name, files, digest: single?.digest ?? digestJson(files.map(([below, file]) => [below, file.digest])) };
 }
 
 /**
@@ -52,10 +53,10 @@ function documentAt(
  */
 export function whyDocumentsUnfit(plan: Declaring, artifacts: readonly SealedArtifact[]): Refusal | null {
   for (const contract of plan.contracts ?? []) {
-    const found = documentAt(contract, plan, artifacts);
-    if (typeof found !== 'string') continue;
+    const document = documentAt(contract, plan, artifacts);
+    if (typeof document !== 'string') continue;
     const place = posix.join(contract.artifact, contract.path);
-    const reason = `The document of contract ${contract.id}, ${place}, ${found}.`;
+    const reason = `The document of contract ${contract.id}, ${place}, ${document}.`;
     const remedy = 'Let the build leave the document there, or correct [[contract]] in the recipe.';
     return refusal('contract-uncomparable', reason, { remedy });
   }
@@ -64,13 +65,16 @@ export function whyDocumentsUnfit(plan: Declaring, artifacts: readonly SealedArt
 
 function documentsOf(plan: Declaring, { release, artifacts }: SealedRelease): readonly ContractDocument[] {
   return (plan.contracts ?? []).map((contract) => {
-    const found = documentAt(contract, plan, artifacts);
-    if (typeof found === 'string') throw new TypeError(`the sealed document ${contract.id} ${found}`);
-    return { ...contract, ...found, release };
+    const document = documentAt(contract, plan, artifacts);
+    if (typeof document === 'string') throw new TypeError(`the sealed document ${contract.id} ${document}`);
+    return { ...contract, ...document, release };
   });
 }
 
-/** Computed from the records alone. A document that only the candidate has cannot break any client. */
+/**
+ * The old release's documents that the candidate changes or drops. No file is read, because the records have the
+ * digests. A document that only the candidate has is ignored, since it cannot break any client.
+ */
 export function contractChanges(
   old: readonly [Declaring, SealedRelease],
   candidate: readonly [Declaring, SealedRelease],
@@ -82,6 +86,6 @@ export function contractChanges(
     .toSorted((left, right) => (left.old.id < right.old.id ? -1 : 1));
 }
 
-/** Identifies exactly these documents, in this direction. The digest covers nothing else of the two builds. */
+/** A digest that identifies these changes from old to new documents. It covers nothing else of the two builds. */
 export const pairOf = (changes: readonly ContractChange[]): Digest =>
   digestJson(changes.map(({ old, next }) => [old.id, old.kind, old.digest, next?.kind ?? null, next?.digest ?? null]));

@@ -26,7 +26,7 @@ export interface ImageFacts {
 const TEMPORARY = /^\/(?:tmp|var\/tmp|run|var\/run|var\/cache)(?:\/|$)/;
 const SSH_AND_TLS = [22, 443, 8_443];
 const WEB_PORTS = [80, 3_000, 8_000, 8_080];
-/** Docker's default, and the most that a health check gets. */
+/** Docker's default timeout for a health check. Idunn also uses it as the maximum. */
 const CHECK_TIMEOUT_MS = 30_000;
 
 /** Reads the `config` of an image, as the OCI image specification and Docker's `Healthcheck` define it. */
@@ -37,10 +37,12 @@ export function imageFactsOf(config: unknown): ImageFacts {
   const [form, ...test] = Healthcheck?.Test ?? [];
   const argv = form === 'CMD' ? test : form === 'CMD-SHELL' ? [...(Shell ?? ['/bin/sh', '-c']), ...test] : [];
   const timeoutMs = Math.min(Math.ceil((Healthcheck?.Timeout ?? 0) / 1e6) || Infinity, CHECK_TIMEOUT_MS);
+
   const paths = new Set(Object.keys(Volumes ?? {}).map((path) => posix.resolve('/', path)));
   const { volumes = [], scratch = [] } = Object.groupBy([...paths].toSorted(), (path) =>
     TEMPORARY.test(path) ? 'scratch' : 'volumes',
   );
+
   // The first rule that leaves exactly one port decides. The health check's port comes last, because it may be a port
   // for administrators.
   const [port = null] =

@@ -9,7 +9,7 @@ import {
 } from '@idunn/config';
 import type { ProjectOrder } from '../ports/project-port.ts';
 
-/** What Compose needs to know of a binding, to read its project. */
+/** Extracts from a binding the settings that are needed to read its Compose project. */
 export function projectOrder(binding: Binding, compose: ComposeBinding): ProjectOrder {
   const { target, environment, secret } = binding;
   const { files = [], dockerfile, profiles, website, grants, untracked } = compose;

@@ -1,4 +1,5 @@
-// The router takes a project's other TCP ports only after the old containers have stopped, so planning checks them.
+// Checks during planning that the TCP ports which a Compose project publishes are free. The router takes those ports
+// only after the old containers have stopped, which is too late to find a clash.
 
 import {
   addressName,
@@ -40,7 +41,8 @@ export async function usedAddresses(
 
 /**
  * Returns a refusal if a port that the project publishes is taken. `barred` lists the addresses that other programs
- * occupy. It cannot show for which service the router listens, so `used` lists the services' addresses. Pure.
+ * occupy. `used` lists the addresses of the fleet's services, because `barred` cannot show for which service the router
+ * listens. Pure.
  */
 export function whyPortTaken(
   target: string,

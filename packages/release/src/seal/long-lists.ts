@@ -48,7 +48,7 @@ function namedFiles(plan: AnyPlan, { id, files }: SealedArtifact): readonly Arti
   }
   const named = new Set<ArtifactFile>();
   for (const path of new Set(paths)) regularFile(files, path, (file) => named.add(file));
-  // One file proves that the working directory exists.
+  // One file of the working directory is kept, so that the record shows that the directory exists.
   const inside = launch.cwd?.artifact === id && files.find(({ path }) => path.startsWith(`${launch.cwd?.path}/`));
   return files.filter((file) => named.has(file) || file === inside);
 }
@@ -59,6 +59,6 @@ function namedFiles(plan: AnyPlan, { id, files }: SealedArtifact): readonly Arti
  */
 function pathsIn(part: unknown, artifact: string): string[] {
   if (typeof part !== 'object' || part === null) return [];
-  const own = 'artifact' in part && part.artifact === artifact && 'path' in part ? [String(part.path)] : [];
-  return [...own, ...Object.values(part).flatMap((inner) => pathsIn(inner, artifact))];
+  const direct = 'artifact' in part && part.artifact === artifact && 'path' in part ? [String(part.path)] : [];
+  return [...direct, ...Object.values(part).flatMap((inner) => pathsIn(inner, artifact))];
 }

@@ -21,13 +21,13 @@ export function assumingTools(inputs: PlanInputs): PlanInputs {
   if (toolsAsked(inputs.recipe.recipe, inputs.binding.binding).length === 0) return inputs;
   const binding = withAssumedTools(inputs.recipe.recipe, inputs.binding);
   const paths = hostQuestions(inputs.fleet, binding).interpreters;
-  const all = <T>(value: T) => Object.fromEntries(paths.map((path) => [path, seen(value)]));
+  const forEachPath = <T>(value: T) => Object.fromEntries(paths.map((path) => [path, seen(value)]));
   const { interpreters, programs } = inputs.hostFacts;
-  const found = {
-    interpreters: { ...all(digestJson(null)), ...interpreters },
-    programs: { ...all('executable' as const), ...programs },
+  const assumed = {
+    interpreters: { ...forEachPath(digestJson(null)), ...interpreters },
+    programs: { ...forEachPath('executable' as const), ...programs },
   };
-  return { ...inputs, binding, hostFacts: { ...inputs.hostFacts, ...found } };
+  return { ...inputs, binding, hostFacts: { ...inputs.hostFacts, ...assumed } };
 }
 
 /**
@@ -44,6 +44,7 @@ export async function compileWithTools(
   const checked = compileAnyPlan(assumingTools(inputs));
   const asked = toolsAsked(inputs.recipe.recipe, inputs.binding.binding);
   if (!checked.ok || asked.length === 0) return checked;
+
   const last = (await ports.served(target))?.plan;
   const staged = choices?.promoted && (await ports.served(choices.promoted.from))?.plan.tools;
   const known = [...(last?.tools ?? []), ...(staged ?? []), ...(await toolsOfProduction(ports, inputs))];
@@ -53,6 +54,7 @@ export async function compileWithTools(
   const { tools, hasCompiler } = provided.value;
   const incompatible = whyOtherMajor(inputs.binding.binding, last ?? {}, tools);
   if (incompatible !== null) return refused(incompatible);
+
   const binding = withToolPrograms(inputs.binding, tools);
   const { interpreters, programs, ungranted } = await machine.host.look(hostQuestions(inputs.fleet, binding));
   if (ungranted !== undefined) return refused(ungranted);
@@ -60,7 +62,10 @@ export async function compileWithTools(
   return compiled.ok ? ok(withTools(compiled.value, tools, hasCompiler)) : compiled;
 }
 
-/** A preview or a staging starts on production's pins, so it tests those versions and waits for no registry. */
+/**
+ * The tool versions that production has pinned. A preview or a staging starts with these, so that it tests the same
+ * versions and waits for no registry.
+ */
 export async function toolsOfProduction(
   ports: Pick<ReleaseServicePorts, 'served'>,
   { fleet, binding }: Pick<PlanInputs, 'fleet' | 'binding'>,

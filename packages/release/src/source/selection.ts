@@ -4,9 +4,9 @@ import type { Authorized } from '../authorization/store.ts';
 import type { SourceRequest } from '../ports/source-port.ts';
 
 /**
- * Determines the requested commit. A request may name the allowed ref, its short name, or a commit that the ref
- * contains, by digits that fit no other. Anything else is refused before the origin is contacted (F1). `authorized` is
- * the release that the binding's authorizers selected, or `null` for any other kind of selection.
+ * Determines the requested commit. A request may name the allowed ref, its short name, or an unambiguous hash prefix of
+ * a commit that the ref contains. Anything else is refused before the origin is contacted (F1). `authorized` is the
+ * release that the binding's authorizers selected, or `null` for any other kind of selection.
  */
 export function selectSource(
   binding: Binding,
@@ -15,17 +15,18 @@ export function selectSource(
 ): Outcome<SourceRequest> {
   const { target, source } = binding;
   if ((source.selection === 'signed-authorization') !== (authorized !== null)) throw new TypeError('nobody was asked');
-  const only = authorized?.commit ?? (source.selection === 'pinned-object' ? (source.commit ?? null) : null);
+  const pinned = authorized?.commit ?? (source.selection === 'pinned-object' ? (source.commit ?? null) : null);
   const short = source.ref.replace(/^refs\/(?:heads|tags)\//, '');
   const isCommit =
     wanted !== undefined && /^[0-9a-f]{7,}$/.test(wanted) && wanted.length <= source.minimum_revision.length;
-  if (wanted === undefined || wanted === source.ref || wanted === short || (isCommit && only?.startsWith(wanted))) {
-    return ok({ ...sourceRequest(binding, source.selection, only), authorization: authorized?.frozen ?? null });
+  if (wanted === undefined || wanted === source.ref || wanted === short || (isCommit && pinned?.startsWith(wanted))) {
+    return ok({ ...sourceRequest(binding, source.selection, pinned), authorization: authorized?.frozen ?? null });
   }
-  if (only === null && isCommit) return ok(sourceRequest(binding, 'pinned-object', wanted));
-  const any =
+  if (pinned === null && isCommit) return ok(sourceRequest(binding, 'pinned-object', wanted));
+
+  const anyCommit =
     source.origin === PUSHED_ORIGIN ? 'pushed commits' : `the ref ${source.ref} and the commits that it contains`;
-  const admitted = only === null ? any : `the commit ${only}`;
+  const admitted = pinned === null ? anyCommit : `the commit ${pinned}`;
   const by = authorized === null ? `The binding of ${target}` : `The authorization ${authorized.frozen.digest}`;
   return refused(refusal('ref-not-admitted', `${by} admits ${admitted}, not ${wanted.slice(0, 200)}.`));
 }

@@ -19,8 +19,8 @@ export async function judgePackage(
   tenant?: string,
 ): Promise<Outcome<TrustFacts>> {
   // The digest covers the manifest, the manifest covers the statement, and the statement covers the provenance.
-  const named = ociManifest.safeParse(jsonOf(held.manifest)).data?.config.digest;
-  if (digestBytes(held.manifest) !== held.digest || digestBytes(held.statement) !== named) {
+  const statementDigest = ociManifest.safeParse(jsonOf(held.manifest)).data?.config.digest;
+  if (digestBytes(held.manifest) !== held.digest || digestBytes(held.statement) !== statementDigest) {
     return packageAltered(`The documents that are kept of ${held.digest} are not that package's.`);
   }
   const trust = policy?.trust ?? { lapsed: 'keep' };
@@ -44,15 +44,15 @@ export async function judgePackage(
   const published = checkPublisher(publishers ?? builder, signatures.value, file);
   if (!published.ok) return published;
 
-  const listed = sbom ? checkSbom(sbom, [...(publishers ?? []), ...builder], signatures.value, file) : ok({});
-  if (!listed.ok) return listed;
+  const sbomFacts = sbom ? checkSbom(sbom, [...(publishers ?? []), ...builder], signatures.value, file) : ok({});
+  if (!sbomFacts.ok) return sbomFacts;
 
   if (held.tenant !== undefined && held.tenant !== tenant) {
     const ours = tenant === undefined ? 'the binding names none' : `the binding belongs to ${tenant}`;
     const remedy = 'Deploy it by a binding of that tenant, or push a package for this one.';
     return refused(refusal('tenant-differs', `The package is for tenant ${held.tenant}, and ${ours}.`, { remedy }));
   }
-  return ok({ ...published.value, ...built.value?.facts, ...listed.value });
+  return ok({ ...published.value, ...built.value?.facts, ...sbomFacts.value });
 }
 
 /**

@@ -6,7 +6,7 @@ import type { StoreSending } from './store-copier.ts';
 
 const PROBLEM_CHARACTERS = 4_096;
 
-const problemOf = (parts: readonly (readonly [string, { readonly problem: string | null }])[]): string | null =>
+const joinProblems = (parts: readonly (readonly [string, { readonly problem: string | null }])[]): string | null =>
   parts
     .flatMap(([id, { problem }]) => (problem === null ? [] : `${id}: ${problem}`))
     .join('; ')
@@ -18,25 +18,25 @@ export function sendingOf(
   parts: readonly (readonly [string, StoreSending & Pick<CopiedStore, 'kind'>])[],
   nowMs: number,
 ): NonNullable<ReturnType<Copies['sending']>> {
-  const all = parts.map(([, part]) => part);
-  const percents = all.flatMap(({ percent }) => percent ?? []);
-  const untils = all.flatMap(({ untilMs }) => untilMs ?? []);
-  const dueMs = Math.min(...all.map((part) => part.dueMs ?? part.untilMs ?? nowMs));
-  const scanMs = all.reduce((sum, part) => sum + (part.scanMs ?? 0), 0);
+  const stores = parts.map(([, part]) => part);
+  const percents = stores.flatMap(({ percent }) => percent ?? []);
+  const untils = stores.flatMap(({ untilMs }) => untilMs ?? []);
+  const dueMs = Math.min(...stores.map((part) => part.dueMs ?? part.untilMs ?? nowMs));
+  const scanMs = stores.reduce((sum, part) => sum + (part.scanMs ?? 0), 0);
   const [databasesUntilMs, filesUntilMs] = ['sqlite', 'files'].map((kind) => {
-    const times = all.filter((part) => part.kind === kind).map((part) => part.untilMs ?? 0);
+    const times = stores.filter((part) => part.kind === kind).map((part) => part.untilMs ?? 0);
     return times.length === 0 ? 0 : Math.min(nowMs, ...times);
   });
   return {
     stamp,
     ...(databasesUntilMs && filesUntilMs ? { byKind: { databasesUntilMs, filesUntilMs } } : {}),
     ...(scanMs > 0 && { scanMs }),
-    whole: all.every(({ position }) => position !== null),
+    whole: stores.every(({ position }) => position !== null),
     percent: percents.length === 0 ? null : Math.min(...percents),
     positions: Object.fromEntries(parts.flatMap(([id, { position }]) => (position === null ? [] : [[id, position]]))),
-    untilMs: untils.length < all.length ? null : Math.min(nowMs, ...untils),
-    ...(all.some((part) => part.dueMs !== undefined) ? { dueMs } : {}),
-    problem: problemOf(parts),
+    untilMs: untils.length < stores.length ? null : Math.min(nowMs, ...untils),
+    ...(stores.some((part) => part.dueMs !== undefined) ? { dueMs } : {}),
+    problem: joinProblems(parts),
   };
 }
 
@@ -47,5 +47,5 @@ export const followingOf = (
   stamp,
   pace,
   state: parts.every(([, { state }]) => state === 'current') ? 'current' : 'fetching',
-  problem: problemOf(parts),
+  problem: joinProblems(parts),
 });

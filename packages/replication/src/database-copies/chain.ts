@@ -5,7 +5,10 @@ import type { Span } from './piece.ts';
 
 const DIGITS = 12;
 
-/** A merged piece has its time in its name, because the object is newer than its content. */
+/**
+ * A piece's name in the bucket. The name of a merged piece includes the time of its content, because the object's own
+ * timestamp is later.
+ */
 export function nameOf({ from, to }: Span, mergedMs?: number): string {
   const span = [from, to].map((position) => String(position).padStart(DIGITS, '0')).join('-');
   return mergedMs === undefined ? span : `${span}-${Math.trunc(mergedMs)}`;
@@ -23,17 +26,17 @@ export const isFull = ({ from }: Span): boolean => from === 0;
 function walk<P extends Span>(pieces: readonly P[], start: number, limit: number): readonly P[] {
   const changes = pieces.filter((piece) => !isFull(piece) && piece.to <= limit).toSorted((a, b) => a.from - b.from);
   const path: P[] = [];
-  let at = start;
+  let position = start;
   let best: P | null = null;
   for (const piece of changes) {
-    if (piece.from > at && best !== null) {
+    if (piece.from > position && best !== null) {
       path.push(best);
-      at = best.to;
+      position = best.to;
       best = null;
     }
-    if (piece.from > at) break;
+    if (piece.from > position) break;
     // A piece that starts earlier also fits, because it holds the pages as of its end.
-    if (piece.to > (best?.to ?? at)) best = piece;
+    if (piece.to > (best?.to ?? position)) best = piece;
   }
   return best === null ? path : [...path, best];
 }
@@ -46,7 +49,10 @@ export function newestChain<P extends Span>(pieces: readonly P[], limit = Number
 
 export const endOf = (chain: readonly Span[]): number => chain.at(-1)?.to ?? 0;
 
-/** The pieces that turn a database at `from` (0: none) into exactly the one at `to`; `null` when there are none. */
+/**
+ * The pieces that take a database from position `from` to exactly `to`, or `null` if no chain does. A `from` of 0 means
+ * that there is no database yet.
+ */
 export function chainTo<P extends Span>(pieces: readonly P[], from: number, to: number): readonly P[] | null {
   if (from === to) return [];
   const onward = from === 0 ? [] : walk(pieces, from, to);

@@ -18,16 +18,17 @@ export async function compare(
   using top = pinSync(directory);
   // The store's own directory changes its mode with its owner, so it is not compared.
   const listed = new Map(entries.slice(1).map((entry) => [entry.path, entry]));
-  for (const one of top === null ? [] : (await scan(top, { inner: store.inner })).slice(1)) {
-    const entry = listed.get(one.path);
-    if (entry === undefined) return `${shown(one.path)} is not in the copy`;
-    const digest = one.kind === 'file' ? await digestAt(bytesOf(directory, one.path), one.size) : undefined;
-    const difference = differenceOf(entryOf(one, digest), entry);
-    if (difference !== null) return `${shown(one.path)} ${difference}`;
-    listed.delete(one.path);
+  for (const local of top === null ? [] : (await scan(top, { inner: store.inner })).slice(1)) {
+    const entry = listed.get(local.path);
+    if (entry === undefined) return `${shown(local.path)} is not in the copy`;
+    const digest = local.kind === 'file' ? await digestAt(bytesOf(directory, local.path), local.size) : undefined;
+    const difference = differenceOf(entryOf(local, digest), entry);
+    if (difference !== null) return `${shown(local.path)} ${difference}`;
+    listed.delete(local.path);
   }
-  const [only] = listed.keys();
-  if (only !== undefined) return `${shown(only)} is only in the copy`;
+
+  const [unmatched] = listed.keys();
+  if (unmatched !== undefined) return `${shown(unmatched)} is only in the copy`;
   const blobs = found(await bucket.list(KEYS.blobs(store.service))) ?? [];
   const sizes = new Map(blobs.map(({ key, bytes }) => [key, bytes]));
   const lost = filesOf(entries).find(({ blob, size }) => sizes.get(blob) !== size);
@@ -40,12 +41,14 @@ export function entryOf({ kind, path, mode, size, modifiedMs, target }: Found, d
   return kind === 'link' ? { kind, path, target } : { kind, path, mode };
 }
 
-/** Describes how `one` differs, or returns `null` if they are equal. */
-export function differenceOf(one: ListEntry, entry: ListEntry): string | null {
-  if (one.kind === 'link' && entry.kind === 'link') return one.target === entry.target ? null : 'leads elsewhere';
-  if (one.kind === 'file' && entry.kind === 'file') {
-    if (one.digest !== entry.digest) return 'has other bytes';
-    if (one.modifiedMs !== entry.modifiedMs) return 'has another time';
-  } else if (one.kind !== 'directory' || entry.kind !== 'directory') return `is a ${one.kind}, not a ${entry.kind}`;
-  return one.mode === entry.mode ? null : 'has another mode';
+/** Describes how `actual` differs from `expected`, or returns `null` if they are equal. */
+export function differenceOf(actual: ListEntry, expected: ListEntry): string | null {
+  if (actual.kind === 'link' && expected.kind === 'link')
+    return actual.target === expected.target ? null : 'leads elsewhere';
+  if (actual.kind === 'file' && expected.kind === 'file') {
+    if (actual.digest !== expected.digest) return 'has other bytes';
+    if (actual.modifiedMs !== expected.modifiedMs) return 'has another time';
+  } else if (actual.kind !== 'directory' || expected.kind !== 'directory')
+    return `is a ${actual.kind}, not a ${expected.kind}`;
+  return actual.mode === expected.mode ? null : 'has another mode';
 }

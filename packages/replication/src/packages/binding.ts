@@ -19,16 +19,16 @@ export async function arrivingBinding(
 ): Promise<Outcome<BindingDocument>> {
   const { fleet } = context.fleet.last;
   const { target } = manifest.plan;
-  const own = fleet.bindings.get(target);
-  const file = own?.document.file ?? join(fleet.root, 'bindings', `${target}.toml`);
+  const local = fleet.bindings.get(target);
+  const file = local?.document.file ?? join(fleet.root, 'bindings', `${target}.toml`);
   const conflict = (reason: string): Outcome<never> => refused(refusal('binding-conflict', reason));
   const running = await records.admitted(target);
   if (running !== null && running.plan.region === undefined) {
     return conflict(`This machine runs a ${target} that is no service of the region.`);
   }
-  if (own !== undefined && own.binding.region === undefined)
+  if (local !== undefined && local.binding.region === undefined)
     return conflict(`${file} binds ${target} without [region].`);
-  const other = [...fleet.bindings.values()].find((one) => one !== own && one.document.file === file);
+  const other = [...fleet.bindings.values()].find((one) => one !== local && one.document.file === file);
   if (other !== undefined) return conflict(`${file} binds ${other.binding.target}, and is needed for ${target}.`);
   return parseBinding(rebasedText(manifest.binding, manifest.fleetRoot, fleet.root), file);
 }
@@ -49,8 +49,8 @@ export async function placeBinding(
   const bound = await arrivingBinding(options, manifest);
   if (!bound.ok) return bound;
   const { document, digest } = bound.value;
-  const isThere = (await readText(document.file)) !== null;
-  if (isThere && (when === 'if-missing' || (await isEdited(context, target)))) return ok('kept');
+  const exists = (await readText(document.file)) !== null;
+  if (exists && (when === 'if-missing' || (await isEdited(context, target)))) return ok('kept');
   await changeInventory(state, target, (inventory) => withBinding(inventory, digest));
   if (await keepText(document.file, document.text, 'public')) {
     context.log.info({ part: 'packages', target }, `wrote ${document.file} from a package`);
@@ -60,24 +60,26 @@ export async function placeBinding(
 }
 
 /**
- * Places the binding of a service that others relate to on this member, which then also gets its secrets. Every member
- * needs them, because a dependent service may be planned and started on any member.
+ * Writes a service's binding on this member if other services link to it or may depend on it. The member then also gets
+ * the service's secrets. Every member needs both, because a dependent service may be planned and started on any member.
  */
 export async function placeRelatedBinding(options: PackagesOptions, service: string): Promise<void> {
   const { directories, fleet } = options.context;
   const release = isHome(options, service) ? undefined : claimOf(options, service)?.release;
   const manifest = release === undefined ? null : await keptManifest(directories.state, service, release);
   if (manifest === null || isStaticPlan(manifest.plan)) return;
-  const own = fleet.last.fleet.bindings.get(service);
+
+  const local = fleet.last.fleet.bindings.get(service);
   const isLinked = [...fleet.last.fleet.bindings.values()].some(
     ({ binding: { region, link = {} } }) => region && Object.values(link).some((one) => one.service === service),
   );
   const isRelated = isLinked || manifest.plan.capabilities.length > 0 || manifest.plan.graph !== undefined;
   // A former provider's binding is updated too, or the old one would keep granting capabilities and credentials (I11).
-  const wasProvider = own !== undefined && own.binding.capabilities.length > 0;
+  const wasProvider = local !== undefined && local.binding.capabilities.length > 0;
   if (!isRelated && !wasProvider) return;
+
   const bound = await arrivingBinding(options, manifest);
-  if (!bound.ok || bound.value.digest === own?.digest) return;
+  if (!bound.ok || bound.value.digest === local?.digest) return;
   // The arriving binding must not take the address of one of this machine's own services.
   const others = [...fleet.last.fleet.bindings.values()].filter(({ binding }) => binding.target !== service);
   if (bindTogether([...others, bound.value]).faults.length === 0) await placeBinding(options, manifest, 'if-unedited');
@@ -85,6 +87,6 @@ export async function placeRelatedBinding(options: PackagesOptions, service: str
 
 /** True if the binding, as last read, matches no package. An invalid binding matches none. */
 export async function isEdited({ fleet, directories }: MemberContext, target: string): Promise<boolean> {
-  const own = fleet.last.fleet.bindings.get(target);
-  return own === undefined || !(await readInventory(directories.state, target)).bindings.includes(own.digest);
+  const local = fleet.last.fleet.bindings.get(target);
+  return local === undefined || !(await readInventory(directories.state, target)).bindings.includes(local.digest);
 }

@@ -9,9 +9,10 @@ import { liveVersions } from './versions.ts';
 type Content = Omit<Bundle, 'stamp' | 'by'>;
 
 /**
- * Collects what another machine would need now for the admitted release, the last package and `next`. Stored secrets
- * and files are read as for a restart. A secret's command runs only for `next`. Otherwise the value of the last launch
- * is used. `unconfirmed` is the bundle in the bucket, which this machine may have written without hearing the reply.
+ * Collects the secrets and certificates that another machine would need to run the admitted release, the last package,
+ * or `next`. Stored secrets and files are read as for a restart. A secret's command runs only for `next`; otherwise the
+ * value of the last launch is used. `unconfirmed` is the bundle in the bucket, which this machine may have written
+ * without getting the reply.
  */
 export async function gatherBundle(
   options: PackagesOptions,
@@ -26,11 +27,12 @@ export async function gatherBundle(
   const admitted = await options.records.admitted(service);
   const plans = [next?.plan, held[0]?.plan, admitted?.plan].filter((plan): plan is AnyPlan => plan !== undefined);
   const binding = bindings.get(service)?.binding;
+
   // A provider's credential is left out, because it is sent in the provider's own bundle.
-  const isProviders = (secret: SecretGrant): boolean =>
+  const belongsToProvider = (secret: SecretGrant): boolean =>
     ('storedFor' in secret ? secret.storedFor : (secret.carriedFor ?? service)) !== service;
   const named = withCommandSecrets([
-    ...plans.flatMap(({ launch }) => launch?.secrets ?? []).filter((secret) => !isProviders(secret)),
+    ...plans.flatMap(({ launch }) => launch?.secrets ?? []).filter((secret) => !belongsToProvider(secret)),
     ...(binding?.region === undefined ? [] : boundSecrets(binding)),
   ]);
   const stored = await context.secrets.list(service);
@@ -39,25 +41,27 @@ export async function gatherBundle(
     .filter(({ name }) => !named.some((one) => 'storedFor' in one && one.name === name))
     .map(({ name }): SecretGrant => ({ name, storedFor: service }));
   const grants = [...named, ...unnamed];
+
   const activation = admitted?.activation;
-  const given = activation === undefined ? null : await context.secrets.given.of(activation);
-  const isIn = (plan: AnyPlan | undefined, secret: SecretGrant): boolean =>
+  const lastLaunch = activation === undefined ? null : await context.secrets.given.of(activation);
+  const isInPlan = (plan: AnyPlan | undefined, secret: SecretGrant): boolean =>
     plan?.launch?.secrets.some((one) => sourceId(one, root) === sourceId(secret, root)) === true;
 
-  async function present(secret: SecretGrant): Promise<Buffer | undefined> {
-    const read = !('command' in secret) || isIn(next?.plan, secret) ? await drivers.readSecret(secret) : null;
+  async function currentValue(secret: SecretGrant): Promise<Buffer | undefined> {
+    const read = !('command' in secret) || isInPlan(next?.plan, secret) ? await drivers.readSecret(secret) : null;
     if (read?.ok === true) return read.value;
-    if (given?.ok !== true || !isIn(admitted?.plan, secret)) return undefined;
-    return given.value.find(({ name }) => name === secret.name)?.bytes;
+    if (lastLaunch?.ok !== true || !isInPlan(admitted?.plan, secret)) return undefined;
+    return lastLaunch.value.find(({ name }) => name === secret.name)?.bytes;
   }
 
   const secrets: Content['secrets'][number][] = [];
   for (const [source, secret] of new Map(grants.map((grant) => [sourceId(grant, root), grant]))) {
     const isStored = 'storedFor' in secret;
     const before = isStored ? undefined : carried?.bundle.secrets.find((one) => one.source === source)?.value;
-    const value = (await present(secret))?.toString('base64') ?? before;
+    const value = (await currentValue(secret))?.toString('base64') ?? before;
     if (value !== undefined) secrets.push({ name: secret.name, source, isStored, value });
   }
+
   const packages = [...new Set([...(next === null ? [] : [next]), ...held].map((one) => one.package))].toSorted();
   const sorted = secrets.toSorted((a, b) => a.source.localeCompare(b.source));
   // A machine that has received no bundle yet reports no removals, because it may simply never have had a secret.

@@ -25,7 +25,7 @@ import { takeNewKey } from './rekey.ts';
  */
 type Found = (Pick<Carried, 'sealed' | 'version'> & { readonly bundle: Carried['bundle'] | null }) | null;
 
-async function find(options: PackagesOptions, service: string): Promise<Outcome<Found>> {
+async function fetchBundle(options: PackagesOptions, service: string): Promise<Outcome<Found>> {
   const key = SECRETS_PREFIX + service;
   const read = await options.bucket.get(key);
   if (read.kind === 'absent') return ok(null);
@@ -37,22 +37,23 @@ async function find(options: PackagesOptions, service: string): Promise<Outcome<
   return ok({ sealed, version: object.value.version, bundle });
 }
 
-/** Keeps a bundle of another machine, unless it is the late write of an earlier home. */
-async function accept(options: PackagesOptions, service: string, found: Found): Promise<void> {
+/** Saves another machine's bundle locally, unless an earlier home wrote it late. */
+async function accept(options: PackagesOptions, service: string, remote: Found): Promise<void> {
   const { directories, machine } = options.context;
-  const known = await readCarried(directories.state, service);
-  if (found === null || found.bundle === null || found.sealed === known?.sealed) return;
-  const { bundle } = found;
+  const local = await readCarried(directories.state, service);
+  if (remote === null || remote.bundle === null || remote.sealed === local?.sealed) return;
+  const { bundle } = remote;
   const ownStamp = isHome(options, service) ? claimOf(options, service)?.stamp : undefined;
-  if (bundle.stamp < (known?.bundle.stamp ?? 0) || bundle.stamp === ownStamp) return;
+  if (bundle.stamp < (local?.bundle.stamp ?? 0) || bundle.stamp === ownStamp) return;
   // Ignore this machine's own write whose reply was lost. After a reinstall, its own bundle is new to it and is
   // accepted.
-  if (known !== null && bundle.by === ownName(options)) return;
-  const carried = { ...found, bundle, receivedMs: machine.clock.wallMs(), isImported: false };
-  // Delete secrets only if the floor rules out older homes. An older home sends only the secrets that its binding
-  // names, so a secret missing from its bundle may still exist.
-  if (known !== null && (options.floor?.() ?? 1) >= FORMAT_2) {
-    await dropRemoved(options.context, service, bundle, storedNames(known.bundle));
+  if (local !== null && bundle.by === ownName(options)) return;
+
+  const carried = { ...remote, bundle, receivedMs: machine.clock.wallMs(), isImported: false };
+  // Delete secrets only if the region's lowest format is at least 2. A home with format 1 sends only the secrets that
+  // its binding names, so a secret that is missing from its bundle may still exist.
+  if (local !== null && (options.floor?.() ?? 1) >= FORMAT_2) {
+    await dropRemoved(options.context, service, bundle, storedNames(local.bundle));
   }
   await placeCertificates(options, service, carried);
   await keepCarried(directories.state, service, carried);
@@ -61,7 +62,7 @@ async function accept(options: PackagesOptions, service: string, found: Found): 
 const IMPORTER = 'region';
 const requesterOf = ({ by }: Bundle) => ({ actor: IMPORTER, tenant: 'local', reason: `came from ${by}` });
 
-/** Removes the secrets that the home no longer has. `copies` are those that came from a home. */
+/** Removes the secrets that the home no longer has. `copies` names the local secrets that came from a home. */
 async function dropRemoved(
   { fleet, secrets }: PackagesOptions['context'],
   service: string,
@@ -78,15 +79,15 @@ async function dropRemoved(
   }
 }
 
-const unopened = (service: string): Outcome<never> =>
+const undecryptable = (service: string): Outcome<never> =>
   refused(refusal('region-key-unusable', `The secrets of ${service} are sealed with a key that this machine lacks.`));
 
 /** Fetches and stores the bundle that the service's home has sealed. */
 export async function receiveSecrets(options: PackagesOptions, service: string): Promise<Outcome<'received'>> {
-  const found = await find(options, service);
-  if (!found.ok) return found;
-  if (found.value?.bundle === null) return unopened(service);
-  await accept(options, service, found.value);
+  const fetched = await fetchBundle(options, service);
+  if (!fetched.ok) return fetched;
+  if (fetched.value?.bundle === null) return undecryptable(service);
+  await accept(options, service, fetched.value);
   return ok('received');
 }
 
@@ -120,34 +121,41 @@ export async function publishSecrets(
   const { state } = options.context.directories;
   const claim = claimOf(options, service);
   const isClaimed = claim !== undefined && claim.wanted !== 'removed';
-  // The claim will refuse this machine, so do not overwrite the home's secrets.
+  // This machine is not the service's home, so it must not overwrite the home's secrets.
   if (isClaimed && !isHome(options, service)) return ok('published');
-  const found = await find(options, service);
-  if (!found.ok) return found;
+
+  const fetched = await fetchBundle(options, service);
+  if (!fetched.ok) return fetched;
   const key = await readRegionKey(state);
   if (!key.ok) return key;
   const stamp = claim?.stamp ?? 1;
-  const there = found.value;
-  if ((there?.bundle?.stamp ?? 0) > stamp) return ok('published');
+  const remote = fetched.value;
+  if ((remote?.bundle?.stamp ?? 0) > stamp) return ok('published');
   // Only a machine that runs the service may replace a bundle that it cannot decrypt, because only it has all the
   // contents.
-  if (there?.bundle === null && next === null && (await options.records.admitted(service)) === null) {
-    return unopened(service);
+  if (remote?.bundle === null && next === null && (await options.records.admitted(service)) === null) {
+    return undecryptable(service);
   }
+
   // Accept the bundle only under a claim. Without one, it is left from a removed service or a failed first deployment.
-  if (isClaimed) await accept(options, service, there);
+  if (isClaimed) await accept(options, service, remote);
   const imported = await importSecrets(options, service);
   if (!imported.ok) return imported;
   const known = await readCarried(state, service);
-  const bundle = { stamp, by: ownName(options), ...(await gatherBundle(options, service, known, next, there?.bundle)) };
+  const bundle = {
+    stamp,
+    by: ownName(options),
+    ...(await gatherBundle(options, service, known, next, remote?.bundle)),
+  };
   const keep = (sealed: string, version: string): Promise<void> =>
     keepCarried(state, service, { sealed, version, receivedMs: known?.receivedMs ?? null, isImported: true });
-  if (there !== null && isDeepStrictEqual(openBundle([key.value], service, there.sealed), bundle)) {
-    await keep(there.sealed, there.version);
+  if (remote !== null && isDeepStrictEqual(openBundle([key.value], service, remote.sealed), bundle)) {
+    await keep(remote.sealed, remote.version);
     return ok('published');
   }
+
   const sealed = sealBundle(key.value, service, bundle);
-  const condition = there === null ? ({ absent: true } as const) : { version: there.version };
+  const condition = remote === null ? ({ absent: true } as const) : { version: remote.version };
   const put = await options.bucket.put(SECRETS_PREFIX + service, Buffer.from(sealed), condition);
   if (put.kind !== 'written') {
     const because = put.kind === 'unknown' ? put.because : 'they were replaced meanwhile';
@@ -163,12 +171,12 @@ export async function publishSecrets(
  */
 export async function isPublished(options: PackagesOptions, service: string, version: string | null): Promise<boolean> {
   const { state } = options.context.directories;
-  const known = await readCarried(state, service);
-  if (known === null || known.version !== version || !known.isImported) return false;
-  const now = {
+  const local = await readCarried(state, service);
+  if (local === null || local.version !== version || !local.isImported) return false;
+  const current = {
     stamp: claimOf(options, service)?.stamp,
     by: ownName(options),
-    ...(await gatherBundle(options, service, known, null)),
+    ...(await gatherBundle(options, service, local, null)),
   };
-  return isDeepStrictEqual(openBundle((await readRegionKeys(state)).slice(0, 1), service, known.sealed), now);
+  return isDeepStrictEqual(openBundle((await readRegionKeys(state)).slice(0, 1), service, local.sealed), current);
 }

@@ -3,9 +3,9 @@ import { ANSWER_HEAD, type Framing, lengthOf, listOf, TAB_AFTER_CODING } from '.
 
 export interface AnswerHead {
   readonly status: number;
-  /** The status line for the client, in the router's own version (RFC 9110, 2.5). */
+  /** The status line for the client, with the router's own HTTP version (RFC 9110, 2.5). */
   readonly statusLine: string;
-  /** The fields for the client, without framing and connection. */
+  /** The header lines for the client, without the framing and connection headers. */
   readonly lines: string;
   /** `null`: the body ends with the connection (RFC 9112, 6.3). */
   readonly framing: Framing;
@@ -37,7 +37,7 @@ export function readAnswerHead(text: string): AnswerHead | null {
     status,
     statusLine: isOk ? OK : `HTTP/1.1 ${status} ${text.slice(13, lineEnd).replace(/[^\t -~\x80-\xff]/g, '')}\r\n`,
     lines: fields.lines,
-    // Drop the framing of such a 204, because a client might wait for the announced body (RFC 9110, 8.6).
+    // A 204 that declares a body loses that declaration, because a client might wait for the body (RFC 9110, 8.6).
     framing: isOdd && status === 204 ? null : framing,
     persistent: !isOdd && fields.persists(minor),
     upgrade: fields.upgrade,

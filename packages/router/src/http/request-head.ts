@@ -39,13 +39,15 @@ export function readRequestHead(text: string, peer: Forwarding): RequestHead | R
   const method = METHODS.get(text.slice(0, space));
   if (method === undefined) return 'request-malformed';
   if (method === 'CONNECT') return 'request-upgrade-unsupported';
+
   const minor = text[lineEnd - 1] === '1' ? 1 : 0;
   const fields = new Fields(text, lineEnd + 2, 'request');
-  // Exactly one Host; HTTP/1.0 may have none (RFC 9112, 3.2).
+  // HTTP/1.1 needs exactly one Host header, and HTTP/1.0 at most one (RFC 9112, 3.2).
   if (fields.hosts > 1 || fields.hosts < minor) return 'request-ambiguous';
   const host = fields.host ?? '';
-  const target = targetOf(text.slice(space + 1, lineEnd - ' HTTP/1.1'.length), host);
+  const target = requestTarget(text.slice(space + 1, lineEnd - ' HTTP/1.1'.length), host);
   if (target === null) return 'request-ambiguous';
+
   const framing = framingOf(fields, minor);
   if (typeof framing === 'string' && framing !== 'chunked') return framing;
   if (framing === 'chunked' && TAB_AFTER_CODING.test(text)) return 'request-ambiguous';
@@ -61,21 +63,21 @@ export function readRequestHead(text: string, peer: Forwarding): RequestHead | R
     framing: framing ?? (BODILESS.has(method) ? null : 0),
     hasBody,
     persistent: fields.persists(minor),
-    upgrade: hasBody ? null : upgradeOf(fields),
+    upgrade: hasBody ? null : acceptedUpgrade(fields),
     expectsContinue: fields.expect?.toLowerCase() === '100-continue',
     nonce: fields.nonce,
   };
 }
 
-/** The head as it goes to a service, in the router's own version (RFC 9110, 2.5). */
+/** The request's head as it is sent to a service, with the router's own HTTP version (RFC 9110, 2.5). */
 export function requestText(head: RequestHead, persistent: boolean): string {
-  const own = persistent ? 'Connection: keep-alive\r\n\r\n' : 'Connection: close\r\n\r\n';
-  const last = head.upgrade === null ? own : `Connection: Upgrade\r\nUpgrade: ${head.upgrade}\r\n\r\n`;
+  const connection = persistent ? 'Connection: keep-alive\r\n\r\n' : 'Connection: close\r\n\r\n';
+  const last = head.upgrade === null ? connection : `Connection: Upgrade\r\nUpgrade: ${head.upgrade}\r\n\r\n`;
   return `${head.method} ${head.target} HTTP/1.1\r\n${head.lines}${framingLine(head.framing)}${last}`;
 }
 
 /** Accepts an absolute URL if its authority matches Host, and forwards it as a path (RFC 9112, 3.2.2). */
-function targetOf(url: string, host: string): string | null {
+function requestTarget(url: string, host: string): string | null {
   if (url[0] === '/' || url === '*') return url;
   const [, authority, rest = ''] = /^https?:\/\/([\w.:[\]%~-]+)([/?].*)?$/i.exec(url) ?? [];
   if (authority?.toLowerCase() !== host.toLowerCase()) return null;
@@ -95,7 +97,7 @@ function framingOf({ length, coding }: Fields, minor: 0 | 1): Framing | RequestF
  * An upgrade offer may be ignored (RFC 9110, 7.8). Ignore an offer of HTTP/2, because its tunnel would let requests
  * bypass the router.
  */
-function upgradeOf({ upgrade, options }: Fields): string | null {
+function acceptedUpgrade({ upgrade, options }: Fields): string | null {
   if (upgrade === null || upgrade === '' || !options.includes('upgrade')) return null;
   return /\bh2c?\b/i.test(upgrade) ? null : upgrade;
 }

@@ -39,7 +39,7 @@ export function requestTextOf(headers: IncomingHttpHeaders, raw: readonly string
 export const trailersOf = (raw: readonly string[]): string | null => readTrailers(`${linesOf(raw)}\r\n`);
 
 /** Converts field lines to alternating names and values. */
-function listOf(lines: string): string[] {
+function toFlatList(lines: string): string[] {
   const list: string[] = [];
   for (let at = 0; at < lines.length; ) {
     const colon = lines.indexOf(':', at);
@@ -52,7 +52,7 @@ function listOf(lines: string): string[] {
   return list;
 }
 
-function objectOf(list: readonly string[]): OutgoingHttpHeaders {
+function toHeaderObject(list: readonly string[]): OutgoingHttpHeaders {
   const headers = Object.create(null) as Record<string, string | string[]>;
   for (let at = 0; at < list.length; at += 2) {
     const [name = '', value = ''] = [list[at], list[at + 1]];
@@ -64,16 +64,16 @@ function objectOf(list: readonly string[]): OutgoingHttpHeaders {
 }
 
 /** Converts field lines to Node's header object. */
-export const headersOf = (lines: string): OutgoingHttpHeaders => objectOf(listOf(lines));
+export const headersOf = (lines: string): OutgoingHttpHeaders => toHeaderObject(toFlatList(lines));
 
 /** From Node 25 on, `respond` accepts a flat list of headers, which it processes much faster than an object. */
 const RESPONDS_WITH_LIST = Number.parseInt(process.versions.node, 10) >= 25;
 
 /** The head of a response, for `respond`. */
 export function responseOf({ status, lines, framing }: AnswerHead): OutgoingHttpHeaders | readonly string[] {
-  const list = listOf(lines);
+  const list = toFlatList(lines);
   // Node cannot send a status above 599. A client would treat one as a server error anyway (RFC 9110, 15).
   list.push(':status', String(status > 599 ? 502 : status));
   if (typeof framing === 'number') list.push('content-length', String(framing));
-  return RESPONDS_WITH_LIST ? list : objectOf(list);
+  return RESPONDS_WITH_LIST ? list : toHeaderObject(list);
 }

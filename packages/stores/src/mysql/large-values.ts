@@ -9,25 +9,29 @@ export const PIECE_BYTES: number = 256 * 1_024;
 /** A value up to this length stays in its statement. */
 export const SHORT_BYTES: number = 256;
 
-/** The variables of one statement. The next statement uses the same names, which frees the server's memory. */
+/**
+ * Allocates the SQL variables for one statement. The next statement reuses their names, which frees the server's
+ * memory.
+ */
 export class Pieces {
   #count = 0;
 
-  /** Yields the statements that send a value's pieces, which are literals. Returns the expression for its bytes. */
+  /** Yields one `SET` statement for each piece of a value. Returns the SQL expression that joins the pieces. */
   *send(literals: Iterable<string>): Generator<string, string> {
     const variables: string[] = [];
     for (const literal of literals) {
       variables.push(`@piece${++this.#count}`);
       yield `SET ${variables.at(-1)} = _binary ${literal}`;
     }
-    // `CONCAT` makes a value over the limit NULL, with only a warning. This statement fails instead.
+    // If the value exceeds the limit, `CONCAT` returns NULL with only a warning. Setting an invalid `sql_mode` turns
+    // that case into an error.
     const fits = `${variables.map((one) => `LENGTH(${one})`).join(' + ')} <= @@max_allowed_packet`;
     yield `SET SESSION sql_mode = IF(${fits}, @@sql_mode, 'a value is larger than max_allowed_packet')`;
     return `CONCAT(${variables.join(', ')})`;
   }
 }
 
-/** Cuts the inside of a string literal into literals, and never through an escape. */
+/** Splits the content of a string literal into shorter literals, without cutting through an escape sequence. */
 function* stringPieces(inside: string): Iterable<string> {
   for (let from = 0, to = 0; from < inside.length; from = to) {
     while (to < Math.min(from + PIECE_BYTES, inside.length)) to += inside[to] === '\\' || inside[to] === "'" ? 2 : 1;
@@ -40,8 +44,8 @@ function* hexPieces(digits: string): Iterable<string> {
 }
 
 /**
- * Whether a literal is valid text in the character set. MariaDB's dump has the bytes of a `BLOB` in a plain literal. A
- * conversion would damage those that are no text.
+ * Whether a literal is valid text in the character set. MariaDB dumps a `BLOB` as a plain string literal, and
+ * converting it to the character set would damage bytes that are not text.
  */
 const isText = (inside: string, charset: string): boolean =>
   !charset.startsWith('utf8') ||
@@ -51,20 +55,20 @@ const isText = (inside: string, charset: string): boolean =>
 export function* inPieces(insert: string, charset: string): Iterable<string> {
   const pieces = new Pieces();
   const starts = /(?:\b_(\w+) ?)?(?:\b0x([\da-f]+)|\bx'([\da-f]*)'|['"`])/gi;
-  let rest = '';
-  let copied = 0;
-  for (let found = starts.exec(insert); found !== null; found = starts.exec(insert)) {
-    const [start, introducer, number, digits = number] = found;
+  let output = '';
+  let copiedUpTo = 0;
+  for (let match = starts.exec(insert); match !== null; match = starts.exec(insert)) {
+    const [start, introducer, number, digits = number] = match;
     const from = starts.lastIndex;
     if (digits === undefined) starts.lastIndex = endOfLiteral(insert, from - 1) + 1;
     const inside = digits ?? insert.slice(from, starts.lastIndex - 1);
     if (inside.length <= SHORT_BYTES || /["`]$/.test(start)) continue;
     const bytes = yield* pieces.send(digits === undefined ? stringPieces(inside) : hexPieces(inside));
     const using = introducer ?? (digits === undefined && isText(inside, charset) ? charset : 'binary');
-    rest += insert.slice(copied, found.index) + (using === 'binary' ? bytes : `CONVERT(${bytes} USING ${using})`);
-    copied = starts.lastIndex;
+    output += insert.slice(copiedUpTo, match.index) + (using === 'binary' ? bytes : `CONVERT(${bytes} USING ${using})`);
+    copiedUpTo = starts.lastIndex;
   }
-  yield rest + insert.slice(copied);
+  yield output + insert.slice(copiedUpTo);
 }
 
 /** Finds the end of a string literal. A doubled quote does not end it. */

@@ -11,18 +11,19 @@ import { ADD_STAMP } from './tables.ts';
 import { addressOf } from './url.ts';
 
 /**
- * Prepares the state's files and database for a start. Requests often wait meanwhile, so only a new database or address
- * is checked and tried.
+ * Prepares the state's files and database for a start. Requests often wait meanwhile, so the database is provisioned
+ * and a login is tested only if the database or its address is new.
  */
 export async function prepare(db: StateDatabase, files: LeasePort): Promise<Outcome<LeaseRows>> {
   const inFile = await files.prepare(db.state);
   if (!inFile.ok) return inFile;
   const marker = await readMarker(db.state);
   if (!marker.ok) return marker;
-  const found = marker.value && (await readRow(db));
-  if (hasMovedOn(marker.value, found)) return refusalOf(db, 'superseded');
-  const lack = marker.value && lackOf(db.state, describe(db), marker.value, found);
-  if (lack !== null) return gone(db, lack);
+  const serverRow = marker.value && (await readRow(db));
+  if (hasMovedOn(marker.value, serverRow)) return refusalOf(db, 'superseded');
+  const lack = marker.value && lackOf(db.state, describe(db), marker.value, serverRow);
+  if (lack !== null) return storeMissing(db, lack);
+
   const address = db.store.pooler ?? addressOf(db.admin);
   if (marker.value?.tried !== address) {
     const row = await provision(db);
@@ -34,7 +35,7 @@ export async function prepare(db: StateDatabase, files: LeasePort): Promise<Outc
   return catchUp(db, inFile.value);
 }
 
-const gone = ({ store }: StateDatabase, lack: string): Outcome<never> =>
+const storeMissing = ({ store }: StateDatabase, lack: string): Outcome<never> =>
   refused(
     refusal('store-missing', `The store ${store.id} is gone: ${lack}.`, {
       remedy:
@@ -48,23 +49,23 @@ export const hasMovedOn = (marker: DatabaseMarker | null, row: ServerRow | null)
   marker !== null && row?.identity === marker.identity && row.stamp > (marker.stamp ?? 0);
 
 /**
- * Brings the server's row up to the lease file. A build without PostgreSQL moves only the lease file. Its holder and
- * its epoch carry over to the server (I1).
+ * Updates the server's lease row if the lease file is ahead of it. That happens because a build without PostgreSQL
+ * moves only the lease file. The file's holder and epoch are copied to the server (I1).
  */
 async function catchUp(db: StateDatabase, inFile: LeaseRows): Promise<Outcome<LeaseRows>> {
   const rows = await requireRows(db);
   const [file] = Object.values(inFile);
   const epoch = rows.ok ? rows.value[db.store.id]?.epoch : undefined;
   if (file === undefined || epoch === undefined || file.epoch <= epoch) return rows;
-  // A restore is between its files and its database, and raises the row itself.
+  // A restore has replaced the files but not yet the database. That restore raises the row's epoch itself.
   if (file.activation === null && epoch > 0) return rows;
   await underRow(db, stopIf(`held.epoch <> ${epoch} OR ${isForeign(db)}`, 'differs'), setRow(file));
   return requireRows(db);
 }
 
 /**
- * Whatever the server holds now becomes the state's database. A missing one is created empty. Only an operator who
- * begins `anew` gets it back from a later home of the region.
+ * Accepts whatever the server holds now as the state's database, and creates an empty database if there is none. If a
+ * later home of the region has adopted the database, this refuses unless `marking` is `anew`.
  */
 export async function acceptDatabase(
   db: StateDatabase,
@@ -79,8 +80,10 @@ export async function acceptDatabase(
     return marking === 'anew' ? writeMarker(db.state, row.value, null) : refusalOf(db, 'superseded');
   }
   if (known === null || !isEarlierCopy(known, row.value)) return writeMarker(db.state, row.value, known?.tried ?? null);
-  // The roles that were open then are open again (P2). Once it has the lease file's epoch, the row also keeps the
-  // schema of its data, which `catchUp` would replace.
+
+  // The database is an earlier copy, so the roles that were open at that time are open again, and must be locked (P2).
+  // The row also gets the lease file's epoch, because `catchUp` would otherwise replace the schema that the row
+  // records.
   const inFile = await files.prepare(db.state);
   if (!inFile.ok) return inFile;
   const disowned = await disown(db, Math.max(known.epoch, ...Object.values(inFile.value).map(({ epoch }) => epoch)));
@@ -88,9 +91,9 @@ export async function acceptDatabase(
 }
 
 /**
- * Takes over the database from another machine of the region. The database stays where it is. One commit gives its row
- * the stamp of `least` and locks the other machine's roles (R2). The marker comes first: with it, no start creates a
- * database that is missing (I15).
+ * Takes over the database from another machine of the region, without moving it. One commit gives the lease row the
+ * stamp of the epoch `least`, and locks the other machine's roles (R2). The marker is written first, so that no later
+ * start creates an empty database in place of a missing one (I15).
  */
 export async function adopt(
   db: StateDatabase,
@@ -102,16 +105,19 @@ export async function adopt(
   const before = await readMarker(db.state);
   const remedy = 'Make that file readable. Or check that the server has the latest data, and delete the file.';
   if (!before.ok) return refused({ ...before.refusal, remedy });
+
   const row = await readRow(db);
   // Only the old marker shows that the server has gone back in time, so it stays until an operator decides (I15).
   const known = hasMovedOn(before.value, row) ? null : before.value;
   const rewound = known && row && isEarlierCopy(known, row) ? lackOf(db.state, describe(db), known, row) : null;
-  if (rewound !== null) return gone(db, rewound);
+  if (rewound !== null) return storeMissing(db, rewound);
+
   const marker = { identity: row?.identity ?? 'none', claim: null, stamp: stampOfEpoch(least) };
   const marked = await writeMarker(db.state, marker, null);
   if (!marked.ok) return marked;
   const lack = lackOf(db.state, describe(db), { ...marker, epoch: 0 }, row);
-  if (lack !== null) return gone(db, lack);
+  if (lack !== null) return storeMissing(db, lack);
+
   await db.session.query(ADD_STAMP);
   const disowned = await disown(db, Math.max(...Object.values(inFile.value).map(({ epoch }) => epoch)), marker.stamp);
   return disowned.ok ? requireRows(db) : disowned;

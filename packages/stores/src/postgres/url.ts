@@ -2,7 +2,7 @@ import type { Session } from './port.ts';
 
 /** The libpq parameters that a program's URL keeps. */
 const SHARED = ['host', 'sslmode', 'sslrootcert', 'sslnegotiation', 'channel_binding', 'options', 'connect_timeout'];
-/** The parameters that identify Idunn, which no program gets. */
+/** The parameters for Idunn's own client certificate. They are removed from the URLs that programs get. */
 const PRIVATE = ['sslcert', 'sslkey'];
 
 /** What a provider's page or an env file puts around a URL. */
@@ -65,14 +65,17 @@ export function formatUrl(settings: ConnectionSettings): string {
  */
 const mayHaveSuffix = ({ user = '' }: ConnectionSettings): boolean => /[.@]/.test(user);
 
-/** Adds what follows the role in the user name, as `userSuffix`. The URLs of all other roles then get it too. */
+/** Stores the part of the user name after the role as `userSuffix`, so that the URLs of other roles get it too. */
 export async function withUserSuffix(admin: ConnectionSettings, session: Session): Promise<ConnectionSettings> {
   const { user = '' } = admin;
-  const [found] = mayHaveSuffix(admin) ? await session.query<{ role: string }>('SELECT session_user AS role') : [];
-  return found && user.startsWith(found.role) ? { ...admin, userSuffix: user.slice(found.role.length) } : admin;
+  const [row] = mayHaveSuffix(admin) ? await session.query<{ role: string }>('SELECT session_user AS role') : [];
+  return row && user.startsWith(row.role) ? { ...admin, userSuffix: user.slice(row.role.length) } : admin;
 }
 
-/** The URL of another role on Idunn's server, or at the pooler `[{role}SUFFIX@]HOST:PORT` before it. */
+/**
+ * The URL for another role on the server. With `pooler`, in the form `[{role}SUFFIX@]HOST:PORT`, the URL leads to that
+ * connection pooler instead.
+ */
 export function loginUrl(
   admin: ConnectionSettings,
   login: { readonly user: string; readonly password: string; readonly dbname: string },

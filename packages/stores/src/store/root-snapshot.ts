@@ -16,17 +16,18 @@ import { outermost } from '../copy/stores.ts';
 import type { NameListing } from '../copy/walk.ts';
 import type { SnapshotOrder, StoreSnapshot } from './port.ts';
 
-/** Makes `order.copy`, even for a state that has no store in its root. */
+/** Copies the stores in a state's root directory to `order.copy`. The copy is created even if the root has no store. */
 export async function snapshotRoot(order: SnapshotOrder, context: CopyContext): Promise<Outcome<StoreSnapshot>> {
   const { state, launch, copy } = order;
   const parts = await compareWithParts(order, context);
-  const how = {
+  const copyOptions = {
     limitBytes: Number.MAX_SAFE_INTEGER,
     isKept: true,
     ...(parts && { only: await listingIn(parts.work) }),
   };
-  const copied = await makeCopy({ state, launch, ...how }, copy, context);
+  const copied = await makeCopy({ state, launch, ...copyOptions }, copy, context);
   if (copied.kind !== 'copied') return notCopied(order.about.target, copied, copy);
+
   const { rows = {}, losses = [], omissions = [], warnings = [] } = copied;
   const servers = order.isLive === true ? (copied.servers ?? []) : [];
   const flaws = [...servers, ...losses.map(({ text }) => text), ...omissions, ...(await undeclaredIn(state))];
@@ -35,17 +36,17 @@ export async function snapshotRoot(order: SnapshotOrder, context: CopyContext): 
 }
 
 /**
- * Finds what has changed since the shared parts. Returns `null` if the whole state must be copied, as after any failure
- * of the comparison.
+ * Compares the state with the backup parts in `shared`, so that only the changes need copying. Returns `null` if the
+ * whole state must be copied, for example because the comparison failed.
  */
 async function compareWithParts(
-  { state: own, launch, work, shared, isRehearsed = false }: SnapshotOrder,
+  { state: planned, launch, work, shared, isRehearsed = false }: SnapshotOrder,
   context: CopyContext,
 ): Promise<PartsOrders | null> {
-  if (shared === undefined || own.backupInParts !== true || !existsSync(shared)) return null;
-  const state = { ...own, range: restingRange(launch, own.root) };
-  const found = await runArchiver({ kind: 'find-changes', state, shared, work }, context);
-  return found.ok && found.value === 'changed' ? { state, shared, work, isRehearsed } : null;
+  if (shared === undefined || planned.backupInParts !== true || !existsSync(shared)) return null;
+  const state = { ...planned, range: restingRange(launch, planned.root) };
+  const result = await runArchiver({ kind: 'find-changes', state, shared, work }, context);
+  return result.ok && result.value === 'changed' ? { state, shared, work, isRehearsed } : null;
 }
 
 export const listingIn = async (work: string): Promise<NameListing> =>
@@ -64,16 +65,16 @@ export function notCopied(
 /** Lists files beside the stores. No backup holds them, and the operator should know that before a restore. */
 async function undeclaredIn({ root, stores }: StateContract): Promise<readonly string[]> {
   const declared = new Set(outermost(stores).map(({ path }) => path));
-  const found = new CopyFindings();
+  const findings = new CopyFindings();
   const search = async (directory: string): Promise<void> => {
     for (const path of (await namesIn(join(root, directory))).map((name) => join(directory, name))) {
       if (path.startsWith(OWN_FILES) || declared.has(path) || declared.has(path.replace(SIDE_FILE, ''))) continue;
       if ([...declared].some((store) => store.startsWith(`${path}/`))) await search(path);
-      else found.add(path, OMISSIONS.undeclared);
+      else findings.add(path, OMISSIONS.undeclared);
     }
   };
   await search('.');
-  return found.texts;
+  return findings.texts;
 }
 
 export const failed = ({ about }: { readonly about: { readonly target: string } }, because: string): Outcome<never> =>

@@ -19,7 +19,7 @@ export interface SecretSources {
   /** The home directory of the daemon's user, where commands find their configuration. */
   readonly home?: string;
   readonly timers: Timers;
-  /** The value that came from another machine of a region; `null` when none did, or the own file is newer. */
+  /** The value that came from another machine of a region; `null` if none came, or if this machine's file is newer. */
   readonly carried?: (secret: SecretGrant) => Promise<Buffer | null>;
 }
 
@@ -29,7 +29,7 @@ const PATIENCE_MS = 5_000;
 export const hurried = (secret: SecretGrant): SecretGrant =>
   'command' in secret ? { ...secret, timeoutMs: Math.min(secret.timeoutMs, PATIENCE_MS) } : secret;
 
-/** Commands that run at once for one launch or step. */
+/** How many secrets are read at once for one launch or build step. */
 const AT_ONCE = 8;
 
 /** The current value of one secret from any source. A refusal never includes the value. */
@@ -41,14 +41,14 @@ export async function readSecret(secret: SecretGrant, sources: SecretSources): P
 }
 
 /**
- * Prefers a command's current value. If it fails on this machine, the value carried from another one keeps the service
- * up (I9).
+ * Reads a secret, or uses the value that came from another machine of the region. A secret's command is still tried
+ * first. If it fails here, the other machine's value keeps the service up (I9).
  */
 async function readOrCarried(secret: SecretGrant, sources: SecretSources): Promise<Outcome<Buffer>> {
   const carried = secret.carriedFor === undefined ? null : ((await sources.carried?.(secret)) ?? null);
   if (carried === null) return readSource(secret, sources);
-  const own = 'command' in secret ? await readSource(hurried(secret), sources) : null;
-  return own?.ok === true ? own : ok(carried);
+  const fresh = 'command' in secret ? await readSource(hurried(secret), sources) : null;
+  return fresh?.ok === true ? fresh : ok(carried);
 }
 
 async function readSource(secret: SecretGrant, sources: SecretSources): Promise<Outcome<Buffer>> {
@@ -73,8 +73,8 @@ export async function gatherSecrets(
 ): Promise<Outcome<readonly SecretValue[]>> {
   const values: SecretValue[] = [];
   for (let from = 0; from < secrets.length; from += AT_ONCE) {
-    const some = secrets.slice(from, from + AT_ONCE);
-    const reads = some.map(async (secret) => ({ name: secret.name, read: await readSecret(secret, sources) }));
+    const batch = secrets.slice(from, from + AT_ONCE);
+    const reads = batch.map(async (secret) => ({ name: secret.name, read: await readSecret(secret, sources) }));
     for (const { name, read } of await Promise.all(reads)) {
       if (!read.ok) return read;
       values.push({ name, bytes: read.value });

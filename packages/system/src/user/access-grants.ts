@@ -15,8 +15,8 @@ export interface StateUser {
 export type NamedWriter = Evidence<string | null>;
 
 /**
- * Grants and revokes file access to states, serialized per state. It keeps no memory besides the lease row, so a crash
- * between the row and the files leaves them owned by root, and a retry fixes that.
+ * Grants and revokes access to a state's files, one change at a time for each state. The lease row is the only record.
+ * A crash after the row has changed, but before the files have, leaves the files owned by root until a retry.
  */
 export class StateAccess {
   readonly #lease: Pick<LeasePort, 'read'>;
@@ -40,9 +40,9 @@ export class StateAccess {
     return this.#inTurn(state, async () => {
       if (traitsOf(state).sharesFiles) return openState(state, runs).then((open) => (open.ok ? ok('settled') : open));
       const holder = await this.#holder(state);
-      const held = holder.kind === 'seen' && holder.value !== null && (await lives(holder.value));
-      const done = held ? await letRead(state, runs) : await closeState(state, runs, users);
-      return done.ok ? ok('settled') : done;
+      const isHeld = holder.kind === 'seen' && holder.value !== null && (await lives(holder.value));
+      const result = isHeld ? await letRead(state, runs) : await closeState(state, runs, users);
+      return result.ok ? ok('settled') : result;
     });
   }
 
@@ -50,12 +50,15 @@ export class StateAccess {
   end({ activation, state, runs }: StateUser, isShared?: () => Promise<boolean>): Promise<Outcome<'closed' | 'kept'>> {
     return this.#inTurn(state, async () => {
       const holder = await this.#holder(state);
-      const others = holder.kind === 'seen' && holder.value !== null && holder.value !== activation;
-      return others || (await isShared?.()) ? ok('kept') : closeState(state, runs);
+      const isHeldByOther = holder.kind === 'seen' && holder.value !== null && holder.value !== activation;
+      return isHeldByOther || (await isShared?.()) ? ok('kept') : closeState(state, runs);
     });
   }
 
-  /** Reads the root's copy of a server's row, so that an absent server never closes the holder's files. */
+  /**
+   * Reads the lease holder from the state's directory, and not from the database server. Otherwise an unreachable
+   * server would cost the holder its access to the files.
+   */
   async #holder(state: StateContract): Promise<NamedWriter> {
     const rows = await this.#lease.read(withoutServer(state));
     if (rows.kind !== 'seen') return rows;

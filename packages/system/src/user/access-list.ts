@@ -25,13 +25,13 @@ export function limitAccess({ path, status }: Pinned, mode: number, denied: read
     [TAG.others, NO_ID, 0],
   ];
   for (const uid of denied) ours.push([TAG.user, uid, 0]);
-  const kept = read(path).filter(([tag, id]) => !ours.some((entry) => entry[0] === tag && entry[1] === id));
-  const ordered = [...ours, ...kept].sort((one, other) => one[0] - other[0] || one[1] - other[1]);
+  const others = readEntries(path).filter(([tag, id]) => !ours.some((entry) => entry[0] === tag && entry[1] === id));
+  const ordered = [...ours, ...others].sort((one, other) => one[0] - other[0] || one[1] - other[1]);
   const bytes = Buffer.concat([VERSION, ...ordered.map(encode)]);
   return libc()?.setxattr(path, ATTRIBUTE, bytes, BigInt(bytes.length), 0) === 0;
 }
 
-function read(path: string): readonly Entry[] {
+function readEntries(path: string): readonly Entry[] {
   const bytes = Buffer.allocUnsafe(LARGEST_BYTES);
   const length = Number(libc()?.getxattr(path, ATTRIBUTE, bytes, BigInt(bytes.length)) ?? 0);
   const entries: Entry[] = [];

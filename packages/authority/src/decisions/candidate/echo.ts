@@ -9,7 +9,7 @@ import { answerTo, type DeployEvidence } from '../steps/evidence.ts';
 import { bestEffort, retryForever, type Steps } from '../steps/steps.ts';
 
 /** The activations that must read one nonce back, and the plan whose stores hold it. */
-interface Asked {
+interface NonceCheck {
   readonly plan: Digest;
   readonly readers: readonly string[];
 }
@@ -30,16 +30,16 @@ const NONCE_ATTEMPTS = 2;
 export const NONCE_WAIT = 'the nonce beside the lease rows';
 
 /**
- * The effect that writes the nonce. Returns `null` if one of the displaced `holders` hangs with the database locked. No
- * process can read the nonce back then, so the fence stops that holder. If an unknown process holds the lock, Idunn
- * waits and stops nothing (I7).
+ * Returns the effect that writes the nonce. Returns `null` if one of the old lease `holders` hangs with the database
+ * locked: no process can read the nonce back then, so the fence stops that holder. If an unknown process has the lock,
+ * Idunn waits and stops nothing (I7).
  */
-export function nonceWrite(e: DeployEvidence, { plan, readers }: Asked, holders: readonly Replica[]) {
+export function nonceWrite(e: DeployEvidence, { plan, readers }: NonceCheck, holders: readonly Replica[]) {
   const effect = { kind: 'write-nonce', plan, nonce: currentNonce(e, readers), readers } as const;
   const answered = answerTo(e, effect);
   const held = answered !== undefined && answered.attempts >= NONCE_ATTEMPTS ? writersIn(answered) : [];
-  const isTheirs = held.length > 0 && held.every((one) => holders.some(({ handle }) => isLockHolder(handle, one)));
-  return isTheirs ? null : effect;
+  const byHolders = held.length > 0 && held.every((one) => holders.some(({ handle }) => isLockHolder(handle, one)));
+  return byHolders ? null : effect;
 }
 
 /** The processes that locked the store at the last attempt. */
@@ -51,13 +51,14 @@ function writersIn({ outcome }: Pick<EffectAnswer, 'outcome'>): readonly unknown
 }
 
 /** Whether a process reads the nonce back through its own database connections. No reply counts as false (I10). */
-export function* echo(e: DeployEvidence, { plan, readers }: Asked, activation: string): Steps<boolean> {
+export function* echo(e: DeployEvidence, { plan, readers }: NonceCheck, activation: string): Steps<boolean> {
   const effect = { kind: 'echo', plan, activation, nonce: currentNonce(e, readers) } as const;
   return (yield* bestEffort(e, effect, `the echo of ${activation}`, 1)) === true;
 }
 
 /**
- * Writes the nonce and has it read back for a launch inside a handover, where a refusal cannot abort the deployment.
+ * Writes the nonce, and returns whether the launch reads it back. This step runs inside a handover, where a refusal
+ * cannot abort the deployment, so it retries the write.
  */
 export function* echoOf(
   e: DeployEvidence,
@@ -66,9 +67,9 @@ export function* echoOf(
   holders: readonly Replica[],
   untilMs: number | null,
 ): Steps<boolean> {
-  const asked = { plan, readers: [launch.id] };
+  const check = { plan, readers: [launch.id] };
   yield* bestEffort(e, { kind: 'open-channel', handle: launch.handle }, 'the lease connection', 8);
-  const write = nonceWrite(e, asked, holders);
+  const write = nonceWrite(e, check, holders);
   if (write !== null) yield* retryForever(e, write, { what: NONCE_WAIT, untilMs });
-  return yield* echo(e, asked, launch.id);
+  return yield* echo(e, check, launch.id);
 }

@@ -12,8 +12,8 @@ import { answerTo, type DeployEvidence, planOf } from '../steps/evidence.ts';
 import { attempt, type Fallible, fail } from '../steps/steps.ts';
 
 /**
- * `sealed`: compares the candidate's contract documents with those of the last build that served, before anything
- * starts (I7). A PostgreSQL database counts as a contract. Returns a note for the log if anything differed.
+ * In the phase `sealed`, before anything starts (I7), compares the candidate's contract documents with those of the
+ * last build that served. A PostgreSQL database counts as a contract. Returns a note for the log if anything differed.
  */
 export function* passContracts(
   tx: TransactionRecord,
@@ -22,30 +22,32 @@ export function* passContracts(
 ): Fallible<string | undefined> {
   const { request } = tx;
   if (request.kind !== 'up' && request.kind !== 'rollback') return undefined;
-  const allowed = request.allowBreaking ?? null;
+  const allowedPair = request.allowBreaking ?? null;
   const old = lastServed(e.target);
-  const compared = old && (yield* compare(tx, e, old, subject, allowed));
-  const fits = compared === null || compared.verdicts.every(({ verdict }) => verdict === 'compatible');
-  const unfit = old === null || fits ? null : whyRefused(tx, compared, old, subject);
-  const breaks = breaksOf(tx, e, subject);
-  if (breaks.length > 0 && !isOwnData(tx, e, subject)) {
+  const compared = old && (yield* compare(tx, e, old, subject, allowedPair));
+  const isCompatible = compared === null || compared.verdicts.every(({ verdict }) => verdict === 'compatible');
+  const contractRefusal = old === null || isCompatible ? null : whyRefused(tx, compared, old, subject);
+
+  const breaks = databaseBreaks(tx, e, subject);
+  if (breaks.length > 0 && !dataBelongsToCommit(tx, e, subject)) {
     // `--allow-breaking` takes one digest, so this digest covers both the database and the contract documents.
     const pair = digestJson([codeVersionOf(subject), breaks, compared?.pair ?? null]);
-    if (allowed === pair) return `${tx.actor} allowed ${pair}, a build that its database may break`;
+    if (allowedPair === pair) return `${tx.actor} allowed ${pair}, a build that its database may break`;
     const why = brokenByDatabase(tx, e.target, subject, breaks, pair);
-    return yield fail(unfit === null ? why : { ...why, reason: `${why.reason} ${unfit.reason}` });
+    return yield fail(contractRefusal === null ? why : { ...why, reason: `${why.reason} ${contractRefusal.reason}` });
   }
+
   if (compared === null || compared.verdicts.length === 0) return undefined;
   const ids = compared.verdicts.map(({ id }) => id).join(', ');
-  if (allowed === compared.pair) return `${tx.actor} allowed ${allowed}, a change of contracts: ${ids}`;
-  return unfit === null ? `compatible contracts: ${ids}` : yield fail(unfit);
+  if (allowedPair === compared.pair) return `${tx.actor} allowed ${allowedPair}, a change of contracts: ${ids}`;
+  return contractRefusal === null ? `compatible contracts: ${ids}` : yield fail(contractRefusal);
 }
 
 /**
  * The reasons why the database may break the candidate. Idunn cannot compare a Compose project's schemas, so for a
  * rollback it uses the record of which version failed in a deployment's rehearsal.
  */
-function breaksOf(
+function databaseBreaks(
   { request, migration }: TransactionRecord,
   e: DeployEvidence,
   subject: Deployable,
@@ -57,10 +59,11 @@ function breaksOf(
 }
 
 /**
- * Whether the data is known to belong to this commit, in which case the database's findings are ignored. A release that
- * was first deployed on newer data seems to miss that data's additions after a restore, though it never needed them.
+ * Whether the data is known to belong to this commit. If so, the caller ignores the database's findings, which can
+ * mislead: a release that was first deployed on newer data seems to miss that data's additions after a restore, though
+ * it never needed them.
  */
-function isOwnData(tx: TransactionRecord, e: DeployEvidence, subject: Deployable): boolean {
+function dataBelongsToCommit(tx: TransactionRecord, e: DeployEvidence, subject: Deployable): boolean {
   const revision = codeVersionOf(subject);
   const version = currentVersion(e);
   const isLiveOnIt = version.revision === revision && servedCode(e.target) === revision;
@@ -102,7 +105,7 @@ function whyRefused(
     ),
     ...('allowBreaking' in request ? ['--allow-breaking names another pair.'] : []),
   ].join(' ');
-  const words = failed.flatMap(({ id, words: lines }) => (lines.length === 0 ? [] : [[id, [...lines]] as const]));
+  const outputs = failed.flatMap(({ id, words: lines }) => (lines.length === 0 ? [] : [[id, [...lines]] as const]));
   const fix = isBreaking ? 'Keep what clients rely on' : 'Fix the checker or the document';
   // A revocation may have triggered the rollback, so the remedy gives the full command.
   const advice =
@@ -110,7 +113,7 @@ function whyRefused(
       ? `To go back all the same: idunn rollback ${target} --to ${subject.release.slice(7, 19)}`
       : `${fix}, or accept exactly this change: repeat the command with`;
   return refusal(isBreaking ? 'contract-breaking' : 'contract-uncomparable', reason, {
-    detail: { pair, ...(words.length === 0 ? {} : { checkers: Object.fromEntries(words) }) },
+    detail: { pair, ...(outputs.length === 0 ? {} : { checkers: Object.fromEntries(outputs) }) },
     remedy: `${advice} --allow-breaking ${pair}`,
   });
 }

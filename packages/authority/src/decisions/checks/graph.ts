@@ -37,16 +37,18 @@ export const whyNotBeside = (tx: TransactionRecord, e: DeployEvidence, plan: Pla
   clashes({ tx, e, plan }).find(({ stage }) => stage === 'runs')?.why ?? null;
 
 /**
- * The gate before a start. A transaction is stored at this gate before it reads the others, so of two racing
- * transactions at least one sees the other. If both do, the target whose name sorts first waits for the other to fail.
+ * Checks conflicts and providers before a start. Each transaction is stored before it reads the other targets, so of
+ * two racing transactions at least one sees the other. If each sees the other, the target whose name sorts first waits
+ * for the other to fail.
  */
 export function* passStartGate(at: AtGate): Fallible {
   const { tx, e, plan, untilMs } = at;
   if (comesBack(tx)) return yield* letProvidersGoFirst(at);
-  const found = clashes(at);
-  const lost = found.find(({ stage, other }) => stage === 'runs' || (stage === 'starts' && other < plan.target));
-  yield* failOn(lost?.why ?? null);
-  const [first] = found;
+  const conflicts = clashes(at);
+  const fatal = conflicts.find(({ stage, other }) => stage === 'runs' || (stage === 'starts' && other < plan.target));
+  yield* failOn(fatal?.why ?? null);
+
+  const [first] = conflicts;
   if (first !== undefined) {
     if (isPast(e, untilMs)) yield fail(first.why);
     // In a region the wait polls, because no event reports a change on another member.
@@ -55,6 +57,7 @@ export function* passStartGate(at: AtGate): Fallible {
       ...(plan.region && { wakeAtMs: nextLookMs(e) }),
     });
   }
+
   yield* awaitProviders(at, 'start');
 }
 
@@ -80,6 +83,7 @@ function* awaitProviders({ tx, e, plan, untilMs }: AtGate, gate: 'start' | 'prom
   for (const need of plan.graph?.dependencies ?? []) {
     if (need.kind === 'optional' || (need.kind === 'required' && gate === 'start')) continue;
     const { providers = {} } = e.graph ?? {};
+    // `null` means that the provider is Ready. A string says why it is not.
     const why = Object.hasOwn(providers, need.capability) ? providers[need.capability] : 'it was not looked at';
     if (why === null) continue;
     const path = `${plan.target} → needs ${needText(need)} → ${why}`;

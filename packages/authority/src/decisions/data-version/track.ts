@@ -26,8 +26,8 @@ export function withDataVersion(tx: TransactionRecord, e: DeployEvidence, decisi
   if (decision.kind !== 'persist' || isFurther(tx.target) || tx.request.kind === 'remove') return decision;
   const after = { ...e.target, ...decision.target };
   const version = nextVersion(tx, e, decision, after);
-  const known = recordedVersion({ ...e, target: after });
-  if (version === known || canonicalJson(version) === canonicalJson(known)) return decision;
+  const recorded = recordedVersion({ ...e, target: after });
+  if (version === recorded || canonicalJson(version) === canonicalJson(recorded)) return decision;
   const value: DataVersionRecord = { schema: 'idunn.data-version/v1', target: tx.target, asOf: asOf(after), version };
   const extra = [...(decision.extra ?? []), { kind: 'data-version', id: tx.target, value } as const];
   const advice = adviceAfter(tx, e, decision, version);
@@ -35,7 +35,7 @@ export function withDataVersion(tx: TransactionRecord, e: DeployEvidence, decisi
   return { ...decision, extra, ...warning };
 }
 
-/** The advice after a restore or a rollback, either of which may pair code and data that do not fit. */
+/** Advises the operator after a restore or a rollback, because either may leave code and data that do not fit. */
 function adviceAfter(
   tx: TransactionRecord,
   e: DeployEvidence,
@@ -61,6 +61,7 @@ function nextVersion(tx: TransactionRecord, e: DeployEvidence, decision: Persist
   if (decision.restore !== undefined) return { ...recorded, restore: decision.restore };
   if (isRestored(tx, decision) && tx.state.phase === 'stopping') return afterRestore(tx, e);
   if (bringsOtherData(tx, e, decision)) return UNKNOWN_VERSION;
+
   const started = onDuty(after);
   if (started !== null && started.document.activation !== onDuty(e.target)?.document.activation) {
     const plan = planOf(e, started.plan);
@@ -71,34 +72,35 @@ function nextVersion(tx: TransactionRecord, e: DeployEvidence, decision: Persist
     if (isDeployed) return { ...afterDeployment(tx, currentVersion(e), plan), ...brokenBy(tx, e, plan) };
     if (tx.state.phase !== 'returning') return afterRestart(recorded, plan);
   }
-  const candidate = tx.request.kind === 'up' ? candidateOf(tx) : undefined;
+
+  const candidate = tx.request.kind === 'up' ? candidateCommit(tx) : undefined;
   if (candidate === undefined) return recorded;
   if (decision.cut?.transaction === tx.id && recorded.migration?.transaction !== tx.id) {
     return { ...currentVersion(e), migration: { transaction: tx.id, revision: candidate } };
   }
   // A failed deployment may leave its migration in the data, on which the old build then serves.
-  return decision.result !== undefined && hasRun(tx) ? withMigrations(recorded, candidate) : recorded;
+  return decision.result !== undefined && hasMigrationRun(tx) ? withMigrations(recorded, candidate) : recorded;
 }
 
-/** After a move, a takeover or `--new-state`, the records know nothing of the data's past. */
+/** Whether the decision is a move, a takeover or `--new-state`. The records know nothing of the data's past then. */
 function bringsOtherData({ id, request }: TransactionRecord, e: DeployEvidence, { target, result }: Persist): boolean {
   const beginsState = target?.state?.begun?.transaction === id && e.target.state?.begun?.transaction !== id;
   return beginsState || isMove(request) || (request.kind === 'takeover' && result?.outcome === 'done');
 }
 
-function candidateOf({ state }: TransactionRecord): string | undefined {
+function candidateCommit({ state }: TransactionRecord): string | undefined {
   if (state.phase === 'returning') return codeVersionOf(state.candidate.subject);
   if (state.phase === 'aborting') return state.subject === null ? undefined : codeVersionOf(state.subject);
   return 'passage' in state ? codeVersionOf(state.passage.successor.subject) : undefined;
 }
 
 /** Whether the migration's programs have succeeded on the live data, and no backup has undone that. */
-const hasRun = ({ migration }: TransactionRecord): boolean =>
+const hasMigrationRun = ({ migration }: TransactionRecord): boolean =>
   migration !== undefined && migration.tookMs !== null && ['ran', 'migrated', 'proven'].includes(migration.step);
 
 /**
- * Restored data has the backup's version. It lacks the migrations of the commits after the last one that the backup and
- * the replaced data share.
+ * Returns the version of restored data, which is the backup's version. Its `lacks` lists every commit that is newer
+ * than the last one to have migrated both the backup and the replaced data.
  */
 function afterRestore(tx: TransactionRecord, e: DeployEvidence): DataVersion {
   const before = currentVersion(e);
@@ -106,12 +108,14 @@ function afterRestore(tx: TransactionRecord, e: DeployEvidence): DataVersion {
   const restore = before.restore?.transaction === tx.id ? before.restore : undefined;
   const { revision, migratedBy } = restore ?? UNKNOWN_VERSION;
   const live = servedCode(e.target);
+
   const listed = [...before.lacks, ...before.migratedBy];
   const commits = live === undefined || listed.includes(live) ? listed : [live, ...listed];
-  const shared = commits.findIndex((one) => migratedBy.includes(one));
-  const since = shared === -1 ? commits : commits.slice(0, shared);
-  // Without a version, even the backup's own commit may have run on data that it had not migrated.
-  const lacks = since.filter((one) => one !== revision || migratedBy.length === 0).slice(0, COMMITS_LIMIT);
+  const lastSharedIndex = commits.findIndex((commit) => migratedBy.includes(commit));
+  const newer = lastSharedIndex === -1 ? commits : commits.slice(0, lastSharedIndex);
+  // If the backup lists no migrations, its own commit stays in `lacks`: that commit may have run on data that it had
+  // not migrated.
+  const lacks = newer.filter((commit) => commit !== revision || migratedBy.length === 0).slice(0, COMMITS_LIMIT);
   return { revision, migratedBy, lacks, ...(restore && { restore }) };
 }
 

@@ -15,6 +15,7 @@ export interface DataRecords {
   readonly dataVersion?: DataVersionRecord | null | undefined;
 }
 
+/** The facts about the target that a version record is tied to. If one of them differs later, the record is stale. */
 export const asOf = (target: TargetRecord): DataVersionRecord['asOf'] => ({
   admission: admissionsOf(target)[0]?.transaction ?? null,
   restoredAt: target.restoredAt ?? null,
@@ -40,19 +41,23 @@ export function currentVersion(records: DataRecords): DataVersion {
   const { cut } = records.target;
   if (cut === undefined || cut.transaction !== migration?.transaction) return version;
   const { revision } = migration;
+  // After a half-finished migration, it is unknown which migrations the data has.
   return cut.whole ? { ...withMigrations(version, revision), revision } : { ...version, revision, migratedBy: [] };
 }
 
-/** Adds a commit's migrations, which include those of the earlier commits. An older commit undoes none. */
+/**
+ * Records that a commit's migrations have run, which include those of the earlier commits. Adding an older commit
+ * removes no migration. Both lists have the newest commit first.
+ */
 export function withMigrations(version: DataVersion, commit: string): DataVersion {
   const { migratedBy, lacks } = version;
   if (migratedBy.includes(commit)) return version;
-  const place = lacks.indexOf(commit);
-  const gained = place === -1 ? [commit] : lacks.slice(place);
+  const index = lacks.indexOf(commit);
+  const gained = index === -1 ? [commit] : lacks.slice(index);
   return {
     ...version,
     migratedBy: [...gained, ...migratedBy].slice(0, COMMITS_LIMIT),
-    lacks: place === -1 ? [] : lacks.slice(0, place),
+    lacks: index === -1 ? [] : lacks.slice(0, index),
   };
 }
 

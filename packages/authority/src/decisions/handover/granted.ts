@@ -40,6 +40,7 @@ export function* grant(h: HandoverContext, epoch: number | null): Fallible {
   const pushed = answerTo(e, push)?.outcome;
   // A gate opens only once. An incumbent that survived an abandoned handover must be relaunched (I9).
   if (pushed?.ok === false && pushed.refusal.code === 'gate-opened-otherwise') yield fail(pushed.refusal);
+
   const connecting = waitingFor(h, 'the lease connection');
   yield* retryForever(e, open, connecting);
   if (foundNoConnection(e, open, push)) yield repeat(e, open, connecting);
@@ -53,20 +54,26 @@ function foundNoConnection(e: DeployEvidence, open: EffectOf<'open-channel'>, gr
   return granted.outcome.refusal.code === 'channel-closed' && opened.atMs <= granted.atMs;
 }
 
-/** The grant turns a gated launcher into the program. Idunn checks that against the seal and publishes it (I2, I4). */
+/**
+ * Waits until the gated launcher, now granted, has become the program. Then checks the running program against the
+ * sealed release, and publishes it to the observer (I2, I4).
+ */
 export function* passGate(h: HandoverContext): Fallible {
   const launch = currentLaunch(h);
   if (launch.observed.gate !== 'waiting') return;
   const { e, plan } = h;
+
   const { subject } = h.handover.successor;
   const look = { kind: 'observe-process', handle: launch.handle, release: subject.release } as const;
   const looking = waitingFor(h, `${launch.id} to run behind its gate`);
   const observed = yield* retryForever(e, look, looking);
   if (observed === null) return yield fail(exited(launch.id));
   if (observed.gate === 'waiting') yield repeat(e, look, looking);
+
   const { release } = incarnationOf(e, subject.incarnation);
   const back = h.handover.direction === 'back';
   yield* failOn(otherBinary({ plan, release, back }, launch.handle, observed));
+
   const publication = { kind: 'publish-activation', document: launch.document, observed } as const;
   const what = 'the observer to accept the running process';
   // A rollback needs no observer. If the observer is unreachable, continuity publishes the activation later.
@@ -84,6 +91,7 @@ export function* awaitActive(h: HandoverContext, epoch: number | null): Fallible
   if (judged.kind === 'active') return;
   // For a target without state, a receipt from before the observer disconnected is also proof.
   if (judged.kind === 'silent' && epoch === null && currentReceipt(e, handover)?.epoch === null) return;
+
   const what = `${launch.id} to be active`;
   if (back && epoch === null) {
     // No grant has opened the connection, and a rollback does not use the observer (I4).
@@ -99,8 +107,9 @@ export function* awaitReady(h: HandoverContext, epoch: number | null): Steps {
 }
 
 /**
- * Going forward, the step is done once the route names the successor, even if the proxy's reply was lost. Going back,
- * Idunn always stages, because staging invalidates a forward publication that may still reach the proxy (I3).
+ * Points the route at the successor. In a forward handover, the step is done once the route names the successor, even
+ * if the proxy's reply was lost. A rollback always stages the route again, because that invalidates a forward
+ * publication that may still reach the proxy (I3).
  */
 export function* publishRoute(h: HandoverContext): Steps {
   const { e, handover, untilMs } = h;
@@ -116,21 +125,23 @@ export function* publishRoute(h: HandoverContext): Steps {
 }
 
 /** The number of contradicting observations that override the proxy's report of a successful publication. */
-const SEEN_OTHERWISE = 2;
+const CONTRADICTIONS = 2;
 
 /** True if the proxy lost the staged route, or was repeatedly seen serving another launch after it reported success. */
 function wasNotPublished({ e, handover }: HandoverContext, publication: EffectOf<'publish-route'>): boolean {
   const published = answerTo(e, publication);
   if (published === undefined) return false;
   if (!published.outcome.ok) return published.outcome.refusal.code === 'route-stage-unknown';
+
   const { subject, launch } = handover.successor;
-  const since = <K extends 'observe-route' | 'confirm'>(effect: EffectOf<K>): EffectResult<K> | null => {
+  const laterResult = <K extends 'observe-route' | 'confirm'>(effect: EffectOf<K>): EffectResult<K> | null => {
     const answered = answerTo<K>(e, effect);
-    const isConfirmed = answered !== undefined && answered.atMs > published.atMs && answered.attempts >= SEEN_OTHERWISE;
+    const isConfirmed = answered !== undefined && answered.atMs > published.atMs && answered.attempts >= CONTRADICTIONS;
     return isConfirmed && answered.outcome.ok ? answered.outcome.value : null;
   };
-  const observed = since<'observe-route'>({ kind: 'observe-route', route: '', path: null });
-  const route = since<'confirm'>({ kind: 'confirm', plan: subject.plan, activation: launch.id })?.route ?? null;
+
+  const observed = laterResult<'observe-route'>({ kind: 'observe-route', route: '', path: null });
+  const route = laterResult<'confirm'>({ kind: 'confirm', plan: subject.plan, activation: launch.id })?.route ?? null;
   const namesAnother = route !== null && !routeNames(seen(route), launch.id);
   return namesAnother || (can(e).identifiesMember && observed !== null && observed.incarnation !== subject.incarnation);
 }
@@ -146,16 +157,17 @@ export function* observeRoute({ e, plan, handover, untilMs }: HandoverContext): 
   const effect = { kind: 'observe-route', route: route.name, path, ...(host === undefined ? {} : { host }) } as const;
   const what = 'the proxy to be seen serving the new member';
   const { incarnation, status } = yield* retryForever(e, effect, { what, untilMs });
+
   const reached = can(e).identifiesMember
     ? incarnation === handover.successor.subject.incarnation
     : incarnation !== null;
-  if (reached && (isStream || isGood(plan, status))) return;
+  if (reached && (isStream || isServedStatus(plan, status))) return;
   const answered = `it answered ${status ?? 'nothing'} from ${incarnation ?? 'nobody'}`;
   yield repeat(e, effect, { what: `${what}: ${answered}`, untilMs });
 }
 
-/** What counts as served: a successful response, or any response if the health contract defines no request. */
-function isGood({ health }: Plan, status: number | null): boolean {
+/** Whether the status shows that the service answers. Any status does if the health contract defines no request. */
+function isServedStatus({ health }: Plan, status: number | null): boolean {
   if (status === null) return false;
   if (health.path === null) return true;
   const probe = health.kind === 'attended' ? health.probe : null;

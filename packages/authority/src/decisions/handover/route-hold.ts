@@ -1,3 +1,5 @@
+// Makes the router hold new requests during a handover, so that clients wait instead of getting an error.
+
 import { holdMsFor, holdRequestsFor, LONG_HOLD_MS, type Plan } from '@idunn/config';
 import { movesFrom } from '../../records/migration.ts';
 import { handoverEndsFirst, handoverOverlaps } from '../checks/strategy.ts';
@@ -16,8 +18,8 @@ export const graceMs = ({ state, deadlines }: Plan): number =>
 export const HOPEFUL_RELAUNCHES = 2;
 
 /**
- * True if a process was serving and a successor is expected. Clients of a program that keeps crashing get their 503
- * quickly.
+ * Whether requests should wait longer than usual: a process was serving, and a successor is expected. It is false for a
+ * program that keeps crashing, so that its clients get their 503 quickly.
  */
 const isWorthWaiting = ({ tx, kind, state, handover }: HandoverContext): boolean =>
   kind !== 'restart' &&
@@ -26,34 +28,37 @@ const isWorthWaiting = ({ tx, kind, state, handover }: HandoverContext): boolean
   (kind === 'return' || handover.predecessors.length > 0 || movesFrom(tx.migration) !== undefined);
 
 /**
- * A hold has two durations. During `termMs` the router sends no request to any member. `termMs` is short, so that a
- * surviving old process soon gets requests again if the daemon dies. `waitMs` is how long a request may wait for a
- * member.
+ * Returns the effect that holds the route, or `null` if this handover holds no requests. A hold has two durations.
+ * During `termMs` the router sends no request to any member. `termMs` is short, so that a surviving old process soon
+ * gets requests again if the daemon dies. `waitMs` is how long a request may wait for a member.
  */
-function holdOf(h: HandoverContext): EffectOf<'hold-route'> | null {
+function holdEffect(h: HandoverContext): EffectOf<'hold-route'> | null {
   const { tx, e, plan } = h;
   if (plan.route === null || !can(e).holdsRequests || handoverOverlaps(e, h.handover)) return null;
   const { name, holdMs, holdRequests } = plan.route;
   const hold = { kind: 'hold-route', route: name, termMs: holdMs } as const;
   if (!isWorthWaiting(h)) return hold;
+
   const waitMs = holdMsFor(plan, tx.pause?.expectedMs ?? null, e.target.explicitWaits);
   const requests = holdRequestsFor(plan.route, e.target.explicitWaits);
-  const room = requests > holdRequests ? { requests } : null;
-  const long = waitMs > holdMs ? { waitMs } : null;
-  if (!handoverEndsFirst(e, h.handover)) return { ...hold, ...room, ...long };
+  const largerQueue = requests > holdRequests ? { requests } : null;
+  const longWait = waitMs > holdMs ? { waitMs } : null;
+
+  if (!handoverEndsFirst(e, h.handover)) return { ...hold, ...largerQueue, ...longWait };
   // Nothing renews the hold while a process stops, so a long hold must also cover the time of the stop.
   const stopMs = FINISH_MS + graceMs(plan);
-  const covering = long && { ...long, termMs: Math.min(holdMs + stopMs, LONG_HOLD_MS) };
-  return { ...hold, ...room, ...covering, cutAfterMs: Math.max(plan.drainMs, stopMs) };
+  const longTerm = longWait && { ...longWait, termMs: Math.min(holdMs + stopMs, LONG_HOLD_MS) };
+  return { ...hold, ...largerQueue, ...longTerm, cutAfterMs: Math.max(plan.drainMs, stopMs) };
 }
 
+/** Whether the lease has no holder and no predecessor must exit first. Such a handover needs no hold. */
 const stopsNobody = ({ e, handover }: HandoverContext): boolean =>
   handover.move?.from.activation === null && !handoverEndsFirst(e, handover);
 
 /** How long ago a crashed engine may have begun this handover's hold. `null` if no earlier hold is possible. */
 export function earlierHoldWithinMs(h: HandoverContext): number | null {
   const { tx, e, handover } = h;
-  const hold = holdOf(h);
+  const hold = holdEffect(h);
   const isHeld = handover.move === null ? handoverEndsFirst(e, handover) : !stopsNobody(h);
   if (hold === null || !isHeld || answerTo(e, hold) !== undefined || tx.begunAt === null) return null;
   return sinceMs(tx.begunAt, e.now);
@@ -65,11 +70,11 @@ export function earlierHoldWithinMs(h: HandoverContext): number | null {
  */
 export function* holdRoute(h: HandoverContext): Steps {
   const { e } = h;
-  const effect = holdOf(h);
+  const effect = holdEffect(h);
   if (effect === null || stopsNobody(h)) return;
   const held = answerTo(e, effect);
   // Publishing a route ends its hold, so the hold is requested again after a publication.
-  if (held?.outcome.ok === true && wasLetGo(e, held.atMs)) yield act(effect);
+  if (held?.outcome.ok === true && wasPublishedSince(e, held.atMs)) yield act(effect);
   yield* bestEffort(e, effect, 'the router to hold new requests', 1);
 }
 
@@ -78,18 +83,18 @@ export function* holdRoute(h: HandoverContext): Steps {
  * a late request waits as long as an early one. It also ends a long hold once waiting is no longer useful.
  */
 export function keepHolding(h: HandoverContext, decision: Decision): Decision {
-  const effect = holdOf(h);
+  const effect = holdEffect(h);
   if (decision.kind !== 'wait' || effect === null) return decision;
   const held = answerTo(h.e, effect);
-  if (held?.outcome.ok !== true || wasLetGo(h.e, held.atMs)) return decision;
-  const again = decision.reached === undefined ? act(effect) : { ...act(effect), reached: decision.reached };
-  if ('waitMs' in held.effect && effect.waitMs === undefined) return again;
+  if (held?.outcome.ok !== true || wasPublishedSince(h.e, held.atMs)) return decision;
+  const renewal = decision.reached === undefined ? act(effect) : { ...act(effect), reached: decision.reached };
+  if ('waitMs' in held.effect && effect.waitMs === undefined) return renewal;
   if (h.untilMs === null || !handoverEndsFirst(h.e, h.handover)) return decision;
   const dueMs = held.atMs + Math.max(1, Math.floor(effect.termMs / 2));
-  return isPast(h.e, dueMs) ? again : { ...decision, wakeAtMs: Math.min(decision.wakeAtMs ?? dueMs, dueMs) };
+  return isPast(h.e, dueMs) ? renewal : { ...decision, wakeAtMs: Math.min(decision.wakeAtMs ?? dueMs, dueMs) };
 }
 
-const wasLetGo = (e: DeployEvidence, sinceMs: number): boolean =>
+const wasPublishedSince = (e: DeployEvidence, sinceMs: number): boolean =>
   Object.values(e.answers).some(({ effect, atMs }) => effect.kind === 'publish-route' && atMs >= sinceMs);
 
 /** How long open requests may take before Idunn stops the replica that serves them. */
@@ -99,19 +104,21 @@ const LOOK_MS = 10;
 /** While the router holds new requests, the predecessors get a moment to finish their open ones (I12). */
 export function* letFinish(h: HandoverContext): Steps {
   const { e } = h;
-  const hold = holdOf(h);
+  const hold = holdEffect(h);
   const held = hold === null ? undefined : answerTo(e, hold);
   if (hold === null || held?.outcome.ok !== true) return;
   const untilMs = held.atMs + Math.min(FINISH_MS, Math.floor(hold.termMs / 2));
   const lapsedMs = held.atMs + hold.termMs;
   for (const { incarnation, document } of h.handover.predecessors) {
     if (isEnded(e, document.activation)) continue;
+
     const count = { kind: 'in-flight', route: hold.route, incarnation } as const;
     const answered = answerTo(e, count);
     const isFresh = answered !== undefined && answered.atMs >= held.atMs;
     // Renew an expired hold, unless the proxy is so slow that every request count takes longer than a hold.
     if (isPast(e, lapsedMs) && !(isFresh && answered.atMs >= lapsedMs)) yield act(hold);
     if (!isFresh) return yield act(count);
+
     const isIdle = can(e).countsOpenRequests && answered.outcome.ok && answered.outcome.value === 0;
     if (isIdle || isPast(e, untilMs)) continue;
     const what = `the requests that ${incarnation} is serving`;

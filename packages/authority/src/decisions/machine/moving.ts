@@ -1,3 +1,5 @@
+// Decides whether a target may move to the machine that its binding now names, and records the move.
+
 import { type AnyPlan, isStaticPlan } from '@idunn/config';
 import { type Refusal, refusal } from '@idunn/kernel';
 import { SINGLE, scaleOf } from '../../records/scale.ts';
@@ -23,17 +25,17 @@ export const followsBinding = ({ request }: TransactionRecord): boolean =>
 export function whyNotMoved({ boundTo, isBoundToCluster, target, machine: there }: DeployEvidence): Refusal | null {
   if (boundTo === undefined || mayMove(target)) return null;
   const { target: name, machine } = target;
-  const isUnheard = there !== undefined && there.standing !== 'attached' && !there.isCluster;
-  const lost = isUnheard ? ` If ${machine} is gone for good, run idunn machine remove ${machine} --destroyed.` : '';
+  const isDetached = there !== undefined && there.standing !== 'attached' && !there.isCluster;
+  const hint = isDetached ? ` If ${machine} is gone for good, run idunn machine remove ${machine} --destroyed.` : '';
   // `idunn move` refuses clusters, so the remedy for a cluster is `idunn down`.
   const command = isBoundToCluster || there?.isCluster ? `down ${name} first` : `move ${name} ${boundTo}`;
-  const remedy = `Run idunn ${command}, or put ${machine} back in the binding.${lost}`;
+  const remedy = `Run idunn ${command}, or put ${machine} back in the binding.${hint}`;
   return refusal('machine-changed', `The binding of ${name} names ${boundTo}, and it is on ${machine}.`, { remedy });
 }
 
 /**
- * The plan must be for the machine whose evidence was read. A state that is stored on another machine is never silently
- * replaced.
+ * Refuses a move if the plan is not for the machine whose evidence was read. Also refuses it if the new machine has no
+ * state or an older one, because that would silently replace the target's state.
  */
 export function whyNotThere(e: DeployEvidence, plan: AnyPlan, isNewState = false): Refusal | null {
   const { boundTo, target, claim, rows } = e;
@@ -43,12 +45,14 @@ export function whyNotThere(e: DeployEvidence, plan: AnyPlan, isNewState = false
     const remedy = `Run idunn up ${name} again. To make it a static release, run idunn remove ${name} first.`;
     return refusal('machine-changed', `The plan of ${name} does not fit its move from ${machine}.`, { remedy });
   }
+
   if (isStaticPlan(plan) || isNewState) return null;
   // An unreadable claim is handled by a separate wait.
   if (plan.state === null || claim.kind === 'unknown') return null;
   const epochs = rows.kind === 'seen' ? Object.values(rows.value).map(({ epoch }) => epoch) : [];
   const epoch = claim.kind === 'seen' ? Math.max(claim.value.highestEpoch, ...epochs) : 0;
   if (epoch >= target.highestEpoch) return null;
+
   const has = claim.kind === 'seen' ? 'an older one' : 'none';
   const reason = `The state of ${name} is on ${machine}, and ${plan.state.root} on ${boundTo} has ${has}.`;
   const remedy =

@@ -26,13 +26,14 @@ export const fitsCut = (cut: OpenCut | undefined, { state }: Plan): boolean =>
 /** Why a command may not start this build. A half-migrated state accepts only a migration that is safe to run on it. */
 export function whyUnfit({ cut, target }: TargetRecord, plan: Plan, migration: Migration | null): Refusal | null {
   if (cut === undefined || fitsCut(cut, plan)) return null;
-  // A chain may have failed after an intermediate schema. The row then names that schema.
+  // A chain of migrations may have failed at an intermediate schema, which the lease row then names. A migration that
+  // stays at that schema does not finish the chain.
   const stopsShort = migration?.from === migration?.to && migration?.to !== cut.to;
-  const leadsOn = migration !== null && (cut.from === cut.to || (migration.to !== cut.from && !stopsShort));
-  const repeats = cut.once && migration?.from === cut.from && stepsOf(plan, migration).some(runsOnce);
-  if (leadsOn && !repeats) return null;
+  const makesProgress = migration !== null && (cut.from === cut.to || (migration.to !== cut.from && !stopsShort));
+  const repeatsOneTimeStep = cut.once && migration?.from === cut.from && stepsOf(plan, migration).some(runsOnce);
+  if (makesProgress && !repeatsOneTimeStep) return null;
   const reason = `Commit ${plan.source.commit.slice(0, 12)} is not started. ${describeData(cut, plan.state)}`;
-  return refusal('migration-unfinished', reason, { remedy: waysOn(target, cut) });
+  return refusal('migration-unfinished', reason, { remedy: recoveryRemedy(target, cut) });
 }
 
 /**
@@ -55,14 +56,16 @@ export const foreignRow = ({ rows }: CommonEvidence, { state }: Plan): LeaseRow 
     : Object.values(rows.value).find(({ stateSchema }) => !state.accepts.includes(stateSchema));
 
 /**
- * Why the rows forbid a start without a migration. The rows are more reliable than the records, which may be older or
- * removed. A new build with no known history may change the schema by itself.
+ * Why the schema in the lease rows forbids a start without a migration, or `null`. Idunn trusts the rows over its
+ * records, which may be older or removed. A new build with no known history may start, because it may change the schema
+ * by itself.
  */
 export function whyForeign(tx: TransactionRecord, e: CommonEvidence, plan: Plan): Refusal | null {
   const row = foreignRow(e, plan);
   if (row === undefined || tx.migration !== undefined) return null;
-  const found = row.stateSchema;
-  const isApart = e.target.migrated?.left.some((left) => left === plan.state?.schema || left === found) === true;
+  const schema = row.stateSchema;
+  // A recorded migration has moved on from either the build's schema or the row's.
+  const isApart = e.target.migrated?.left.some((left) => left === plan.state?.schema || left === schema) === true;
   const isAgain = tx.request.kind === 'continuity' || tx.request.kind === 'restart';
   // A row with epoch 0 only has the schema of the candidate that created it. A deployment ignores that schema, because
   // it migrates nothing under epoch 0 and could never get past it.
@@ -70,7 +73,7 @@ export function whyForeign(tx: TransactionRecord, e: CommonEvidence, plan: Plan)
   // Data that was copied in is at most one epoch ahead, and its row then names no holder. A service without migrations
   // restarts on it (I9). Any later row comes from a deployment that is not in the records and may have migrated.
   const isLater = row.epoch > (onDuty(e.target)?.epoch ?? 0) + Number(row.activation === null);
-  return isApart || isPartial(found) || (isAgain && (isLater || comparesSchemas(plan))) ? noPath(plan, found) : null;
+  return isApart || isPartial(schema) || (isAgain && (isLater || comparesSchemas(plan))) ? noPath(plan, schema) : null;
 }
 
 /**
@@ -86,7 +89,7 @@ export function withEarlierSchemas({ migrated }: TargetRecord, plan: Plan): Pick
 export const givenUp = (cause: Refusal, cut: OpenCut, { target, state }: Plan, more: string): Refusal => ({
   ...cause,
   reason: `${describeData(cut, state)} ${more} The cause: ${cause.reason}`,
-  remedy: waysOn(target, cut),
+  remedy: recoveryRemedy(target, cut),
 });
 
 export const withRefusal = (cut: OpenCut, { code, reason, remedy }: Refusal): OpenCut => ({
@@ -105,7 +108,7 @@ function describeData({ whole, from, to, backup }: OpenCut, state: StateContract
 export const shellWord = (word: string): string =>
   /^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`;
 
-function waysOn(target: string, { backup, once, from }: OpenCut): string {
+function recoveryRemedy(target: string, { backup, once, from }: OpenCut): string {
   const build = once ? `a [[migration]] with from = ["${partial(from)}"]` : 'a corrected build';
   return (
     `To go back, run: idunn restore ${target} --from ${shellWord(backup)} ; to go on with the state as it is ` +
@@ -126,9 +129,9 @@ export function schemaAtGrant(
   const row = rows.kind === 'seen' ? Object.values(rows.value)[0] : undefined;
   // Nothing has been written under epoch 0. That row has the schema of whichever candidate created it.
   if (row === undefined || row.epoch === 0) return state.schema;
-  const found = unmarked(row.stateSchema);
-  if (!state.accepts.includes(found)) return state.schema;
-  const isOlder = isBehind(plan, found, migrated?.left);
-  const isDue = plan.transition?.migrations.some((one) => runsOnce(one) && one.from.includes(found)) === true;
-  return isOlder || (isDue && !isPartial(row.stateSchema)) ? found : state.schema;
+  const rowSchema = unmarked(row.stateSchema);
+  if (!state.accepts.includes(rowSchema)) return state.schema;
+  const isOlder = isBehind(plan, rowSchema, migrated?.left);
+  const isDue = plan.transition?.migrations.some((step) => runsOnce(step) && step.from.includes(rowSchema)) === true;
+  return isOlder || (isDue && !isPartial(row.stateSchema)) ? rowSchema : state.schema;
 }

@@ -1,3 +1,5 @@
+// Turns the findings of a rehearsal into the course of the deployment: what runs, what overlaps, and what is skipped.
+
 import { type Plan, startKindOf, traitsOf } from '@idunn/config';
 import { type DatabaseFindings, type Migration, movesFrom } from '../../records/migration.ts';
 import type { Deployable } from '../../records/replica.ts';
@@ -34,15 +36,15 @@ export function isSkippable(e: DeployEvidence, plan: Plan, migration: Migration)
  */
 export function withoutCommand(rehearsed: Migration, database: DatabaseFindings | undefined): Migration {
   const expectedGapMs = Math.max(0, (rehearsed.expectedGapMs ?? 0) - (database?.migrationMs ?? 0));
-  const rest: Migration = { ...rehearsed, commandSkipped: true, migrations: [], expectedGapMs };
-  return database === undefined ? { ...rest, withoutBackup: true, skipped: true, step: 'migrated' } : rest;
+  const reduced: Migration = { ...rehearsed, commandSkipped: true, migrations: [], expectedGapMs };
+  return database === undefined ? { ...reduced, withoutBackup: true, skipped: true, step: 'migrated' } : reduced;
 }
 
 /**
  * Whether a project's old website may keep serving during the handover. No setting permits that, so the rehearsal must
  * have shown that the old website survives, or that the data does not change.
  */
-const mayServeOn = (plans: readonly Plan[], { containers, changesState }: DatabaseFindings): boolean =>
+const mayKeepServing = (plans: readonly Plan[], { containers, changesState }: DatabaseFindings): boolean =>
   plans.every((plan) => plan.route !== null && !standsAlone(plan)) &&
   (containers?.hasOldSurvived === true || !changesState);
 
@@ -57,18 +59,20 @@ export function withFindings(
   const { admitted, cut } = e.target;
   const isRoutine = keepsSchema(plan, rehearsed) && rehearsed.from === rehearsed.to && cut === undefined;
   const isHarmless = isRoutine && database.breaksOld.length === 0;
-  const keeps = traitsOf(plan.state).keepsUnchanged && isHarmless && incumbentOn(e, plan) !== undefined;
-  const isPermitted =
+  const keepsRunning = traitsOf(plan.state).keepsUnchanged && isHarmless && incumbentOn(e, plan) !== undefined;
+  const mayRunBeside =
     admitted !== null &&
-    (keeps ? mayServeOn([planOf(e, admitted.plan), plan], database) : mayOverlap(e, plan, [admitted]));
-  const overlaps = isPermitted && isHarmless && isAdmittedServing(e) && database.unshared === undefined;
+    (keepsRunning ? mayKeepServing([planOf(e, admitted.plan), plan], database) : mayOverlap(e, plan, [admitted]));
+  const overlaps = mayRunBeside && isHarmless && isAdmittedServing(e) && database.unshared === undefined;
+
   const backsUp = !isRoutine || database.changesState || traitsOf(plan.state).backsUpEveryRelease;
   // Without a gate, only the migration's fence keeps the candidate from writing beside the incumbent (P1).
   const isSkipped = !backsUp && runsNothing(plan, rehearsed) && (overlaps || startKindOf(plan) === 'gated');
+
   return {
     ...rehearsed,
     database,
-    ...(keeps && { keepsUnchanged: true }),
+    ...(keepsRunning && { keepsUnchanged: true }),
     ...(overlaps && { overlap: true }),
     ...(!backsUp && { withoutBackup: true }),
     ...(isSkipped && { skipped: true, step: 'migrated' }),

@@ -44,15 +44,17 @@ export function decideMigration(context: HandoverContext): Decision | null {
   const migration = fencedMigration(tx);
   if (migration === undefined || isOvertaken(context)) return null;
   if (migration.failure === undefined && (migration.step === 'migrated' || migration.step === 'proven')) return null;
-  const h = { ...context, untilMs: tx.clock.startedAt.monotonicMs + spanMs(context, migration) + quiesceMs(context) };
+  const h = { ...context, untilMs: tx.clock.startedAt.monotonicMs + stepMs(context, migration) + quiesceMs(context) };
   if (migration.failure !== undefined) return undo(h, migration, migration.failure);
   const next = decideBy(migrate(h, migration));
   if (next.kind !== 'failure') return keepHolding(h, next);
   return persist(state, { migration: { ...migration, failure: next.why }, clock: 'restart' });
 }
 
-/** Each step has its own deadline. Copying the state may take as long as a build. */
-function spanMs({ plan }: HandoverContext, migration: Migration): number {
+/**
+ * The time allowed for the migration's current step. It includes `sealMs`, since a backup may take as long as a build.
+ */
+function stepMs({ plan }: HandoverContext, migration: Migration): number {
   const { handoverMs, stopMs, sealMs } = plan.deadlines;
   if (migration.step === 'ran') return handoverMs;
   return handoverMs + stopMs + sealMs + (migration.step === 'backed-up' ? limitMs(plan, migration, 'run') : 0);
@@ -64,10 +66,12 @@ function* migrate(h: HandoverContext, migration: Migration): Fallible<Decision> 
   if (migration.step !== 'ran') yield* passPermit({ tx, e, subject: h.handover.successor.subject }, 'restart');
   const limit = migration.step === 'ran' ? 'handoverMs' : 'sealMs';
   if (isPast(e, untilMs)) yield fail(outOfTime(`Time ran out in ${named(migration)}.`, h.plan, limit));
+
   if (migration.step === 'rehearsed' && movesFrom(migration)) return yield* moveIn(h, migration);
   if (migration.step === 'rehearsed') return yield* fenceAndBackUp(h, migration);
   yield* holdRoute(h);
   if (migration.step === 'ran') return yield* recordSchema(h, migration);
+
   const what = `${named(migration)}; its rehearsal took ${Math.ceil(migration.expectedGapMs ?? 0)} ms`;
   const remedy = `it ends by itself; idunn expire ${tx.target} stops it`;
   const grant = grantOf(h, migration);
@@ -78,6 +82,7 @@ function* migrate(h: HandoverContext, migration: Migration): Fallible<Decision> 
     { kind: 'migrate', ...grant, ...(incumbent && { incumbent }) },
     { what, remedy, untilMs },
   );
+
   const ran = { ...migration, tookMs: end.tookMs };
   const foreignMs = end.programMs ?? end.tookMs;
   const changes = { clock: 'restart', foreignMs, ...(end.warnings && { warnings: end.warnings }) } as const;
@@ -101,10 +106,12 @@ function* fenceAndBackUp(h: HandoverContext, migration: Migration): Fallible<Per
     yield* stopPredecessors(fencing);
     yield* finishMove(fencing, migration.from);
   }
+
   yield* holdRoute(h);
   yield* pinCopy(h);
   const step = runsNothing(plan, migration) ? 'ran' : 'backed-up';
   if (migration.withoutBackup) return persist(h.state, { migration: { ...migration, step }, clock: 'restart' });
+
   const backingUp = {
     what: `the backup before ${named(migration)}`,
     code: 'backup',
@@ -114,15 +121,18 @@ function* fenceAndBackUp(h: HandoverContext, migration: Migration): Fallible<Per
   const version = backupVersionOf(e);
   const taken = yield* attempt(e, { kind: 'back-up', ...grantOf(h, migration), version }, backingUp);
   const { file: backup, digest } = taken;
+
   // Check again that the migration can be undone. Since the rehearsal, a database session may have begun, or the clone
   // for the undo may have failed.
   const warnings = lastServed(e.target) === null ? [] : yield* judgeUndo(tx, plan, migration, taken.undo);
+
   const { from, to } = migration;
   const earlier = e.target.cut;
   const first = { transaction: tx.id, from, backup, plan: lastServed(e.target)?.plan ?? null };
   // For a half-migrated state, keep the backup that was taken before its first migration.
   const once = stepsOf(plan, migration).some(runsOnce) ? ({ once: true } as const) : {};
   const cut: OpenCut = { ...first, ...once, ...(earlier?.whole === false ? earlier : {}), to, whole: false };
+
   const next = { ...migration, step, backup, digest, ...(earlier && { earlier }) } as const;
   const broken = breaksIncumbent(migration) && earlier === undefined ? lastServed(e.target) : null;
   const target = broken && { target: { beforeBreak: { backup, revision: codeVersionOf(broken) } } };
@@ -141,13 +151,14 @@ function* recordSchema(h: HandoverContext, migration: Migration): Steps<Persist>
   const reached = schemaAfterRun(plan, migration);
   yield* vacate(h, reached);
   const next = { ...migration, step: 'migrated' } as const;
-  // If the service itself repairs what a program left half done, `target.cut` still records that a program did it.
-  const untilStart = isPartial(reached) ? {} : afterRun(h, false);
+  // If the service itself repairs a half-finished migration at its start, `target.cut` stays unchanged, so it still
+  // records that a migration program ran.
+  const untilStart = isPartial(reached) ? {} : cutAfterRun(h, false);
   const changes = migratesAtStart(plan, migration) ? untilStart : completion(h, migration);
   return persist(h.state, { ...changes, migration: next, clock: 'restart' });
 }
 
-function afterRun({ e: { target } }: HandoverContext, whole: boolean): Pick<Persist, 'cut'> {
+function cutAfterRun({ e: { target } }: HandoverContext, whole: boolean): Pick<Persist, 'cut'> {
   if (target.cut === undefined) return {};
   const { once: _, ...cut } = target.cut;
   return { cut: { ...cut, whole } };
@@ -157,16 +168,17 @@ function afterRun({ e: { target } }: HandoverContext, whole: boolean): Pick<Pers
 function completion(h: HandoverContext, migration: Migration): Partial<Persist> {
   const [from, to] = [unmarked(migration.from), migration.to];
   const known = h.e.target.migrated?.left ?? earlierSchemas(h.plan);
-  const passed = [...known, from, ...stepsOf(h.plan, migration).flatMap((one) => one.from.map(unmarked))];
+  const passed = [...known, from, ...stepsOf(h.plan, migration).flatMap((step) => step.from.map(unmarked))];
   // On a restored state, an earlier schema stays marked as earlier, because the later state may be restored too. Only a
   // migration back to that schema clears the mark.
   const staysEarlier = known.includes(to) && (from === to || !isOlderThan(to, from, known));
   const left = [...new Set(passed)].filter((schema) => schema !== to || staysEarlier).slice(-64);
-  return { ...afterRun(h, true), target: { migrated: { left, to } } };
+  return { ...cutAfterRun(h, true), target: { migrated: { left, to } } };
 }
 
 /**
- * Recorded before the route is published. After that, a restore could drop writes that were acknowledged to clients.
+ * Marks the migration as proven before the route is published. From then on, restoring the backup could drop writes
+ * that were acknowledged to clients.
  */
 export function* recordProven(h: HandoverContext): Steps {
   const migration = fencedMigration(h.tx);

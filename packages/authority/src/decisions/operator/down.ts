@@ -15,8 +15,8 @@ import { stopEverything } from './stop-everything.ts';
 import { retireReplicas, takenDown } from './taken-down.ts';
 
 /**
- * `stopping`: stops every process. That is recorded before Idunn deletes anything that it needs to find the processes
- * again (I6).
+ * Decides the phase `stopping`. It first stops every process and records that they are gone. Only then does it delete
+ * what Idunn would need to find the processes again (I6).
  */
 export function* decideStopping(tx: TransactionRecord, e: DeployEvidence, state: StateOf<'stopping'>): Steps<Decision> {
   if (!state.gone) {
@@ -29,9 +29,10 @@ export function* decideStopping(tx: TransactionRecord, e: DeployEvidence, state:
     }
     yield* stopToLeave(tx, e, state);
     if (state.fenced !== true) yield* revokeLease(e);
-    // The region continues from here, concurrently with the cleanup.
+    // Once this is recorded, the region continues the move while this transaction cleans up.
     return persist({ ...state, gone: true, fenced: true });
   }
+
   if (tx.request.kind === 'restore') return yield* replaceState(tx, e, state, tx.request.file);
   // Leave the lease row alone after a leave's fence or before an arrival: the data may belong to another home.
   if (tx.request.kind !== 'arrive' && state.fenced !== true) yield* revokeLease(e);
@@ -40,7 +41,9 @@ export function* decideStopping(tx: TransactionRecord, e: DeployEvidence, state:
   return stayDown(tx, e, state);
 }
 
-/** `stopping` on a destroyed machine: no process is left, so only the observer's entries are withdrawn. */
+/**
+ * Decides the phase `stopping` on a destroyed machine. No process is left, so it only withdraws the observer's entries.
+ */
 export function* decideStoppedUnseen(
   tx: TransactionRecord,
   e: DeployEvidence,
@@ -62,7 +65,9 @@ function* revokeLease(e: DeployEvidence): Steps {
   if (last === null || row === undefined) return;
   const { epoch, activation } = row;
   const isReplica = incumbentsOf(e).some(({ document }) => document.activation === activation);
+  // A holder that is not a replica is cleared only if Idunn issued its activation and its process is absent.
   if (!isReplica && !(e.holder.issued && e.holder.found.kind === 'absent')) return;
+
   const move = { from: { epoch, activation }, to: { epoch: epoch + 1, activation: null } };
   const effect = { ...swapOf(last, planOf(e, last.plan), move), release: null, stateSchema: row.stateSchema };
   if ((answerTo(e, effect)?.attempts ?? 0) >= BEST_EFFORT_ATTEMPTS) return;
@@ -83,14 +88,14 @@ function* closeState(e: DeployEvidence): Steps {
 /** Records the target as down. It then has no current replica, so nothing restarts it, even after a reboot. */
 function stayDown(tx: TransactionRecord, e: DeployEvidence, state: StateOf<'stopping'>): Decision {
   const last = lastServed(e.target);
-  const left = isMove(tx.request);
-  const before = onDuty(e.target) === null ? e.target.down : undefined;
+  const isRegionMove = isMove(tx.request);
+  const earlierDown = onDuty(e.target) === null ? e.target.down : undefined;
   // An operator's `down` overwrites a recorded leave. A leave never overwrites an operator's `down`.
-  const wasDown = before !== undefined && (left || before.left !== true);
+  const wasDown = earlierDown !== undefined && (isRegionMove || earlierDown.left !== true);
   const changes = wasDown ? {} : takenDown(tx, e);
   if (tx.request.kind === 'arrive') return startArrival(tx, e, tx.request, changes);
   if (tx.request.kind === 'remove') return enter({ phase: 'removing', cleared: false }, changes);
   // A service that has left never runs on this machine's data again, so its unfinished migration is cleared (R10).
-  const ended = { ...changes, ...(left && { cut: null }) };
+  const ended = { ...changes, ...(isRegionMove && { cut: null }) };
   return conclude(state, wasDown ? 'unchanged' : 'done', resultAbout(last, null), ended);
 }

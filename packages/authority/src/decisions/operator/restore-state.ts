@@ -42,7 +42,10 @@ import { takeToStop } from './stop-everything.ts';
 
 const AFTER_FAILURE = 'This backup holds what a failed deployment left, which may be half migrated.';
 
-/** `idunn restore`, up to its intent. Until then the service is untouched, and a failure rejects the request (I7). */
+/**
+ * Checks the backup for `idunn restore`, and records the intent to restore it. The service is untouched until then, so
+ * a failure only rejects the request (I7).
+ */
 export function* beginRestore(tx: TransactionRecord, e: DeployEvidence, file: string): Fallible<Decision> {
   const digest = tx.state.phase === 'planned' ? tx.state.plan : undefined;
   if (digest === undefined) return yield* choosePlan(tx, e);
@@ -53,11 +56,13 @@ export function* beginRestore(tx: TransactionRecord, e: DeployEvidence, file: st
     const reason = `The restore was planned for ${plan.machine}, and the binding now names ${e.boundTo}.`;
     yield fail(refusal('machine-changed', reason, { remedy: 'Run the command again.' }));
   }
+
   const claimedEpoch = yield* checkClaim(tx, e, plan);
   yield* failOn(unprovableEnd(e, incumbentsOf(e)));
+
   const verifying = { what: `the check of ${file}`, untilMs: null, failFast: true };
   const current = onDuty(e.target);
-  const asked = {
+  const verification = {
     restore: tx.id,
     plan: digest,
     file,
@@ -65,13 +70,14 @@ export function* beginRestore(tx: TransactionRecord, e: DeployEvidence, file: st
     ...('keepsDatabase' in tx.request && ({ keepsDatabase: true } as const)),
     ...sourceOf(tx),
   };
-  const accepted = undoing(e, plan, e.restoreCode !== undefined);
-  const verified = yield* outcomeOf(e, { kind: 'verify-backup', ...asked, ...accepted }, verifying);
+  const accepted = extraSchemas(e, plan, e.restoreCode !== undefined);
+  const verified = yield* outcomeOf(e, { kind: 'verify-backup', ...verification, ...accepted }, verifying);
   if (!verified.ok) {
     const why = verified.refusal;
     return why.code === 'postgres-not-used' ? yield* planFirstDatabase(tx, e, why) : yield fail(why);
   }
   const backup = verified.value;
+
   const deployment = yield* checkCode(tx, e, backup);
   // Do not stop the service if its release could not start again.
   const checksFiles = deployment === null && !isWaitingForGroup(e);
@@ -79,9 +85,10 @@ export function* beginRestore(tx: TransactionRecord, e: DeployEvidence, file: st
     const files = yield* checkServingFiles(e, current, plan, tx.id);
     if (!files.ok) yield fail(files.refusal);
   }
+
   yield* awaitGroup(tx, e);
   const taking = yield* takeToStop(tx, e);
-  const restore = intentOf(e, plan, backup, claimedEpoch);
+  const restore = restoreIntent(e, plan, backup, claimedEpoch);
   const doubt = backup.unverified === true ? ', in which a running server’s files may not be consistent' : '';
   const warnings = [...(backup.warnings ?? []), ...(backup.afterFailure ? [AFTER_FAILURE] : [])];
   return {
@@ -107,11 +114,11 @@ const sourceOf = ({ request }: TransactionRecord): { readonly fromService?: stri
 const isMoving = ({ boundTo, target }: DeployEvidence): boolean => boundTo !== undefined && mayMove(target);
 
 /**
- * The further schemas that a backup may have although the plan does not accept them: those before and after a
- * migration. No build starts on them, because the target is down, goes down, or loses its failed candidate. The next
- * deployment finds the schema in the lease rows.
+ * Lists the schemas that a backup may have although the plan does not accept them: those before and after a migration.
+ * Accepting them is safe because no build starts on them: the target is down, goes down, or loses its failed candidate.
+ * The next deployment finds the schema in the lease rows.
  */
-function undoing(
+function extraSchemas(
   { target }: DeployEvidence,
   { transition }: Plan,
   goesDown: boolean,
@@ -133,15 +140,15 @@ function* checkClaim(tx: TransactionRecord, e: DeployEvidence, plan: Plan): Fall
 }
 
 /** The restored rows get an epoch above every one that is known, so that none is granted twice (I5). */
-function intentOf(
+function restoreIntent(
   e: DeployEvidence,
   plan: Plan,
   backup: EffectResult<'verify-backup'>,
   claimedEpoch: number,
 ): RestoreIntent {
   // The rows may be unreadable, because a restore is often run on a damaged state.
-  const inRows = e.rows.kind === 'seen' ? Object.values(e.rows.value).map((row) => row.epoch) : [];
-  const epoch = Math.max(e.target.highestEpoch, claimedEpoch, backup.epoch, ...inRows) + 1;
+  const rowEpochs = e.rows.kind === 'seen' ? Object.values(e.rows.value).map((row) => row.epoch) : [];
+  const epoch = Math.max(e.target.highestEpoch, claimedEpoch, backup.epoch, ...rowEpochs) + 1;
   const over = e.claim.kind === 'seen' && !isOwnClaim(plan, e.claim.value) ? e.claim.value : null;
   return { digest: backup.digest, stateSchema: backup.stateSchema, epoch, over };
 }
@@ -158,7 +165,10 @@ function* choosePlan(tx: TransactionRecord, e: DeployEvidence): Fallible<Persist
   return withPlan(tx, yield* nextPlan(tx, e));
 }
 
-/** A service that moves into a PostgreSQL store gets its data first, so that it never serves an empty database. */
+/**
+ * Plans the restore for a service whose next build is its first with a database server. The data goes in first, so that
+ * the service never serves an empty database. Fails with `otherwise` if the next build has no server.
+ */
 function* planFirstDatabase(tx: TransactionRecord, e: DeployEvidence, otherwise: Refusal): Fallible<Persist> {
   const { target } = tx;
   const plan = yield* nextPlan(tx, e);
@@ -197,11 +207,12 @@ export function* replaceState(
 ): Steps<Decision> {
   const { plan, restore } = state;
   if (plan === undefined || restore === undefined) throw new Error('a restore stops nothing without its intent');
-  const asked = { id: tx.id, file, actor: tx.actor, askedAtMs: tx.intakeAt.wallMs };
-  const request = { ...asked, ...restore, ...sourceOf(tx), replaced: backupVersionOf(e) };
+  const command = { id: tx.id, file, actor: tx.actor, askedAtMs: tx.intakeAt.wallMs };
+  const request = { ...command, ...restore, ...sourceOf(tx), replaced: backupVersionOf(e) };
   const followedBy = deploymentAfter(tx, e);
-  const accepted = undoing(e, planOf(e, plan), followedBy !== undefined);
+  const accepted = extraSchemas(e, planOf(e, plan), followedBy !== undefined);
   const effect: EffectOf<'replace-state'> = { kind: 'replace-state', plan, request, ...accepted };
+
   if (isRunning(e, effect)) yield selfEndingWait('the copy of the old state, and its replacement', 'it ends by itself');
   const answered = yield* ask(e, effect);
   const { outcome } = answered;
@@ -210,24 +221,26 @@ export function* replaceState(
   const target = { restoredAt: e.now };
   if (outcome.ok) {
     const warnings = yield* awaitParts(tx, e);
-    const known = yield* acceptState(e, planOf(e, plan));
+    const knownState = yield* acceptState(e, planOf(e, plan));
     const down = followedBy && (yield* downUntilDeployed(tx, e));
     const dropped = down?.target ?? (yield* dropMigrated(e, plan));
     const current = onDuty({ ...e.target, ...dropped });
+
     const { keptIn } = outcome.value;
-    const kept = keptIn.length === 0 ? {} : { note: `the state before is kept in ${keptIn.join(' and ')}` };
+    const keptNote = keptIn.length === 0 ? {} : { note: `the state before is kept in ${keptIn.join(' and ')}` };
     const extra = [{ kind: 'takeover', id: tx.target, value: null }, ...(down?.extra ?? [])] as const;
-    const entered = [{ phase: 'complete', ...kept }] as const;
+    const entered = [{ phase: 'complete', ...keptNote }] as const;
     const about = { ...resultAbout(current, null), ...(followedBy && { revision: followedBy.ref }) };
     return conclude({ phase: 'complete' }, 'done', about, {
       entered,
       extra,
-      target: { ...target, ...dropped, ...known },
+      target: { ...target, ...dropped, ...knownState },
       cut: null,
       ...(warnings.length > 0 && { warnings }),
       ...(followedBy && { followedBy }),
     });
   }
+
   const { code, reason, remedy } = outcome.refusal;
   // A driver that threw may already have begun the replacement, so a driver fault is retried too (I10).
   if (code !== 'restore-unfinished' && code !== 'driver-fault') {

@@ -1,3 +1,5 @@
+// The part of a takeover that stops a process which blocks the target, but which Idunn's records do not name.
+
 import type { Plan } from '@idunn/config';
 import { type Refusal, refusal } from '@idunn/kernel';
 import type { LeasePosition } from '../../records/handover.ts';
@@ -36,15 +38,17 @@ export function* setAside(at: TakeoverContext): Fallible<ExtraWrite> {
   const { tx, e, plan, confirm } = at;
   if (plan.state !== null && e.rows.kind === 'unknown') yield unread(at, 'lease-row-unreadable', e.rows.because);
   const row = plan.state === null ? null : agreedPosition(e.rows);
-  const strangers = unrecordedProcesses(e, row);
+  const unrecorded = unrecordedProcesses(e, row);
+
   const effect = { kind: 'end-process', activation: confirm, handle: null, graceMs: plan.deadlines.stopMs } as const;
   const stopped = answerTo(e, effect)?.outcome;
   // Only proof that every process is gone or locked out completes the takeover (I1, I10).
   if (stopped?.ok !== true || (stopped.value.kind !== 'gone' && !isFencedByServer(plan))) {
-    if (strangers.some(({ activation }) => activation === confirm)) yield* stopUnrecorded(at, effect);
+    if (unrecorded.some(({ activation }) => activation === confirm)) yield* stopUnrecorded(at, effect);
     else if (e.others.kind === 'unknown') yield unread(at, 'evidence-unknown', e.others.because);
-    else yield fail(whyNotConfirmed(at, strangers));
+    else yield fail(whyNotConfirmed(at, unrecorded));
   }
+
   yield* lockOut(e, plan, confirm);
   const { target } = tx;
   const epoch = row?.activation === confirm ? row.epoch : null;
@@ -58,7 +62,9 @@ function unrecordedProcesses(e: DeployEvidence, row: LeasePosition | null): read
   return [{ activation: row.activation, epoch: row.epoch }, ...running];
 }
 
-/** A launch by the restart that owns the target does not count as unknown. */
+/**
+ * Whether the records do not name the lease's holder. A launch by the restart that owns the target counts as recorded.
+ */
 const isUnrecorded = (e: DeployEvidence, row: LeasePosition): boolean =>
   unrecordedHolder(e, row, false) !== null && !(e.holder.issued && e.target.takenBy !== null);
 
@@ -73,6 +79,7 @@ function whyNotConfirmed({ tx: { target }, confirm }: TakeoverContext, [first]: 
   return { ...why, remedy: takeoverRemedy(target, activation) };
 }
 
+/** Waits for evidence that could not be read, and fails at the deadline. */
 function unread({ tx, e, untilMs }: TakeoverContext, code: 'lease-row-unreadable' | 'evidence-unknown', why: string) {
   const what = code === 'evidence-unknown' ? `the processes of ${tx.target}` : 'the lease rows';
   if (isPast(e, untilMs)) return fail(refusal(code, `It could not be seen ${what}: ${why}.`));

@@ -22,15 +22,15 @@ import { ask, bestEffort, retryAfter, retryAtMs, retryForever, type Steps } from
 const UNRECORDED_GRACE_MS = 10_000;
 
 /**
- * Takes the target in order to stop all of its processes. A running restart is asked to yield first, so that a release
- * which keeps failing can be stopped too. The commit that enters `stopping` is the intent (I6).
+ * Locks the target in order to stop all of its processes. A running restart is asked to yield first, so that a release
+ * which keeps failing can be stopped too. The write that enters `stopping` records the intent (I6).
  */
 export function* takeToStop(tx: TransactionRecord, e: DeployEvidence): Steps<Persist> {
   const { takenBy, restart, awaitedBy, draining } = e.target;
-  const other = takenBy ?? restart ?? draining[0];
-  if (other !== undefined) {
+  const blocker = takenBy ?? restart ?? draining[0];
+  if (blocker !== undefined) {
     if (awaitedBy !== tx.id) yield persist(tx.state, { target: { awaitedBy: tx.id } });
-    yield selfEndingWait(`${other}, which is still at work on the service`, 'it ends by itself', {
+    yield selfEndingWait(`${blocker}, which is still at work on the service`, 'it ends by itself', {
       wakeAtMs: nextLookMs(e),
     });
   }
@@ -43,9 +43,9 @@ export function* takeToStop(tx: TransactionRecord, e: DeployEvidence): Steps<Per
 
 /**
  * Empties the route, lets open requests finish, and stops every launch of the target. Returns once each launch is
- * confirmed gone. An unreachable proxy delays the end of this step, but not the stop. `drained`: requests have already
- * had their drain time. `in-the-cut`: new requests are also being held, so a program with state gets only a handover's
- * grace period.
+ * confirmed gone. An unreachable proxy delays the end of this step, but not the stop. The pace `drained` skips the wait
+ * for open requests, which have had their time. The pace `in-the-cut` also gives a program with state only a handover's
+ * grace period, because new requests are being held.
  */
 export function* stopEverything(
   tx: TransactionRecord,
@@ -60,15 +60,17 @@ export function* stopEverything(
       : { kind: 'empty-route', plan: routed.plan };
   const what = 'the proxy to empty the route';
   if (empty !== null) yield* bestEffort(e, empty, what);
+
   for (const replica of replicas) {
-    const isAsked = e.answers[`end-process ${replica.document.activation}`] !== undefined;
-    if (!isAsked && pace === 'draining') yield* awaitRequests(tx, e, replica);
+    const wasStopRequested = e.answers[`end-process ${replica.document.activation}`] !== undefined;
+    if (!wasStopRequested && pace === 'draining') yield* awaitRequests(tx, e, replica);
     const plan = planOf(e, replica.plan);
     const graceMs = plan.deadlines[pace === 'in-the-cut' && plan.state !== null ? 'relinquishMs' : 'stopMs'];
     const wholeTree = endIsProvable(e, replica) && !can(e).runsPods;
     yield* stopProcess(e, launchOf(replica), plan, { wholeTree, graceMs });
     yield* lockOutStopped(tx, e, plan, replica.document.activation);
   }
+
   // A forced stop spares the candidate of a deployment that waits for the target.
   if (!isForcedStop(tx)) yield* stopUnrecorded(tx, e);
   const last = lastServed(e.target);
@@ -89,17 +91,18 @@ function* lockOutStopped(tx: TransactionRecord, e: DeployEvidence, plan: Plan, a
   if (stopped?.ok !== true || stopped.value.kind === 'unknown') return yield* lockOut(e, plan, activation);
   // A pod on a lost node may still reach the server, so its lock-out has to succeed (K5).
   if (can(e).runsPods && stopped.value.kind !== 'gone') return yield* lockOut(e, plan, activation);
+
   const warning = `${activation} has stopped, but PostgreSQL did not confirm that its login is closed.`;
   const later = tx.request.kind === 'remove' ? '' : ' The next idunn up closes it.';
   yield* recordWarning(tx, { warning: `${warning}${later}` });
 }
 
-/** After the records were restored, the route may point to a later build that is not in them. */
+/** Whether the route points only to running builds that the records lack, as it may after the records were restored. */
 function servesAnotherBuild(e: DeployEvidence): boolean {
   const members = e.route.kind === 'seen' ? e.route.value.members : [];
-  const own = new Set<string>(incumbentsOf(e).map(({ incarnation }) => incarnation));
+  const recorded = new Set<string>(incumbentsOf(e).map(({ incarnation }) => incarnation));
   const running = new Set((e.others.kind === 'seen' ? e.others.value : []).map(({ activation }) => activation));
-  return members.length > 0 && members.every((one) => !own.has(one.incarnation) && running.has(one.activation));
+  return members.length > 0 && members.every((one) => !recorded.has(one.incarnation) && running.has(one.activation));
 }
 
 /** Stops the launches that the records do not name, as after the records were restored from a backup (I10). */
@@ -119,6 +122,7 @@ function* stopUnrecorded(tx: TransactionRecord, e: DeployEvidence): Steps {
     const wakeAtMs = retryAtMs(answered);
     yield retryAfter(e, effect, wait(`the end of ${describeLaunch(launch)}`, 'idunn doctor', { wakeAtMs, incident }));
   }
+
   for (const { effect } of Object.values(e.answers)) {
     if (effect.kind !== 'end-process' || effect.handle !== null) continue;
     if (plan !== undefined) yield* lockOutStopped(tx, e, plan, effect.activation);

@@ -1,3 +1,5 @@
+// Decides when an operator may withdraw a transaction with `idunn cancel` or `idunn expire`, and what follows.
+
 import { type Refusal, refusal } from '@idunn/kernel';
 import { isPhase, phaseRow } from '../../model/phase-table.ts';
 import { isFurther } from '../../model/replica-name.ts';
@@ -20,9 +22,10 @@ export function whyNotWithdrawn(tx: TransactionRecord, kind: Kind): Refusal | nu
 function whyNotCancelled(tx: TransactionRecord): Refusal | null {
   const { phase } = tx.state;
   if (tx.ended || tx.withdrawal !== null || phase === 'aborting') {
-    return refusal('nothing-to-cancel', `${tx.id} ${wordFor(tx)}.`);
+    return refusal('nothing-to-cancel', `${tx.id} ${describeProgress(tx)}.`);
   }
-  // Only a hold suspends restarts (I9), and a move to another machine may be needed to stop a second writer.
+  // A restart cannot be cancelled, because only a hold suspends restarts (I9). A move to another machine cannot either,
+  // because it may be needed to stop a second writer.
   const endsReplica = tx.request.kind === 'remove' && isFurther(tx.target);
   if (tx.request.kind === 'continuity' || tx.request.kind === 'leave' || endsReplica) {
     return refusal('too-late-to-cancel', `${tx.id} is a ${tx.request.kind}, which cannot be cancelled.`);
@@ -38,16 +41,16 @@ function whyNotCancelled(tx: TransactionRecord): Refusal | null {
 
 function whyNotExpired(tx: TransactionRecord): Refusal | null {
   const { state } = tx;
-  const nothing = refusal('nothing-to-expire', `${tx.id} ${wordFor(tx)}.`);
-  if (tx.ended || tx.withdrawal !== null) return nothing;
-  if ('stuck' in state && state.stuck !== null) return nothing;
+  const notExpirable = refusal('nothing-to-expire', `${tx.id} ${describeProgress(tx)}.`);
+  if (tx.ended || tx.withdrawal !== null) return notExpirable;
+  if ('stuck' in state && state.stuck !== null) return notExpirable;
   if (tx.request.kind === 'continuity' && 'launch' in state && state.phase !== 'aborting') return null;
-  if (state.phase === 'flipping') return state.step === 'observed' ? nothing : null;
-  const handover = 'passage' in state && state.phase !== 'returning';
-  return handover || state.phase === 'warming' ? null : nothing;
+  if (state.phase === 'flipping') return state.step === 'observed' ? notExpirable : null;
+  const isInHandover = 'passage' in state && state.phase !== 'returning';
+  return isInHandover || state.phase === 'warming' ? null : notExpirable;
 }
 
-const wordFor = (tx: TransactionRecord): string =>
+const describeProgress = (tx: TransactionRecord): string =>
   tx.ended ? 'has ended' : tx.withdrawal === null ? `is in ${tx.state.phase}` : 'is withdrawn already';
 
 /** Before the fence, `cancel` or `expire` aborts the transaction at once. */

@@ -1,3 +1,5 @@
+// Keeps a transaction from starting a service of a region on a machine that does not have the service's claim.
+
 import type { Plan } from '@idunn/config';
 import { catalogue, type Refusal, refusal } from '@idunn/kernel';
 import { isPhase, phaseRow } from '../../model/phase-table.ts';
@@ -20,8 +22,9 @@ import { decideBy, type Fallible, fail, type Steps } from '../steps/steps.ts';
 import { isRegional, whyNotClaimed, whyNotHome, whyRestoredElsewhere } from './home.ts';
 
 /**
- * Before its fence, a transaction continues only at the service's home (R1). Returns `null` if it may continue. It
- * never makes a move wait for a freeze, or for something that only the move can resolve.
+ * Before its fence, a transaction may continue only at the service's home (R1). Returns `null` if it may continue, and
+ * otherwise a wait or a failure. If a move is pending, the transaction fails, so that the move never waits for a freeze
+ * or for something that only the move can resolve.
  */
 export function awayFromHome(tx: TransactionRecord, e: DeployEvidence): Decision | null {
   const { request, state } = tx;
@@ -44,6 +47,7 @@ function whyBlocked(tx: TransactionRecord, e: DeployEvidence, plan: Plan | null)
   if (e.target.move !== undefined && isInStages(tx)) {
     return refusal('service-moving', `${tx.target} has to move, and ${tx.id} was in the stages of a rollout.`);
   }
+
   const current = onDuty(e.target);
   const runsRegional = current !== null && isRegional(e.plans[current.plan]);
   const stops = tx.request.kind === 'down' || tx.request.kind === 'remove';
@@ -62,8 +66,8 @@ function planIn({ state }: TransactionRecord, e: DeployEvidence): Plan | null {
 }
 
 /**
- * During a handover in either direction, the claim is read again before every start and grant. Without the claim the
- * handover waits. It yields if the service is elsewhere or about to move.
+ * Checks the claim again before every start and grant of a handover, in either direction. Returns `next` if that may go
+ * ahead. Without the claim the handover waits, or gives up if the service is elsewhere or about to move.
  */
 export function underClaim(tx: TransactionRecord, e: DeployEvidence, next: Decision): Decision {
   const { state } = tx;
@@ -74,13 +78,14 @@ export function underClaim(tx: TransactionRecord, e: DeployEvidence, next: Decis
   const h = handoverContext(tx, e, state, state.passage);
   // The region can neither read nor set aside data that is half restored. So a restore needs the claim only to begin.
   if (isRestoring(tx)) return next;
+
   const isBlocked =
     next.kind === 'act'
       ? [next.effect, ...(next.beside ?? [])].some(needsClaim)
       : next.kind === 'persist' && isRestoring(next);
-  const isOver = e.target.move !== undefined || e.home?.kind === 'elsewhere';
+  const isLeavingHome = e.target.move !== undefined || e.home?.kind === 'elsewhere';
   // A successor that already has its grant continues to its admission. Any other successor would never get a grant.
-  if (isOver && (isBlocked || h.progress.at !== 'granted')) return decideBy(giveWay(h, why));
+  if (isLeavingHome && (isBlocked || h.progress.at !== 'granted')) return decideBy(giveWay(h, why));
   return isBlocked ? waitForHome(e, why, null) : next;
 }
 
@@ -95,8 +100,8 @@ const STARTS: ReadonlySet<Effect['kind']> = new Set(['start', 'grant', 'start-co
 function* giveWay(h: HandoverContext, why: Refusal): Steps<Decision> {
   const { tx, e, state, kind, progress, handover } = h;
   if (kind === 'deployment' && tx.migration?.step === 'backed-up') yield* revokeGrant(e, grantOf(h, tx.migration));
-  const isUnmoved = kind === 'deployment' && progress.at !== 'granted' && !mayHaveMoved(progress, handover.origin);
-  if (isUnmoved || kind === 'restart') return yield* abandon(h, why, false);
+  const isLeaseUnmoved = kind === 'deployment' && progress.at !== 'granted' && !mayHaveMoved(progress, handover.origin);
+  if (isLeaseUnmoved || kind === 'restart') return yield* abandon(h, why, false);
   if (state.phase === 'returning') {
     yield* endProcess(e, state.candidate.launch, planOf(e, state.candidate.subject.plan));
   }

@@ -1,3 +1,5 @@
+// Removes the further replicas for the duration of an exclusive deployment or a restore, and brings them back.
+
 import { type TransactionRecord } from '../../records/transaction.ts';
 import { awaitLease, awaitObserver, type CandidateContext, isRestarting } from '../candidate/intent.ts';
 import { passPromotionGate } from '../checks/graph.ts';
@@ -23,6 +25,7 @@ export function* pauseReplicas(at: CandidateContext): Fallible {
   const { tx, e } = at;
   const further = e.replicas ?? [];
   if (further.length === 0) return;
+  // These checks run only until the first replica has received its order to stop.
   if (further.some(({ record }) => record !== null) && further.every(({ order }) => order === null)) {
     yield* passPromotionGate(at);
     if (isPast(e, at.untilMs))
@@ -32,10 +35,11 @@ export function* pauseReplicas(at: CandidateContext): Fallible {
     if (e.rows.kind !== 'absent' && !isRestarting(tx, e, true)) yield* awaitLease(at);
     yield* passFreeze(tx, e, 'activation-issued');
   }
+
   yield* endReplicasAbove(tx, e, 1);
   // Restart the phase's clock, so that the replicas' drain does not use up the time for the candidate's start.
-  const isSince = further.some(({ order }) => order !== null && (sinceMs(tx.clock.startedAt, order.since) ?? 0) > 0);
-  if (isSince) yield persist(tx.state, { clock: 'restart' });
+  const isNewOrder = further.some(({ order }) => order !== null && (sinceMs(tx.clock.startedAt, order.since) ?? 0) > 0);
+  if (isNewOrder) yield persist(tx.state, { clock: 'restart' });
 }
 
 /**
@@ -60,11 +64,13 @@ export function resumeReplicas(tx: TransactionRecord, e: DeployEvidence, next: D
   } = e;
   if (next.kind !== 'persist' || next.leaves !== 'end' || !mayPauseReplicas(tx) || admitted === null) return next;
   if (next.followedBy !== undefined) return next;
-  const isMissing = replicas.some(({ order }) => order !== null || tx.request.kind === 'restore');
-  if (!isMissing || (e.target.cut !== undefined && next.cut !== null)) return next;
+  const wereRemoved = replicas.some(({ order }) => order !== null || tx.request.kind === 'restore');
+  // The replicas stay away while a migration is unfinished, unless this decision clears it with `cut: null`.
+  if (!wereRemoved || (e.target.cut !== undefined && next.cut !== null)) return next;
   const leaving = replicas.find(({ order }) => order?.ended === false);
   if (leaving !== undefined) return awaited(e, leaving);
-  const { leaves: _, ...going } = next;
+
+  const { leaves: _, ...notEnding } = next;
   const state = { phase: 'scaling', plan: admitted.plan, outcome: 'done', all: false } as const;
-  return { ...going, state, clock: 'restart', target: { ...next.target, takenBy: null, awaitedBy: null } };
+  return { ...notEnding, state, clock: 'restart', target: { ...next.target, takenBy: null, awaitedBy: null } };
 }

@@ -25,38 +25,42 @@ import { withCount } from './count.ts';
 type Scaling = StateOf<'scaling'>;
 
 /**
- * `scaling`: the further replicas switch to the first replica's release, one at a time, and surplus replicas stop. Each
- * replica uses its own transaction, whose record shows the command's progress (I6).
+ * Decides the phase `scaling`. The further replicas switch to the first replica's release, one at a time, and surplus
+ * replicas stop. Each replica uses its own transaction, whose record shows the command's progress (I6).
  */
 export function* decideScaling(tx: TransactionRecord, e: DeployEvidence, state: Scaling): Steps<Decision> {
   const first = e.target.admitted;
   if (first === null) throw new Error('a target without an admitted replica cannot scale');
-  // A command that has its result only brings back the replicas that it removed.
+  // If the command already has its result, it is here only to bring back the replicas that it removed.
   const isResuming = tx.result !== null;
   if (tx.withdrawal !== null && !isResuming) return yield* cancel(tx, e, state, tx.withdrawal.actor);
+
   yield* recordCount(tx, e, state);
   const late = can(e).runsPods ? yield* scalePods(tx, e, first) : null;
   if (late !== null) return conclude(state, 'aborted', resultAbout(first, late));
+
   const { count } = scaleOf(e.target);
-  for (const one of furtherOf(e).filter(({ replica }) => replica <= count)) {
-    const { order } = one;
+  for (const further of furtherReplicas(e).filter(({ replica }) => replica <= count)) {
+    const { order } = further;
     if (order === null) {
-      if (!state.all && follows(one, first)) continue;
+      if (!state.all && isUpToDate(further, first)) continue;
       yield* noteChange(tx, state);
-      return yield* give(tx, e, one, orderFor(tx, one, first));
+      return yield* sendOrder(tx, e, further, orderFor(tx, further, first));
     }
     const why = order.result?.refusal ?? null;
-    if (why !== null && !isResuming) return stopAt(tx, e, state, one, why);
+    if (why !== null && !isResuming) return stopAt(tx, e, state, further, why);
     // No operator waits for this command any more, so its frozen replica must not block the next one.
-    if (isResuming && order.clock.frozenSince !== null && e.target.queue.length > 1) yield* cancelOrder(tx, e, one);
+    if (isResuming && order.clock.frozenSince !== null && e.target.queue.length > 1) yield* cancelOrder(tx, e, further);
     // Wait for the old process to exit before the next replica begins, so that at most one extra process runs.
-    if (!order.ended) return awaited(e, one);
+    if (!order.ended) return awaited(e, further);
   }
-  if (furtherOf(e).some(({ replica, record, order }) => replica > count && record !== null && order === null)) {
+
+  if (furtherReplicas(e).some(({ replica, record, order }) => replica > count && record !== null && order === null)) {
     yield* passFreeze(tx, e, 'planned');
     yield* noteChange(tx, state);
   }
   yield* endReplicasAbove(tx, e, count);
+
   if (isResuming) return persist({ phase: 'complete' }, { leaves: 'end' });
   const result = { outcome: state.outcome, ...resultAbout(first, null) };
   const foreignMs = state.outcome === 'unchanged' ? 0 : Math.max(0, e.now.monotonicMs - tx.clock.startedAt.monotonicMs);
@@ -64,7 +68,7 @@ export function* decideScaling(tx: TransactionRecord, e: DeployEvidence, state: 
   return enter({ phase: 'complete' }, { note, leaves: 'end', result, foreignMs });
 }
 
-const furtherOf = (e: DeployEvidence): readonly FurtherReplica[] => e.replicas ?? [];
+const furtherReplicas = (e: DeployEvidence): readonly FurtherReplica[] => e.replicas ?? [];
 
 /** Records the new replica count before any replica is touched, and only after the freeze check passes (I8). */
 function* recordCount(tx: TransactionRecord, e: DeployEvidence, state: Scaling): Steps {
@@ -85,17 +89,17 @@ function* noteChange({ request }: TransactionRecord, state: Scaling): Steps {
  * Whether the replica is up to date with the first replica. The admission time matters too, because the same plan may
  * have been redeployed to pick up new secrets.
  */
-const follows = ({ record }: FurtherReplica, first: Admitted): boolean =>
+const isUpToDate = ({ record }: FurtherReplica, first: Admitted): boolean =>
   record?.admitted?.plan === first.plan &&
   record.admitted.release === first.release &&
   record.admitted.admittedAt.wallMs >= first.admittedAt.wallMs;
 
-const orderFor = ({ request }: TransactionRecord, one: FurtherReplica, first: Admitted): ReplicaOrder =>
-  request.kind === 'restart' && follows(one, first)
+const orderFor = ({ request }: TransactionRecord, further: FurtherReplica, first: Admitted): ReplicaOrder =>
+  request.kind === 'restart' && isUpToDate(further, first)
     ? { kind: 'restart' }
     : { kind: 'replicate', first: deployableOf(first) };
 
-function* give(
+function* sendOrder(
   tx: TransactionRecord,
   e: DeployEvidence,
   { replica }: FurtherReplica,
@@ -107,6 +111,7 @@ function* give(
   return repeat(e, effect, options);
 }
 
+/** Waits for a replica's transaction, and shows what that transaction is itself waiting for. */
 export function awaited(e: DeployEvidence, { replica, waitsOn }: FurtherReplica): Wait {
   const what = `replica ${replica}${waitsOn === null ? '' : `: ${waitsOn.what}`}`;
   const times = { untilMs: waitsOn?.untilMs ?? null, wakeAtMs: nextLookMs(e) };
@@ -116,16 +121,19 @@ export function awaited(e: DeployEvidence, { replica, waitsOn }: FurtherReplica)
 
 /** Stops the surplus replicas concurrently. Each leaves the route, drains and is confirmed gone. */
 export function* endReplicasAbove(tx: TransactionRecord, e: DeployEvidence, count: number): Steps {
-  const left = furtherOf(e).filter(({ replica, record }) => replica > count && record !== null);
-  for (const one of left) if (one.order === null) yield yield* give(tx, e, one, { kind: 'remove' });
-  if (left[0] !== undefined) yield awaited(e, left[0]);
+  const surplus = furtherReplicas(e).filter(({ replica, record }) => replica > count && record !== null);
+  for (const further of surplus) if (further.order === null) yield yield* sendOrder(tx, e, further, { kind: 'remove' });
+  if (surplus[0] !== undefined) yield awaited(e, surplus[0]);
   const scale = scaleOf(e.target);
   // A target that goes down keeps its replica count for the next `up`.
   const highest = Math.max(count, scale.count);
   if (scale.highest > highest) yield persist(tx.state, { target: { scale: { ...scale, highest } } });
 }
 
-/** Replicas that have already switched stay as they are. The outcome shows whether the replicas may now differ. */
+/**
+ * Ends the command because a replica failed. Replicas that have already switched stay as they are. The outcome shows
+ * whether the replicas may now differ.
+ */
 function stopAt(tx: TransactionRecord, e: DeployEvidence, state: Scaling, one: FurtherReplica, why: Refusal): Decision {
   const reason = `Replica ${one.replica} failed with ${why.code}: ${why.reason} ${whatRuns(e)}`;
   const back = tx.request.kind === 'scale' ? '' : `, or idunn rollback ${tx.target}`;
@@ -141,10 +149,10 @@ function stopAt(tx: TransactionRecord, e: DeployEvidence, state: Scaling, one: F
 
 /** Cancels the current replica's transaction too, unless it is past its fence. No further replica begins. */
 function* cancel(tx: TransactionRecord, e: DeployEvidence, state: Scaling, actor: string): Steps<Decision> {
-  for (const one of furtherOf(e)) {
-    if (one.order === null || one.order.result !== null) continue;
-    yield* cancelOrder(tx, e, one);
-    yield awaited(e, one);
+  for (const further of furtherReplicas(e)) {
+    if (further.order === null || further.order.result !== null) continue;
+    yield* cancelOrder(tx, e, further);
+    yield awaited(e, further);
   }
   const why = refusal('cancelled-by-operator', `${actor} cancelled it in scaling. ${whatRuns(e)}`, {
     detail: subcode('cancelled-in-scaling'),
@@ -159,7 +167,7 @@ function* cancelOrder(tx: TransactionRecord, e: DeployEvidence, { replica }: Fur
 
 function whatRuns(e: DeployEvidence): string {
   if (can(e).runsPods) return `The number of pods stays at ${scaleOf(e.target).count}.`;
-  const all = [{ replica: 1, record: e.target }, ...furtherOf(e)];
+  const all = [{ replica: 1, record: e.target }, ...furtherReplicas(e)];
   const groups = Map.groupBy(all, ({ record }) => record?.admitted?.revision.slice(0, 12) ?? 'nothing');
   const phrases = [...groups].map(([runs, list]) => `${runs} on ${list.map(({ replica }) => replica).join(', ')}`);
   return `The replicas now run ${phrases.join('; ')}.`;

@@ -1,3 +1,5 @@
+// Changes a rollout's record, and describes each change for wait messages and the history.
+
 import type { HistoryDraft, Json, Moment } from '@idunn/kernel';
 import type { SideTally, Tally } from '../../ports/share-port.ts';
 import { DECISION_LIMIT, type RolloutDecision, type RolloutRecord, type SideCounts } from '../../records/rollout.ts';
@@ -6,11 +8,11 @@ import { summaryOf } from './judge.ts';
 export type NewDecision = Omit<RolloutDecision, 'stage' | 'window' | 'at'>;
 
 /** Adds a decision about the current window and ends that window. */
-export function decided(record: RolloutRecord, said: NewDecision, at: Moment): RolloutRecord {
+export function decided(record: RolloutRecord, decision: NewDecision, at: Moment): RolloutRecord {
   const { stage, window } = record;
   const decisions = [
     ...record.decisions,
-    { ...said, because: said.because.slice(0, 4_096).toWellFormed(), stage, window, at },
+    { ...decision, because: decision.because.slice(0, 4_096).toWellFormed(), stage, window, at },
   ];
   const state = record.state === 'paused' ? 'paused' : 'observing';
   return { ...record, state, window: window + 1, decisions: decisions.slice(-DECISION_LIMIT) };
@@ -46,26 +48,26 @@ export function stageNote({ stage, share, shareOf, rules }: RolloutRecord): stri
   return `stage ${stage} of ${rules.stages.length}: ${share} % of ${whole}`;
 }
 
-/** The decision that led to the record's state. A window starts draining without a decision. */
-const newest = ({ decisions, state }: RolloutRecord): RolloutDecision | undefined =>
+/** The decision that led to the record's state. There is none for `draining`, which begins without a decision. */
+const latestDecision = ({ decisions, state }: RolloutRecord): RolloutDecision | undefined =>
   state === 'draining' ? undefined : decisions.at(-1);
 
 export function changeNote(record: RolloutRecord): string {
-  const last = newest(record);
-  const stands = `${record.state}, ${stageNote(record)}`;
-  if (last === undefined) return stands;
-  return last.verdict === 'broken' ? `broken: ${last.because}` : `${last.verdict}: ${last.because}; ${stands}`;
+  const last = latestDecision(record);
+  const position = `${record.state}, ${stageNote(record)}`;
+  if (last === undefined) return position;
+  return last.verdict === 'broken' ? `broken: ${last.because}` : `${last.verdict}: ${last.because}; ${position}`;
 }
 
 /** The history line of a change. */
 export function changeEntry(record: RolloutRecord): Pick<HistoryDraft, 'kind'> & { body: Body } {
   const { transaction, target, stage } = record;
-  const last = newest(record);
+  const last = latestDecision(record);
   const { state, share } = last?.verdict === 'broken' ? { state: 'aborting', share: 0 } : record;
   const { at: _, ...decision } = last ?? { at: null };
-  const said = last === undefined ? {} : { decision: decision as Json };
+  const decisionField = last === undefined ? {} : { decision: decision as Json };
   const note = changeNote(record);
-  return { kind: 'rollout.changed', body: { transaction, target, state, stage, share, note, ...said } };
+  return { kind: 'rollout.changed', body: { transaction, target, state, stage, share, note, ...decisionField } };
 }
 
 type Body = { readonly [name: string]: Json };

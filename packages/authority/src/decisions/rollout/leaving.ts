@@ -1,3 +1,5 @@
+// Ends a rollout that does not reach admission, and takes the candidate's share of the traffic away.
+
 import { refusal } from '@idunn/kernel';
 import type { Deployable } from '../../records/replica.ts';
 import { isShared, type TransactionRecord } from '../../records/transaction.ts';
@@ -10,8 +12,8 @@ import { decideBy, retryAfter, retryAtMs, type Steps } from '../steps/steps.ts';
 import { SHARE_TERM_MS } from './window.ts';
 
 /**
- * Cancels a rollout for a `down`. Stages may last indefinitely, and the build that they admitted would be stopped
- * immediately.
+ * Cancels a rollout when a `down` is waiting. Its stages could last indefinitely, and the `down` would stop the
+ * admitted build immediately anyway.
  */
 export function stagesGiveWay({ state }: TransactionRecord, e: DeployEvidence): Decision | null {
   const stop = e.rollout?.stop;
@@ -20,33 +22,35 @@ export function stagesGiveWay({ state }: TransactionRecord, e: DeployEvidence): 
   return decideBy(abort(e, state, why, 'cancelled'));
 }
 
-/** Ends the share before every outcome except admission. On admission the router ends the share itself. */
+/** Ends the candidate's share of the traffic before every outcome except admission, where the router ends it itself. */
 export function outOfShare(tx: TransactionRecord, e: DeployEvidence, next: Decision): Decision {
-  return isShared(tx) ? decideBy(leave(tx, e, next)) : next;
+  return isShared(tx) ? decideBy(endShareFirst(tx, e, next)) : next;
 }
 
-function* leave(tx: TransactionRecord, e: DeployEvidence, next: Decision): Steps<Decision> {
+function* endShareFirst(tx: TransactionRecord, e: DeployEvidence, next: Decision): Steps<Decision> {
   const { state } = tx;
   const candidate = candidateIn(tx);
   const route = candidate === null ? null : planOf(e, candidate.plan).route;
-  const ends = next.kind === 'persist' && next.leaves === 'end';
-  const isTurned = state.phase === 'aborting' || state.phase === 'returning';
-  if (candidate === null || route === null || !(isTurned || ends)) return next;
-  const end = { kind: 'share', route: route.name, order: null } as const;
-  const answered = answerTo(e, end);
-  if (answered?.effect.kind !== 'share' || answered.effect.order !== null) return yield act(end);
+  const endsTransaction = next.kind === 'persist' && next.leaves === 'end';
+  const isUndoing = state.phase === 'aborting' || state.phase === 'returning';
+  if (candidate === null || route === null || !(isUndoing || endsTransaction)) return next;
+
+  const endShare = { kind: 'share', route: route.name, order: null } as const;
+  const answered = answerTo(e, endShare);
+  if (answered?.effect.kind !== 'share' || answered.effect.order !== null) return yield act(endShare);
   if (answered.outcome.ok) {
     if (next.kind === 'act' && next.effect.kind === 'end-process' && mayDrain(tx))
       yield* awaitRequests(tx, e, candidate);
     return next;
   }
+
   // A leftover share would send clients to the next launch on this port before that launch is verified (I3).
   const untilMs = tx.clock.startedAt.monotonicMs + SHARE_TERM_MS;
-  if (!ends || isPast(e, untilMs)) return next;
+  if (!endsTransaction || isPast(e, untilMs)) return next;
   const what = `the router to end the share: ${answered.outcome.refusal.reason}`;
   return yield retryAfter(
     e,
-    end,
+    endShare,
     selfEndingWait(what, 'the share lapses by itself', { untilMs, wakeAtMs: retryAtMs(answered) }),
   );
 }

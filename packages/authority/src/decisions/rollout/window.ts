@@ -1,3 +1,5 @@
+// Polls the router during a window of a rollout: the period over which the candidate's requests are counted.
+
 import type { ShareOrder, Tally } from '../../ports/share-port.ts';
 import type { RolloutRecord } from '../../records/rollout.ts';
 import type { CandidateContext } from '../candidate/intent.ts';
@@ -26,7 +28,7 @@ export interface Poll {
   readonly refused: string | null;
 }
 
-/** `null` unless this engine has ordered a share and has not ended it. */
+/** Returns the last poll, or `null` if this engine has ordered no share or has already ended it. */
 export function lastPoll(answers: Readonly<Record<string, EffectAnswer>>): Poll | null {
   const { effect, outcome, atMs = 0 } = answers['share'] ?? {};
   if (effect?.kind !== 'share' || effect.order === null || effect.clock === undefined || !outcome) return null;
@@ -53,12 +55,16 @@ export function nextPollMs(record: RolloutRecord, poll: Poll, isTicking: boolean
   if (refused !== null) return answeredMs + POLL_MS;
   const leftMs = windowMs(record) - clock.elapsedMs;
   if (record.state === 'draining') {
+    // If the router is still counting new requests, the next poll is due at once to tell it to stop.
     return order.counting ? 0 : answeredMs + Math.min(Math.max(DRAINING_POLL_MS, -leftMs / 2), POLL_MS);
   }
   return answeredMs + (isTicking && leftMs > 0 ? Math.min(leftMs, POLL_MS) : POLL_MS);
 }
 
-/** Renews the share and reads the tally. Without `before`, the window starts from zero under a new name. */
+/**
+ * Returns the effect that renews the share and reads the request counts. `before` is the previous poll. Without it, the
+ * window starts from zero under a new name.
+ */
 export function pollOf(
   { tx, e, subject, plan, launch }: CandidateContext,
   record: RolloutRecord,
@@ -77,6 +83,7 @@ export function pollOf(
     settleMs: record.rules.settleMs,
     termMs: SHARE_TERM_MS,
   };
+
   const atMs = e.now.monotonicMs;
   // A window's first poll counts from the router's reply, because the share may not have been in effect earlier.
   const fromMs = before === null ? atMs : before.clock.run === null ? before.answeredMs : before.clock.atMs;

@@ -11,7 +11,7 @@ export interface StateFacts {
   readonly target: TargetRecord;
   readonly home: HomeStanding | undefined;
   readonly root: string;
-  /** `null`: the root is missing. */
+  /** What the driver found in the root, or `null` if the root is missing. */
   readonly sight: StateSight | null;
   /** Whether the driver reads markers. An older agent does not. */
   readonly readsMarker: boolean;
@@ -39,8 +39,9 @@ export function whyStateGone(facts: StateFacts): Refusal | null {
   const { target, root, sight, heldAt = {} } = facts;
   // A region's copies carry no marker. The region has checked what it delivered.
   if (!hadState(target) || (sight?.hasStores === true && isDelivered(facts))) return null;
-  const other = whyOtherState(facts);
-  if (other !== null || sight === null) return other;
+  const mismatch = whyOtherState(facts);
+  if (mismatch !== null || sight === null) return mismatch;
+
   const { earlierCopy, lacks } = sight;
   if (earlierCopy !== undefined && lacks.length === 1) return wentBack(target, lacks.join(), earlierCopy.release);
   if (lacks.length > 0) return gone(target, lacks.join(', and '), sight.lacksDatabase);
@@ -53,8 +54,8 @@ export function whyOtherState(facts: RootFacts): Refusal | null {
   const { target, root, sight } = facts;
   if (!hadState(target)) return null;
   if (sight === null) return gone(target, `${root} does not exist`);
-  const other = whatElse(facts, sight);
-  if (other !== null) return gone(target, `${root} ${other}`);
+  const mismatch = describeMismatch(facts, sight);
+  if (mismatch !== null) return gone(target, `${root} ${mismatch}`);
   if (sight.epoch === null || sight.epoch >= (target.state?.epoch ?? 0)) return null;
   return wentBack(target, `${root} holds an earlier copy of it, from before ${target.target} last started`, null);
 }
@@ -75,19 +76,19 @@ export function markingOf({ isInUse, isOutdated }: StateSight, watched: TargetRe
  * Describes what the root holds instead of the known state, or `null` if it holds that state. Records without a state
  * id use the owner claim.
  */
-function whatElse({ target: { state }, readsMarker, owner }: RootFacts, sight: StateSight): string | null {
+function describeMismatch({ target: { state }, readsMarker, owner }: RootFacts, sight: StateSight): string | null {
   if (state?.id === null) return null;
   if (state?.id !== undefined && readsMarker) {
     if (sight.id === state.id) return null;
     const whose = sight.owner === null ? '' : ` of ${sight.owner}`;
-    const found = sight.id === null ? unmarked(sight) : `holds another state, ${sight.id}${whose}`;
-    return `${found}, where ${state.id} was expected`;
+    const contents = sight.id === null ? describeUnmarked(sight) : `holds another state, ${sight.id}${whose}`;
+    return `${contents}, where ${state.id} was expected`;
   }
-  if (sight.owner === null) return `${unmarked(sight)}, where the state with its owner claim was expected`;
+  if (sight.owner === null) return `${describeUnmarked(sight)}, where the state with its owner claim was expected`;
   return owner === undefined || owner === sight.owner ? null : `holds the state of ${sight.owner}, not of ${owner}`;
 }
 
-const unmarked = ({ hasStores }: StateSight): string =>
+const describeUnmarked = ({ hasStores }: StateSight): string =>
   hasStores ? 'holds stores without Idunn’s hidden files (.idunn-*)' : 'holds no state';
 
 const gone = ({ target }: TargetRecord, because: string, isDatabase = false): Refusal =>
@@ -106,7 +107,7 @@ const gone = ({ target }: TargetRecord, because: string, isDatabase = false): Re
  */
 function wentBack(record: TargetRecord, because: string, release: string | null): Refusal {
   const { target } = record;
-  const commit = admissionsOf(record).find((one) => one.release === release)?.revision;
+  const commit = admissionsOf(record).find((admission) => admission.release === release)?.revision;
   const remedy =
     'If it was taken back on purpose, accept it as it is, with the commit that served then: ' +
     `idunn down ${target} && idunn up ${target} --new-state --ref ${commit ?? 'COMMIT'} ; that deletes nothing. ` +

@@ -1,3 +1,5 @@
+// The steps of a transaction that check or record which state belongs to the target (I15).
+
 import type { Plan } from '@idunn/config';
 import { type Refusal, refusal } from '@idunn/kernel';
 import { requesterIn } from '../../records/requester.ts';
@@ -10,7 +12,7 @@ import { type Decision, persist } from '../steps/decision.ts';
 import { type DeployEvidence, planOf } from '../steps/evidence.ts';
 import { attempt, type Fallible, failOn, retryForever, type Steps } from '../steps/steps.ts';
 
-type Known = Pick<TargetRecord, 'state'>;
+type KnownState = Pick<TargetRecord, 'state'>;
 
 const MARKER = 'the marker in the data directory';
 const STARTING: ReadonlySet<string> = new Set(['up', 'rollback', 'restart']);
@@ -28,7 +30,7 @@ const BEFORE_HANDOVER: ReadonlySet<string> = new Set([
 export const asksForNewState = ({ request }: TransactionRecord): boolean =>
   request.kind === 'up' && request.newState === true;
 
-/** An operator's command that would start a program, and has not touched the incumbent yet. */
+/** Whether this is an operator's command that would start a program, and has not touched the incumbent yet. */
 export const isAboutToStart = ({ request, state }: TransactionRecord): boolean =>
   STARTING.has(request.kind) && BEFORE_HANDOVER.has(state.phase);
 
@@ -39,7 +41,7 @@ export const isAboutToStart = ({ request, state }: TransactionRecord): boolean =
 export function withoutState(tx: TransactionRecord, e: DeployEvidence): Decision | null {
   const gone = e.state?.gone ?? null;
   if (gone === null || !isAboutToStart(tx)) return null;
-  // A move to another machine has its own refusal.
+  // Planning handles two cases itself: `--new-state`, and a move to another machine, which has its own refusal.
   const isLeftToPlanning = tx.state.phase === 'planned' && (asksForNewState(tx) || e.boundTo !== undefined);
   return isLeftToPlanning ? null : giveUp(tx, e, gone);
 }
@@ -62,16 +64,16 @@ export function* beginNewState(tx: TransactionRecord, e: DeployEvidence, { state
 function whyNotElsewhere(e: DeployEvidence, root: string): Refusal | null {
   const { target } = e.target;
   const current = onDuty(e.target);
-  const used = (current && planOf(e, current.plan).state?.root) ?? root;
-  if (used === root) return null;
+  const currentRoot = (current && planOf(e, current.plan).state?.root) ?? root;
+  if (currentRoot === root) return null;
   const remedy = `Run idunn down ${target}, then this command again.`;
-  return refusal('state-gone', `${target} runs on the state in ${used}, and the binding now names ${root}.`, {
+  return refusal('state-gone', `${target} runs on the state in ${currentRoot}, and the binding now names ${root}.`, {
     remedy,
   });
 }
 
 /** Records the data that a restore or a region has put in place as the known state. */
-export function* acceptState(e: DeployEvidence, { state }: Plan, untilMs: number | null = null): Steps<Known> {
+export function* acceptState(e: DeployEvidence, { state }: Plan, untilMs: number | null = null): Steps<KnownState> {
   if (state === null || e.state === undefined) return {};
   const id = yield* retryForever(e, { kind: 'mark-state', state, marking: 'accept' }, { what: MARKER, untilMs });
   return id === e.target.state?.id ? {} : { state: { id } };
@@ -82,7 +84,7 @@ export function knownAtAdmission({
   tx: { request },
   e: { target, state },
   handover: { origin },
-}: HandoverContext): Known {
+}: HandoverContext): KnownState {
   const id = target.state?.id ?? state?.id ?? null;
   if (id === null) return {};
   // Before its intent, a handover writes a claim with an epoch above the row's. A stranded replica's handover writes no

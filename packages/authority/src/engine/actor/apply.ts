@@ -1,3 +1,5 @@
+// Turns a `persist` decision into the next records and their history entries. Nothing here writes.
+
 import type { HistoryDraft, Json, Moment, Mutation } from '@idunn/kernel';
 import { changeEntry } from '../../decisions/rollout/changes.ts';
 import type { Entered, Persist } from '../../decisions/steps/decision.ts';
@@ -47,16 +49,19 @@ export function applyPersist(
   const begunAt = tx.begunAt ?? (decision.state.phase === 'queued' ? null : now);
   const queuedMs = tx.begunAt === null && begunAt !== null ? spanMs(tx.intakeAt, begunAt) : 0;
   const thawedMs = decision.clock === 'thaw' && tx.clock.frozenSince !== null ? spanMs(tx.clock.frozenSince, now) : 0;
+  // `foreignMs` sums the time that Idunn did not cause. The result subtracts it to give `ownMs`.
   const foreignMs = tx.foreignMs + queuedMs + thawedMs + stagedMs(tx, decision, now) + (decision.foreignMs ?? 0);
+
   const ended = decision.leaves === 'end';
   const changed: TransactionRecord = {
     ...tx,
     ...(decision.migration && { migration: decision.migration }),
     ...(decision.warnings && { warnings: [...(tx.warnings ?? []), ...decision.warnings].slice(-WARNING_LIMIT) }),
   };
-  const taken = decision.target?.takenBy === tx.id ? { awaitedBy: null } : {};
+  const noLongerAwaited = decision.target?.takenBy === tx.id ? { awaitedBy: null } : {};
   const isFlipped = decision.target?.flips !== undefined;
-  const moved = withCut(upAgain({ ...target, ...decision.target, ...taken }, isFlipped), decision);
+  const changedTarget = withCut(upAgain({ ...target, ...decision.target, ...noLongerAwaited }, isFlipped), decision);
+
   const next: TransactionRecord = {
     ...changed,
     ...stagingAfter(decision),
@@ -72,12 +77,13 @@ export function applyPersist(
     result:
       decision.result === undefined
         ? tx.result
-        : { ...concluded(changed, decision.result, now, foreignMs), ...newestFlip(moved) },
+        : { ...buildResult(changed, decision.result, now, foreignMs), ...newestFlip(changedTarget) },
     ended: tx.ended || ended,
   };
-  const rest = dequeued(withAborted(moved, tx, decision), tx.id, decision.leaves);
+
+  const rest = dequeued(withAborted(changedTarget, tx, decision), tx.id, decision.leaves);
   const after = decision.followedBy ? { ...rest, queue: [decision.followedBy.transaction, ...rest.queue] } : rest;
-  return { tx: next, target: after, history: historyOf({ tx, target }, next, decision, now) };
+  return { tx: next, target: after, history: historyEntries({ tx, target }, next, decision, now) };
 }
 
 /**
@@ -87,12 +93,12 @@ export function applyPersist(
 export function mutationsOf(
   decision: Persist,
   { tx, target }: AppliedDecision,
-  ofTransaction: number,
-  ofTarget: number,
+  transactionGeneration: number,
+  targetGeneration: number,
 ): readonly Mutation[] {
   return [
-    put('transaction', tx.id, tx, ofTransaction),
-    put('target', tx.target, decision.forgets === true ? null : target, ofTarget),
+    put('transaction', tx.id, tx, transactionGeneration),
+    put('target', tx.target, decision.forgets === true ? null : target, targetGeneration),
     ...(decision.rollout === undefined ? [] : [put('rollout', tx.id, decision.rollout)]),
     ...(decision.extra ?? []).map(({ kind, id, value }) => ({
       ...put(kind, id, null),
@@ -108,7 +114,8 @@ function stagingAfter({ rollout, staging }: Persist): Pick<TransactionRecord, 's
 }
 
 /**
- * A rollout may fail unattended, so its incident stays open until the next command, like the incident for added files.
+ * Notes an aborted rollout in the target. A rollout may fail unattended, so its incident stays open until the next
+ * command begins. That command also clears the incident about added files.
  */
 function withAborted(target: TargetRecord, tx: TransactionRecord, { state }: Persist): TargetRecord {
   const hasFailed = state.phase === 'returning' || (state.phase === 'aborting' && state.outcome === 'aborted');
@@ -121,13 +128,13 @@ function withAborted(target: TargetRecord, tx: TransactionRecord, { state }: Per
 }
 
 /**
- * Time spent in rollout stages counts against the policy, not Idunn. Any decision that ends the stages restarts the
- * clock.
+ * The time spent in rollout stages, which the policy causes and Idunn does not. It is counted when the clock restarts,
+ * because every decision that ends the stages restarts the clock.
  */
 const stagedMs = (tx: TransactionRecord, { clock }: Persist, now: Moment): number =>
   clock === 'restart' && isInStages(tx) ? Math.max(0, spanMs(tx.clock.startedAt, now) - tx.clock.pausedMs) : 0;
 
-/** A target stops being down in the commit that gives it a current replica, or records a flip. */
+/** Clears `down` in the same write that gives the target a current replica or records a flip. */
 function upAgain(target: TargetRecord, isFlipped: boolean): TargetRecord {
   const { down, ...up } = target;
   return down === undefined || (onDuty(target) === null && !isFlipped) ? target : up;
@@ -140,6 +147,10 @@ function newestFlip(target: TargetRecord): Pick<ResultRecord, 'static'> {
   return { static: { directory, previous, carried } };
 }
 
+/**
+ * Updates the unfinished migration. `cut: null` clears it. Without a `cut` it stays, unless the decision admits a
+ * build.
+ */
 function withCut(target: TargetRecord, decision: Persist): TargetRecord {
   const isAdmission = (decision.target?.admitted ?? null) !== null;
   if (decision.cut === undefined && !isAdmission) return target;
@@ -181,16 +192,18 @@ function logged(log: TransactionRecord['log'], entered: readonly Entered[], now:
   return entries.slice(-PHASE_LOG_LIMIT);
 }
 
-function concluded(
+function buildResult(
   tx: TransactionRecord,
   result: NonNullable<Persist['result']>,
   now: Moment,
   foreignMs: number,
 ): ResultRecord {
   const durationMs = spanMs(tx.intakeAt, now);
+  // A success drops the warnings about possible causes of failure. A failure drops those that apply only to a live
+  // build.
   const warnings = (tx.warnings ?? [])
-    .filter((one) => !one.startsWith(result.refusal === null ? POSSIBLE_CAUSE : IF_LIVE))
-    .map((one) => (one.startsWith(IF_LIVE) ? one.slice(IF_LIVE.length) : one));
+    .filter((warning) => !warning.startsWith(result.refusal === null ? POSSIBLE_CAUSE : IF_LIVE))
+    .map((warning) => (warning.startsWith(IF_LIVE) ? warning.slice(IF_LIVE.length) : warning));
   return {
     outcome: result.outcome,
     incarnation: result.incarnation,
@@ -207,24 +220,27 @@ function concluded(
 }
 
 function dequeued(target: TargetRecord, id: string, leaves: Persist['leaves']): TargetRecord {
-  const kept = { ...target, retained: target.retained.slice(0, RETAINED_LIMIT) };
-  if (leaves === undefined) return kept;
+  const trimmed = { ...target, retained: target.retained.slice(0, RETAINED_LIMIT) };
+  if (leaves === undefined) return trimmed;
   const free = (holder: string | null): string | null => (holder === id ? null : holder);
   const queue = target.queue.filter((queued) => queued !== id);
   const draining = target.draining.filter((other) => other !== id);
-  const { move, ...unmoved } = kept;
+  const { move, ...unmoved } = trimmed;
   return {
-    ...(move === id ? unmoved : kept),
+    ...(move === id ? unmoved : trimmed),
     queue,
     draining: leaves === 'detach' ? [...draining, id].slice(-DRAINING_LIMIT - 1) : draining,
-    takenBy: free(kept.takenBy),
-    restart: free(kept.restart),
-    awaitedBy: free(kept.awaitedBy),
+    takenBy: free(trimmed.takenBy),
+    restart: free(trimmed.restart),
+    awaitedBy: free(trimmed.awaitedBy),
   };
 }
 
-/** Every commit adds a history entry. Its fields are listed here, so that no secret can reach one. */
-function historyOf(
+/**
+ * Lists a decision's history entries, at least one. Their fields are chosen here, so that no secret reaches the
+ * history.
+ */
+function historyEntries(
   { tx, target }: { readonly tx: TransactionRecord; readonly target: TargetRecord },
   next: TransactionRecord,
   decision: Persist,
@@ -239,6 +255,7 @@ function historyOf(
     body,
   });
   const about = { transaction: tx.id, target: tx.target };
+
   const { state } = next;
   const subject = 'subject' in state ? state.subject : state.phase === 'flipping' ? state.site : null;
   // A build that fails never gets a subject, so only its plan names its commit.
@@ -250,6 +267,7 @@ function historyOf(
   const lines = decision.entered.map(({ phase, note }) =>
     draft('transaction.phase', { ...about, phase, note: note ?? null, ...tried }),
   );
+
   if (decision.freeze !== undefined) {
     const { phase, record, admittedAt } = decision.freeze;
     lines.push(draft('transaction.freeze', { ...about, phase, record, admitted: admittedAt !== null }));

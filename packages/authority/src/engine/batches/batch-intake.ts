@@ -16,11 +16,12 @@ import { conditionsOf, whyChanged } from '../intake/preconditions.ts';
 import { put } from '../journal.ts';
 import type { BatchAsking, BatchOrder } from './batches-api.ts';
 
-const digestOf = ({ request, actor, tenant, conditional }: BatchAsking): BatchRecord['asked'] =>
+const requestDigest = ({ request, actor, tenant, conditional }: BatchAsking): BatchRecord['asked'] =>
   digestJson({ request, by: roleOf(actor), tenant, ...(conditional && { expect: conditional.expect }) });
 
+/** Answers a repeated operation id with the stored batch, or refuses it if the request differs. */
 export const repeatedBatch = (known: BatchRecord, asking: BatchAsking): Outcome<BatchRecord> =>
-  known.asked === digestOf(asking)
+  known.asked === requestDigest(asking)
     ? ok(known)
     : refused(refusal('operation-conflict', `The operation ${known.operation} was another request: ${known.title}.`));
 
@@ -35,20 +36,23 @@ export async function takeInBatch(
   const open = kept.filter(({ endedAt }) => endedAt === undefined);
   const why = whyNoRoom(order, open) ?? (await whyTaken(context, asking, order));
   if (why !== null) return refused(why);
+
   const entries: BatchEntry[] = [];
   for (const entry of order.entries) {
     const record = order.schedule === undefined ? undefined : await journal.read('target', entry.target);
     entries.push(record === undefined ? entry : { ...entry, served: servedCommits(record?.value ?? null) });
   }
+
   const { operationId: operation, conditional } = asking;
   const [id, by, at] = [batchIdOf(operation), requesterIn(asking), moment(ports.clock)];
-  const asked = digestOf(asking);
+  const asked = requestDigest(asking);
   const value: BatchRecord = { schema: 'idunn.batch/v1', id, operation, ...by, asked, at, ...order, entries };
-  const pruned = kept.filter(isClosed).slice(ENDED_BATCH_LIMIT - 1);
+  const toDelete = kept.filter(isClosed).slice(ENDED_BATCH_LIMIT - 1);
   const body = { title: order.title, operation, targets: entries.map(({ target }) => target) };
   const kind = order.schedule === undefined ? 'batch.accepted' : 'batch.scheduled';
+
   const result = await journal.commit(
-    [put('batch', id, value, 'absent'), ...pruned.map((one) => put('batch', one.id, null))],
+    [put('batch', id, value, 'absent'), ...toDelete.map((batch) => put('batch', batch.id, null))],
     [askedEntry(by, { kind, subject: id, atMs: at.wallMs, body })],
     conditional && conditionsOf(conditional, 'desired', conditional.target),
   );
@@ -64,7 +68,7 @@ function whyNoRoom({ entries, schedule }: BatchOrder, open: readonly BatchRecord
   if (open.length >= OPEN_BATCH_LIMIT) return refusal('batch-limit', `${open.length} batches are open.`);
   // Two schedules cannot share a target: the first to deploy would supersede the other.
   const targets = new Set(schedule === undefined ? [] : entries.map(({ target }) => target));
-  for (const other of open.filter((one) => one.schedule !== undefined)) {
+  for (const other of open.filter((batch) => batch.schedule !== undefined)) {
     const shared = other.entries.find(({ target, end }) => end === undefined && targets.has(target));
     if (shared === undefined) continue;
     const remedy = `Run idunn cancel ${other.id}, and then this command again.`;
@@ -84,9 +88,9 @@ async function whyTaken({ journal }: IntakeContext, asking: BatchAsking, order: 
     return refusal('operation-conflict', `The operation ${operation} was another request on ${single.value.target}.`);
   }
   for (const { target, request } of order.entries) {
-    const known = await journal.read('operation', operationOf({ operation }, target));
-    const again = known === null ? null : repeated(known, { ...requesterIn(asking), target, request });
-    if (again?.ok === false) return again.refusal;
+    const existing = await journal.read('operation', operationOf({ operation }, target));
+    const repetition = existing === null ? null : repeated(existing, { ...requesterIn(asking), target, request });
+    if (repetition?.ok === false) return repetition.refusal;
   }
   return null;
 }

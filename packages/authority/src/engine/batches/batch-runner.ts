@@ -14,7 +14,7 @@ import type { BatchAsking, BatchesApi, BatchOrder } from './batches-api.ts';
 const PAUSE_MS = 1_000;
 const ASK_AGAIN: ReadonlySet<string> = new Set(['intake-uncertain', 'fleet-ending']);
 
-type Held = Versioned<BatchRecord>;
+type StoredBatch = Versioned<BatchRecord>;
 
 /** Runs `decideBatch` for every batch that is not closed, serially per batch. Only the records survive a crash. */
 export class BatchRunner implements BatchesApi {
@@ -82,36 +82,36 @@ export class BatchRunner implements BatchesApi {
   /** Submissions are serialized, because the checks of limits and schedules cover all batches. */
   submit(asking: BatchAsking, order: BatchOrder): Promise<Outcome<BatchRecord>> {
     return this.#inTurn('intake', async () => {
-      const taken = (await this.repeat(asking)) ?? (await takeInBatch(this.#core.reader, asking, order));
-      if (taken.ok && !isClosed(taken.value)) this.#live.set(taken.value.id, taken.value);
-      return taken;
+      const batch = (await this.repeat(asking)) ?? (await takeInBatch(this.#core.reader, asking, order));
+      if (batch.ok && !isClosed(batch.value)) this.#live.set(batch.value.id, batch.value);
+      return batch;
     }).finally(() => this.#wake(batchIdOf(asking.operationId)));
   }
 
   cancel(id: string, by: Requester): Promise<Outcome<BatchRecord>> {
     if (!isBatchId(id)) return Promise.resolve(refused(refusal('batch-unknown', 'That is not the id of a batch.')));
     return this.#inTurn(id, async (): Promise<Outcome<BatchRecord>> => {
-      const held = await this.#core.journal.read('batch', id);
-      if (held === null) return refused(refusal('batch-unknown', `No batch ${id} is kept.`));
-      if (held.value.cancelled !== undefined) return ok(held.value);
-      if (isClosed(held.value)) return refused(refusal('nothing-to-cancel', `${id} has ended.`));
-      const cancelled = { ...held.value, cancelled: { ...requesterIn(by), at: moment(this.#core.ports.clock) } };
-      await this.#persist(held, cancelled);
+      const stored = await this.#core.journal.read('batch', id);
+      if (stored === null) return refused(refusal('batch-unknown', `No batch ${id} is kept.`));
+      if (stored.value.cancelled !== undefined) return ok(stored.value);
+      if (isClosed(stored.value)) return refused(refusal('nothing-to-cancel', `${id} has ended.`));
+      const cancelled = { ...stored.value, cancelled: { ...requesterIn(by), at: moment(this.#core.ports.clock) } };
+      await this.#persist(stored, cancelled);
       return ok(cancelled);
     }).finally(() => this.#wake(id));
   }
 
   async read(id: string): ReturnType<BatchesApi['read']> {
-    const held = isBatchId(id) ? await this.#core.journal.read('batch', id) : null;
-    if (held === null) return null;
+    const stored = isBatchId(id) ? await this.#core.journal.read('batch', id) : null;
+    if (stored === null) return null;
     const running = new Map<string, string>();
-    let version = held.generation;
-    for (const { target } of held.value.entries.filter(({ begun, end }) => begun && end === undefined)) {
-      const receipt = await this.#core.journal.read('operation', operationOf(held.value, target));
+    let version = stored.generation;
+    for (const { target } of stored.value.entries.filter(({ begun, end }) => begun && end === undefined)) {
+      const receipt = await this.#core.journal.read('operation', operationOf(stored.value, target));
       if (receipt !== null) running.set(target, receipt.value.transaction);
       version = Math.max(version, receipt?.generation ?? 0);
     }
-    return { batch: held.value, running, version };
+    return { batch: stored.value, running, version };
   }
 
   open(): readonly string[] {
@@ -128,6 +128,7 @@ export class BatchRunner implements BatchesApi {
     return () => this.#listeners.delete(listener);
   }
 
+  /** Runs `work` after all earlier work with the same id has settled. */
   #inTurn<T>(id: string, work: () => Promise<T>): Promise<T> {
     const done = (this.#turns.get(id) ?? Promise.resolve()).then(work);
     const forget = (): void => void (this.#turns.get(id) === last && this.#turns.delete(id));
@@ -153,34 +154,37 @@ export class BatchRunner implements BatchesApi {
     });
   }
 
-  /** Returns the delay until the next check. */
+  /**
+   * Advances the batch as far as it can go. Returns the delay until the next check, or `null` if no timer is needed.
+   */
   async #turn(id: string): Promise<number | null> {
     const { journal, ports } = this.#core;
     while (!this.#core.stopped) {
-      const held = await journal.read('batch', id);
-      if (held === null) return null;
-      const batch = held.value;
+      const stored = await journal.read('batch', id);
+      if (stored === null) return null;
+      const batch = stored.value;
       if (isClosed(batch)) this.#live.delete(id);
       else this.#live.set(id, batch);
       for (const listener of this.#listeners) listener(id);
+
       const entries = await this.#evidence(batch);
       const decision = this.#decide(batch, { now: moment(ports.clock), entries });
       if (decision.kind === 'rest') {
         this.#report();
         return decision.wakeInMs;
       }
-      if (decision.kind === 'persist') await this.#persist(held, decision.batch);
+      if (decision.kind === 'persist') await this.#persist(stored, decision.batch);
       else if (decision.kind === 'cancel') {
         if (!(await this.#submit(this.#withdrawal(batch, decision.transaction))).ok) return PAUSE_MS;
       } else {
         const { entry } = decision;
         const seen = entries.get(entry.target);
-        const taken = await this.#submit(commandOf(batch, entry, seen?.generation ?? 0));
-        if (taken.ok) continue;
-        if (ASK_AGAIN.has(taken.refusal.code)) return PAUSE_MS;
-        const end = { outcome: 'rejected', transaction: null, refusal: taken.refusal } as const;
+        const submitted = await this.#submit(commandOf(batch, entry, seen?.generation ?? 0));
+        if (submitted.ok) continue;
+        if (ASK_AGAIN.has(submitted.refusal.code)) return PAUSE_MS;
+        const end = { outcome: 'rejected', transaction: null, refusal: submitted.refusal } as const;
         const ended = withEnd(batch, entry, end, seen?.record ?? null);
-        await this.#persist(held, { ...batch, entries: batch.entries.map((one) => (one === entry ? ended : one)) });
+        await this.#persist(stored, { ...batch, entries: batch.entries.map((one) => (one === entry ? ended : one)) });
       }
     }
     return null;
@@ -219,7 +223,7 @@ export class BatchRunner implements BatchesApi {
     return { kind: 'cancel', operationId: risingId(ids, clock, 'op'), transaction, ...requesterIn(by) };
   }
 
-  async #persist({ value: before, generation }: Held, batch: BatchRecord): Promise<void> {
+  async #persist({ value: before, generation }: StoredBatch, batch: BatchRecord): Promise<void> {
     const { id, title, cancelled, endedAt, entries } = batch;
     const historyEntry = (kind: string, by: Requester, body: { readonly outcome?: string }) =>
       askedEntry(by, { kind, subject: id, atMs: this.#core.ports.clock.wallMs(), body: { title, ...body } });
@@ -236,6 +240,7 @@ export class BatchRunner implements BatchesApi {
     if (kind !== 'committed') throw new StoreFault('store-write-failed', `${id}: ${kind}`);
   }
 
+  /** Opens an incident for each target that missed its schedule, and closes the incidents that no longer apply. */
   #report(): void {
     const details = new Map<string, string>();
     for (const batch of this.#live.values()) {
@@ -252,7 +257,9 @@ export class BatchRunner implements BatchesApi {
   }
 }
 
-/** A scheduled command is accepted only if the target is unchanged since the decision read it. */
+/**
+ * Builds an entry's command. A scheduled one is accepted only if the target is unchanged since the decision read it.
+ */
 const commandOf = (batch: BatchRecord, { target, request }: BatchEntry, generation: number): Command => ({
   ...request,
   ...requesterIn(batch),

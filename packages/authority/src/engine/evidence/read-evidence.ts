@@ -1,3 +1,5 @@
+// Reads the evidence that a decision needs: lease rows, the claim, the route, processes, freezes and holds.
+
 import { type Plan, traitsOf } from '@idunn/config';
 import { absent, type Digest, type Evidence, isRecordId, messageOf, seen, unknown } from '@idunn/kernel';
 import type { IncarnationKey, ObservedRuntime } from '@idunn/readiness';
@@ -56,6 +58,7 @@ export function readingsOf(
   if (phase === 'aborting') return { reads: ['predecessor', 'rows'], each: true };
   if (phase === 'stopping')
     return { reads: isForcedStop(tx) ? ['rows', 'others', 'route'] : ['rows', 'others'], each: true };
+
   const migration = fencedMigration(tx);
   if (phase === 'activation-issued' && tx.migration?.overlap && tx.migration.step !== 'migrated')
     return { reads: ['freeze', 'claim', 'rows'], each: true };
@@ -65,15 +68,16 @@ export function readingsOf(
   // Observe the incumbent too, because the builds overlap only if it still runs after the rehearsal.
   if (phase === 'sealed' && traitsOf(plan?.state).mayOverlap && migration?.step === 'planned')
     return { reads: [...row.reads, 'predecessor'], each: true };
-  const stops =
+
+  const mayStopIncumbent =
     plan !== null &&
     (standsAlone(plan) || migration !== undefined || tx.stopsFirst === true || runsBeforeGrant(plan)) &&
     isToStart(tx);
   // Lease rows are taken over only while no process runs, so these transactions also list the running launches.
-  const adopts =
+  const adoptsRows =
     tx.request.kind === 'arrive' ? phase === 'planned' : phase === 'expected-published' && isRegional(plan);
-  const clears = adopts || tx.request.kind === 'takeover';
-  const more: readonly EvidenceSource[] = stops ? row.readsToStop : clears ? ['others'] : [];
+  const listsLaunches = adoptsRows || tx.request.kind === 'takeover';
+  const more: readonly EvidenceSource[] = mayStopIncumbent ? row.readsToStop : listsLaunches ? ['others'] : [];
   return { reads: [...row.reads, ...more], each: row.read === 'always' };
 }
 
@@ -109,6 +113,7 @@ export async function read(
     run === null
       ? incumbentsOf({ target }).map(predecessor)
       : namedActivations(run.tx, target).filter(({ role }) => wants(role) || (admitted && role === 'predecessor'));
+
   const [rows, claim, served, consent, running, ...processes] = await Promise.all([
     state !== null && (wants('rows') || admitted) ? lease.read(state) : NOT_READ,
     state !== null && wants('claim') ? lease.readClaim(state) : NOT_READ,
@@ -117,14 +122,15 @@ export async function read(
     wants('others') ? workload.running(target.target) : NOT_READ,
     ...(run === null ? [] : wanted.map((one) => process(context, run, one))),
   ]);
+
   const known = wanted.map(({ activation }) => activation);
   const readings = {
     rows,
     claim,
     route: served,
     consent: consent?.value ?? null,
-    holder: await holder(context, target.target, known, rows),
-    others: run === null ? NOT_READ : await beside(context, run.tx, target, claim, running),
+    holder: await findHolder(context, target.target, known, rows),
+    others: run === null ? NOT_READ : await otherLaunches(context, run.tx, target, claim, running),
     processes: Object.fromEntries(known.map((activation, index) => [activation, processes[index] ?? UNREAD_SLOT])),
   };
   // A stop or a takeover still sees the locked-out processes, so that it tries again to end them.
@@ -132,8 +138,11 @@ export async function read(
   return plan !== null && isFencedByServer(plan) && !stops ? withoutLockedOut(lease, plan, readings) : readings;
 }
 
-/** The target's running launches that this transaction does not name. A takeover spares those of other transactions. */
-async function beside(
+/**
+ * The target's running launches that this transaction does not name. For a takeover, the launches of other transactions
+ * are left out, so that the takeover does not stop them.
+ */
+async function otherLaunches(
   { ports, journal }: ReaderContext,
   tx: TransactionRecord,
   target: TargetRecord,
@@ -186,20 +195,20 @@ async function process(
   }
 }
 
-/** Looks for the process behind a row that names none of the `known` activations. */
-async function holder(
+/** Looks for the process of the lease's holder, if the holder is none of the `known` activations. */
+async function findHolder(
   { ports, journal }: Pick<ReaderContext, 'ports' | 'journal'>,
   target: string,
   known: readonly string[],
   rows: Evidence<LeaseRows>,
 ): Promise<RunReadings['holder']> {
   if (rows.kind !== 'seen') return NOTHING_READ.holder;
-  const named = Object.values(rows.value).find(({ activation }) => activation !== null)?.activation ?? null;
-  if (named === null || known.includes(named)) return { issued: true, found: NOT_READ };
+  const holderId = Object.values(rows.value).find(({ activation }) => activation !== null)?.activation ?? null;
+  if (holderId === null || known.includes(holderId)) return { issued: true, found: NOT_READ };
   // Look only for an activation that the records know, because the workload can write any text into the lease row.
-  const isOurs = (await isIssued(journal, target, named)) || (await isSpare(journal, target, named));
+  const isOurs = (await isIssued(journal, target, holderId)) || (await isSpare(journal, target, holderId));
   return isOurs
-    ? { issued: true, found: await machineFor(ports, target).workload.find(target, named) }
+    ? { issued: true, found: await machineFor(ports, target).workload.find(target, holderId) }
     : { issued: false, found: NOT_READ };
 }
 
@@ -211,7 +220,8 @@ export async function isIssued(journal: ReaderContext['journal'], target: string
 }
 
 /**
- * True if the records list the activation as the spare for the next restart. Newer, lost records may have launched it.
+ * Whether the records list the activation as the spare for the next restart. Such a spare may be running, if the newer
+ * records of its launch were lost.
  */
 async function isSpare(journal: ReaderContext['journal'], target: string, named: string): Promise<boolean> {
   return (await journal.read('continuity', target))?.value.spare?.activation === named;
@@ -262,7 +272,7 @@ export async function stops(context: ReaderContext, tx: TransactionRecord, plan:
   };
 }
 
-/** Other targets start no change to the graph until the observer's own target is admitted and reachable. */
+/** Whether the observer is admitted and reachable. Until then, other targets start no change to the graph. */
 async function observerUp({ options, journal, linkDown }: ReaderContext, target: string): Promise<Evidence<'up'>> {
   if (options.observerTarget === target) return seen('up');
   const record = options.observerTarget === null ? null : await journal.read('target', options.observerTarget);

@@ -2,10 +2,10 @@ import type { ExternalProbe } from '@idunn/config';
 import type { FleetPorts } from '../../ports/engine-ports.ts';
 
 /** How long a healthy probe result stays valid at a gate. */
-const GOOD_MS = 2_000;
+const HEALTHY_FOR_MS = 2_000;
 /** An address is probed at most this often. */
-const AGAIN_MS = 400;
-const KEPT_LIMIT = 1_024;
+const PROBE_INTERVAL_MS = 400;
+const CACHE_LIMIT = 1_024;
 
 interface Answer {
   /** `null` if the provider is healthy. */
@@ -26,8 +26,8 @@ export class ExternalProbes {
   /** Why the provider is unhealthy according to a fresh probe, or `null` if it is healthy. */
   async ask(probe: ExternalProbe): Promise<string | null> {
     const key = JSON.stringify(probe);
-    const known = this.#answers.get(key);
-    if (known !== undefined && this.#ageOf(known) < AGAIN_MS) return known.why;
+    const cached = this.#answers.get(key);
+    if (cached !== undefined && this.#ageOf(cached) < PROBE_INTERVAL_MS) return cached.why;
     const running = this.#running.get(key) ?? this.#run(key, probe).finally(() => this.#running.delete(key));
     this.#running.set(key, running);
     return running;
@@ -35,11 +35,12 @@ export class ExternalProbes {
 
   /** Non-blocking `ask`, so that an unresponsive host stalls no actor. Calls `onAnswer` when a new result arrives. */
   peek(probe: ExternalProbe, onAnswer: () => void): string | null {
-    const known = this.#answers.get(JSON.stringify(probe));
-    const last = known?.why ?? null;
-    const ageMs = this.#ageOf(known);
-    if (ageMs >= AGAIN_MS) void this.ask(probe).then(onAnswer);
-    return last ?? (ageMs < GOOD_MS ? null : 'its probe has not answered yet');
+    const cached = this.#answers.get(JSON.stringify(probe));
+    const lastFailure = cached?.why ?? null;
+    const ageMs = this.#ageOf(cached);
+    if (ageMs >= PROBE_INTERVAL_MS) void this.ask(probe).then(onAnswer);
+    // A failure counts until the next result arrives, whereas a healthy result expires.
+    return lastFailure ?? (ageMs < HEALTHY_FOR_MS ? null : 'its probe has not answered yet');
   }
 
   #ageOf(known: Answer | undefined): number {
@@ -49,7 +50,7 @@ export class ExternalProbes {
   async #run(key: string, probe: ExternalProbe): Promise<string | null> {
     const { clock } = this.#ports;
     const why = await (this.#ports.probe?.(probe).catch(String) ?? 'this engine cannot probe');
-    if (this.#answers.size >= KEPT_LIMIT) this.#answers.clear();
+    if (this.#answers.size >= CACHE_LIMIT) this.#answers.clear();
     this.#answers.set(key, { why, atMs: clock.monotonicMs() });
     return why;
   }

@@ -35,25 +35,26 @@ export class GraphReader {
   /** Returns `null` if the decision does not depend on other targets. */
   evidence(tx: TransactionRecord, plan: Plan | null): Promise<GraphEvidence> | null {
     const { phase } = tx.state;
-    const ends = phase === 'planned' && (tx.request.kind === 'down' || tx.request.kind === 'remove');
-    const comes = plan !== null && bringsRelease(tx) && (phase === 'planned' || phase === 'activation-issued');
+    const stops = phase === 'planned' && (tx.request.kind === 'down' || tx.request.kind === 'remove');
+    const deploys = plan !== null && bringsRelease(tx) && (phase === 'planned' || phase === 'activation-issued');
     const isAtGate = comesBack(tx)
       ? phase === 'activation-issued' && (tx.request.kind === 'arrive' || isAfterBoot(tx))
       : phase === 'activation-issued' || phase === 'warming';
     const needs = isAtGate ? (plan?.graph?.dependencies ?? []) : [];
-    if (!ends && !comes && needs.length === 0) return null;
-    const own = this.#gather(tx.target, needs, comes ? plan : null, ends);
-    const isRemoval = ends && tx.request.kind === 'remove';
+    if (!stops && !deploys && needs.length === 0) return null;
+
+    const local = this.#gather(tx.target, needs, deploys ? plan : null, stops);
+    const isRemoval = stops && tx.request.kind === 'remove';
     const isInRegion = isRemoval
       ? this.#core.ports.home?.standing(tx.target).kind === 'here'
-      : comes && isRegional(plan);
-    return isInRegion ? own.then((evidence) => this.#withOthers(evidence, tx.target)) : own;
+      : deploys && isRegional(plan);
+    return isInRegion ? local.then((evidence) => this.#withOthers(evidence, tx.target)) : local;
   }
 
   /** Adds the releases of the region's other services. The decision picks those that concern its target. */
-  async #withOthers(own: GraphEvidence, reader: string): Promise<GraphEvidence> {
+  async #withOthers(local: GraphEvidence, reader: string): Promise<GraphEvidence> {
     const others = [...((await this.#core.ports.home?.others?.(null)) ?? [])].filter(([target]) => target !== reader);
-    return { ...own, neighbours: [...own.neighbours, ...others.flatMap(([, { releases }]) => releases)] };
+    return { ...local, neighbours: [...local.neighbours, ...others.flatMap(([, { releases }]) => releases)] };
   }
 
   async relationsOf(target: string): Promise<ServiceRelations> {
@@ -73,14 +74,15 @@ export class GraphReader {
     const wake = (): void => this.#actors.get(reader)?.wake();
     const waited = needs.filter(({ kind }) => kind !== 'optional');
     const providers = await Promise.all(
-      waited.map(async (one) => [one.capability, await this.whyNotReady(one, wake, new Set([reader]))]),
+      waited.map(async (need) => [need.capability, await this.whyNotReady(need, wake, new Set([reader]))]),
     );
     return { neighbours, providers: Object.fromEntries(providers) as GraphEvidence['providers'] };
   }
 
   /**
    * Why a dependency is unmet, starting with the provider's name, or `null` if it is met. A provider is Ready only if
-   * its own required providers are, leaving out those in `seen`. With `wake`, does not wait for probes.
+   * its own required providers are Ready too. `seen` lists the targets already visited, which are skipped. If `wake` is
+   * given, this does not wait for a probe, and calls `wake` when the probe answers.
    */
   async whyNotReady(need: PlannedDependency, wake?: () => void, seen = new Set<string>()): Promise<string | null> {
     const { provider, probe, address } = need;
@@ -89,15 +91,17 @@ export class GraphReader {
       return why === null ? null : `${address?.host}:${address?.port} is not seen healthy: ${why}`;
     }
     if (provider === null) return 'no service provides it';
-    const there = (await this.#core.ports.home?.others?.(provider))?.get(provider);
-    if (there !== undefined) {
-      const lacks = there.releases.flatMap(({ node, stage }) =>
+
+    const remote = (await this.#core.ports.home?.others?.(provider))?.get(provider);
+    if (remote !== undefined) {
+      const lacks = remote.releases.flatMap(({ node, stage }) =>
         stage === 'leaves' ? [] : (shortfall(node, need) ?? []),
       );
-      const why = lacks[0] ?? there.whyNotReady;
+      const why = lacks[0] ?? remote.whyNotReady;
       if (why !== null) return `${provider} ${why}`;
-      return this.#whyBlocked(provider, there.releases.at(-1)?.node.dependencies ?? [], wake, seen);
+      return this.#whyBlocked(provider, remote.releases.at(-1)?.node.dependencies ?? [], wake, seen);
     }
+
     const releases = await this.#releases(provider);
     const admitted = this.#actors.get(provider)?.record?.value.admitted ?? null;
     const plan = admitted === null ? null : await this.#core.library.plan(admitted.plan);
@@ -117,10 +121,10 @@ export class GraphReader {
     seen: Set<string>,
   ): Promise<string | null> {
     seen.add(provider);
-    for (const own of needs) {
-      if (own.kind === 'optional' || (own.provider !== null && seen.has(own.provider))) continue;
-      const below = await this.whyNotReady(own, wake, seen);
-      if (below !== null) return `${provider} → needs ${needText(own)} → ${below}`;
+    for (const need of needs) {
+      if (need.kind === 'optional' || (need.provider !== null && seen.has(need.provider))) continue;
+      const below = await this.whyNotReady(need, wake, seen);
+      if (below !== null) return `${provider} → needs ${needText(need)} → ${below}`;
     }
     return null;
   }
@@ -147,24 +151,27 @@ export class GraphReader {
   }
 
   /**
-   * Reads the target's releases from the records, because a transaction is durable at its gate before it decides
-   * anything.
+   * Reads the releases of a target from the stored records. A transaction is stored at its gate before it decides
+   * anything, so the records show it.
    */
   async #releases(target: string): Promise<readonly NeighbourRelease[]> {
     const { journal, library } = this.#core;
     const before = (await journal.read('target', target))?.value;
     if (before === undefined) return [];
-    const found: (readonly [Digest, NeighbourRelease['stage']])[] = [];
-    const atWork = [...before.queue.slice(0, 1), ...before.draining];
-    for (const id of atWork) {
+
+    const plans: (readonly [Digest, NeighbourRelease['stage']])[] = [];
+    const activeIds = [...before.queue.slice(0, 1), ...before.draining];
+    for (const id of activeIds) {
       const tx = (await journal.read('transaction', id))?.value;
-      if (tx !== undefined && !tx.ended) found.push(...launchedBy(tx));
+      if (tx !== undefined && !tx.ended) plans.push(...launchedBy(tx));
     }
+
     // A transaction may have been admitted between the two readings.
-    const now = atWork.length === 0 ? before : (await journal.read('target', target))?.value;
-    for (const replica of [now?.stranded, now?.admitted]) if (replica) found.push([replica.plan, 'runs']);
+    const now = activeIds.length === 0 ? before : (await journal.read('target', target))?.value;
+    for (const replica of [now?.stranded, now?.admitted]) if (replica) plans.push([replica.plan, 'runs']);
+
     const releases: NeighbourRelease[] = [];
-    for (const [digest, stage] of found) {
+    for (const [digest, stage] of plans) {
       const plan = await library.plan(digest);
       if (plan !== null) releases.push({ node: nodeOf(plan), stage });
     }
@@ -196,8 +203,8 @@ export class GraphReader {
   }
 
   /**
-   * If the target has changed, wakes the targets that have read it. Two targets that wait for each other do not wake
-   * each other.
+   * Wakes the targets that have read this target, but only if it has changed. Two targets that wait for each other
+   * therefore do not wake each other endlessly.
    */
   turned(target: string): void {
     const watch = this.#watched.get(target);

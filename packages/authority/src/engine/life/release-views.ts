@@ -1,3 +1,5 @@
+// Builds the view of a release: which targets use its build, and what a revocation or replacement still waits for.
+
 import type { Digest } from '@idunn/kernel';
 import { subjectOf } from '../../decisions/life/gate.ts';
 import { BUILD_ROLES, replacementFor, usesOf } from '../../decisions/life/uses.ts';
@@ -22,8 +24,8 @@ export type Actors = ReadonlyMap<string, TargetActor>;
 export function holdingsOf(actors: Actors, only?: Digest): ReadonlyMap<Digest, readonly Holding[]> {
   const all = new Map<Digest, Holding[]>();
   for (const actor of actors.values()) {
-    const atWork = [...actor.runs.values()].map(({ tx }) => tx);
-    for (const [{ build, plan }, role] of actor.record === null ? [] : usesOf(actor.record.value, atWork)) {
+    const transactions = [...actor.runs.values()].map(({ tx }) => tx);
+    for (const [{ build, plan }, role] of actor.record === null ? [] : usesOf(actor.record.value, transactions)) {
       if (only !== undefined && build !== only) continue;
       if (!all.has(build)) all.set(build, []);
       all.get(build)?.push({ actor, role, plan });
@@ -39,6 +41,7 @@ export function releaseView(
 ): ReleaseView {
   const { build, state, source, sealedFor, replacing } = record;
   const isReplacing = replacing !== undefined && replacing.failure === undefined;
+
   const ranked = holdings.toSorted((a, b) => BUILD_ROLES.indexOf(a.role) - BUILD_ROLES.indexOf(b.role));
   const strongest = [...Map.groupBy(ranked, ({ actor }) => targetOf(actor.target))]
     .flatMap(([target, [first]]) => (first === undefined ? [] : [{ ...first, target }]))
@@ -47,21 +50,23 @@ export function releaseView(
     const replacement = role === 'serves' ? successorOf(actors.get(target), build, barred) : null;
     return { target, role, plan, replacement };
   });
-  const unseen = (state === 'revoked' || isReplacing ? strongest : []).flatMap((one) => {
-    const waitsOn = one.role === 'retained' ? unrecordedOn(core, one.target) : waitOf(one.actor);
+
+  const unseen = (state === 'revoked' || isReplacing ? strongest : []).flatMap((use) => {
+    const waitsOn = use.role === 'retained' ? unrecordedOn(core, use.target) : describeWait(use.actor);
     if (waitsOn === null) return [];
-    const machine = unheard({ machine: core.machines?.of(one.target)?.evidence });
-    if (machine === null) return [{ target: one.target, waitsOn }];
+    const machine = unheard({ machine: core.machines?.of(use.target)?.evidence });
+    if (machine === null) return [{ target: use.target, waitsOn }];
     const peer = machine.isCluster ? 'API server' : 'agent';
-    const there = `${awaitMachine(machine).what}; the build may still run there, and ends when the ${peer} is back`;
-    return [{ target: one.target, waitsOn: there, silent: true as const }];
+    const text = `${awaitMachine(machine).what}; the build may still run there, and ends when the ${peer} is back`;
+    return [{ target: use.target, waitsOn: text, silent: true as const }];
   });
+
   const about = { build, state, generation, source, ...(record.package && { package: record.package }), sealedFor };
   const failure = replacing?.failure ?? null;
   return { ...about, ...requesterIn(record), since: isoAt(record.at), replacing: isReplacing, failure, uses, unseen };
 }
 
-/** The build that would replace `build`. A deployment in progress replaces it without further action. */
+/** The build that would replace `build`. A deployment that is already in progress takes precedence. */
 function successorOf(first: TargetActor | undefined, build: Digest, barred: BarredBuilds | undefined): Digest | null {
   if (first === undefined || first.record === null) return null;
   const { head } = first;
@@ -70,14 +75,17 @@ function successorOf(first: TargetActor | undefined, build: Digest, barred: Barr
   return replacementFor(first.record.value, build, barred)?.build ?? null;
 }
 
-function waitOf({ runs, record }: TargetActor): string {
+function describeWait({ runs, record }: TargetActor): string {
   const { takenBy, restart, queue, draining } = record?.value ?? {};
   const run = runs.get(takenBy ?? restart ?? queue?.[0] ?? draining?.[0] ?? '');
   if (run === undefined) return 'its next step';
   return run.waiting === null ? run.tx.id : run.waiting.wait.what;
 }
 
-/** Records restored from a backup do not show which build an unrecorded process runs (I10). */
+/**
+ * Describes a process that the records do not name, as after they were restored from a backup. Idunn cannot tell which
+ * build it runs, so it may run this one (I10).
+ */
 function unrecordedOn({ incidents }: EngineCore, target: string): string | null {
   const causes = incidents.causes(target);
   const isThere = causes.has('unrecorded-process') || causes.has('lease-row-unexpected');

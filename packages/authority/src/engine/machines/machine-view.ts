@@ -14,17 +14,17 @@ export async function lookAtMachine(
   record: TargetRecord,
   plan: Plan | null,
   state: Plan['state'],
-  isOfAll = false,
+  isFleetView = false,
 ) {
   const { target, admitted } = record;
   const { lease, workload, route: proxy } = machineFor(core.ports, target);
-  const look = ({ handle, release }: Replica) =>
-    (isOfAll ? workload.confirm?.(handle, release) : undefined) ?? workload.observe(handle, release);
+  const observe = ({ handle, release }: Replica) =>
+    (isFleetView ? workload.confirm?.(handle, release) : undefined) ?? workload.observe(handle, release);
   try {
     const [rows, process, companions, managed, route, pods] = await readOn(core, target, () =>
       Promise.all([
         state === null ? null : lease.read(state),
-        admitted === null ? null : look(admitted),
+        admitted === null ? null : observe(admitted),
         companionsView(core.ports, admitted, plan),
         admitted === null ? null : workload.disagreement?.(admitted.handle),
         plan?.route ? proxy.read(plan.route.name) : null,

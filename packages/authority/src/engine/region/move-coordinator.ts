@@ -42,24 +42,26 @@ export class MoveCoordinator implements MovesApi {
   async read(target: string): Promise<Evidence<LocalStanding>> {
     const { journal, library, ports } = this.#core;
     const stored = await journal.read('target', target);
-    // A removal keeps only the receipts.
+    // A removal deletes the record but keeps the receipts, which tell a removed target from an unknown one.
     if (stored === null) return (await journal.read('receipts', target)) === null ? absent : seen(REMOVED);
     const record = stored.value;
     const queue = await Promise.all(record.queue.map((id) => journal.read('transaction', id)));
-    const commands = queue.flatMap((held) => (held === null || isMove(held.value.request) ? [] : [held.value]));
+    const commands = queue.flatMap((tx) => (tx === null || isMove(tx.value.request) ? [] : [tx.value]));
     // The `down` of a revoked build runs outside the queue.
-    const beside = record.restart === null ? null : await journal.read('transaction', record.restart);
-    const atWork = beside?.value.request.kind === 'down' ? beside.value : commands[0];
+    const unqueued = record.restart === null ? null : await journal.read('transaction', record.restart);
+    const atWork = unqueued?.value.request.kind === 'down' ? unqueued.value : commands[0];
+
     const last = lastRelease(record);
     const plan = last === null || record.down?.left === true ? null : await library.anyPlan(last.plan);
     // A release without `region` takes its service out of the region.
-    const isOut = plan !== null && plan.region === undefined && commands.length === 0;
+    const leftRegion = plan !== null && plan.region === undefined && commands.length === 0;
     // An unreadable hold counts as engaged (I8).
     const isHeld = (await ports.freeze.readHold(target)).kind !== 'absent';
     const jobs = await journal.read('jobs', target);
+
     return seen({
       state: isAdmitted(record) ? 'admitted' : 'stopped',
-      wanted: isOut ? 'removed' : (stoppedBy(record, atWork) ?? (isHeld ? 'held' : 'running')),
+      wanted: leftRegion ? 'removed' : (stoppedBy(record, atWork) ?? (isHeld ? 'held' : 'running')),
       admitted: last === null ? null : { plan: last.plan, release: last.release },
       busy: commands.length > 0,
       ...(jobs && { jobs: progressOf(jobs.value.jobs) }),
@@ -103,10 +105,10 @@ export class MoveCoordinator implements MovesApi {
     const state = (await library.plan(subject.plan))?.state;
     const previous = { ...subject, transaction: REGION.actor, ...(state && { stateSchema: state.schema }) };
     for (let attempt = 0; attempt < INTAKE_ATTEMPTS; attempt += 1) {
-      const held = await journal.read('target', target);
-      const next = held && withReleaseBeforeMove(held.value, live, previous);
-      if (held === null || next === null) return;
-      await journal.commit([put('target', target, next, held.generation)], []);
+      const stored = await journal.read('target', target);
+      const next = stored && withReleaseBeforeMove(stored.value, live, previous);
+      if (stored === null || next === null) return;
+      await journal.commit([put('target', target, next, stored.generation)], []);
       this.#actorOf(target).invalidate();
     }
   }
@@ -116,7 +118,8 @@ export class MoveCoordinator implements MovesApi {
     // Refuse a revoked build now, before the current home stops its program for an arrival that would fail.
     const revoked = whyNotPermitted({ barred: releases?.registry.barred }, subject.build, 'restart');
     if (revoked !== null) return refused(revoked);
-    const [plan, held] = await Promise.all([library.plan(subject.plan), journal.read('target', target)]);
+    const [plan, stored] = await Promise.all([library.plan(subject.plan), journal.read('target', target)]);
+
     // Start the lease driver's thread and the attendant now, so that they do not add to the downtime of the move.
     const { lease, channel, route } = machineFor(ports, target);
     const owner = plan?.state && (await lease.readClaim(plan.state));
@@ -124,7 +127,8 @@ export class MoveCoordinator implements MovesApi {
       return refused(whyUnread(plan.state, owner.because));
     }
     if (plan?.health.kind === 'attended') await channel.prepareToAttend?.();
-    const isIdle = held !== null && onDuty(held.value) === null && held.value.queue.length === 0;
+
+    const isIdle = stored !== null && onDuty(stored.value) === null && stored.value.queue.length === 0;
     const staged = plan?.route && isIdle ? await route.stage(target, plan.route, []) : null;
     return staged?.ok === false ? staged : ok('staged');
   }
@@ -139,8 +143,8 @@ export class MoveCoordinator implements MovesApi {
     if (moved.value?.result?.outcome === 'admitted') return ok({ startMs: startMsOf(moved.value) });
     const { journal } = this.#core;
     const earlier = (await journal.read('target', target))?.value.arrival?.transaction;
-    const held = earlier === undefined ? null : await journal.read('transaction', earlier);
-    return ok({ startMs: held === null ? 0 : startMsOf(held.value) });
+    const stored = earlier === undefined ? null : await journal.read('transaction', earlier);
+    return ok({ startMs: stored === null ? 0 : startMsOf(stored.value) });
   }
 
   async leave(target: string): Promise<Outcome<'left'>> {
@@ -150,8 +154,8 @@ export class MoveCoordinator implements MovesApi {
 
   async switchReport(target: string): ReturnType<MovesApi['switchReport']> {
     const { ports, library, journal } = this.#core;
-    const held = await journal.read('target', target);
-    const last = held === null ? null : lastRelease(held.value);
+    const stored = await journal.read('target', target);
+    const last = stored === null ? null : lastRelease(stored.value);
     if (last === null) return absent;
     const plan = await library.anyPlan(last.plan);
     if (plan === null) return unknown(`the plan ${last.plan} is not recorded`);
@@ -170,9 +174,9 @@ export class MoveCoordinator implements MovesApi {
     this.#turns.delete(actor.target);
     if (this.#listeners.size === 0) return;
     const record = actor.record?.value;
-    const now = JSON.stringify(record && [onDuty(record)?.incarnation, record.down, record.queue]) ?? '';
-    if (now !== this.#lastReported.get(actor)) this.changed(actor.target);
-    this.#lastReported.set(actor, now);
+    const fingerprint = JSON.stringify(record && [onDuty(record)?.incarnation, record.down, record.queue]) ?? '';
+    if (fingerprint !== this.#lastReported.get(actor)) this.changed(actor.target);
+    this.#lastReported.set(actor, fingerprint);
   }
 
   changed(target: string): void {
@@ -225,6 +229,7 @@ function stoppedBy({ down }: TargetRecord, head: TransactionRecord | undefined):
   return kind === 'down' || (down !== undefined && down.left !== true) ? 'down' : null;
 }
 
+/** Whether a move is far enough to reply to the region. The reply does not wait for the drain or the cleanup. */
 const isAnswered = ({ ended, state }: TransactionRecord): boolean =>
   ended || state.phase === 'draining' || (state.phase === 'stopping' && state.fenced === true);
 

@@ -27,23 +27,25 @@ export async function takeInMove(
 ): Promise<Outcome<string | null>> {
   const { journal } = context;
   for (let attempt = 0; attempt < INTAKE_ATTEMPTS; attempt += 1) {
-    const held = await journal.read('target', name);
-    if (held === null) {
+    const stored = await journal.read('target', name);
+    if (stored === null) {
       return request.kind === 'leave' ? ok(null) : refused(refusal('release-missing', `${name} was not prepared.`));
     }
-    if (request.kind === 'leave' && isAtRest(held.value) && held.value.cut === undefined) return ok(null);
-    const read = await Promise.all(held.value.queue.map((id) => journal.read('transaction', id)));
-    const queue = read.flatMap((one) => one?.value ?? []);
-    const newest = queue.find(({ id }) => id === held.value.move);
-    if (newest !== undefined && isSame(newest.request, request)) return ok(newest.id);
+    if (request.kind === 'leave' && isAtRest(stored.value) && stored.value.cut === undefined) return ok(null);
+
+    const read = await Promise.all(stored.value.queue.map((id) => journal.read('transaction', id)));
+    const queue = read.flatMap((tx) => tx?.value ?? []);
+    const newest = queue.find(({ id }) => id === stored.value.move);
+    if (newest !== undefined && isSameMove(newest.request, request)) return ok(newest.id);
+
     const ahead = queue.slice(0, queue.findLastIndex(keepsItsPlace) + 1);
     const removal = ahead.find((tx) => tx.request.kind === 'remove');
     if (removal !== undefined) return refused(refusal('target-being-removed', `${removal.id} is removing ${name}.`));
     if (queue.length > QUEUE_LIMIT + MOVE_ROOM) {
       return refused(refusal('queue-full', `${queue.length} commands and moves are ahead on ${name}.`));
     }
-    const taken = await accept(context, held, ahead.length, request);
-    if (taken !== 'conflict') return taken;
+    const accepted = await accept(context, stored, ahead.length, request);
+    if (accepted !== 'conflict') return accepted;
   }
   return refused(refusal('intake-uncertain', `The ${request.kind} of ${name} met ${INTAKE_ATTEMPTS} conflicts.`));
 }
@@ -56,15 +58,15 @@ const isAtRest = (target: TargetRecord): boolean =>
 const keepsItsPlace = ({ request, state: { phase } }: TransactionRecord): boolean =>
   isMove(request) || (phase !== 'queued' && phase !== 'planned');
 
-function isSame(known: TransactionRecord['request'], asked: MoveRequest): boolean {
-  if (known.kind !== 'arrive' || asked.kind !== 'arrive') return known.kind === asked.kind;
-  return known.stamp === asked.stamp && known.subject.incarnation === asked.subject.incarnation;
+function isSameMove(queued: TransactionRecord['request'], requested: MoveRequest): boolean {
+  if (queued.kind !== 'arrive' || requested.kind !== 'arrive') return queued.kind === requested.kind;
+  return queued.stamp === requested.stamp && queued.subject.incarnation === requested.subject.incarnation;
 }
 
 async function accept(
   { ports, journal }: IntakeContext,
   { value: record, generation }: Versioned<TargetRecord>,
-  place: number,
+  index: number,
   request: MoveRequest,
 ): Promise<Outcome<string> | 'conflict'> {
   const { target, instance, machine } = record;
@@ -81,7 +83,7 @@ async function accept(
   const result = await journal.commit(
     [
       put('transaction', id, tx, 'absent'),
-      put('target', target, { ...record, queue: record.queue.toSpliced(place, 0, id), move: id }, generation),
+      put('target', target, { ...record, queue: record.queue.toSpliced(index, 0, id), move: id }, generation),
       put('desired', target, desired),
     ],
     [askedEntry(REGION, { kind: 'command.accepted', subject: target, atMs: at.wallMs, body })],

@@ -9,7 +9,7 @@ import { put } from '../journal.ts';
 import { REGION } from './move-intake.ts';
 import type { SealedPlan } from './moves-api.ts';
 
-/** In one commit, retains an arriving release and records it as sealed. A repeat writes nothing. */
+/** Retains an arriving release and records it as sealed, in one write. A repeated call writes nothing. */
 export async function prepareArrival(
   { ports, options, journal }: IntakeContext,
   target: string,
@@ -21,14 +21,17 @@ export async function prepareArrival(
   if (expected?.ok === false) return expected;
   const incarnation = expected === null ? (`${target}@${sealed.release}` as const) : incarnationKey(expected.value);
   const subject = deployableOf({ ...sealed, plan: digest, incarnation });
+
+  // After a successful write the loop runs once more, finds the release recorded, and returns.
   for (let attempt = 0; attempt < INTAKE_ATTEMPTS; attempt += 1) {
     const [held, known] = await Promise.all([journal.read('target', target), journal.read('incarnation', incarnation)]);
     const record = held?.value ?? blankTarget(target, options.machine);
     // The service runs on another machine, so an operator's earlier `down` on this machine no longer applies.
-    const isOver = ports.home?.standing(target).kind === 'elsewhere' && record.down?.left === undefined;
-    const left = isOver && record.down !== undefined ? { down: { ...record.down, left: true as const } } : null;
+    const isDownStale = ports.home?.standing(target).kind === 'elsewhere' && record.down?.left === undefined;
+    const left = isDownStale && record.down !== undefined ? { down: { ...record.down, left: true as const } } : null;
     const isRecorded = (expected === null ? await journal.read('plan', digest) : known) !== null;
-    if (isRecorded && left === null && isKept(record, subject)) return ok(subject);
+    if (isRecorded && left === null && isRetained(record, subject)) return ok(subject);
+
     const now = moment(ports.clock);
     const next = { ...record, ...withCandidate(record, subject.release, plan), ...left };
     const mutations: Mutation[] = [
@@ -40,6 +43,7 @@ export async function prepareArrival(
       const origin = { transaction: REGION.actor, sealedAt: now };
       mutations.push(put('incarnation', incarnation, { schema: 'idunn.incarnation/v1', ...about, ...origin }));
     }
+
     const body = { release: subject.release, build: subject.build, commit: subject.revision };
     const entry = { kind: 'release.prepared', subject: target, ...REGION, atMs: now.wallMs, body };
     const result = await journal.commit(mutations, [entry]);
@@ -48,5 +52,5 @@ export async function prepareArrival(
   return refused(refusal('intake-uncertain', `The release of ${target} met ${INTAKE_ATTEMPTS} conflicts.`));
 }
 
-const isKept = (record: TargetRecord, { release }: Deployable): boolean =>
+const isRetained = (record: TargetRecord, { release }: Deployable): boolean =>
   record.retained[0] === release || admissionsOf(record).some((one) => one.release === release);

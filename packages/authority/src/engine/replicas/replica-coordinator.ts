@@ -66,25 +66,25 @@ export class ReplicaCoordinator implements ReplicaPort {
     const { target, replica } = aboutOf(event.target);
     if (event.event === 'incident') return [{ ...event, target, detail: `replica ${replica}: ${event.detail}` }];
     const first = this.#around.actors.get(target);
-    const own = { ...event, ...aboutOf(event.target) };
+    const renamed = { ...event, ...aboutOf(event.target) };
     const transaction = first?.head?.id;
-    if (transaction === undefined || event.transaction !== orderId(transaction, replica ?? 1)) return [own];
+    if (transaction === undefined || event.transaction !== orderId(transaction, replica ?? 1)) return [renamed];
     first?.wake();
-    if (event.event !== 'outcome') return [own];
+    if (event.event !== 'outcome') return [renamed];
     const text = event.outcome === 'done' ? 'ended' : (event.refusal?.code ?? `serves ${event.revision?.slice(0, 12)}`);
-    return [own, { event: 'progress', at: event.at, target, transaction, step: `replica ${replica}`, text }];
+    return [renamed, { event: 'progress', at: event.at, target, transaction, step: `replica ${replica}`, text }];
   }
 
   read(transaction: string, target: TargetRecord, pauses = false): Promise<readonly FurtherReplica[]> {
     const { journal } = this.#core;
-    const one = async (replica: number): Promise<FurtherReplica> => {
+    const readReplica = async (replica: number): Promise<FurtherReplica> => {
       const [name, id] = [replicaName(target.target, replica), orderId(transaction, replica, pauses)];
       // Read the order first, so that the record is never older than a finished order.
       const order = (await journal.read('transaction', id))?.value ?? null;
       const record = (await journal.read('target', name))?.value ?? null;
       return { replica, record, order, waitsOn: this.#around.actors.get(name)?.runs.get(id)?.waiting?.wait ?? null };
     };
-    return Promise.all(furtherUpTo(scaleOf(target).highest).map(one));
+    return Promise.all(furtherUpTo(scaleOf(target).highest).map(readReplica));
   }
 
   furtherState(target: string): ReplicaState {
@@ -103,14 +103,16 @@ export class ReplicaCoordinator implements ReplicaPort {
     const [name, id] = [replicaName(command.target, replica), orderId(transaction, replica, mayPauseReplicas(command))];
     if (order.kind === 'cancel') {
       const by = requesterIn(command.withdrawal ?? command);
-      const asked = await this.#around.submit({ ...by, kind: 'cancel', operationId: `${id}-cancel`, transaction: id });
-      return asked.ok ? ok('ordered') : asked;
+      const result = await this.#around.submit({ ...by, kind: 'cancel', operationId: `${id}-cancel`, transaction: id });
+      return result.ok ? ok('ordered') : result;
     }
+
     try {
       if ((await journal.read('transaction', id)) !== null) return ok('ordered');
-      const held = await journal.read('target', name);
-      const record = held?.value ?? blankTarget(name, command.machine);
+      const stored = await journal.read('target', name);
+      const record = stored?.value ?? blankTarget(name, command.machine);
       if (record.queue.length > QUEUE_LIMIT) return refused(refusal('queue-full', `Replica ${replica} is behind.`));
+
       const { request, writes } = await this.#requestOf(name, id, order);
       const { instance, machine, operation } = command;
       const [by, intakeAt] = [requesterIn(command), moment(ports.clock)];
@@ -121,7 +123,7 @@ export class ReplicaCoordinator implements ReplicaPort {
       const result = await journal.commit(
         [
           put('transaction', id, { ...tx, state }, 'absent'),
-          put('target', name, { ...record, queue: [...record.queue, id] }, held?.generation ?? 'absent'),
+          put('target', name, { ...record, queue: [...record.queue, id] }, stored?.generation ?? 'absent'),
           ...writes,
         ],
         [askedEntry(by, { kind: 'command.accepted', subject: name, atMs: intakeAt.wallMs, body })],
@@ -134,8 +136,9 @@ export class ReplicaCoordinator implements ReplicaPort {
   }
 
   /**
-   * A replica's Expected is the first replica's with its own number, so the observer judges each replica separately
-   * (I4). It expects no state, because only the first replica gets an epoch.
+   * Turns an order into a replica's request. A further replica's Expected document is a copy of the first replica's,
+   * with its own replica number, so the observer judges each replica separately (I4). The copy expects no state,
+   * because only the first replica gets an epoch.
    */
   async #requestOf(
     name: string,

@@ -14,7 +14,7 @@ export async function withReplicas(
   const absent = all.flatMap(({ route }) => route?.absent ?? []);
   const members = all.flatMap(({ route }) => route?.members ?? []);
   // Report an unreadable route, freeze or hold only once.
-  const isNew = (one: Incident): boolean => !first.incidents.some(({ detail }) => detail === one.detail);
+  const isNew = (incident: Incident): boolean => !first.incidents.some(({ detail }) => detail === incident.detail);
   return {
     ...first,
     incarnations: all.flatMap(({ incarnations }, index) => incarnations.map((one) => ({ ...one, replica: index + 1 }))),
@@ -29,14 +29,15 @@ function replicaView(
   { target, admitted, incarnations, route, transaction, continuity }: TargetView,
   isRouted: boolean,
 ): ReplicaView {
-  const own = incarnations.find(({ role }) => role === 'admitted');
-  const isReady = own?.present?.fresh === true && own.present.state === 'active' && own.ready !== null;
+  const current = incarnations.find(({ role }) => role === 'admitted');
+  const isReady = current?.present?.fresh === true && current.present.state === 'active' && current.ready !== null;
   const isMember =
     !isRouted || route?.members.some(({ incarnation }) => incarnation === admitted?.incarnation) === true;
   const state = admitted === null ? 'missing' : isReady && isMember ? 'serving' : 'unproven';
   return { replica: replicaIn(target), state, admitted, phase: transaction?.phase ?? null, continuity };
 }
 
+/** Reports a further replica's incident under its target's name, with the replica's number in the detail. */
 export const underTarget = <T extends Incident>(incident: T): T =>
   isFurther(incident.subject)
     ? {

@@ -6,7 +6,7 @@ import type { RouteMember, RouteObservation, RoutePort, Staged } from '../../por
 /**
  * Maximum probes per route member. The router chooses the member, so a replica may need several probes to reach itself.
  */
-const LOOKS_PER_MEMBER = 4;
+const PROBES_PER_MEMBER = 4;
 
 /** The state that the replicas of one target share. */
 export interface Sharing {
@@ -26,19 +26,20 @@ export interface Sharing {
 export function sharedRoute(port: RoutePort, name: string, sharing: Sharing): RoutePort {
   let last: { readonly stage: string; readonly again: () => Promise<Outcome<Staged>> } | null = null;
 
-  async function pick(members: readonly RouteMember[], own: boolean): Promise<readonly RouteMember[]> {
+  /** Returns this replica's members if `isOwn`, and otherwise those of the other replicas. */
+  async function pick(members: readonly RouteMember[], isOwn: boolean): Promise<readonly RouteMember[]> {
     const owners = await Promise.all(members.map(({ incarnation }) => sharing.ownerOf(incarnation)));
-    return members.filter((_, index) => (owners[index] === name) === own);
+    return members.filter((_, index) => (owners[index] === name) === isOwn);
   }
 
-  async function stage(asked: RouteContract, own: readonly RouteMember[]): Promise<Outcome<Staged>> {
+  async function stage(requested: RouteContract, ownMembers: readonly RouteMember[]): Promise<Outcome<Staged>> {
     // A replica that restarts on an older release must not bring that release's names or limits back.
-    const contract = (isFurther(name) ? await sharing.contract() : null) ?? asked;
+    const contract = (isFurther(name) ? await sharing.contract() : null) ?? requested;
     const served = await port.read(contract.name);
     if (served.kind === 'unknown') return refused(refusal('route-unreadable', served.because));
     const others = served.kind === 'seen' ? await pick(served.value.members, false) : [];
-    const kept = others.map(({ incarnation, activation, backend }) => ({ incarnation, activation, backend }));
-    const staged = await port.stage(targetOf(name), contract, [...kept, ...own]);
+    const otherMembers = others.map(({ incarnation, activation, backend }) => ({ incarnation, activation, backend }));
+    const staged = await port.stage(targetOf(name), contract, [...otherMembers, ...ownMembers]);
     // A publication whose reply was lost may have been applied since the read. This stage would then undo it.
     const isStale = staged.ok && served.kind === 'seen' && staged.value.generation !== served.value.generation + 1;
     return isStale ? refused(refusal('route-unreadable', 'The route changed while it was read.')) : staged;
@@ -50,14 +51,14 @@ export function sharedRoute(port: RoutePort, name: string, sharing: Sharing): Ro
       return published;
     }
     // Another replica's stage has replaced this one, so stage again.
-    const anew = await last.again();
-    return anew.ok ? port.publish(anew.value) : anew;
+    const restaged = await last.again();
+    return restaged.ok ? port.publish(restaged.value) : restaged;
   }
 
-  async function observe(...asked: Parameters<RoutePort['observe']>): Promise<Evidence<RouteObservation>> {
-    const served = await port.read(asked[0]);
-    for (let left = served.kind === 'seen' ? LOOKS_PER_MEMBER * served.value.members.length : 1; ; left -= 1) {
-      const answered = await port.observe(...asked);
+  async function observe(...args: Parameters<RoutePort['observe']>): Promise<Evidence<RouteObservation>> {
+    const served = await port.read(args[0]);
+    for (let left = served.kind === 'seen' ? PROBES_PER_MEMBER * served.value.members.length : 1; ; left -= 1) {
+      const answered = await port.observe(...args);
       if (left <= 1 || answered.kind !== 'seen') return answered;
       if ((await sharing.ownerOf(answered.value.incarnation)) === name) return answered;
     }
@@ -79,11 +80,12 @@ export function sharedRoute(port: RoutePort, name: string, sharing: Sharing): Ro
       }),
     publish: (staged) => sharing.inTurn(() => publish(staged)),
     observe,
-    // Only the first replica holds requests, after the others have gone. The router counts from a hold onwards.
-    hold: async (...asked) => (isFurther(name) ? ok('held') : port.hold(...asked)),
-    quiesce: async (...asked) => (isFurther(name) ? absent : (port.quiesce?.(...asked) ?? absent)),
+    // Only the first replica holds requests, and only after the others have stopped. The router's switch report counts
+    // from the start of a hold, so a further replica has no report either.
+    hold: async (...args) => (isFurther(name) ? ok('held') : port.hold(...args)),
+    quiesce: async (...args) => (isFurther(name) ? absent : (port.quiesce?.(...args) ?? absent)),
     release: async (route) => (isFurther(name) ? ok('released') : port.release(route)),
-    switchReport: async (...asked) => (isFurther(name) ? absent : port.switchReport(...asked)),
+    switchReport: async (...args) => (isFurther(name) ? absent : port.switchReport(...args)),
     open: (route, incarnation) => port.open(route, incarnation),
     ...(port.share && port.tally && { share: port.share.bind(port), tally: port.tally.bind(port) }),
     remove: async (route) =>

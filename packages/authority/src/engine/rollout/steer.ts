@@ -20,38 +20,42 @@ import type { Steering, SteeringReceipt } from './rollouts-api.ts';
  * Records an operator's command for a rollout. One commit writes the receipt, the rollout and its history. It also
  * rewrites the transaction, so that a step which the engine decided before this command cannot commit after it (I12).
  */
-export async function steer(core: EngineCore, asked: Steering): Promise<Outcome<SteeringReceipt>> {
+export async function steer(core: EngineCore, command: Steering): Promise<Outcome<SteeringReceipt>> {
   const { journal, ports } = core;
-  const { operationId, target, verb, revision } = asked;
-  const by = requesterIn(asked);
+  const { operationId, target, verb, revision } = command;
+  const by = requesterIn(command);
   const request: SteerRequest = {
     kind: 'rollout',
     verb,
-    ...(verb === 'advance' && asked.all === true ? { all: true } : {}),
+    ...(verb === 'advance' && command.all === true ? { all: true } : {}),
     ...(revision === undefined ? {} : { revision }),
   };
+
   for (let attempt = 0; attempt < INTAKE_ATTEMPTS; attempt += 1) {
     const head = (await journal.read('target', target))?.value.queue[0];
     const tx = head === undefined ? null : await journal.read('transaction', head);
-    const held = head === undefined ? null : await journal.read('rollout', head);
-    const receipts = await keepReceipt(journal, asked, ports.clock.wallMs());
-    const stale = asked.expect && (await whyChanged(journal, asked.expect, 'desired', target));
+    const rollout = head === undefined ? null : await journal.read('rollout', head);
+    const receipts = await keepReceipt(journal, command, ports.clock.wallMs());
+    const stale = command.expect && (await whyChanged(journal, command.expect, 'desired', target));
     // Read the receipt last. If this command was sent twice at once, the reads above may show its own effects.
-    const known = await journal.read('operation', operationId);
-    if (known !== null) {
-      const again = repeated(known, { ...asked, request });
-      return again.ok ? ok(receiptOf(known, verb, true)) : again;
+    const existing = await journal.read('operation', operationId);
+    if (existing !== null) {
+      const repetition = repeated(existing, { ...command, request });
+      return repetition.ok ? ok(receiptOf(existing, verb, true)) : repetition;
     }
+
     if (!receipts.ok) return receipts;
     if (stale) return refused(stale);
     if (tx?.value.request.kind !== 'up') return refused(refusal('no-rollout', `No rollout of ${target} is under way.`));
-    const why = whyNotSteered(tx.value, held, request);
+    const why = whyNotSteered(tx.value, rollout, request);
     if (why !== null) return refused(why);
+
     const at = moment(ports.clock);
-    const word = { ...request, by: by.actor, operation: operationId, reason: by.reason };
-    const next = verb === 'abort' || held === null ? null : steered(held.value, { ...word, verb }, at);
+    const order = { ...request, by: by.actor, operation: operationId, reason: by.reason };
+    const next = verb === 'abort' || rollout === null ? null : steered(rollout.value, { ...order, verb }, at);
     if (next?.ok === false) return next;
-    const changed = next === null || next.value === held?.value ? null : next.value;
+    const changed = next === null || next.value === rollout?.value ? null : next.value;
+
     const transaction = tx.value.id;
     const operation: OperationRecord = {
       schema: 'idunn.operation/v1',
@@ -62,7 +66,7 @@ export async function steer(core: EngineCore, asked: Steering): Promise<Outcome<
       transaction,
       ahead: [],
       at,
-      ...preconditionsOf(asked, false),
+      ...preconditionsOf(command, false),
     };
     const withdrawal = verb === 'abort' ? { kind: 'cancel' as const, operation: operationId, ...by, at } : null;
     const mutations: Mutation[] = [
@@ -71,12 +75,13 @@ export async function steer(core: EngineCore, asked: Steering): Promise<Outcome<
       ...receipts.value,
       ...(changed === null ? [] : [put('rollout', transaction, changed)]),
     ];
-    const body = { transaction, operation: operationId, request, ...expectIn(asked) };
+
+    const body = { transaction, operation: operationId, request, ...expectIn(command) };
     const accepted = { kind: 'command.accepted', body };
     const isNews = changed !== null && verb !== 'advance';
     const lines = [accepted, ...(isNews ? [changeEntry(changed)] : [])];
     const history = lines.map((line) => askedEntry(by, { ...line, subject: target, atMs: at.wallMs }));
-    const result = await journal.commit(mutations, history, conditionsOf(asked, 'desired', target));
+    const result = await journal.commit(mutations, history, conditionsOf(command, 'desired', target));
     if (result.kind === 'unknown') return refused(refusal('intake-uncertain', result.because));
     if (result.kind === 'conflict') continue;
     if (isNews) {
@@ -89,18 +94,18 @@ export async function steer(core: EngineCore, asked: Steering): Promise<Outcome<
 
 function whyNotSteered(
   tx: TransactionRecord,
-  held: Versioned<RolloutRecord> | null,
+  rollout: Versioned<RolloutRecord> | null,
   { verb, revision }: SteerRequest,
 ): Refusal | null {
-  const found = held?.generation ?? 0;
-  if (revision !== undefined && revision !== found) {
-    return refusal('state-changed', `The rollout's revision is ${found}, not ${revision}. Nothing was done.`);
+  const current = rollout?.generation ?? 0;
+  if (revision !== undefined && revision !== current) {
+    return refusal('state-changed', `The rollout's revision is ${current}, not ${revision}. Nothing was done.`);
   }
   // Refuse an abort once the further replicas are switching. An abort promises the old build back, but a cancel would
   // then leave both builds serving.
-  const isPromoted = held !== null && tx.state.phase === 'scaling';
+  const isPromoted = rollout !== null && tx.state.phase === 'scaling';
   if (verb === 'abort' && !isPromoted) return whyNotWithdrawn(tx, 'cancel');
-  if (held === null) return refusal('no-rollout', `${tx.id} of ${tx.target} is in no stage of a rollout.`);
+  if (rollout === null) return refusal('no-rollout', `${tx.id} of ${tx.target} is in no stage of a rollout.`);
   if (isInStages(tx) && tx.withdrawal === null) return null;
   const isEnding = tx.withdrawal !== null || 'why' in tx.state;
   return refusal('rollout-cannot-steer', `The rollout of ${tx.target} is being ${isEnding ? 'aborted' : 'promoted'}.`);

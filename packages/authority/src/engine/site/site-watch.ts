@@ -25,8 +25,8 @@ const observed = (read: Evidence<string>): StaticView['served'] =>
   read.kind === 'seen' ? { state: 'release', directory: read.value } : { state: read.kind, directory: null };
 
 /**
- * A static release as its link and its route show it now (I4); `null` for a service, and while it is down. `causes` is
- * `null` while the machine is silent.
+ * Reads what a static release's link and route show now (I4). Returns `null` for a service, and for a site that is
+ * down. `causes` lists the causes of incidents, and is `null` while the machine is silent.
  */
 export async function observeSite(
   core: EngineCore,
@@ -35,6 +35,7 @@ export async function observeSite(
   const flip = servedSite(target);
   if (flip === null) return null;
   const { directory, release, build, revision, carried } = flip;
+
   const plan = await staticPlan(core.library, flip.plan);
   const port = machineFor(core.ports, target.target).site;
   const read = await readOn(core, target.target, async () => ({
@@ -44,7 +45,8 @@ export async function observeSite(
   const unread = read === null ? unknown('its machine is silent') : NO_DRIVER;
   const link = read?.link ?? unread;
   const served = plan.route === null ? null : (read?.served ?? unread);
-  const named = link.kind === 'seen' && link.value.kind === 'release' ? link.value.id : null;
+
+  const linkedId = link.kind === 'seen' && link.value.kind === 'release' ? link.value.id : null;
   const differs = whyLinkDiffers(flip, plan, link);
   const causes = new Map<IncidentCode, string>();
   if (flip.unfinished !== undefined) {
@@ -55,6 +57,7 @@ export async function observeSite(
     const how = served.kind === 'seen' ? `answers from ${served.value}` : 'does not answer from a release';
     causes.set('site-route-disagrees', `The route ${how}${served.kind === 'unknown' ? `: ${served.because}` : ''}.`);
   }
+
   const view: StaticView = {
     directory,
     release,
@@ -63,7 +66,7 @@ export async function observeSite(
     carried,
     flippedAt: isoAt(flip.flippedAt),
     link: plan.site.currentLink,
-    linked: { state: link.kind === 'seen' ? link.value.kind : link.kind, directory: named },
+    linked: { state: link.kind === 'seen' ? link.value.kind : link.kind, directory: linkedId },
     endpoint: plan.route === null ? null : `${plan.route.listen.host}:${plan.route.listen.port}`,
     served: served === null ? null : observed(served),
   };
@@ -76,7 +79,7 @@ export async function observeSite(
 export class SiteWatch {
   readonly #core: EngineCore;
   readonly #timers = new Map<string, () => void>();
-  /** Since when a target's route disagrees, monotonic milliseconds. */
+  /** By target, the time at which its route began to disagree, in monotonic milliseconds. */
   readonly #disagrees = new Map<string, number>();
 
   constructor(core: EngineCore) {

@@ -39,11 +39,11 @@ export class StateCheck implements StateQuestions {
   async before(target: string, effect: CheckedEffect): Promise<Refusal | null> {
     const state = await this.#usedBy(target, effect);
     // Only the first replica's record knows which state the service has.
-    return state === null ? null : refusalOf(state, await this.look(targetOf(target), state, effect.kind));
+    return state === null ? null : toRefusal(state, await this.look(targetOf(target), state, effect.kind));
   }
 
   async whyNot(target: string, state: StateContract | null): Promise<Refusal | null> {
-    return state === null ? null : refusalOf(state, await this.look(target, state, 'watch'));
+    return state === null ? null : toRefusal(state, await this.look(target, state, 'watch'));
   }
 
   async beforeUndo(target: string, state: StateContract | null): Promise<Refusal | null> {
@@ -51,11 +51,11 @@ export class StateCheck implements StateQuestions {
     const { lease } = machineFor(ports, target);
     const actor = this.#actors.get(target);
     if (state === null || actor?.head?.request.kind === 'restore') return null;
-    const found = await (lease.look?.(state) ?? lookAtClaim(lease, state));
+    const reading = await (lease.look?.(state) ?? lookAtClaim(lease, state));
     // An unreadable root is not refused. It cannot be inspected once an exchange of the state has begun, and that
     // exchange must be finished.
-    if (found.kind === 'unknown' || !actor?.record) return null;
-    const sight = found.kind === 'seen' ? found.value : null;
+    if (reading.kind === 'unknown' || !actor?.record) return null;
+    const sight = reading.kind === 'seen' ? reading.value : null;
     return whyOtherState({
       target: actor.record.value,
       root: state.root,
@@ -78,15 +78,17 @@ export class StateCheck implements StateQuestions {
     const { ports, reader } = this.#core;
     const { lease } = machineFor(ports, target);
     const actor = this.#actors.get(target);
-    const standing = actor?.standing?.document.activation;
-    const found = await (lease.look?.(state) ?? lookAtClaim(lease, state));
+    const activationBefore = actor?.standing?.document.activation;
+    const reading = await (lease.look?.(state) ?? lookAtClaim(lease, state));
     const record = actor?.record?.value;
     if (actor === undefined || record === undefined) return { ...NOT_SEEN, unread: null };
-    if (found.kind === 'unknown') return { ...NOT_SEEN, unread: hadState(record) ? found.because : null };
-    const sight = found.kind === 'seen' ? found.value : null;
+    if (reading.kind === 'unknown') return { ...NOT_SEEN, unread: hadState(record) ? reading.because : null };
+
+    const sight = reading.kind === 'seen' ? reading.value : null;
     const memory = this.#memory.get(actor) ?? { last: NOT_SEEN };
     this.#memory.set(actor, memory);
-    const running = standing === actor.standing?.document.activation ? standing : undefined;
+    // An activation counts as running only if it was the same before and after the read.
+    const running = activationBefore === actor.standing?.document.activation ? activationBefore : undefined;
     const isGivenUp = use !== 'watch' && actor.head !== null && asksForNewState(actor.head);
     const owner = `${reader.options.fleet}/${target}`;
     const facts = { target: record, home: ports.home?.standing(target), root: state.root, sight };
@@ -96,6 +98,7 @@ export class StateCheck implements StateQuestions {
       heldAt: memory.held?.activation === running && !isGivenUp ? memory.held?.places : undefined,
       owner: use === 'watch' ? owner : undefined,
     });
+
     const finding = { id: gone === null ? (sight?.id ?? null) : null, gone, unread: null };
     memory.last = finding;
     if (gone !== null || sight === null) return finding;
@@ -130,9 +133,10 @@ export const whyUnread = (state: StateContract, because: string): Refusal => {
   return refusal('lease-row-unreadable', `The ${what} cannot be read: ${because}.`);
 };
 
-const refusalOf = (state: StateContract, { gone, unread }: StateFinding): Refusal | null =>
+const toRefusal = (state: StateContract, { gone, unread }: StateFinding): Refusal | null =>
   unread === null ? gone : whyUnread(state, unread);
 
+/** The fallback for a driver that cannot read markers: describes the state from its owner claim alone. */
 async function lookAtClaim(lease: LeasePort, state: StateContract): Promise<Evidence<StateSight>> {
   const claim = await lease.readClaim(state);
   if (claim.kind === 'unknown') return claim;

@@ -11,8 +11,8 @@ import { checkWriters } from './writer-check.ts';
 
 const LOOK_EVERY_MS = 2_000;
 /**
- * Handovers share the lease driver's thread, so each round is spread out in slices. A round takes longer in a large
- * fleet.
+ * The number of targets checked at once. The checks share the lease driver's thread with handovers, so each round is
+ * spread out in slices. A round therefore takes longer in a large fleet.
  */
 const SLICE = 10;
 const SLICE_EVERY_MS = 200;
@@ -33,7 +33,7 @@ export class StateWatch {
   readonly #watched = new Set<TargetActor>();
   /** The actors whose check from an earlier round is still running. */
   readonly #busy = new Set<TargetActor>();
-  /** Since when a root cannot be read, in monotonic milliseconds. */
+  /** The time at which each root became unreadable, in monotonic milliseconds. */
   readonly #unreadSince = new WeakMap<TargetActor, number>();
   readonly #writersDueMs = new WeakMap<TargetActor, number>();
   #cancelTimer: (() => void) | null = null;
@@ -88,6 +88,7 @@ export class StateWatch {
     const isCurrent = (): boolean => actor.record !== null && onDuty(actor.record.value) !== null;
     if (plan?.state && isCurrent()) this.#watched.add(actor);
     else this.#watched.delete(actor);
+
     // Skip a sleeping service, because the check would wake its database server.
     if (sleepOf(ports.sleep, actor.record?.value) === 'asleep') return;
     const { isFencedByLogin } = traitsOf(plan?.state);
@@ -96,29 +97,30 @@ export class StateWatch {
     if (!plan?.state || whyNotClaimed(target, ports.home?.standing(target), plan) !== null) {
       return incidents.report(target, new Map(), 'state');
     }
+
     // The check after a `down` still records the stores as the program left them.
-    const found =
+    const finding =
       machines?.of(target)?.isResponsive === false ? null : await this.#check.look(target, plan.state, 'watch');
     if (this.#core.stopped) return;
-    const unread = isCurrent() ? (found?.unread ?? null) : null;
+    const unread = isCurrent() ? (finding?.unread ?? null) : null;
     if (unread !== null) return this.#reportUnread(actor, whyUnread(plan.state, unread).reason);
     this.#unreadSince.delete(actor);
     if (!isCurrent()) return incidents.report(target, new Map(), 'state');
     // The target's machine is silent, so its incidents stay as they are.
-    if (found === null) return incidents.report(target, new Map(), 'state', UNSURE);
-    incidents.report(target, new Map(found.gone === null ? [] : [['state-gone', found.gone.reason]]), 'state');
-    if (isFencedByLogin && found.gone === null) await this.#lookAtWriters(actor, plan);
+    if (finding === null) return incidents.report(target, new Map(), 'state', UNSURE);
+    incidents.report(target, new Map(finding.gone === null ? [] : [['state-gone', finding.gone.reason]]), 'state');
+    if (isFencedByLogin && finding.gone === null) await this.#lookAtWriters(actor, plan);
   }
 
   async #lookAtWriters(actor: TargetActor, plan: Plan): Promise<void> {
     const nowMs = this.#core.ports.clock.monotonicMs();
     // Skip the check for a dead process, which is locked out before its restart and has its own incident.
     if (nowMs < (this.#writersDueMs.get(actor) ?? 0) || actor.restarts.isGone) return;
-    const found = await checkWriters(this.#core, actor.target, plan);
-    if (found.kind !== 'seen' || this.#core.stopped) return;
-    if (found.value.length === 0) this.#writersDueMs.set(actor, nowMs + WRITERS_EVERY_MS);
+    const differences = await checkWriters(this.#core, actor.target, plan);
+    if (differences.kind !== 'seen' || this.#core.stopped) return;
+    if (differences.value.length === 0) this.#writersDueMs.set(actor, nowMs + WRITERS_EVERY_MS);
     const causes: Causes = new Map(
-      found.value.length === 0 ? [] : [['postgres-writers-differ', `${found.value.join('; ')}.`]],
+      differences.value.length === 0 ? [] : [['postgres-writers-differ', `${differences.value.join('; ')}.`]],
     );
     this.#core.incidents.report(actor.target, causes, 'writers');
   }

@@ -1,3 +1,5 @@
+// Builds the view of one target that `idunn status` shows.
+
 import {
   type AnyPlan,
   driverNamesOf,
@@ -37,7 +39,7 @@ import { candidateOf, disagreeing, incarnations } from './incarnation-views.ts';
 import { urlOf } from './route-url.ts';
 
 /** The view of a target that was never deployed and has no record. Its freezes and hold are still shown. */
-async function neverRun(core: EngineCore, target: string, stops: StopReader): Promise<TargetView> {
+async function undeployedView(core: EngineCore, target: string, stops: StopReader): Promise<TargetView> {
   const { freeze, hold, unread } = await stopsOn(stops, target, null);
   const since = isoAt(moment(core.ports.clock));
   const causes = [...core.incidents.causes(target)]
@@ -48,7 +50,7 @@ async function neverRun(core: EngineCore, target: string, stops: StopReader): Pr
     desired: 'down',
     generation: 0,
     admitted: null,
-    ...awayOf(core, target, null),
+    ...awayView(core, target, null),
     incarnations: [],
     lease: null,
     route: null,
@@ -73,7 +75,7 @@ async function neverRun(core: EngineCore, target: string, stops: StopReader): Pr
 interface Unread {
   readonly code: IncidentCode | 'incumbent-unseen' | 'route-unreadable' | 'manager-unreachable';
   readonly detail: string;
-  /** On the monotonic clock, if that is known. */
+  /** When the read began to fail, on the monotonic clock, if that is known. */
   readonly sinceMs?: number | undefined;
 }
 
@@ -98,18 +100,18 @@ async function stopsOn(
 }
 
 /** Caches `askedOf` by record. Records are immutable, so a changed record is a new key. */
-const askedIn = new WeakMap<DesiredRecord, NonNullable<TargetView['asked']>>();
+const askedCache = new WeakMap<DesiredRecord, NonNullable<TargetView['asked']>>();
 
 async function askedOf({ journal }: EngineCore, desired: DesiredRecord): Promise<TargetView['asked']> {
   const asked = { actor: desired.actor, ref: desired.ref, since: isoAt(desired.at) };
   const operation = await journal.read('operation', desired.operation);
   const shown = operation?.value.request.kind === 'rollback' ? { ...asked, rollback: true as const } : asked;
-  askedIn.set(desired, shown);
+  askedCache.set(desired, shown);
   return shown;
 }
 
 /** Caches `failedOf` once the transaction has a result, which never changes. */
-const failedIn = new WeakMap<DesiredRecord, Pick<TargetView, 'failed'>>();
+const failedCache = new WeakMap<DesiredRecord, Pick<TargetView, 'failed'>>();
 
 async function failedOf({ journal }: EngineCore, desired: DesiredRecord): Promise<Pick<TargetView, 'failed'>> {
   const operation = await journal.read('operation', desired.operation);
@@ -117,7 +119,7 @@ async function failedOf({ journal }: EngineCore, desired: DesiredRecord): Promis
   if (tx?.result === null) return {};
   const refusal = desired.desired === 'up' && tx?.result?.outcome !== 'cancelled' ? tx?.result?.refusal : null;
   const shown = tx && refusal ? { failed: { transaction: tx.id, at: isoAt(tx.since), refusal } } : {};
-  failedIn.set(desired, shown);
+  failedCache.set(desired, shown);
   return shown;
 }
 
@@ -135,8 +137,9 @@ async function lastFailureOf({ journal }: EngineCore, { restarts }: TargetActor)
 }
 
 /**
- * Builds a target's view from records and live evidence. An unreadable part is `null` and shows an incident. `survey`
- * is given for the view of all targets.
+ * Builds a target's view from records and live evidence. A part that cannot be read is `null`, and adds an incident. A
+ * caller that views all targets passes `survey` to read the freezes and holds; the records are then read through the
+ * cache.
  */
 export async function targetView(
   core: EngineCore,
@@ -146,9 +149,10 @@ export async function targetView(
 ): Promise<TargetView> {
   const read = survey === undefined ? 'read' : 'readCached';
   const stopReader = survey ?? core.ports.freeze;
-  const held = actor === null ? null : await core.journal[read]('target', target);
-  if (actor === null || held === null) return neverRun(core, target, stopReader);
-  const record = held.value;
+  const stored = actor === null ? null : await core.journal[read]('target', target);
+  if (actor === null || stored === null) return undeployedView(core, target, stopReader);
+
+  const record = stored.value;
   const { ports } = core;
   const now = moment(ports.clock);
   const admitted = record.admitted;
@@ -160,9 +164,10 @@ export async function targetView(
   // that of a sleeping service either, because a status must not wake a database server.
   const state = record.down?.left === true || sleepOf(ports.sleep, record) === 'asleep' ? null : (plan?.state ?? null);
   const contract = plan?.route ?? null;
+
   const head = record.queue[0];
-  const shown = head ?? record.restart ?? undefined;
-  const run = shown === undefined ? undefined : actor.runs.get(shown);
+  const activeId = head ?? record.restart ?? undefined;
+  const run = activeId === undefined ? undefined : actor.runs.get(activeId);
   const [flip] = flipsOf(record);
   const site = flip === undefined ? null : await observeSite(core, record);
   const steward = await stewardOf(
@@ -170,11 +175,13 @@ export async function targetView(
     run?.tx,
     plan ?? (flip === undefined ? null : await core.library.anyPlan(flip.plan)),
   );
+
   const [{ rows, process, companions, managed, route, pods, silence }, stops] = await Promise.all([
     lookAtMachine(core, record, plan, state, survey !== undefined),
     stopsOn(stopReader, target, steward),
     core.lookAtState?.(target),
   ]);
+
   const unread: Unread[] = [...stops.unread, ...(silence === null ? [] : [silence])];
   // The database server of a service that was restored elsewhere is down on purpose.
   const hasLeft = whyRestoredElsewhere(core.ports.home?.standing(target)) !== null;
@@ -188,12 +195,14 @@ export async function targetView(
   if (admitted !== null && contract !== null && route !== null) unread.push(...routeTroubles(contract, route));
   if (process?.kind === 'unknown') unread.push({ code: 'incumbent-unseen', detail: process.because });
   if (managed?.kind === 'unknown') unread.push({ code: 'manager-unreachable', detail: managed.because });
+
   // The fresh site reading replaces the causes that the site watch reported earlier.
-  const known = [...core.incidents.causes(target)].filter(([code]) => !code.startsWith('site-'));
-  const causes = new Map<Code, string>([...known, ...actor.causes(), ...(site?.causes ?? [])]);
+  const reported = [...core.incidents.causes(target)].filter(([code]) => !code.startsWith('site-'));
+  const causes = new Map<Code, string>([...reported, ...actor.causes(), ...(site?.causes ?? [])]);
   const queued = await Promise.all(record.queue.slice(1).map((id) => core.journal.read('transaction', id)));
   const { waiting } = actor.restarts;
   const routed = admitted === null ? (site?.route ?? null) : contract;
+
   return {
     target,
     ...(routed === null ? {} : { url: urlOf(routed, podContractOf(plan?.launch) !== null) }),
@@ -215,12 +224,12 @@ export async function targetView(
             admittedAt: isoAt(admitted.admittedAt),
           },
     ...(pods?.kind === 'seen' && { pods: pods.value }),
-    ...downOf(record),
-    ...awayOf(core, target, admitted === null ? null : plan),
+    ...downView(record),
+    ...awayView(core, target, admitted === null ? null : plan),
     incarnations: incarnations(core, actor, admitted, process?.kind === 'absent' || silence !== null, now).map((one) =>
       one.role === 'admitted' && managed?.kind === 'seen' ? disagreeing(one, managed.value) : one,
     ),
-    lease: rows === null ? null : leaseOf(rows),
+    lease: rows === null ? null : leaseView(rows),
     ...serverView(plan?.state ?? null),
     ...filesView(plan),
     ...(plan?.state && { data: dataView({ target: record, dataVersion }, plan) }),
@@ -229,7 +238,7 @@ export async function targetView(
         ? {
             endpoint: `${contract.listen.host}:${contract.listen.port}`,
             ...(route.value.prefixes === undefined ? {} : { prefixes: route.value.prefixes }),
-            ...membersOf(route.value.members),
+            ...membersView(route.value.members),
             certificates: route.value.certificates.map(({ file, names, expiresAtMs }) => ({
               file,
               names,
@@ -237,11 +246,11 @@ export async function targetView(
             })),
           }
         : null,
-    ...(plan === null ? {} : driversOf(ports, plan)),
+    ...(plan === null ? {} : driversView(ports, plan)),
     static: site?.view ?? null,
     rollout: admitted === null ? null : (plan?.rollout ?? null),
-    asked: desired === null ? null : (askedIn.get(desired.value) ?? (await askedOf(core, desired.value))),
-    ...(desired !== null && (failedIn.get(desired.value) ?? (await failedOf(core, desired.value)))),
+    asked: desired === null ? null : (askedCache.get(desired.value) ?? (await askedOf(core, desired.value))),
+    ...(desired !== null && (failedCache.get(desired.value) ?? (await failedOf(core, desired.value)))),
     transaction:
       run === undefined
         ? null
@@ -283,31 +292,31 @@ export async function targetView(
   };
 }
 
-function driversOf(ports: FleetPorts, plan: Plan): Pick<TargetView, 'drivers'> {
+function driversView(ports: FleetPorts, plan: Plan): Pick<TargetView, 'drivers'> {
   const { target, launch, route } = plan;
   if (launch.manager === undefined && route?.proxy === undefined && route?.firewall === undefined) return {};
   const can = capabilitiesFor(ports, target, route);
   const { holdsRequests, countsOpenRequests, identifiesMember } = can;
   const names = driverNamesOf(plan);
-  const carried = { name: names.route, holdsRequests, countsOpenRequests, identifiesMember };
+  const routeDriver = { name: names.route, holdsRequests, countsOpenRequests, identifiesMember };
   // A start through a process manager is refused unless the program gets its own control group.
   const provesAllProcessesGone = (launch.manager !== undefined && !podContractOf(launch)) || can.provesAllProcessesGone;
   return {
     drivers: {
       workload: { name: names.workload, provesAllProcessesGone },
-      route: route === null ? null : carried,
+      route: route === null ? null : routeDriver,
       firewall: route?.firewall === true,
     },
   };
 }
 
-function awayOf({ ports }: EngineCore, target: string, admitted: Plan | null): Pick<TargetView, 'away'> {
+function awayView({ ports }: EngineCore, target: string, admitted: Plan | null): Pick<TargetView, 'away'> {
   const home = ports.home?.standing(target);
   const away = admitted === null ? whyNotHome(target, home, false) : whyNotClaimed(target, home, admitted);
   return away === null ? {} : { away };
 }
 
-function downOf(record: TargetRecord): Pick<TargetView, 'down'> {
+function downView(record: TargetRecord): Pick<TargetView, 'down'> {
   const { down } = record;
   if (down === undefined) return {};
   const { last, at, tenant: _, ...by } = down;
@@ -326,29 +335,29 @@ export async function stewardOf(
   return (plan ?? admitted)?.steward ?? null;
 }
 
-function leaseOf(rows: Evidence<LeaseRows>): TargetView['lease'] {
+function leaseView(rows: Evidence<LeaseRows>): TargetView['lease'] {
   if (rows.kind !== 'seen') return null;
   const list = Object.values(rows.value);
   const highest = list.reduce((most, { epoch }) => Math.max(most, epoch), 0);
-  const named = list[0]?.activation ?? null;
+  const holder = list[0]?.activation ?? null;
   if (list.length === 0 || highest === 0) return { epoch: 0, activation: null, state: 'none' };
-  if (named === null || !list.every(({ activation }) => activation === named)) {
+  if (holder === null || !list.every(({ activation }) => activation === holder)) {
     return { epoch: highest, activation: null, state: 'revoked' };
   }
-  return { epoch: highest, activation: named, state: 'held' };
+  return { epoch: highest, activation: holder, state: 'held' };
 }
 
 /** Lists members that get no traffic from the proxy under `absent`, not `members` (I4). */
-function membersOf(members: readonly RouteMember[]): Pick<NonNullable<TargetView['route']>, 'members' | 'absent'> {
-  const shown = ({ incarnation, backend, socket }: RouteMember) => ({
+function membersView(members: readonly RouteMember[]): Pick<NonNullable<TargetView['route']>, 'members' | 'absent'> {
+  const memberView = ({ incarnation, backend, socket }: RouteMember) => ({
     incarnation,
     backend: socket === undefined ? `${backend.host}:${backend.port}` : `unix:${socket}`,
   });
   const absent = members.flatMap((member) =>
-    member.absent === undefined ? [] : [{ ...shown(member), because: member.absent }],
+    member.absent === undefined ? [] : [{ ...memberView(member), because: member.absent }],
   );
   return {
-    members: members.filter((member) => member.absent === undefined).map(shown),
+    members: members.filter((member) => member.absent === undefined).map(memberView),
     ...(absent.length === 0 ? {} : { absent }),
   };
 }

@@ -41,6 +41,7 @@ export async function promoteOrCopy(
       remedy: 'Run idunn ladder promote NAME production, or idunn ladder copy production NAME.',
     });
   }
+
   const staging = `${service}-${name}`;
   const changed = action === 'promote' ? service : staging;
   return inFleet(environment, options, async (context) => {
@@ -52,6 +53,7 @@ export async function promoteOrCopy(
     const plan = { schema: 'idunn.ladder-plan/v1', steps: [step], refusal: commit === null ? 'staging-refused' : null };
     const lines = [`${step}.`, ...(commit === null ? [`This would be refused: ${staging} does not serve.`] : [])];
     if (options.dryRun) return show(context, Promise.resolve(answered(plan)), () => lines);
+
     // Without a live commit there is nothing to confirm. Send the request, so that the daemon says what is missing.
     const agreed = commit === null ? undefined : await dialogueOf(environment, options)?.confirm(`${step}?`, true);
     const isAgreed = agreed === undefined || (agreed.ok && agreed.value);
@@ -59,6 +61,7 @@ export async function promoteOrCopy(
       ? await requestStaging(context, service, { action, name, commit: commit ?? undefined })
       : stopped();
     if (!begun.ok) return reject(context, changed, begun.refusal);
+
     const exit = await followAll(context, begun.value.commands);
     if (exit !== EXIT.done || context.json) return exit;
     const done = action === 'promote' ? `runs the build of ${staging}` : `has a copy of the data of ${service}`;
@@ -68,9 +71,12 @@ export async function promoteOrCopy(
   });
 }
 
-/** Returns the exit code of the first command that failed. The daemon runs the later ones all the same. */
+/**
+ * Follows each command in turn, and returns the exit code of the first that failed. It goes on after a failure, because
+ * the daemon still runs the later commands.
+ */
 async function followAll(context: Context, commands: StagingResult['commands']): Promise<number> {
-  let first: number = EXIT.done;
+  let firstFailure: number = EXIT.done;
   for (const { kind, target, operationId, transaction, subject } of commands) {
     const request: CommandRequest = {
       target,
@@ -82,7 +88,7 @@ async function followAll(context: Context, commands: StagingResult['commands']):
       printLines(context.environment.err, [`The daemon goes on. idunn status ${target} shows it.`]);
       return exit;
     }
-    if (first === EXIT.done) first = exit;
+    if (firstFailure === EXIT.done) firstFailure = exit;
   }
-  return first;
+  return firstFailure;
 }

@@ -11,8 +11,8 @@ export interface MemberWays {
 }
 
 /**
- * A member's default ssh address. Members use each other's private addresses. A laptop cannot reach those, so it uses
- * the member's name, with the same login as for `first`.
+ * A member's default ssh address. Members reach each other at their private addresses. A laptop cannot, so it uses the
+ * member's name, with the same login as for `first`, the server that it is connected to.
  */
 function defaultHost({ name, address }: RegionMachineAnswer, first: SshHost | undefined): SshHost | null {
   if (first === undefined) return hostOf(`ssh://${address.replace(/:\d+$/, '')}`);
@@ -20,7 +20,7 @@ function defaultHost({ name, address }: RegionMachineAnswer, first: SshHost | un
   return hostOf(`ssh${sudo ? '+sudo' : ''}://${user ? `${user}@` : ''}${name}${port ? `:${port}` : ''}`);
 }
 
-/** Logs in to a member, and makes sure that the server there is that member. `open` closes the connection. */
+/** Logs in to a member, and checks that the server there is that member. Disposing of `open` closes the connection. */
 export async function reachMember(
   { environment, client, located, server }: Context,
   { view, machine }: { readonly view: RegionAnswer; readonly machine: RegionMachineAnswer },
@@ -30,6 +30,7 @@ export async function reachMember(
   const { name } = machine;
   if (name === view.machine && server === undefined)
     return answered({ name, client, fleet: located.directory, ssh: null });
+
   const remedy = `To reach ${name} another way, add --ssh ${name}=ssh://USER@SERVER.`;
   const first = server?.destination.host;
   const host = ways.ssh?.get(name) ?? (name === view.machine ? first : defaultHost(machine, first));
@@ -37,10 +38,12 @@ export async function reachMember(
   const isNamed = Boolean(ways.fleet ?? environment.variable('IDUNN_FLEET'));
   const fleet = server?.destination.fleet ?? (isNamed ? located.directory : null);
   const ssh = { host, fleet, configuration: environment.variable('IDUNN_SSH_CONFIG') || null };
+
   const tunnel = open.adopt(new SshTunnel(environment, ssh), (one) => one.close());
   const there = await tunnel.locate();
   if (!there.ok) return { ok: false, refusal: { ...there.refusal, remedy: `${there.refusal.remedy} ${remedy}` } };
   const member = { name, client: createClient(tunnel), fleet: there.value.located.directory, ssh };
+
   const own = await member.client.region();
   // An interrupted upgrade may have left the member without a daemon.
   const mayBeDown = machine.updating || machine.state !== 'alive';

@@ -6,17 +6,22 @@ import type { ContainerContract } from '../../model/plan.ts';
 import { dockerfileOf, type Recipe } from '../../recipe/schema.ts';
 import type { ManagerPlanning } from './planning.ts';
 
-/** A fixed port requires the container to have its own network. Both engines call their default one `bridge`. */
+/**
+ * A fixed port requires the container to have its own network. Docker and Podman call their default network `bridge`.
+ */
 const usualNetwork = (port: number | undefined): string => (port === undefined ? 'host' : 'bridge');
 
-/** A container's network. Links need one of its own too, unless the program listens on a port of the machine. */
+/**
+ * Chooses a container's network. A container with links gets its own network too, unless its program listens on a port
+ * of the machine.
+ */
 const networkOf = ({ service }: Recipe, { workload, link }: Binding): string =>
   workload.network ??
   (link && (service?.protocol === undefined || service.socket) ? 'bridge' : usualNetwork(service?.port));
 
 /**
- * Whether a container may be the machine's root. The grant names its service, so that a copy of the binding does not
- * carry it to another.
+ * Whether a container's root may be the machine's root. The grant names its service, so that copying the binding does
+ * not give the grant to another service.
  */
 export const mayBeRoot = ({ target, workload }: Pick<Binding, 'target' | 'workload'>): boolean =>
   workload.container_root === 'unmapped' && workload.root_allowed_for === target;
@@ -28,6 +33,7 @@ export const containerPlanning: ManagerPlanning<ContainerContract> = {
       const message = 'service.image is missing: the driver "container" runs images';
       return [faultAt(asked.document, ['service'], 'missing-field', message, document.place(['workload', 'driver']))];
     }
+
     const { network = usualNetwork(service.port), user } = binding.workload;
     if (user === undefined && host.uid === 0) {
       // Even without capabilities, a root container could leave setuid-root files in the state.
@@ -38,6 +44,7 @@ export const containerPlanning: ManagerPlanning<ContainerContract> = {
       const message = 'workload.container_root: the image has its own users, so no alternate_user or state.group';
       return [faultAt(document, ['workload', 'container_root'], 'invalid-value', message)];
     }
+
     // A preview gets a network of its own, whatever the binding names.
     if (binding.preview_of !== undefined) return [];
     if (service.port !== undefined) {

@@ -20,17 +20,18 @@ export function backupRoutes(
   const serve = serving(server, parts);
   serve('backUp', { knows: knowsAtHome }, async ({ body, by, signal }) => backups.take(body, await by(), signal));
   serve('verifyBackup', { knows }, async ({ body, request, signal }) => {
-    const found = await withBackupPath(parts, body, await hiddenUntilMs(parts, request, body.target));
-    return found.ok ? backups.check(body.target, found.value.file, signal) : found;
+    const located = await withBackupPath(parts, body, await hiddenUntilMs(parts, request, body.target));
+    return located.ok ? backups.check(body.target, located.value.file, signal) : located;
   });
   serve('tryBackup', { knows }, async ({ body, request, by, signal }) => {
-    const found = await withBackupPath(parts, body, await hiddenUntilMs(parts, request, body.target));
-    return found.ok ? backups.try({ ...found.value, by: await by() }, signal) : found;
+    const located = await withBackupPath(parts, body, await hiddenUntilMs(parts, request, body.target));
+    return located.ok ? backups.try({ ...located.value, by: await by() }, signal) : located;
   });
   serve('openBackup', { knows }, async ({ body, request, by, signal, reply }) => {
-    const found = await withBackupPath(parts, body, await hiddenUntilMs(parts, request, body.target));
-    if (!found.ok) return found;
-    const ended = await backups.open({ ...found.value, by: await by() }, signal, async (opened, ending) => {
+    const located = await withBackupPath(parts, body, await hiddenUntilMs(parts, request, body.target));
+    if (!located.ok) return located;
+    const ended = await backups.open({ ...located.value, by: await by() }, signal, async (opened, ending) => {
+      // The answer is one line of JSON. The connection then stays open until `ending` is aborted.
       reply.hijack();
       const headers = { 'content-type': 'application/x-ndjson', connection: 'close', [API_HEADER]: API_VERSION };
       reply.raw.writeHead(200, headers).write(`${JSON.stringify(opened)}\n`);

@@ -1,3 +1,5 @@
+// The routes that preview a removal and end the fleet, and the checks that a command passes before the engine gets it.
+
 import type { Command, Withdrawal } from '@idunn/authority';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { FastifyInstance } from 'fastify';
@@ -9,13 +11,16 @@ import { type KnowsTarget, serving } from './serve.ts';
 const observerNeeded = (): Outcome<never> =>
   refused(refusal('observer-needed', 'The observer is part of Idunn, and no deployment can finish without it.'));
 
-/** Previews a removal. The engine would wait for a silent machine, also for a target that never ran there. */
-async function previewOf(
+/**
+ * Previews a removal. It refuses if the target's machine is silent, because the engine would wait for that machine even
+ * if the target never ran there.
+ */
+async function checkRemoval(
   { ending, machines }: { readonly ending: ApiParts['ending']; readonly machines?: ApiParts['machines'] },
-  asked: Parameters<ApiParts['ending']['removal']>[0],
+  query: Parameters<ApiParts['ending']['removal']>[0],
 ): ReturnType<ApiParts['ending']['removal']> {
-  const machine = machines?.of(asked.target);
-  return machine?.state === 'silent' ? refused(notAttached(machine.name, 'cluster' in machine)) : ending.removal(asked);
+  const machine = machines?.of(query.target);
+  return machine?.state === 'silent' ? refused(notAttached(machine.name, 'cluster' in machine)) : ending.removal(query);
 }
 
 /** Whether a command may go to the engine. `known` says whether the fleet has its target. */
@@ -25,19 +30,21 @@ export async function checkCommand(
   known: Outcome<'known'>,
 ): Promise<Outcome<unknown>> {
   if (ending.isEnding()) return refused(refusal('fleet-ending', 'The daemon is about to exit.'));
-  const free = 'target' in command ? adoptions?.admit(command) : undefined;
-  if (free?.ok === false) return free;
+  const adoptionCheck = 'target' in command ? adoptions?.admit(command) : undefined;
+  if (adoptionCheck?.ok === false) return adoptionCheck;
   const needsMachine = command.kind === 'restore' || command.kind === 'scale';
-  const unable = needsMachine ? machines?.whyRefused?.(command.target, command.kind) : null;
-  if (unable) return refused(unable);
+  const machineRefusal = needsMachine ? machines?.whyRefused?.(command.target, command.kind) : null;
+  if (machineRefusal) return refused(machineRefusal);
+
   if (command.kind !== 'down' && command.kind !== 'remove') return known;
   if (command.target === OBSERVER_TARGET) return observerNeeded();
-  // The engine answers a repeat, also when nothing is left of the target (I12).
+  // A repeated removal goes to the engine, which can answer it even when nothing is left of the target (I12).
   if (command.kind === 'remove' && (await ending.isRepeat(command.operationId))) return ok('repeat');
   if (!known.ok || command.kind !== 'remove') return known;
+
   // I9: a removal deletes the target's secrets, and even an optional dependent cannot restart without its credential.
   const dependents = (await secrets.dependents?.(command.target)) ?? [];
-  if (dependents.length === 0) return previewOf({ ending, machines }, command);
+  if (dependents.length === 0) return checkRemoval({ ending, machines }, command);
   const reason = `${command.target} is needed by ${dependents.join(', ')} for a credential.`;
   const remedy = 'Take those down first, or deploy them without the dependency.';
   return refused(refusal('provider-in-use', reason, { remedy }));
@@ -47,8 +54,8 @@ export function endingRoutes(server: FastifyInstance, parts: ApiParts, knows: Kn
   const serve = serving(server, parts);
   serve('previewRemoval', {}, async ({ params: { target }, query }) => {
     const known = target === OBSERVER_TARGET ? observerNeeded() : await knows(target);
-    const free = known.ok ? (parts.adoptions?.admit({ kind: 'remove', target }) ?? known) : known;
-    return free.ok ? previewOf(parts, { target, ...query }) : free;
+    const allowed = known.ok ? (parts.adoptions?.admit({ kind: 'remove', target }) ?? known) : known;
+    return allowed.ok ? checkRemoval(parts, { target, ...query }) : allowed;
   });
   serve('endFleet', {}, async ({ body, by }) => parts.ending.endFleet(body.removed, await by()));
 }

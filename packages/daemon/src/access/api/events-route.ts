@@ -17,54 +17,60 @@ export function eventsRoute(
   parts: Pick<ApiParts, 'engine' | 'requester' | 'watching' | 'deploymentLogs'>,
   log: EventLog,
 ): void {
-  const open = new Set<ServerResponse>();
+  const openStreams = new Set<ServerResponse>();
   server.addHook('preClose', () => {
-    for (const stream of open) stream.end();
+    for (const stream of openStreams) stream.end();
   });
   const serve = serving(server, parts);
   serve('followEvents', {}, async ({ query, request, reply }) => {
     const { target, region, output } = query;
     const { sees, rights } = visitors.get(request.raw) ?? {};
     let { transaction } = query;
-    const wanted = ({ event }: NumberedEvent): boolean =>
+    const isWanted = ({ event }: NumberedEvent): boolean =>
       (sees === undefined || (event.event !== 'region' && sees(event.target))) &&
       (event.event !== 'region' || region === 'true') &&
       (transaction === undefined || event.transaction === transaction) &&
       (target === undefined || event.target === target);
+
     const lastId = request.headers['last-event-id'];
+    // A client that reconnects gets the events that it missed. If `missed` is `null`, a client that follows a
+    // transaction gets a snapshot of it instead.
     const missed = typeof lastId === 'string' ? log.since(lastId) : null;
     // Subscribe before reading the snapshot, so that an event in between is sent twice and not lost.
-    const earlier = output === 'true' && transaction !== undefined ? log.progressOf(transaction) : null;
-    const early: NumberedEvent[] = [];
-    const unsubscribeEarly = log.subscribe((numbered) => early.push(numbered));
+    const progress = output === 'true' && transaction !== undefined ? log.progressOf(transaction) : null;
+    const earlyEvents: NumberedEvent[] = [];
+    const unsubscribeEarly = log.subscribe((numbered) => earlyEvents.push(numbered));
     const snapshot = missed === null && transaction !== undefined ? await parts.engine.transaction(transaction) : null;
     unsubscribeEarly();
     if (missed === null && transaction !== undefined && snapshot === null) {
       return refused(refusal('transaction-unknown', `no transaction ${transaction} is kept`));
     }
+
     // Use the full id from here on, because the query may have had only its first digits.
     transaction = snapshot?.id ?? transaction;
     const stream = beginEvents(reply);
-    const kept = snapshot && output === 'steps' ? parts.deploymentLogs?.read(snapshot.target, snapshot.id) : null;
-    if (snapshot !== null && (kept ?? earlier))
-      stream.write(`event: output\ndata: ${JSON.stringify(kept ?? earlier)}\n\n`);
+    const storedLog = snapshot && output === 'steps' ? parts.deploymentLogs?.read(snapshot.target, snapshot.id) : null;
+    if (snapshot !== null && (storedLog ?? progress))
+      stream.write(`event: output\ndata: ${JSON.stringify(storedLog ?? progress)}\n\n`);
     if (snapshot !== null) stream.write(`event: snapshot\ndata: ${JSON.stringify(transactionAnswerOf(snapshot))}\n\n`);
-    const tell = (numbered: NumberedEvent): void => {
-      if (!wanted(numbered)) return;
+
+    const send = (numbered: NumberedEvent): void => {
+      if (!isWanted(numbered)) return;
       stream.write(`id: ${numbered.id}\ndata: ${JSON.stringify(numbered.event)}\n\n`);
       if (stream.writableLength > UNREAD_LIMIT_BYTES) stream.destroy();
     };
-    // The kept log has the early lines already.
-    for (const numbered of missed ?? early) if (!kept || numbered.event.event !== 'progress') tell(numbered);
-    const unsubscribe = log.subscribe(tell);
+    // Skip the progress events if the stored log was sent, because it has those lines already.
+    for (const numbered of missed ?? earlyEvents) if (!storedLog || numbered.event.event !== 'progress') send(numbered);
+    const unsubscribe = log.subscribe(send);
+
     // Only a command counts as following a deployment. An open dashboard must not suppress the notice of a failure.
     const isCommand = rights === undefined || rights === 'tenant';
     const unfollow = isCommand && transaction !== undefined ? parts.watching?.follow(transaction) : null;
-    open.add(stream);
+    openStreams.add(stream);
     stream.on('close', () => {
       unsubscribe();
       unfollow?.();
-      open.delete(stream);
+      openStreams.delete(stream);
     });
     return null;
   });

@@ -8,7 +8,10 @@ import { visitors } from './requester.ts';
 /** The page size for searching the history for one transaction's entries. */
 const PAGE_ENTRIES = 500;
 
-/** A person with only some services sees nothing of a removed service that had the same name. */
+/**
+ * Gives the API its readers of the history. A person who may see only some services gets no entries from before a
+ * service's last removal, because those belong to an earlier service of that name.
+ */
 export function historyParts(
   store: Pick<RecordStore, 'history'>,
   engine: Pick<EngineApi, 'transaction'>,
@@ -21,7 +24,10 @@ export function historyParts(
   return { lastRemoval, history: (page, only) => readHistory(only ? { history } : store, engine, page, only) };
 }
 
-/** Until when a service's backups and incidents are hidden from the caller. 0 hides nothing. */
+/**
+ * The time up to which a service's backups and incidents are hidden from the caller. For a person who may see only some
+ * services, that is the service's last removal. 0 hides nothing.
+ */
 export const hiddenUntilMs = async (parts: ApiParts, { raw }: FastifyRequest, target: string): Promise<number> =>
   (visitors.get(raw)?.services?.includes(target) && (await parts.lastRemoval?.(target))?.atMs) || 0;
 
@@ -38,13 +44,15 @@ export async function readHistory(
   if (transaction === null) {
     // A fleet-wide freeze or hold also applies to this target, so it belongs in the target's history.
     const subjects = subject === undefined ? only : [subject, ...(only ? [] : [WHOLE_FLEET])];
-    const both = await Promise.all([...new Set(subjects)].map((one) => store.history({ ...newest, subject: one })));
-    return both
+    const pages = await Promise.all([...new Set(subjects)].map((name) => store.history({ ...newest, subject: name })));
+    return pages
       .flat()
       .toSorted((a, b) => b.sequence - a.sequence)
       .slice(0, limit);
   }
-  const found: HistoryEntry[] = [];
+
+  // Page back through the target's history, until the entry that began the transaction.
+  const entries: HistoryEntry[] = [];
   let after = before;
   for (;;) {
     const page = await store.history({
@@ -53,15 +61,15 @@ export async function readHistory(
       newestFirst: true,
       ...(after === undefined ? {} : { after }),
     });
-    const own = page.filter(({ body }) => isOf(body, transaction.id));
-    found.push(...own);
+    const matching = page.filter(({ body }) => belongsTo(body, transaction.id));
+    entries.push(...matching);
     after = page.at(-1)?.sequence;
-    const begun = own.some(({ kind }) => kind === 'command.accepted');
-    if (begun || found.length >= limit || page.length < PAGE_ENTRIES) return found.slice(0, limit);
+    const reachedStart = matching.some(({ kind }) => kind === 'command.accepted');
+    if (reachedStart || entries.length >= limit || page.length < PAGE_ENTRIES) return entries.slice(0, limit);
   }
 }
 
-const isOf = (body: HistoryEntry['body'], id: string): boolean => {
+const belongsTo = (body: HistoryEntry['body'], id: string): boolean => {
   if (typeof body !== 'object' || body === null) return false;
   const { transaction } = body as { transaction?: unknown };
   return transaction === id;

@@ -2,7 +2,7 @@ import type { EngineApi } from '@idunn/authority';
 import type { Incidents } from '@idunn/client';
 import { catalogue, type HistoryEntry, isCode, type Json, type RecordStore } from '@idunn/kernel';
 
-type Shown = Incidents['incidents'][number];
+type ListedIncident = Incidents['incidents'][number];
 
 /** The maximum number of closed incidents in a response. */
 export const CLOSED_LIMIT = 200;
@@ -15,34 +15,34 @@ export async function readIncidents(
   store: Pick<RecordStore, 'history'>,
   engine: Pick<EngineApi, 'incidents'>,
   { subject, all }: { readonly subject?: string; readonly all: boolean },
-): Promise<readonly Shown[]> {
-  const open = engine.incidents().filter((one) => subject === undefined || one.subject === subject);
-  const closed = all ? await closedOnes(store, subject) : [];
-  return [...closed, ...open.map((one) => ({ ...one, closedAt: null }))];
+): Promise<readonly ListedIncident[]> {
+  const open = engine.incidents().filter((incident) => subject === undefined || incident.subject === subject);
+  const closed = all ? await readClosed(store, subject) : [];
+  return [...closed, ...open.map((incident) => ({ ...incident, closedAt: null }))];
 }
 
-async function closedOnes(store: Pick<RecordStore, 'history'>, subject: string | undefined): Promise<Shown[]> {
-  const found: Shown[] = [];
+async function readClosed(store: Pick<RecordStore, 'history'>, subject: string | undefined): Promise<ListedIncident[]> {
+  const closed: ListedIncident[] = [];
   let after: number | undefined;
-  for (let scanned = 0; scanned < SCAN_LIMIT && found.length < CLOSED_LIMIT; scanned += PAGE_ENTRIES) {
+  for (let scanned = 0; scanned < SCAN_LIMIT && closed.length < CLOSED_LIMIT; scanned += PAGE_ENTRIES) {
     const page = await store.history({
       limit: PAGE_ENTRIES,
       newestFirst: true,
       ...(subject === undefined ? {} : { subject }),
       ...(after === undefined ? {} : { after }),
     });
-    found.push(...page.flatMap(closedIn));
+    closed.push(...page.flatMap(parseClosed));
     after = page.at(-1)?.sequence;
     if (page.length < PAGE_ENTRIES) break;
   }
-  return found.slice(0, CLOSED_LIMIT).toReversed();
+  return closed.slice(0, CLOSED_LIMIT).toReversed();
 }
 
-function closedIn({ kind, subject, atMs, body }: HistoryEntry): Shown[] {
+function parseClosed({ kind, subject, atMs, body }: HistoryEntry): ListedIncident[] {
   if (kind !== 'incident.closed' || typeof body !== 'object' || body === null || Array.isArray(body)) return [];
   const { incident: id, code, detail, since, told } = body as Readonly<Record<string, Json | undefined>>;
-  const whole = typeof id === 'string' && typeof detail === 'string' && typeof since === 'string';
-  if (!whole || typeof code !== 'string' || !isCode(code)) return [];
+  const isComplete = typeof id === 'string' && typeof detail === 'string' && typeof since === 'string';
+  if (!isComplete || typeof code !== 'string' || !isCode(code)) return [];
   const closedAt = new Date(atMs).toISOString();
   return [{ id, code, subject, since, closedAt, detail, remedy: catalogue[code].remedy, told: told === true }];
 }

@@ -4,16 +4,17 @@ import type { ApiParts } from './deps.ts';
 import { digitsIn } from './ids.ts';
 import { targetStatusOf, transactionAnswerOf } from './views.ts';
 
-/** Everything that is known about a target, or about any id that Idunn prints, whole or by its first digits. */
+/** Describes a target, or whatever an id that Idunn prints refers to. The id may be shortened to its first digits. */
 export async function inspect(parts: ApiParts, word: string, seesAll = true): Promise<Outcome<DeepReadonly<Inspect>>> {
-  const whole = await inspectWhole(parts, word);
+  const exact = await inspectExact(parts, word);
   const digits = digitsIn(word);
   // The search by digits covers the whole fleet, so it is only for a caller who may see everything.
-  if (whole.ok || digits === undefined || !seesAll) return whole;
+  if (exact.ok || digits === undefined || !seesAll) return exact;
+
   const running = await runningIds(parts, digits);
-  const found = running.length > 0 ? running : ((await parts.subjectsOf?.(digits)) ?? []);
-  const [only, other] = new Set(found);
-  if (other === undefined) return only === undefined ? whole : inspectWhole(parts, only);
+  const matches = running.length > 0 ? running : ((await parts.subjectsOf?.(digits)) ?? []);
+  const [only, other] = new Set(matches);
+  if (other === undefined) return only === undefined ? exact : inspectExact(parts, only);
   const remedy = `Give more digits, or inspect one of them, such as ${only} or ${other}.`;
   return refused(refusal('subject-unknown', `${word} fits several ids`, { remedy }));
 }
@@ -26,14 +27,14 @@ export function ownerIn(parts: Pick<ApiParts, 'engine' | 'release'>): (id: strin
   };
 }
 
-async function inspectWhole(parts: ApiParts, id: string): Promise<Outcome<DeepReadonly<Inspect>>> {
-  const answer = async (found: DeepReadonly<Inspected>, incarnation: string | null, more = {}) =>
+async function inspectExact(parts: ApiParts, id: string): Promise<Outcome<DeepReadonly<Inspect>>> {
+  const answer = async (subject: DeepReadonly<Inspected>, incarnation: string | null, more = {}) =>
     ok<DeepReadonly<Inspect>>({
       schema: 'idunn.inspect/v1',
-      kind: found.kind,
+      kind: subject.kind,
       id,
-      value: found.value,
-      dossier: found.kind === 'release' ? await parts.dossier({ release: id }) : await dossier(parts, incarnation),
+      value: subject.value,
+      dossier: subject.kind === 'release' ? await parts.dossier({ release: id }) : await dossier(parts, incarnation),
       ...more,
     });
   if (isDigest(id)) {
@@ -45,6 +46,8 @@ async function inspectWhole(parts: ApiParts, id: string): Promise<Outcome<DeepRe
     const authorization = await parts.authorization(id);
     return authorization === null ? release : answer({ kind: 'authorization', value: authorization }, null);
   }
+
+  // An id of the form `target@sha256:…` names an incarnation.
   const at = id.indexOf('@sha256:');
   const view = await parts.engine.target(at === -1 ? id : id.slice(0, at));
   if (at !== -1) {
@@ -55,6 +58,7 @@ async function inspectWhole(parts: ApiParts, id: string): Promise<Outcome<DeepRe
     const value = targetStatusOf(view, [], undefined, parts.machines?.of(view.target));
     return answer({ kind: 'target', value }, view.admitted?.incarnation ?? null);
   }
+
   const transaction = await parts.engine.transaction(id);
   if (transaction === null) return unknownSubject(id);
   const staged = await parts.engine.rollouts.view(transaction.target);
@@ -70,11 +74,11 @@ const unknownSubject = (id: string): Outcome<never> =>
 
 /** The incarnations and releases that `status` shows with these digits. */
 async function runningIds(parts: ApiParts, digits: string): Promise<readonly string[]> {
-  const begins = (id: string | null | undefined): boolean => digitsIn(id ?? '')?.startsWith(digits) ?? false;
+  const hasDigits = (id: string | null | undefined): boolean => digitsIn(id ?? '')?.startsWith(digits) ?? false;
   return (await parts.engine.targets()).flatMap(({ incarnations }) =>
     incarnations.flatMap(({ incarnation, activation, expected, ready }) => [
-      ...([incarnation, activation, ready?.receipt].some(begins) ? [incarnation] : []),
-      ...(begins(expected.release) ? [expected.release] : []),
+      ...([incarnation, activation, ready?.receipt].some(hasDigits) ? [incarnation] : []),
+      ...(hasDigits(expected.release) ? [expected.release] : []),
     ]),
   );
 }

@@ -10,33 +10,36 @@ import { historyOf } from './views.ts';
  * How many history entries each read takes. The first read usually finds the deployment. If none does, the dashboard
  * shows the live commit from the status.
  */
-const PAGES = [100, 1_000, 1_000, 1_000, 1_000];
-const OF_CODE: ReadonlySet<string | undefined> = new Set(['up', 'rollback', 'takeover']);
+const PAGE_SIZES = [100, 1_000, 1_000, 1_000, 1_000];
+const DEPLOYING_OPERATIONS: ReadonlySet<string | undefined> = new Set(['up', 'rollback', 'takeover']);
 
 type LastDeployment = ServiceSummary['deployment'];
 
 /**
- * The newest deployment or rollback that was not cancelled or without effect. A change of settings counts only while it
- * is the newest and runs or has failed, so that it hides no failed deployment.
+ * Finds the newest deployment or rollback, skipping those that were cancelled or had no effect. A change of settings
+ * must not hide a failed deployment, so it counts only if it is the newest entry and is running or has failed.
  */
 export function lastDeploymentIn(entries: readonly TimelineEntry[]): TimelineEntry | undefined {
   return entries
-    .filter(({ operation }) => OF_CODE.has(operation))
+    .filter(({ operation }) => DEPLOYING_OPERATIONS.has(operation))
     .find(({ isOfSettings, tone }, index) =>
       isOfSettings ? index === 0 && (tone === 'bad' || tone === 'running') : tone !== 'plain',
     );
 }
 
-/** Reads a service's last deployment from its history, and keeps it until a transaction of that service moves. */
+/**
+ * Reads a service's last deployment from its history. The result is cached until a transaction of that service is
+ * queued, changes phase or ends.
+ */
 export function lastDeployments(parts: ApiParts): (target: string) => Promise<LastDeployment> {
-  const known = new Map<string, Promise<LastDeployment>>();
-  parts.engine.subscribe((told) => {
-    if (told.event === 'queued' || told.event === 'phase' || told.event === 'outcome') known.delete(told.target);
+  const cache = new Map<string, Promise<LastDeployment>>();
+  parts.engine.subscribe((news) => {
+    if (news.event === 'queued' || news.event === 'phase' || news.event === 'outcome') cache.delete(news.target);
   });
   return (target) => {
-    const reading = known.get(target) ?? search(parts, target);
-    known.set(target, reading);
-    reading.catch(() => known.delete(target));
+    const reading = cache.get(target) ?? search(parts, target);
+    cache.set(target, reading);
+    reading.catch(() => cache.delete(target));
     return reading;
   };
 }
@@ -45,7 +48,7 @@ async function search(parts: ApiParts, target: string): Promise<LastDeployment> 
   const { isOnTimeline, timelineOf } = await import('@idunn/client/timeline');
   const entries: HistoryEntry[] = [];
   let before = Number.MAX_SAFE_INTEGER;
-  for (const limit of PAGES) {
+  for (const limit of PAGE_SIZES) {
     // The second argument hides what a removed service of this name did.
     const page = await parts.history({ subject: target, limit, before }, [target]);
     entries.push(...page.filter((entry) => isOnTimeline(entry, target)));

@@ -25,11 +25,14 @@ export function planRoutes(server: FastifyInstance, parts: ApiParts, knows: Know
     const prebuilt = artifacts.map((artifact) => ({ ...artifact, broughtBy }));
     const planned = await parts.plan(target, ref, signal, { prebuilt, ...(updateTools && { updateTools }) });
     if (!planned.ok) return planned;
+
     const change = await parts.stateChange(planned.value);
-    // The database may be in a server that the deployment starts first.
-    const isEarly = change?.refusal?.code === 'lease-row-unreadable' && 'graph' in planned.value;
-    const order = isEarly ? await parts.graph.orderUp([{ target, ref }], signal) : null;
+    // The lease row may be unreadable only because its database server does not run yet. If the deployment starts other
+    // services first, the answer leaves that refusal out.
+    const mayAwaitServer = change?.refusal?.code === 'lease-row-unreadable' && 'graph' in planned.value;
+    const order = mayAwaitServer ? await parts.graph.orderUp([{ target, ref }], signal) : null;
     const stateChange = order?.ok === true && order.value.targets.length > 1 ? null : change;
+
     const policy = await parts.policyOf?.(planned.value);
     const more = { ...(stateChange !== null && { stateChange }), ...(policy && { policy }) };
     return ok({ ...(await preview(planned.value)), ...more });

@@ -17,7 +17,7 @@ type Build = Pick<ListedLife, 'build' | 'sealedFor' | 'source'> & {
   readonly uses: readonly { readonly target: string }[];
 };
 
-/** A tenant's socket sees its own targets. Everybody else sees all. */
+/** The test for which targets the caller may see, as on a tenant's socket. `undefined` means all targets. */
 const sightOf = ({ raw }: FastifyRequest): Sees | undefined => visitors.get(raw)?.sees;
 const targetsOf = ({ sealedFor, uses }: Build): string[] => [sealedFor ?? [], uses.map(({ target }) => target)].flat();
 const hasSourceOf = ({ source: a }: Build, { source: b }: Build): boolean => a.tree === b.tree && a.recipe === b.recipe;
@@ -28,44 +28,46 @@ const operatorOnly = (reason: string): Refusal =>
 export function releaseRoutes(server: FastifyInstance, parts: ApiParts): void {
   async function livesFor(request: FastifyRequest): Promise<Lives> {
     const [by, sees] = [await whoAsks(parts, request), sightOf(request)];
-    const here = ownLives(parts, by, sees);
+    const here = localLives(parts, by, sees);
     const all = parts.region?.lives?.(here, by, forwarded.has(request.raw)) ?? here;
     return sees === undefined ? all : tenantLives(all, sees);
   }
   const change = async (
     { request, params }: Pick<ParsedRequest<'getLife'>, 'request' | 'params'>,
-    asked: LifeChange,
+    lifeChange: LifeChange,
     waitMs = 0,
-  ) => (await livesFor(request)).change(params.build, asked, waitMs);
+  ) => (await livesFor(request)).change(params.build, lifeChange, waitMs);
 
   const serve = serving(server, parts);
   serve('listLives', {}, async ({ request }) => ok(await (await livesFor(request)).list()));
   serve('getLife', {}, async ({ request, query, params }) =>
     (await livesFor(request)).show(params.build, query.waitMs),
   );
-  serve('revokeBuild', {}, (asked) => {
-    const { waitMs = REVOKE_WAIT_MS, ...body } = asked.body;
-    return change(asked, { ...body, verb: 'revoke' }, waitMs);
+  serve('revokeBuild', {}, (call) => {
+    const { waitMs = REVOKE_WAIT_MS, ...body } = call.body;
+    return change(call, { ...body, verb: 'revoke' }, waitMs);
   });
   const bodyIsOptional = { preValidation: async (request: FastifyRequest) => void (request.body ??= {}) };
-  serve('retireBuild', bodyIsOptional, (asked) => change(asked, { ...asked.body, verb: 'retire' }));
-  serve('admitBuild', {}, (asked) => change(asked, { ...asked.body, verb: 'admit' }));
+  serve('retireBuild', bodyIsOptional, (call) => change(call, { ...call.body, verb: 'retire' }));
+  serve('admitBuild', {}, (call) => change(call, { ...call.body, verb: 'admit' }));
 }
 
-function ownLives({ engine }: ApiParts, by: Requester, sees: Sees | undefined): Lives {
+/** Lists, shows and changes the builds of this daemon, without those of the region's other members. */
+function localLives({ engine }: ApiParts, by: Requester, sees: Sees | undefined): Lives {
   const { releases } = engine;
   const show: Lives['show'] = async (build, waitMs) => {
-    const found = await releases.show(build, waitMs);
-    if (!found.ok) return found;
+    const lookup = await releases.show(build, waitMs);
+    if (!lookup.ok) return lookup;
+
     // Read the version first, so that it is never newer than the record.
     const stateVersion = await engine.stateVersion();
     const all = await releases.list();
-    const view = all.find((one) => one.build === found.value.build) ?? found.value;
+    const view = all.find((one) => one.build === lookup.value.build) ?? lookup.value;
     const sameSource = all
       .filter((one) => one !== view && one.state !== 'revoked' && hasSourceOf(one, view) && one.uses.length > 0)
       .map((one) => one.build);
     const uses = view.uses.map((use) => {
-      const trust = found.value.uses.find(({ plan }) => plan === use.plan)?.trust;
+      const trust = lookup.value.uses.find(({ plan }) => plan === use.plan)?.trust;
       return trust === undefined ? use : { ...use, trust };
     });
     return ok({ schema: 'idunn.release-life/v1', stateVersion, ...lifeOf({ ...view, uses }), sameSource });
@@ -77,13 +79,13 @@ function ownLives({ engine }: ApiParts, by: Requester, sees: Sees | undefined): 
       const builds = (await releases.list()).filter((view) => view.sealedFor !== OBSERVER_TARGET).map(lifeOf);
       return { schema: 'idunn.release-list/v1', stateVersion, builds };
     },
-    async change(build, asked, waitMs) {
-      // A tenant never overrules the operator, not even through another member.
+    async change(build, request, waitMs) {
+      // A tenant may not change a build that someone else revoked or retired, not even through another member.
       const whyForbidden = (view: ReleaseView): Refusal | null =>
         by.tenant !== 'local' && view.state !== 'admitted' && view.tenant !== by.tenant
           ? operatorOnly(`${view.actor} has ${view.state} this build.`)
           : whyShared([view], sees);
-      const changed = await releases.change({ ...asked, ...by, build, whyForbidden });
+      const changed = await releases.change({ ...request, ...by, build, whyForbidden });
       if (!changed.ok) return changed;
       const shown = await show(changed.value.build, waitMs);
       return shown.ok ? ok({ ...shown.value, changed: changed.value.changed }) : shown;
@@ -91,6 +93,7 @@ function ownLives({ engine }: ApiParts, by: Requester, sees: Sees | undefined): 
   };
 }
 
+/** Refuses if one of the builds belongs to a target that the caller may not see. */
 const whyShared = (builds: readonly Build[], sees: Sees | undefined): Refusal | null =>
   sees === undefined || builds.flatMap(targetsOf).every(sees)
     ? null
@@ -110,23 +113,23 @@ function tenantLives(all: Lives, sees: Sees): Lives {
     if (!shown.ok) return shown;
     if (!isVisible(shown.value)) return refused(unknownBuild(named));
     const others = shown.value.sameSource.length === 0 ? [] : (await all.list()).builds;
-    const own = others.filter(({ uses }) => uses.some(({ target }) => sees(target))).map(({ build }) => build);
-    return ok({ ...visiblePart(shown.value), sameSource: shown.value.sameSource.filter((one) => own.includes(one)) });
+    const mine = others.filter(({ uses }) => uses.some(({ target }) => sees(target))).map(({ build }) => build);
+    return ok({ ...visiblePart(shown.value), sameSource: shown.value.sameSource.filter((one) => mine.includes(one)) });
   }
   return {
     list: () => all.list().then((list) => ({ ...list, builds: list.builds.filter(isVisible).map(visiblePart) })),
     show: async (build, waitMs) => answer(build, await all.show(build, waitMs)),
-    async change(named, asked, waitMs) {
-      const [found, { builds }] = await Promise.all([all.show(named, 0), all.list()]);
-      if (!found.ok) return found;
-      if (!isVisible(found.value)) return refused(unknownBuild(named));
+    async change(named, request, waitMs) {
+      const [lookup, { builds }] = await Promise.all([all.show(named, 0), all.list()]);
+      if (!lookup.ok) return lookup;
+      if (!isVisible(lookup.value)) return refused(unknownBuild(named));
       // A revocation also blocks other builds of the same source.
-      const why = whyShared([found.value, ...builds.filter((one) => hasSourceOf(one, found.value))], sees);
-      return why === null ? answer(named, await all.change(found.value.build, asked, waitMs)) : refused(why);
+      const why = whyShared([lookup.value, ...builds.filter((one) => hasSourceOf(one, lookup.value))], sees);
+      return why === null ? answer(named, await all.change(lookup.value.build, request, waitMs)) : refused(why);
     },
   };
 }
 
-function lifeOf({ tenant: _tenant, reason, uses, ...open }: ReleaseView): ListedLife {
-  return { ...open, reason: reason ?? null, uses: uses.map(({ plan: _plan, ...use }) => use) };
+function lifeOf({ tenant: _tenant, reason, uses, ...publicFields }: ReleaseView): ListedLife {
+  return { ...publicFields, reason: reason ?? null, uses: uses.map(({ plan: _plan, ...use }) => use) };
 }

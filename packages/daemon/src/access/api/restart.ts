@@ -9,7 +9,7 @@ type Restart = Extract<Command, { kind: 'restart' }>;
 export type RestartReceipt = OperationReceipt & { readonly asSealed?: string };
 
 /** Refusals caused by the machine's current state, not by the binding. */
-const OF_MACHINE: ReadonlySet<Code> = new Set<Code>([
+const MACHINE_FAULTS: ReadonlySet<Code> = new Set<Code>([
   'end-not-provable',
   'host-directory-unreadable',
   'host-program-missing',
@@ -37,25 +37,31 @@ export async function submitRestart(
   restart: Restart,
   signal: AbortSignal,
 ): Promise<Outcome<RestartReceipt>> {
-  const before = await outdatedPlan(restart.target);
-  const planned = before === null ? null : await plan(restart.target, pinnedRef(before), signal);
-  if (planned?.ok === false && isOfText(planned.refusal)) return planned;
-  const next = planned?.ok === true && !isStaticPlan(planned.value) ? planned.value : null;
-  const isOther = before !== null && next !== null && !runsAlike(before, next);
-  const deployment: Command | null = before === null ? null : { ...restart, kind: 'up', ref: pinnedRef(before) };
-  const [first, second] = isOther && deployment !== null ? [deployment, restart] : [restart, deployment];
-  const taken = await engine.submit(first);
-  // A repeated request keeps the kind of the first one, even if the settings were applied meanwhile.
-  const isRepeat = !taken.ok && taken.refusal.code === 'operation-conflict' && second !== null;
-  const receipt = isRepeat ? await engine.submit(second) : taken;
+  const oldPlan = await outdatedPlan(restart.target);
+  const planned = oldPlan === null ? null : await plan(restart.target, pinnedRef(oldPlan), signal);
+  if (planned?.ok === false && isBindingFault(planned.refusal)) return planned;
+
+  const newPlan = planned?.ok === true && !isStaticPlan(planned.value) ? planned.value : null;
+  const hasChanged = oldPlan !== null && newPlan !== null && !runsAlike(oldPlan, newPlan);
+  const deployment: Command | null = oldPlan === null ? null : { ...restart, kind: 'up', ref: pinnedRef(oldPlan) };
+  const [preferred, fallback] = hasChanged && deployment !== null ? [deployment, restart] : [restart, deployment];
+  const submitted = await engine.submit(preferred);
+  // A conflict may mean that this request is a repeat, and was first submitted as the other kind of command. It keeps
+  // that kind, even if the settings were applied meanwhile.
+  const isRepeat = !submitted.ok && submitted.refusal.code === 'operation-conflict' && fallback !== null;
+  const receipt = isRepeat ? await engine.submit(fallback) : submitted;
+
   if (!receipt.ok || receipt.value.kind === 'up' || planned?.ok !== false) return receipt;
   const { code, reason, remedy } = planned.refusal;
   return ok({ ...receipt.value, asSealed: `${code}: ${reason} ${remedy}` });
 }
 
-const isOfText = (refusal: Refusal): boolean => faultsOf(refusal).some(({ code }) => !OF_MACHINE.has(code));
+const isBindingFault = (refusal: Refusal): boolean => faultsOf(refusal).some(({ code }) => !MACHINE_FAULTS.has(code));
 
-/** Ignores the binding file's digest and how the commit was chosen, because neither affects the process. */
-export const runsAlike = (one: Plan, other: Plan): boolean => settingsOf(one) === settingsOf(other);
+/**
+ * Whether two plans run the same process. The binding file's digest and how the commit was chosen are ignored, because
+ * neither affects the process.
+ */
+export const runsAlike = (one: Plan, other: Plan): boolean => hashSettings(one) === hashSettings(other);
 
-const settingsOf = (plan: Plan): string => digestJson({ ...plan, bindingDigest: null, source: null, unasked: null });
+const hashSettings = (plan: Plan): string => digestJson({ ...plan, bindingDigest: null, source: null, unasked: null });

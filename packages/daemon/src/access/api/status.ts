@@ -12,7 +12,7 @@ import { isInUse } from '../../hosts/machines/checks.ts';
 import type { ApiParts } from './deps.ts';
 import { targetStatusOf } from './views.ts';
 
-/** If more targets have changed, all are read in one pass. */
+/** If more targets than this have changed, all targets are read in one pass. */
 const CHANGED_LIMIT = 100;
 
 export type ReadTarget = DeepReadonly<TargetStatus>;
@@ -25,24 +25,30 @@ export async function readStatus(parts: ApiParts): Promise<DeepReadonly<Status>>
   return { ...(await readFleetStatus(parts, bound, targets)), stateVersion, targets };
 }
 
-/** Reads the status with one target in it, or with none if there is no such target. The rest is the whole fleet's. */
+/**
+ * Returns a reader of the status that lists only one target, or none if that target does not exist. The other fields
+ * still describe the whole fleet.
+ */
 export function statusOfOne(parts: ApiParts): (target: string) => Promise<DeepReadonly<Status>> {
-  /** Each service's separation, which changes only when a release is admitted or stopped. `null` until it is needed. */
-  let known: Map<string, Status['separation']> | null = null;
+  /**
+   * Caches each service's user separation, which changes only when a release is admitted or stopped. It is `null` until
+   * the first read.
+   */
+  let cache: Map<string, Status['separation']> | null = null;
   const changed = new Set<string>();
-  parts.engine.subscribe((told) => {
-    if (told.event === 'outcome' || (told.event === 'phase' && told.phase === 'draining')) changed.add(told.target);
+  parts.engine.subscribe((news) => {
+    if (news.event === 'outcome' || (news.event === 'phase' && news.phase === 'draining')) changed.add(news.target);
   });
   const separation = sharedRead(async (): Promise<Status['separation']> => {
-    const [before, due] = [known, [...changed]];
+    const [oldCache, stale] = [cache, [...changed]];
     changed.clear();
-    // After a failed read, everything is read again.
-    known = null;
-    const read = await readTargets(parts, before === null || due.length > CHANGED_LIMIT ? undefined : due);
-    known = before ?? new Map();
-    for (const target of due) known.delete(target);
-    for (const one of read.filter(isService)) known.set(one.target, separationOf(one));
-    return weakestAmong([...known.values()]);
+    // Drop the cache during the read. If the read fails, the next call then reads every target.
+    cache = null;
+    const read = await readTargets(parts, oldCache === null || stale.length > CHANGED_LIMIT ? undefined : stale);
+    cache = oldCache ?? new Map();
+    for (const target of stale) cache.delete(target);
+    for (const service of read.filter(isService)) cache.set(service.target, separationOf(service));
+    return weakestAmong([...cache.values()]);
   });
   return async (target) => {
     const stateVersion = await parts.engine.stateVersion();
@@ -55,12 +61,13 @@ export function statusOfOne(parts: ApiParts): (target: string) => Promise<DeepRe
       ...(writes.length > 0 && { writes }),
     }));
     const fleet = await readFleetStatus(parts, bound, targets);
+    // If this service has the weakest separation, so has the fleet, and the other services need not be read.
     const isWeakest = targets.some(isService) && fleet.separation === 'same-user';
     return { ...fleet, ...(isWeakest ? {} : { separation: await separation() }), stateVersion, targets };
   };
 }
 
-/** Every target, or those of `only` that exist, by name. */
+/** Reads the status of every target, or of those in `only` that exist. The result is sorted by name. */
 export async function readTargets(parts: ApiParts, only?: readonly string[]): Promise<ReadTarget[]> {
   const verdicts = parts.watching?.verdictCount?.();
   const targets = await readOnce(parts, only);
@@ -83,7 +90,7 @@ async function readOnce(parts: ApiParts, only: readonly string[] | undefined): P
     .map((view) => {
       const adoption = adoptions?.get(view.target);
       const asleep = view.admitted !== null && parts.sleep.isAsleep(view.target);
-      // The providers of a service that sleeps may sleep too.
+      // A sleeping service shows no dependencies, because its providers may be asleep too.
       const byRole = asleep ? undefined : needs?.get(view.target);
       const dependencies = byRole?.admitted ?? byRole?.candidate ?? [];
       const incarnations = view.incarnations.map((one) => withDependencies(one, byRole));
@@ -100,6 +107,7 @@ async function readOnce(parts: ApiParts, only: readonly string[] | undefined): P
       const symptom = parts.usage.symptomOf(view.target) ?? (detail && ({ health: 'degraded', detail } as const));
       const watch = parts.watching?.statusOf(view.target);
       const move = parts.moves?.statusOf(view.target);
+
       const more = {
         ...(move && { move }),
         ...(symptom && { symptom }),
@@ -115,15 +123,16 @@ async function readOnce(parts: ApiParts, only: readonly string[] | undefined): P
         ...(parts.isImage?.(view.target) && { isImage: true as const }),
         ...parts.appOf?.(view.target),
       };
+
       const machine = parts.machines?.of(view.target);
-      const own = targetStatusOf(
+      const baseStatus = targetStatusOf(
         { ...view, incarnations },
         attended[view.target],
         runsAs[view.target],
         machine,
         asleep,
       );
-      return { ...own, ...more, ...(project && { project, health: healthWith(own.health, project) }) };
+      return { ...baseStatus, ...more, ...(project && { project, health: healthWith(baseStatus.health, project) }) };
     });
 }
 
@@ -168,7 +177,7 @@ const separationOf = ({ runsAs, machine }: ReadTarget): Status['separation'] =>
   machine?.cluster ? 'user-per-workload' : (runsAs?.separation ?? 'same-user');
 
 /** The weakest user separation of all admitted services. With none admitted, it is the lowest level. */
-function weakestAmong(found: readonly Status['separation'][]): Status['separation'] {
-  if (found.length === 0 || found.includes('same-user')) return 'same-user';
-  return found.includes('user-per-target') ? 'user-per-target' : 'user-per-workload';
+function weakestAmong(levels: readonly Status['separation'][]): Status['separation'] {
+  if (levels.length === 0 || levels.includes('same-user')) return 'same-user';
+  return levels.includes('user-per-target') ? 'user-per-target' : 'user-per-workload';
 }

@@ -1,3 +1,5 @@
+// Serves the dashboard under a domain of its own, and sets or removes that domain.
+
 import type { RequestListener } from 'node:http';
 import { askedEntry, type Requester } from '@idunn/authority';
 import type { DashboardDomain, DashboardDomainRequest, DeepReadonly } from '@idunn/client';
@@ -49,6 +51,7 @@ export function dashboardDomain(
       if (!opened.ok) return opened;
       listener = opened.value;
     }
+
     const backend = { host: '127.0.0.1', port: listener.port };
     const incarnation = `${DASHBOARD}@${digestJson({ backend, pid: process.pid })}` as const;
     const member = { incarnation, activation: OWN_ACTIVATION, backend };
@@ -71,22 +74,25 @@ export function dashboardDomain(
         else cancelRetry = machine.timers.after(RETRY_MS, () => void resume());
       })
       .catch(onFault);
-  // A router may come back without its routes.
+  // A router may restart without its routes, so publish again whenever the link to it comes up.
   host.route.subscribe?.((event) => void (listener && event.kind === 'link' && event.state === 'up' && resume()));
 
   async function change(request: DashboardDomainRequest, by: Requester): Promise<Outcome<unknown>> {
     const before = await readDomain(store);
-    const chosen = request.name === null ? ok(null) : await choose(deps, request.name, request.listen, before);
+    const chosen = request.name === null ? ok(null) : await chooseDomain(deps, request.name, request.listen, before);
+    // If there was no domain and none is requested, nothing is left to do.
     if (!chosen.ok || (chosen.value ?? before) === null) return chosen;
     const next = chosen.value;
     const authority = next && (await ensureAuthority(fleet, request.agreeToTerms === true));
     if (authority?.ok === false) return authority;
+
     // Publish first, so that a port in use changes no record. After a crash, the next start follows the record.
     const published = await publish(next);
     if (!published.ok) return published;
+
     // End the sessions of the old domain, because its next owner could read what browsers have stored for it.
-    const left = before && originOf(before);
-    if (left !== (next && originOf(next))) await sessions.endAll(({ origin }) => origin === left, by);
+    const oldOrigin = before && originOf(before);
+    if (oldOrigin !== (next && originOf(next))) await sessions.endAll(({ origin }) => origin === oldOrigin, by);
     const entry = { subject: SUBJECT, atMs: machine.clock.wallMs(), body: { name: (next ?? before)?.name ?? null } };
     const { kind } = await store.commit({
       mutations: [{ key: DOMAIN_KEY, expect: 'any', next }],
@@ -100,7 +106,7 @@ export function dashboardDomain(
   const certificate = async () => (await certificates.list(DASHBOARD)).certificates[0] ?? null;
   return {
     resume,
-    /** `resume` takes the next turn, and undoes what a failed change left in the router. */
+    /** Each change is followed by `resume`, which undoes whatever a failed change left in the router. */
     change: async (request: DashboardDomainRequest, by: Requester): Promise<Outcome<unknown>> =>
       (await Promise.all([turns.take(DASHBOARD, () => change(request, by)), resume()]))[0],
     /** The dashboard's origin, or `null` while a browser could not reach it. `idunn open` then uses its relay. */
@@ -108,11 +114,11 @@ export function dashboardDomain(
       listener && problem === null && (await certificate())?.valid ? (listener?.origin ?? null) : null,
     async describe(): Promise<DeepReadonly<DashboardDomain>> {
       const domain = await readDomain(store);
-      const held = await certificate();
-      const facts = { listenHost: domain?.listen.host, hasCertificate: provesAddress(held) };
+      const current = await certificate();
+      const facts = { listenHost: domain?.listen.host, hasCertificate: provesAddress(current) };
       const dns = domain && (await checkDns(domain.name, await host.certificates.addresses(), facts));
-      const found = { url: domain && originOf(domain), dns: dns?.detail ?? null, certificate: held };
-      return { schema: 'idunn.dashboard-domain/v1', ...found, problem };
+      const details = { url: domain && originOf(domain), dns: dns?.detail ?? null, certificate: current };
+      return { schema: 'idunn.dashboard-domain/v1', ...details, problem };
     },
     async close(): Promise<void> {
       isClosed = true;
@@ -123,7 +129,7 @@ export function dashboardDomain(
 }
 
 /** Checks that no service has the name. By default the dashboard shares the address of the services' domains. */
-async function choose(
+async function chooseDomain(
   { context: { fleet, store, machine }, host }: DashboardDeps,
   typed: string,
   listen: DomainRecord['listen'] | undefined,
@@ -139,9 +145,12 @@ async function choose(
     const remedy = `Choose a name of its own for the dashboard, such as idunn.${name.value}.`;
     return refused(refusal('domain-taken', `The service ${target} has ${name.value}.`, { remedy }));
   }
+
   const routes = [...bindings.values()].flatMap(({ binding: { node, route } }) =>
     node === machine.name && route?.tls && (route.tls.acme || route.listen.port === 443) ? [route] : [],
   );
+  // The addresses in order of preference: the dashboard's current one, a service's on port 443, a service's on another
+  // port, and the default.
   const places = [before ?? [], routes.filter((one) => one.listen.port === 443), routes, PUBLIC].flat();
   const place = places.find((one) => listen === undefined || digestJson(one.listen) === digestJson(listen));
   const addresses = { listen: listen ?? (place ?? PUBLIC).listen, redirect: place?.redirect ?? null };

@@ -14,7 +14,10 @@ interface AppFacts {
   readonly binding?: Binding | undefined;
   /** How the live version was launched. A running container keeps a grant even after the binding has lost it. */
   readonly launch?: Plan['launch'] | undefined;
-  /** Whether a process is root unless the binding names a user. Without a binding: whether the live one is root. */
+  /**
+   * Whether the app's processes run as root when the binding names no user. If there is no binding, it says whether the
+   * live process runs as root.
+   */
   readonly isRoot?: boolean;
   /**
    * Set if the caller chooses new code. That code also runs build steps, and can ask for every secret of the binding.
@@ -36,10 +39,12 @@ const beyondProject = (grants: readonly string[]): string[] =>
 function reachOfBinding({ binding, isRoot = false, withNewCode = false }: AppFacts): string[] {
   if (binding === undefined) return [];
   const { workload, runner, compose, secret } = binding;
-  const fetched = Object.entries(secret).flatMap(([name, { file, command }]) =>
+  // These secrets come from a file or a command on the machine, and new code could ask for them.
+  const machineSecrets = Object.entries(secret).flatMap(([name, { file, command }]) =>
     withNewCode && (file ?? command) !== undefined ? [`the secret ${name}`] : [],
   );
-  if (compose !== undefined) return [...beyondProject(compose.grants), ...fetched];
+  if (compose !== undefined) return [...beyondProject(compose.grants), ...machineSecrets];
+
   const paths = [workload, ...(withNewCode ? Object.values(runner) : [])].flatMap(({ mount, devices }) => [
     ...mount.map(({ source }) => source),
     ...devices,
@@ -47,7 +52,7 @@ function reachOfBinding({ binding, isRoot = false, withNewCode = false }: AppFac
   const hasProcess =
     !isStaticBinding(binding) && !isClusterBinding(binding) && (withNewCode || !runtimeHas(workload, 'confines-tasks'));
   const hasRoot = workload.container_root === 'unmapped' || (isRoot && hasProcess && workload.user === undefined);
-  return [...paths, ...(hasRoot ? [AS_ROOT] : []), ...fetched];
+  return [...paths, ...(hasRoot ? [AS_ROOT] : []), ...machineSecrets];
 }
 
 function reachOfLaunch({ binding, launch, isRoot = false }: AppFacts): string[] {

@@ -22,7 +22,7 @@ export interface OrderSchedule {
   /** When to order, by the wall clock. */
   readonly atMs: number;
   readonly challenges: readonly ChallengeType[];
-  /** The failure that still counts. */
+  /** The last failed order, or `null` if there is none at the current CA. */
   readonly failure: OrderFailure | null;
   /** Whether a certificate is stored that has not expired. */
   readonly isValid: boolean;
@@ -38,26 +38,31 @@ export function scheduleOf(facts: NameFacts, nowMs: number): OrderSchedule {
   const isValid = certificate !== null && certificate.expiresAtMs > nowMs;
   const isCurrent = isValid && !isOutdated(certificate, directory);
   const dueMs = isCurrent ? renewalMs(certificate) : nowMs;
+
   const isInterrupted = facts.openOrder === directory && failure === null;
-  const ownMs =
+  const plannedMs =
     isAsked || isInterrupted ? nowMs : Math.max(dueMs, failure === null ? 0 : retryMs(failure, certificate, nowMs));
-  // A failed early renewal is not retried. A single failure of a due renewal is often transient.
+  // A failure is an incident only once the order is due, because a failed early renewal is not retried. While the
+  // certificate is current, a first failure is often transient, so it counts only if the CA delays the retry.
   const isDue = dueMs <= nowMs;
   return {
-    atMs: Math.max(ownMs, failure?.notBeforeMs ?? 0),
+    atMs: Math.max(plannedMs, failure?.notBeforeMs ?? 0),
     challenges: challengesOf(facts, failure),
     failure,
     isValid,
-    isIncident: failure !== null && isDue && (!isCurrent || failure.count > 1 || holdsBack(failure, certificate)),
+    isIncident: failure !== null && isDue && (!isCurrent || failure.count > 1 || caDelays(failure, certificate)),
   };
 }
 
-/** A CA's Retry-After matters only if it is longer than Idunn's own back-off. */
-const holdsBack = (failure: OrderFailure, certificate: IssuedCertificate | null): boolean =>
+/** Whether the CA delays the retry: by a rate limit, or by a Retry-After that is longer than Idunn's own back-off. */
+const caDelays = (failure: OrderFailure, certificate: IssuedCertificate | null): boolean =>
   failure.code === 'certificate-rate-limited' ||
   (failure.notBeforeMs ?? 0) > retryMs(failure, certificate, failure.atMs);
 
-/** No client trusts a staging CA, so trying one for a single name must not replace other certificates (I7). */
+/**
+ * Whether the certificate must be replaced because the fleet now names another CA. A switch to a staging CA replaces
+ * nothing, because no client trusts its certificates (I7).
+ */
 function isOutdated(certificate: IssuedCertificate, directory: string): boolean {
   const from = originOf(certificate)?.directory;
   return from !== undefined && directory !== '' && from !== directory && !STAGING.test(directory);
@@ -69,13 +74,16 @@ export const isFromStaging = (certificate: IssuedCertificate): boolean =>
 export const originOf = ({ origin, dnsOrigin }: IssuedCertificate): IssuedCertificate['origin' | 'dnsOrigin'] =>
   origin ?? dnsOrigin;
 
-/** CAs backdate certificates, which would make a short-lived one due for renewal at once. */
+/**
+ * When a certificate's lifetime begins, but no earlier than Idunn obtained it. CAs backdate certificates, which would
+ * make a short-lived one due for renewal at once.
+ */
 const startMs = (certificate: IssuedCertificate): number =>
   Math.max(certificate.validFromMs, originOf(certificate)?.atMs ?? 0);
 
 function renewalMs(certificate: IssuedCertificate): number {
-  const chance = Number.parseInt(certificate.serial.slice(-4), 16) / 0x1_0000;
-  const share = RENEWAL.from + chance * (RENEWAL.to - RENEWAL.from);
+  const jitter = Number.parseInt(certificate.serial.slice(-4), 16) / 0x1_0000;
+  const share = RENEWAL.from + jitter * (RENEWAL.to - RENEWAL.from);
   return Math.round(startMs(certificate) + share * (certificate.expiresAtMs - startMs(certificate)));
 }
 

@@ -19,45 +19,53 @@ const LOOKUP = { timeout: 1_500, tries: 2 };
 const PRIVATE =
   /^(?:(?:10|127|169\.254|192\.168|172\.(?:1[6-9]|2\d|3[01])|100\.(?:6[4-9]|[7-9]\d|1[01]\d|12[0-7]))\.|f[c-e]|::1$)/;
 
-const servedOf = (own: readonly string[], listenHost: string): readonly string[] =>
-  own.filter((address) => [address, '::', isIPv6(address) ? '::' : '0.0.0.0'].includes(listenHost));
+/** The machine's addresses at which a listener on `listenHost` can be reached. */
+const servedAddresses = (addresses: readonly string[], listenHost: string): readonly string[] =>
+  addresses.filter((address) => [address, '::', isIPv6(address) ? '::' : '0.0.0.0'].includes(listenHost));
 
 /**
- * A machine's IP addresses. The list is empty for a cluster, whose ingress Idunn does not know, and a silent machine.
+ * A machine's IP addresses. The list is empty if the machine does not answer. It is also empty for a cluster, because
+ * Idunn does not know its ingress.
  */
 export async function machineAddresses(hosts: Hosts, binding: Binding): Promise<readonly string[]> {
   const port = isClusterBinding(binding) ? undefined : hosts.on(binding.node).certificates;
   return (await port?.addresses().catch(() => [])) ?? [];
 }
 
-/** Where visitors most likely reach a port that listens on 0.0.0.0. The machine lists its bridges last. */
+/**
+ * The address at which visitors most likely reach a port on 0.0.0.0: a public one, or else the first. The first is a
+ * good guess because the machine lists its bridges last.
+ */
 export async function serverAddressOf(
   hosts: Hosts,
   binding: Binding,
 ): Promise<{ address: string; isPrivate: boolean } | undefined> {
-  const own = servedOf(await machineAddresses(hosts, binding), '0.0.0.0');
-  const address = own.find((one) => !PRIVATE.test(one)) ?? own[0];
+  const served = servedAddresses(await machineAddresses(hosts, binding), '0.0.0.0');
+  const address = served.find((one) => !PRIVATE.test(one)) ?? served[0];
   return address === undefined ? undefined : { address, isPrivate: PRIVATE.test(address) };
 }
 
-/** The record that leads a name to this server. Behind NAT, no interface has the public address. */
+/**
+ * Describes the DNS record that points a name to this server. Behind NAT no interface has the public address, so the
+ * text `otherwise` takes its place.
+ */
 export function recordFor(
-  own: readonly string[],
+  serverAddresses: readonly string[],
   listenHost = '0.0.0.0',
   otherwise = 'the public address that your hosting provider shows',
 ): string {
-  const open = servedOf(own, listenHost).filter((address) => !PRIVATE.test(address));
-  const best = open.find((one) => !isIPv6(one)) ?? open[0] ?? otherwise;
+  const publicAddresses = servedAddresses(serverAddresses, listenHost).filter((address) => !PRIVATE.test(address));
+  const best = publicAddresses.find((one) => !isIPv6(one)) ?? publicAddresses[0] ?? otherwise;
   return `an ${isIPv6(best) ? 'AAAA' : 'A'} record that points to ${best}`;
 }
 
 /**
- * Compares a name's records with `own`, the addresses of the server's interfaces. It asks DNS and not /etc/hosts, which
+ * Compares a name's DNS records with the addresses of the server's interfaces. It asks DNS and not /etc/hosts, which
  * visitors do not see. `listenHost` is where the router listens for the name. Never throws.
  */
 export async function checkDns(
   name: string,
-  own: readonly string[],
+  serverAddresses: readonly string[],
   { listenHost = '0.0.0.0', hasCertificate }: { listenHost?: string | undefined; hasCertificate?: boolean | undefined },
   resolver: Pick<Resolver, 'resolve4' | 'resolve6'> = new Resolver(LOOKUP),
 ): Promise<DnsCheck> {
@@ -65,32 +73,37 @@ export async function checkDns(
   if (name.endsWith('.localhost')) {
     return { verdict: 'unknown', addresses: [], detail: `${name} leads each visitor to their own computer.` };
   }
+
   const answers = await Promise.allSettled([resolver.resolve4(name), resolver.resolve6(name)]);
   const addresses = answers.flatMap((one) => (one.status === 'fulfilled' ? one.value : []));
   const failure = answers
     .flatMap((one) => (one.status === 'rejected' ? String((one.reason as NodeJS.ErrnoException).code) : []))
     .find((code) => code !== 'ENOTFOUND' && code !== 'ENODATA');
-  const [served, record] = [servedOf(own, listenHost), recordFor(own, listenHost)];
+  const [served, record] = [servedAddresses(serverAddresses, listenHost), recordFor(serverAddresses, listenHost)];
   const result = (verdict: DnsCheck['verdict'], detail: string): DnsCheck => ({ verdict, addresses, detail });
   if (failure !== undefined) return result('unknown', `Looking up ${name} failed (${failure}). It needs ${record}.`);
   if (addresses.length === 0) return result('missing', `${name} has no address in DNS. Create ${record}.`);
-  const found = `${name} points to ${addresses.join(', ')}`;
+
+  const pointsTo = `${name} points to ${addresses.join(', ')}`;
   const others = addresses.filter((address) => !served.includes(address));
   if (others.length === 0) {
     const isPrivate = addresses.some((address) => PRIVATE.test(address));
-    return result('here', `${found}, which is this server${isPrivate ? ', but only in its private network' : ''}.`);
+    return result('here', `${pointsTo}, which is this server${isPrivate ? ', but only in its private network' : ''}.`);
   }
   // A certificate does not prove that DNS is right, because the records may have changed since it was ordered.
-  if (hasCertificate && !addresses.some((address) => own.includes(address))) {
-    return result('unknown', `${found}. The name led to this server when it got its certificate.`);
+  if (hasCertificate && !addresses.some((address) => serverAddresses.includes(address))) {
+    return result('unknown', `${pointsTo}. The name led to this server when it got its certificate.`);
   }
-  const advice = others.every((address) => own.includes(address))
+  const advice = others.every((address) => serverAddresses.includes(address))
     ? `Idunn listens on ${listenHost}, and not on ${others.join(', ')}. Delete that record, or listen on "::".`
     : `Idunn cannot tell whether ${others.length < addresses.length ? others.join(', ') : 'that'} leads to this ` +
       `server. Behind NAT or a proxy such as Cloudflare it may. Otherwise keep only ${record}.`;
-  return result('unknown', `${found}. ${advice}`);
+  return result('unknown', `${pointsTo}. ${advice}`);
 }
 
-/** Whether the authority has reached this server under the name. For a wildcard, it only reads a TXT record. */
+/**
+ * Whether the certificate shows that the CA reached this server under the name. A wildcard certificate does not,
+ * because the CA only reads a TXT record for it.
+ */
 export const provesAddress = (certificate: CertificateAnswer | null): boolean =>
   certificate?.valid === true && certificate.failure === null && Boolean(certificate.issued?.challenge);

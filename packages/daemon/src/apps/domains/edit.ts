@@ -31,7 +31,7 @@ export function requestedDomains(
   const domains = new Map(domainsIn(binding));
   const known = [...new Set([...domains.keys(), ...live])];
   for (const typed of remove) {
-    // A binding may have a name that `add` refuses, such as a wildcard.
+    // A known name is not validated, because a binding may have one that `domainOf` refuses, such as a wildcard.
     const name = known.includes(typed) ? ok(typed) : domainOf(typed);
     if (!name.ok) return name;
     if (!known.includes(name.value)) {
@@ -40,16 +40,18 @@ export function requestedDomains(
     }
     for (const pair of domains) if (pair.includes(name.value)) domains.delete(pair[0]);
   }
+
   const added = new Set<string>();
   for (const typed of add) {
     const name = domainOf(typed);
     if (!name.ok) return name;
     if (added.has(name.value)) continue;
-    for (const one of redirect ? [name.value, twinOf(name.value)] : [name.value]) {
-      domains.set(one, one === name.value ? null : name.value);
-      added.add(one);
+    for (const domain of redirect ? [name.value, twinOf(name.value)] : [name.value]) {
+      domains.set(domain, domain === name.value ? null : name.value);
+      added.add(domain);
     }
   }
+
   // The first name is the service's address for its status, its health check and its links, so it must not redirect.
   const sorted = [...domains].toSorted(([, one], [, other]) => Number(one !== null) - Number(other !== null));
   return ok({ domains: new Map(sorted), added: [...added] });
@@ -72,7 +74,10 @@ export const callersOf = ({ target, capabilities }: Binding, others: readonly Bi
     )
     .map((one) => one.target);
 
-/** Services share a port only if they spell its address alike, so a first domain joins the others of its machine. */
+/**
+ * The HTTPS and redirect addresses for a service's first domain. They are copied from another service on the machine if
+ * possible, because services share a port only if they spell its address alike.
+ */
 function publicAddresses({ node }: Binding, others: readonly Binding[]): Record<string, ListenAddress | undefined> {
   const routes = others.flatMap((other) => (other.node === node && other.route?.tls ? [other.route] : []));
   const shared = routes.find(({ listen }) => listen.port === 443) ?? routes.find(({ tls }) => tls?.acme);
@@ -81,9 +86,10 @@ function publicAddresses({ node }: Binding, others: readonly Binding[]): Record<
 }
 
 /**
- * The text of a binding with these names. A first name moves the route to HTTPS. Without names a route would answer
- * for every name, so it moves to `localPort` on loopback. In a cluster, only names make a Service public.
- * If a service calls the old port, it stays open as `internal`, only at the address that links use.
+ * Returns the binding's text with these domains. The first domain moves the route to HTTPS. If a service calls the old
+ * port, that port stays open as `internal`, only at the address that links use. Removing the last domain moves the
+ * route back to `internal`, or else to `localPort` on loopback, because a route without names answers for every name. A
+ * route in a cluster never moves, because only names make a Service public.
  */
 export function withDomains(
   { binding, document }: BindingDocument,
@@ -94,32 +100,36 @@ export function withDomains(
   const { route } = binding;
   const before = domainsIn(binding);
   if (isDeepStrictEqual(before, domains)) return document.text;
+
   const redirects = [...domains].filter(([, to]) => to !== null);
   const [isFirst, isLast] = [before.size === 0 && route?.tls === undefined, domains.size === 0];
   const listen = route?.internal ?? { host: '127.0.0.1', port: localPort };
   const local = { listen, internal: undefined, ...(isLoopback(listen.host) && { firewall: undefined }) };
-  const open = publicAddresses(binding, others);
-  const canStay =
-    route && canServeInternal(route) && Object.values(open).every((one) => one?.port !== route.listen.port);
+
+  const https = publicAddresses(binding, others);
+  const canKeepPort =
+    route && canServeInternal(route) && Object.values(https).every((one) => one?.port !== route.listen.port);
   const isShared = others.some(
     (one) =>
       one.node === binding.node &&
       [one.route?.listen, one.route?.internal].some((at) => isDeepStrictEqual(at, route?.listen)),
   );
   const internal = isShared ? route?.listen : reachedAt(route);
-  const kept = canStay && callersOf(binding, [binding, ...others]).length > 0 && { internal };
+  const oldPort = canKeepPort && callersOf(binding, [binding, ...others]).length > 0 && { internal };
+
   const settings = {
-    ...(!isClusterBinding(binding) && (isFirst ? { ...open, ...kept } : isLast && local)),
+    ...(!isClusterBinding(binding) && (isFirst ? { ...https, ...oldPort } : isLast && local)),
     names: isLast ? undefined : [...domains.keys()],
     name_redirects: redirects.length === 0 ? undefined : Object.fromEntries(redirects),
     ...(isLast && { redirect: undefined, tls: undefined }),
   };
   const text = Object.entries(settings).reduce(
-    (sum, [key, value]) => withSetting(sum, 'route', key, value === undefined ? null : tomlOf(value)),
+    (edited, [key, value]) => withSetting(edited, 'route', key, value === undefined ? null : tomlOf(value)),
     document.text,
   );
   if (!isFirst) return text;
-  // `idunn init` reads this spelling, but an inline `route` cannot have it.
+
+  // Prefer a `[route.tls]` header, which `idunn init` reads. It does not parse if `route` is an inline table.
   const asTable = `${text.trimEnd()}\n${tableText('route.tls', { acme: true })}`;
   return parseBinding(asTable, document.file).ok ? asTable : withSetting(text, 'route', 'tls', '{ acme = true }');
 }

@@ -18,7 +18,7 @@ export function addressOf(bound: BindingDocument, name?: string): string {
   return route === null ? '' : urlOf({ ...route, ...(name && { names: [name] }) }, isClusterBinding(bound.binding));
 }
 
-/** The address for a variable. Nobody can visit 0.0.0.0, so `server` takes its place. */
+/** The service's address as it is written into a variable. Nobody can visit 0.0.0.0, so `server` takes its place. */
 export const visitedAddressOf = (bound: BindingDocument, server = '0.0.0.0'): string =>
   addressOf(bound).replace('//0.0.0.0', `//${server}`);
 
@@ -26,13 +26,18 @@ const namesOf = ({ binding }: BindingDocument): readonly string[] => binding.rou
 const originsOf = (bound: BindingDocument): readonly string[] =>
   namesOf(bound).map((name) => addressOf(bound, name).split('/', 3).join('/'));
 
+/**
+ * Replaces the items `before` with the items `after` in a list that commas or spaces separate. A bare `*` stays as it
+ * is, and so does a value with quotes or brackets.
+ */
 function changedList(value: string, before: readonly string[], after: readonly string[]): string {
   if (/["'[]/.test(value.replace('[::1]', '')) || value === '*') return value;
   const kept = value.split(/[\s,]+/).filter((one) => one !== '' && (after.includes(one) || !before.includes(one)));
   return [...new Set([...kept, ...after])].join(/, ?| /.exec(value)?.[0] ?? ',');
 }
 
-function followed(
+/** A variable's value after the route has changed. The variable's name says what kind of address it holds. */
+function updatedValue(
   name: string,
   value: string,
   before: BindingDocument,
@@ -41,31 +46,37 @@ function followed(
 ): string {
   const [from, to] = [visitedAddressOf(before, /\d+(?:\.\d+){3}/.exec(value)?.[0]), visitedAddressOf(after, server)];
   if (after.binding.compose !== undefined && addressVariableOf(name) !== null) {
-    const own = addressValue(name, from);
-    const leadsHere = own !== '' && `${value}/`.startsWith(`${own}/`);
-    return leadsHere ? addressValue(name, to) + value.slice(own.length) : value;
+    const oldAddress = addressValue(name, from);
+    const leadsHere = oldAddress !== '' && `${value}/`.startsWith(`${oldAddress}/`);
+    return leadsHere ? addressValue(name, to) + value.slice(oldAddress.length) : value;
   }
-  const [old, names] = [namesOf(before), namesOf(after)];
+
+  const [oldNames, newNames] = [namesOf(before), namesOf(after)];
   if (HOST_VARIABLES.hosts.test(name)) {
-    if (old.length + names.length === 0) return server === undefined ? value : changedList(value, [], [server]);
-    // `init` writes a bare "*" while there is no domain. An image's own health check, or a link, may still need it.
+    if (oldNames.length + newNames.length === 0) return server === undefined ? value : changedList(value, [], [server]);
+    // `init` writes a bare "*" while there is no domain, and the first domain replaces it. It stays for a ready-made
+    // image or an internal port, because the image's health check or a link may still need it.
     const { environment, source, route } = after.binding;
     const isStandIn = environment[name] === '*' && source.image === undefined && route?.internal === undefined;
-    return changedList(isStandIn && old.length === 0 ? '' : value, old, names) || 'localhost';
+    return changedList(isStandIn && oldNames.length === 0 ? '' : value, oldNames, newNames) || 'localhost';
   }
+
   if (HOST_VARIABLES.origins.test(name))
     return changedList(value, originsOf(before), originsOf(after)) || 'http://localhost';
-  if (HOST_VARIABLES.host.test(name) && value === (old[0] ?? 'localhost')) return names[0] ?? 'localhost';
-  const isOwn = value.replace(/\/$/, '').replace('//localhost:', '//127.0.0.1:') === from;
-  return HOST_VARIABLES.url.test(name) && isOwn ? to + (value.endsWith('/') ? '/' : '') : value;
+  if (HOST_VARIABLES.host.test(name) && value === (oldNames[0] ?? 'localhost')) return newNames[0] ?? 'localhost';
+  const isOldAddress = value.replace(/\/$/, '').replace('//localhost:', '//127.0.0.1:') === from;
+  return HOST_VARIABLES.url.test(name) && isOldAddress ? to + (value.endsWith('/') ? '/' : '') : value;
 }
 
-/** The variables of `after`, a copy of a binding under other names, in which its own names have replaced the old. */
+/**
+ * `after` is a copy of the binding `before` with other domains. Returns the copy's variables, with the original's
+ * domains and address replaced by the copy's.
+ */
 export function followedVariables(before: BindingDocument, after: BindingDocument): Record<string, BoundVariable> {
   const changed = Object.entries(after.binding.environment).map(([name, bound]) => {
     const { kind, value = '' } = settingOf(bound) ?? {};
     const isCopied = kind === 'text' && settingOf(boundTo(before.binding, name))?.value === value;
-    const next = isCopied ? followed(name, value, before, after) : value;
+    const next = isCopied ? updatedValue(name, value, before, after) : value;
     return [name, next === value ? bound : typeof bound === 'string' ? next : { ...bound, text: next }];
   });
   return Object.fromEntries(changed);
@@ -80,10 +91,11 @@ export function withHostVariables(
   let { text } = after.document;
   const notes: string[] = [];
   if (text === before.document.text) return { text, notes };
+
   const removed = namesOf(before).filter((name) => !namesOf(after).includes(name));
   for (const [name, bound] of Object.entries(before.binding.environment)) {
     const { kind, value = '' } = settingOf(bound) ?? {};
-    const next = kind === 'text' ? followed(name, value, before, after, server) : value;
+    const next = kind === 'text' ? updatedValue(name, value, before, after, server) : value;
     const words = value.split(/[^\w.*-]+/);
     const lacksName =
       HOST_VARIABLES.hosts.test(name) && value !== '*' && namesOf(after).some((one) => !words.includes(one));

@@ -9,7 +9,7 @@ import {
   readVariables,
 } from '@idunn/init';
 
-/** The store's id in the slot of a PostgreSQL login. */
+/** Matches the store's id in a slot such as `{state-url:db}`, which stands for a PostgreSQL login. */
 const LOGIN_STORE = /(?<=\{state-(?!path)\w+:)[^}]+/g;
 
 /**
@@ -25,16 +25,17 @@ export function proposalOf(recipe: Recipe, facts: Facts, guessed: AnyProposal | 
     timeoutMs,
   }));
   const guesses = [declaredFact(`${target} is built and started as its recipe says`, 'the commit has one')];
-  const asked = Object.values(recipe.runner).flatMap(({ environment }) => environment);
+  const runnerVariables = Object.values(recipe.runner).flatMap(({ environment }) => environment);
   const buildVariables = Object.fromEntries(
-    Object.entries(guessed?.buildVariables ?? {}).filter(([name]) => asked.includes(name)),
+    Object.entries(guessed?.buildVariables ?? {}).filter(([name]) => runnerVariables.includes(name)),
   );
   const common = { target, steps, buildVariables, artifacts: [], guesses, doubts: [] };
   if (service === undefined) return { ...common, kind: 'static', fallback: null };
-  const programOf = (one: { interpreter?: string | undefined }) => ({
+
+  const programOf = (command: { interpreter?: string | undefined }) => ({
     artifact: '',
     path: null,
-    interpreter: one.interpreter ?? null,
+    interpreter: command.interpreter ?? null,
   });
   const launch: ProposedLaunch = {
     ...common,
@@ -46,29 +47,31 @@ export function proposalOf(recipe: Recipe, facts: Facts, guessed: AnyProposal | 
     several: null,
     brought: null,
   };
+
   const stores = (state?.store ?? []).flatMap(({ id, kind, path }) => (isServerKind(kind) ? [] : [{ id, kind, path }]));
   const database = state?.store.find(({ kind }) => isServerKind(kind));
-  const known = guessed?.kind === 'static' ? null : guessed;
-  const guessedValues = (known?.variables ?? []).map(({ value, ...rest }) => ({
+  const guessedService = guessed?.kind === 'static' ? null : guessed;
+  const guessedValues = (guessedService?.variables ?? []).map(({ value, ...rest }) => ({
     ...rest,
     value: typeof value === 'string' && database ? value.replaceAll(LOGIN_STORE, database.id) : value,
   }));
   const values = [...give(readVariables(facts), launch, stores).variables, ...guessedValues];
   const variables = service.required_environment.flatMap((name) => values.find((one) => one.name === name) ?? []);
+
   const migrations = [...recipe.migration, ...(recipe.release_command === undefined ? [] : [recipe.release_command])];
   const isBuilt = typeof service.image === 'object' && 'dockerfile' in service.image;
-  const further = [service, ...(recipe.process ?? [])].flatMap((one) => [one, one.becomes ?? {}]);
+  const programs = [service, ...(recipe.process ?? [])].flatMap((one) => [one, one.becomes ?? {}]);
   return {
     ...launch,
     ...(migrations.length > 0 && { migrations: 'django' as const }),
-    ...(isBuilt && known?.image !== undefined && { image: known.image }),
+    ...(isBuilt && guessedService?.image !== undefined && { image: guessedService.image }),
     target,
     variables,
     asked: [],
     open: service.required_environment
       .filter((name) => !variables.some((one) => one.name === name))
       .map((name) => ({ name, where: 'its recipe requires it' })),
-    processes: [...further, ...(recipe.job ?? []), ...migrations].map((one) => ({
+    processes: [...programs, ...(recipe.job ?? []), ...migrations].map((one) => ({
       id: '',
       program: programOf(one),
       args: [],
@@ -79,6 +82,6 @@ export function proposalOf(recipe: Recipe, facts: Facts, guessed: AnyProposal | 
     ...(database && { postgres: { id: database.id, overlap: stores.length === 0 && service.protocol !== 'tcp' } }),
     schema: state?.schema ?? '',
     capabilities: recipe.capability,
-    singleProcess: known?.singleProcess ?? (!facts.controlGroups && forks(facts) === null),
+    singleProcess: guessedService?.singleProcess ?? (!facts.controlGroups && forks(facts) === null),
   };
 }

@@ -20,14 +20,17 @@ export interface PreviewAddress {
   readonly tls?: { readonly acme: true } | { readonly certificate: string; readonly key: string };
 }
 
-/** Previews share the port of the service's HTTPS route. Browsers trust `.localhost` without a certificate. */
+/**
+ * Where a service's previews listen. They share the port of its HTTPS route, unless the settings name another. Under
+ * `.localhost` they need no certificate, because browsers trust that domain.
+ */
 export function addressOf({ route }: Binding, { domain, listen, certificate, key }: PreviewSettings): PreviewAddress {
-  const own = route?.driver === 'router' && route.names.length > 0 ? route : undefined;
+  const routed = route?.driver === 'router' && route.names.length > 0 ? route : undefined;
   if (certificate === undefined && /(?:^|\.)localhost$/.test(domain))
-    return { listen: listen ?? (own && !own.tls ? own.listen : { host: '127.0.0.1', port: LOCAL_PORT }) };
+    return { listen: listen ?? (routed && !routed.tls ? routed.listen : { host: '127.0.0.1', port: LOCAL_PORT }) };
   const tls = certificate !== undefined && key !== undefined ? { certificate, key } : ({ acme: true } as const);
-  if (own?.tls && (listen === undefined || listen.port === own.listen.port))
-    return { listen: own.listen, redirect: own.redirect, tls };
+  if (routed?.tls && (listen === undefined || listen.port === routed.listen.port))
+    return { listen: routed.listen, redirect: routed.redirect, tls };
   const at = listen ?? { host: '0.0.0.0', port: 443 };
   return { listen: at, redirect: at.port === 443 ? { host: at.host, port: 80 } : undefined, tls };
 }
@@ -62,6 +65,7 @@ export function whySameSite({ bindings }: Pick<Fleet, 'bindings'>, settings: Pre
   return refusal('preview-domain-shared', reason);
 }
 
+/** Refuses if the fleet has no certificate authority, or if another order would come near Let's Encrypt's limits. */
 export function whyNoCertificate(
   { acme }: Pick<Fleet, 'acme'>,
   host: string,
@@ -73,13 +77,14 @@ export function whyNoCertificate(
     const remedy = `Run idunn domain add with --agree-to-terms once, or ${wildcard}.`;
     return refusal('acme-not-configured', 'A preview needs a certificate, and the fleet has no authority.', { remedy });
   }
+
   if (!/(?:^|\.)letsencrypt\.org$/.test(URL.parse(acme.directory)?.hostname ?? '')) return null;
   const recent = orders.filter((one) => nowMs - one.atMs < WEEK_MS && siteOf(one.host) === siteOf(host));
-  const same = recent.filter((one) => one.host === host);
-  const counted = same.length >= ORDERS_LIMIT.host ? same : recent.length >= ORDERS_LIMIT.domain ? recent : [];
+  const forHost = recent.filter((one) => one.host === host);
+  const counted = forHost.length >= ORDERS_LIMIT.host ? forHost : recent.length >= ORDERS_LIMIT.domain ? recent : [];
   if (counted.length === 0) return null;
   const until = new Date(Math.min(...counted.map(({ atMs }) => atMs)) + WEEK_MS).toISOString();
-  const name = counted === same ? host : siteOf(host);
+  const name = counted === forHost ? host : siteOf(host);
   const reason = `Previews have had ${counted.length} certificates for ${name} this week.`;
   return refusal('preview-limit', `${reason} Let’s Encrypt would soon refuse more.`, {
     remedy: `Wait until ${until}, or ${wildcard}.`,

@@ -1,4 +1,4 @@
-// The pure decisions: the next step of one preview, and what a look at the origin changes.
+// Decides the next step of a preview, and which previews to deploy or remove when the origin's branches change. Pure.
 
 import type { MigrationEffect } from '@idunn/client/database-words';
 import type { PreviewSettings } from '@idunn/config';
@@ -15,16 +15,17 @@ export function nextStep({ wish, progress }: Pick<PreviewRecord, 'wish' | 'progr
   return progress.stage === 'absent' ? 'create' : 'deploy';
 }
 
-/** Whether a step that began for one wish is of no use to a later one. A removal always runs to its end. */
+/** Whether a running step has become useless, because the wish changed after it began. A `clear` always finishes. */
 export const isOvertaken = (step: PreviewStep, begun: PreviewWish, now: PreviewWish): boolean =>
   step !== 'clear' &&
   (now.isRemoved || now.resets !== begun.resets || (step === 'deploy' && now.commit !== begun.commit));
 
-/** What all of a branch's migrations do together, because production will run them in one deployment. */
+/** Combines the effects of two migrations of a branch, because production will run them in one deployment. */
 export function together(earlier: MigrationEffect | null, later: MigrationEffect | null): MigrationEffect | null {
   if (earlier === null || later === null) return earlier ?? later;
   const verdicts = [earlier.oldVersionSurvives, later.oldVersionSurvives];
-  // The later migration was tried with the branch's earlier commit, which proves nothing about production's (I10).
+  // The result is never `true`: the later migration was rehearsed with the branch's earlier commit, which does not
+  // prove that production's version survives it (I10).
   const oldVersionSurvives = verdicts.includes(false) ? false : null;
   const isMeasured = earlier.pauseMs !== null && later.pauseMs !== null;
   return { oldVersionSurvives, pauseMs: isMeasured ? (earlier.pauseMs ?? 0) + (later.pauseMs ?? 0) : null };
@@ -35,6 +36,7 @@ export interface OriginHeads {
   readonly heads: ReadonlyMap<string, string>;
   /** The ref that production deploys. */
   readonly ownRef: string;
+  /** The `markOf` of each branch head that the last look dealt with, or `null` before the first look. */
   readonly seen: readonly string[] | null;
 }
 
@@ -49,35 +51,39 @@ export interface Changes {
 export const markOf = (ref: string, commit: string): string => digestJson([ref, commit]).slice(-12);
 
 /**
- * A followed branch gets a preview by a push. So the first look starts none, and a preview that was removed stays away
- * until its branch moves. A pull request never moves by itself.
+ * Compares the origin's branches with the previews. Only a push gives a followed branch a preview. So the first look
+ * starts none, and a removed preview returns only when its branch moves. The preview of a pull request is never updated
+ * automatically.
  */
 export function follow(
   { heads, ownRef, seen }: OriginHeads,
   previews: readonly PreviewRecord[],
   { branches, max }: Pick<PreviewSettings, 'branches' | 'max'>,
 ): Changes {
-  const kept = previews.filter(({ wish }) => !wish.isRemoved);
-  const remove = kept.filter(({ ref }) => !heads.has(ref));
-  const moved = kept.flatMap(({ ref, wish }) => {
+  const active = previews.filter(({ wish }) => !wish.isRemoved);
+  const remove = active.filter(({ ref }) => !heads.has(ref));
+  const moved = active.flatMap(({ ref, wish }) => {
     const head = branchOf(ref) === null ? undefined : heads.get(ref);
     return head === undefined || head === wish.commit ? [] : [[ref, head] as const];
   });
-  const [known, shown] = [new Set(seen), new Set(kept.map(({ ref }) => ref))];
-  const all = [...heads].filter(([ref]) => ref !== ownRef && branchOf(ref) !== null);
-  const pushed = all.filter(
+
+  const [seenMarks, previewedRefs] = [new Set(seen), new Set(active.map(({ ref }) => ref))];
+  const otherBranches = [...heads].filter(([ref]) => ref !== ownRef && branchOf(ref) !== null);
+  const pushed = otherBranches.filter(
     ([ref, commit]) =>
       seen !== null &&
-      !shown.has(ref) &&
-      !known.has(markOf(ref, commit)) &&
+      !previewedRefs.has(ref) &&
+      !seenMarks.has(markOf(ref, commit)) &&
       branches.some((pattern) => matches(pattern, branchOf(ref) ?? '')),
   );
-  const room = Math.max(0, max - kept.length + remove.length);
+
+  const room = Math.max(0, max - active.length + remove.length);
   const waiting = new Set(pushed.slice(room).map(([ref]) => ref));
   return {
     deploy: [...moved, ...pushed.slice(0, room)],
     remove,
     waiting: [...waiting],
-    seen: all.flatMap(([ref, commit]) => (waiting.has(ref) ? [] : markOf(ref, commit))),
+    // A waiting branch is not marked as seen, so that the next look finds it again.
+    seen: otherBranches.flatMap(([ref, commit]) => (waiting.has(ref) ? [] : markOf(ref, commit))),
   };
 }

@@ -17,7 +17,10 @@ import type { PreviewMember, PreviewRecord } from './record.ts';
  */
 const FIRST_PORT = 17_000;
 
-/** The app, its parts, and each server that one of them uses. A part that nothing calls is a worker. */
+/**
+ * Lists the app, and the parts and servers that it uses, directly or indirectly. A part that nothing calls is a worker,
+ * and is listed only with `workers`.
+ */
 export function servicesOf(
   fleet: Pick<Fleet, 'bindings' | 'parts'>,
   app: Binding,
@@ -25,6 +28,7 @@ export function servicesOf(
 ) {
   const parts = fleet.parts?.get(app.target) ?? [];
   const chosen = new Set([app, ...(workers ? parts : [])]);
+  // The loop also visits the services that it adds to the set.
   for (const { link = {}, secret } of chosen) {
     const used = [...Object.values(link).map((one) => one.service), ...Object.values(secret).map((one) => one.server)];
     for (const name of used) {
@@ -44,12 +48,14 @@ export async function chooseMembers(
   const [members, store] = [[...progress.members], serverStoreOf(app.state)];
   const isHosted = store !== undefined && serverOfStore(app) === undefined;
   const data = await dataDirectoryOf(fleet.directory, true);
+  // `from` is the production service that a member copies. `null` stands for a database hosted outside the fleet.
   for (const from of [...servicesOf(fleet.last.fleet, app, settings), ...(isHosted ? [null] : [])]) {
     if (members.some((one) => one.from === from)) continue;
     const server = from === null ? await serverOf(deps, service) : ok(null);
     if (!server.ok) return server;
     const target = from === service ? name : partName(name, service, from ?? `${service}-hosted-db`);
     const [user, root] = [uniqueUser(fleet.directory, target), stateRootOf(data, target)];
+
     // Check that all these names are unused, because removing the preview will delete whatever has them.
     const taken = [
       existsSync(bindingFileOf(deps, target)) || fleet.last.targets.includes(target) ? `The service ${target}` : [],
@@ -59,6 +65,7 @@ export async function chooseMembers(
     ].flat();
     if (taken.length > 0)
       return refused(refusal('preview-name-taken', `${taken[0]} exists already, and ${titleOf(ref)} would need it.`));
+
     // Other previews may have chosen a port that no binding names yet.
     const used = new Set([...usedPorts, ...members.map((one) => one.port)]);
     let port = FIRST_PORT;

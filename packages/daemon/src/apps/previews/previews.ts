@@ -1,4 +1,5 @@
-// The previews of all services: their records, their requests one at a time, and the timers that follow branches.
+// Manages the previews of all services. It keeps their records, runs each service's requests one at a time, and polls
+// the origins for new commits.
 import type { Preview } from '@idunn/client';
 import { fleetOn } from '@idunn/config';
 import { ok, pause, RoundLoop, Turns } from '@idunn/kernel';
@@ -16,19 +17,19 @@ import { PreviewRunner, productionOf } from './runner.ts';
 
 /** How often to look at the origin of a service that has no `source.poll`. */
 const LOOK_MS = 60_000;
-/** The longest that a list waits for a change. */
+/** How long a request for the list of previews may wait for a change. */
 const WAIT_MS = 20_000;
 
 export async function openPreviews(deps: PreviewDeps): Promise<Previews> {
   const { store, machine, fleet, log } = deps.context;
-  let [version, next] = [machine.ids.fresh('v'), new AbortController()];
-  function changed(): void {
-    next.abort();
-    [version, next] = [machine.ids.fresh('v'), new AbortController()];
+  let [version, nextChange] = [machine.ids.fresh('v'), new AbortController()];
+  function announceChange(): void {
+    nextChange.abort();
+    [version, nextChange] = [machine.ids.fresh('v'), new AbortController()];
   }
   const records = await RecordCache.open(store, PREVIEW_KIND, previewSchema);
   const followed = await RecordCache.open(store, FOLLOWED_KIND, followedSchema);
-  const state = { ...deps, records, followed, runner: new PreviewRunner(deps, records, changed) };
+  const state = { ...deps, records, followed, runner: new PreviewRunner(deps, records, announceChange) };
   const [turns, queued] = [new Turns(), new Set<string>()];
   const [loops, warnings] = [new Map<string, RoundLoop>(), new Map<string, readonly string[]>()];
   let isStopped = false;
@@ -40,11 +41,14 @@ export async function openPreviews(deps: PreviewDeps): Promise<Previews> {
     void loop.run();
   }
 
-  /** Looks after the service's earlier requests have ended, and returns the delay before the next look. */
+  /**
+   * Looks at the origin once the service's earlier requests have ended. Returns the delay before the next look, or
+   * `null` if the service needs no more.
+   */
   async function lookInTurn(service: string): Promise<number | null> {
     queued.add(service);
     const looked = turns.take(service, async () => {
-      // A hint that comes during this look asks for another.
+      // Clear the mark first, so that a call of `look` during this look causes another one.
       queued.delete(service);
       warnings.set(service, await lookAt(state, service));
     });
@@ -59,22 +63,22 @@ export async function openPreviews(deps: PreviewDeps): Promise<Previews> {
     look,
     has: (service) => previewsOf(state, service).length > 0,
     change: (service, request, by) =>
-      turns.take(service, () => changePreview(state, service, request, by)).finally(changed),
+      turns.take(service, () => changePreview(state, service, request, by)).finally(announceChange),
     async list(service, after, signal) {
-      if (after === version) await pause(machine.timers, WAIT_MS, AbortSignal.any([signal, next.signal]));
-      const [seen, production, own] = [version, await productionOf(deps, service), previewsOf(state, service)];
-      const found = own.length === 0 || !production.ok ? null : await loginOf(deps, service);
-      const login = found?.ok ? found.value : null;
-      const stale = own.filter((record) => login !== null && hasOtherPassword(deps, record, login.password));
-      const why = production.ok ? whyExposed(deps, production.value, own) : production.refusal;
+      if (after === version) await pause(machine.timers, WAIT_MS, AbortSignal.any([signal, nextChange.signal]));
+      const [seen, production, listed] = [version, await productionOf(deps, service), previewsOf(state, service)];
+      const storedLogin = listed.length === 0 || !production.ok ? null : await loginOf(deps, service);
+      const login = storedLogin?.ok ? storedLogin.value : null;
+      const stale = listed.filter((record) => login !== null && hasOtherPassword(deps, record, login.password));
+      const why = production.ok ? whyExposed(deps, production.value, listed) : production.refusal;
       return ok({
         schema: 'idunn.previews/v1',
         target: service,
         version: seen,
         max: production.ok ? production.value.settings.max : null,
-        // A new password, as after the service's removal, may open no preview yet.
-        login: stale.length < own.length ? login : null,
-        previews: await Promise.all(own.map((record) => viewOf(state, record))),
+        // Show the login only if it opens some preview. A new password, as after the service's removal, may not.
+        login: stale.length < listed.length ? login : null,
+        previews: await Promise.all(listed.map((record) => viewOf(state, record))),
         warnings: [
           ...new Set([
             ...(why ? [`${why.reason} ${why.remedy}`] : []),
@@ -89,15 +93,15 @@ export async function openPreviews(deps: PreviewDeps): Promise<Previews> {
     stop() {
       isStopped = true;
       state.runner.stop();
-      changed();
+      announceChange();
       for (const loop of loops.values()) void loop.stop();
     },
   };
 }
 
 /** Checks the previews' address again, because another service may have changed its domain since they were made. */
-function whyExposed({ context }: PreviewDeps, { app, settings }: PreviewedService, own: readonly PreviewRecord[]) {
-  if (own.length === 0) return null;
+function whyExposed({ context }: PreviewDeps, { app, settings }: PreviewedService, all: readonly PreviewRecord[]) {
+  if (all.length === 0) return null;
   const { fleet } = context.fleet.last;
   const address = addressOf(app.binding, settings);
   return whySameSite(fleet, settings) ?? whyCaughtByOther(fleetOn(fleet, context.machine.name), address);
@@ -110,8 +114,8 @@ async function viewOf({ context, parts, runner }: PreviewState, record: PreviewR
   const app = context.fleet.last.fleet.bindings.get(service)?.binding;
   const view = await parts.engine.target(name);
   const liveCommit = (view?.admitted ?? view?.static)?.revision ?? null;
-  const isWell = view !== null && targetStatusOf(view).health === 'healthy' && !parts.usage.symptomOf(name);
-  const settled = parts.sleep.isAsleep(name) ? 'asleep' : isWell ? 'live' : liveCommit ? 'unhealthy' : 'down';
+  const isHealthy = view !== null && targetStatusOf(view).health === 'healthy' && !parts.usage.symptomOf(name);
+  const settled = parts.sleep.isAsleep(name) ? 'asleep' : isHealthy ? 'live' : liveCommit ? 'unhealthy' : 'down';
   const isStuck = step === null && failure !== null;
   const isBusy = step !== null || nextStep(record) !== null;
   return {

@@ -7,7 +7,7 @@ import { settingOf } from '../variables/settings.ts';
 export type SecretSource =
   /** Production's own value: one that the operator names for previews, or one with which Idunn fetches the source. */
   | { readonly kind: 'shared' | 'access'; readonly secret: string }
-  /** A value that reveals nothing, and is the same for two of production's secrets that are the same. */
+  /** A substitute that reveals nothing of production's value. Equal values get equal substitutes. */
   | { readonly kind: 'stand-in'; readonly secret: string }
   | { readonly kind: 'stand-in'; readonly text: string };
 
@@ -20,19 +20,22 @@ export interface PreviewVariables {
 }
 
 const KEY = /(?:SECRET|PASSWORD|PASSWD|PASS|TOKEN|KEY|KEY_BASE|SALT)$/i;
-/** The scheme with the user, a password that is no slot, and the host. The user and the host may be slots. */
+/**
+ * Matches a URL with a literal password. The groups are the scheme with the user, the password, and the host. The user
+ * and the host may be slots.
+ */
 const LOGIN = /(\w:\/\/(?:\{[^{}]*\}|[^\s/@:{])*:)([^\s/@{}]+)(?=@(\{|[^\s/:]*))/g;
-/** With a wrong key Rails does not start. Without one it starts, if it has a SECRET_KEY_BASE. */
+/** This variable gets no stand-in. Rails fails with a wrong key, but starts without one if it has a SECRET_KEY_BASE. */
 const RAILS_KEY = 'RAILS_MASTER_KEY';
 
 /** Whether a Coolify template asks for a user's name by this variable. */
 export const isUserName = (name: string): boolean => /^SERVICE_(?:LOWERCASE)?USER_/.test(name) && !KEY.test(name);
 
-/** A build's variable, without a key or the login of a URL. */
+/** Strips a build variable of credentials. The value of a key or password becomes empty, and a URL loses its login. */
 export const withoutCredentials = (name: string, value: string): string =>
   KEY.test(name) ? '' : value.replaceAll(/(?<=\w:\/\/)[^\s/@]+@/g, '');
 
-/** Replaces the password of each URL. With `decodes`, it gets the stand-in of the text that it encodes. */
+/** Replaces the password of each URL with a stand-in. With `decodes`, the password is URL-decoded first. */
 export const withStandIns = (text: string, standIn: (password: string) => string, decodes: boolean): string =>
   text.replaceAll(LOGIN, (_, user: string, password: string) => user + standIn(decodes ? decoded(password) : password));
 
@@ -42,7 +45,7 @@ interface Surroundings {
   readonly links: readonly string[];
   /** In a Compose project, a host name without a dot is that of a container. */
   readonly hasContainers: boolean;
-  /** The operator's own values. */
+  /** The values that the operator has set for previews. */
   readonly overrides: Binding['environment'];
   readonly standIn: (password: string) => string;
 }
@@ -51,41 +54,45 @@ export function previewVariables(
   variables: Binding['environment'],
   { tables, links, hasContainers, overrides, standIn }: Surroundings,
 ): PreviewVariables {
-  const found: PreviewVariables = { environment: {}, secrets: {}, random: [], missing: [] };
-  const give = (name: string, source: SecretSource, always: boolean): void => {
+  const result: PreviewVariables = { environment: {}, secrets: {}, random: [], missing: [] };
+  const giveSecret = (name: string, source: SecretSource, always: boolean): void => {
     const secret = `${source.kind}.${name}`.slice(0, 100);
-    found.secrets[secret] = source;
-    found.environment[name] = { secret, ...(always && { always }) };
+    result.secrets[secret] = source;
+    result.environment[name] = { secret, ...(always && { always }) };
   };
   const isKey = (name: string): boolean =>
     KEY.test(name) || (hasContainers && generatedFormOf(name) !== null && !isUserName(name));
+
   for (const [name, bound] of Object.entries({ ...variables, ...overrides })) {
     const { kind, value = '' } = settingOf(bound) ?? {};
     const always = isAlwaysGiven(bound);
     const table = kind === 'secret' && Object.hasOwn(tables, value) ? tables[value] : undefined;
-    const needed = slotsOfVariable(bound).flatMap((slot) => /^dependency-\w+:(.+)/.exec(slot)?.[1] ?? []);
+    const dependencies = slotsOfVariable(bound).flatMap((slot) => /^dependency-\w+:(.+)/.exec(slot)?.[1] ?? []);
     const hosts = [...value.matchAll(LOGIN)].flatMap(([, , , host = '']) => (host === '{' ? [] : host));
-    const leadsOutside = [...needed, ...hosts].some(
+    // Whether the value names a service or a host that the preview does not have.
+    const leadsOutside = [...dependencies, ...hosts].some(
       (host) => !links.includes(host) && !(hasContainers && /^[\w-]+$/.test(host)),
     );
+
     if (Object.hasOwn(overrides, name)) {
-      if (kind === 'secret') give(name, { kind: 'shared', secret: value }, true);
-      else found.environment[name] = kind === 'text' ? { text: value, always: true } : bound;
-    } else if (table?.server !== undefined || table?.generate === true) found.environment[name] = bound;
+      if (kind === 'secret') giveSecret(name, { kind: 'shared', secret: value }, true);
+      else result.environment[name] = kind === 'text' ? { text: value, always: true } : bound;
+    } else if (table?.server !== undefined || table?.generate === true) result.environment[name] = bound;
     else if (isKey(name) && name !== RAILS_KEY && kind !== 'slots' && value !== '') {
-      give(name, { kind: 'stand-in', ...(kind === 'secret' ? { secret: value } : { text: value }) }, always);
-      found.random.push(name);
+      giveSecret(name, { kind: 'stand-in', ...(kind === 'secret' ? { secret: value } : { text: value }) }, always);
+      result.random.push(name);
     } else if (kind === 'secret' || name === RAILS_KEY || leadsOutside) {
       // A recipe that lists the variable needs a value, so it gets an empty one.
-      if (!always) found.environment[name] = '';
-      found.missing.push(name);
+      if (!always) result.environment[name] = '';
+      result.missing.push(name);
     } else {
-      // The part that the URL leads to gets the same stand-in as its password.
+      // A URL's password gets the same stand-in as the password of the part that it leads to, so the login still works.
       const text = withStandIns(value, standIn, hasContainers);
-      found.environment[name] = text === value ? bound : typeof bound === 'string' ? text : { text, always };
+      result.environment[name] = text === value ? bound : typeof bound === 'string' ? text : { text, always };
     }
   }
-  if (found.missing.includes(RAILS_KEY) && !Object.hasOwn(found.environment, 'SECRET_KEY_BASE'))
-    give('SECRET_KEY_BASE', { kind: 'stand-in', text: RAILS_KEY }, true);
-  return found;
+
+  if (result.missing.includes(RAILS_KEY) && !Object.hasOwn(result.environment, 'SECRET_KEY_BASE'))
+    giveSecret('SECRET_KEY_BASE', { kind: 'stand-in', text: RAILS_KEY }, true);
+  return result;
 }

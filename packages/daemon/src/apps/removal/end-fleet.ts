@@ -1,3 +1,5 @@
+// The steps that shut a fleet down: check that no target runs, stop the observer, and stop the helper processes.
+
 import { type EngineApi, type Requester, targetOf } from '@idunn/authority';
 import { type Outcome, ok, pause, refusal, refused, risingId } from '@idunn/kernel';
 import { type DaemonContext, OBSERVER_TARGET } from '../../core/context.ts';
@@ -6,29 +8,31 @@ import { listRecords, readRecord } from '../../core/records.ts';
 
 /** How long the observer may take to stop. */
 const OBSERVER_LIMIT_MS = 60_000;
-const LOOK_MS = 25;
+const POLL_MS = 25;
 
 /** Refuses while a target runs or has work queued. To delete the fleet, every target must have been removed. */
 export async function checkAllDown({ store }: DaemonContext, remove: boolean): Promise<Outcome<'down'>> {
-  const left = (await listRecords(store, 'target', null)).filter(
+  const remaining = (await listRecords(store, 'target', null)).filter(
     ({ target, admitted, stranded, restart, queue, draining }) =>
       target !== OBSERVER_TARGET &&
       (remove || (admitted ?? stranded ?? restart) !== null || queue.length + draining.length > 0),
   );
-  if (left.length === 0) return ok('down');
-  const names = [...new Set(left.map(({ target }) => targetOf(target)))].join(', ');
+  if (remaining.length === 0) return ok('down');
+  const names = [...new Set(remaining.map(({ target }) => targetOf(target)))].join(', ');
   return refused(refusal('fleet-not-down', `Not yet ${remove ? 'removed' : 'down'}: ${names}.`));
 }
 
 /** Takes the observer down like any target. The next daemon deploys it again. */
 export async function stopObserver(context: DaemonContext, engine: EngineApi, by: Requester): Promise<Outcome<'down'>> {
   const { ids, clock, timers } = context.machine;
-  const asked = () => ({ ...by, operationId: risingId(ids, clock, 'op') });
-  // The observer's deployment may be waiting on a freeze. Past its fence it refuses the cancel, and ends by itself.
+  const newOperation = () => ({ ...by, operationId: risingId(ids, clock, 'op') });
+  // Cancel the observer's queued deployments first, because one may be waiting on a freeze. A deployment that is past
+  // its fence refuses the cancellation, and ends by itself.
   for (const transaction of (await readRecord(context.store, 'target', OBSERVER_TARGET))?.queue ?? []) {
-    await engine.submit({ ...asked(), kind: 'cancel', transaction });
+    await engine.submit({ ...newOperation(), kind: 'cancel', transaction });
   }
-  const receipt = await engine.submit({ ...asked(), kind: 'down', target: OBSERVER_TARGET });
+
+  const receipt = await engine.submit({ ...newOperation(), kind: 'down', target: OBSERVER_TARGET });
   if (!receipt.ok) return receipt;
   const untilMs = clock.monotonicMs() + OBSERVER_LIMIT_MS;
   for (;;) {
@@ -39,21 +43,21 @@ export async function stopObserver(context: DaemonContext, engine: EngineApi, by
         refusal('fleet-not-down', `The observer has not stopped: ${view?.waitingOn?.what ?? view?.phase}.`),
       );
     }
-    await pause(timers, LOOK_MS);
+    await pause(timers, POLL_MS);
   }
 }
 
 /** Asks the helpers to exit, and returns their process ids. None is started again. */
 export async function stopHelpers({ hosts }: Drivers): Promise<Outcome<Record<string, number>>> {
-  const routing = await hosts.local.router.look();
-  if (!routing.ok) return routing;
-  const attending = await hosts.local.teardown.stopAttendant();
-  if (!attending.ok) return attending;
-  const serving = await hosts.local.teardown.stopTraffic();
-  if (!serving.ok) return serving;
+  const routerStatus = await hosts.local.router.look();
+  if (!routerStatus.ok) return routerStatus;
+  const attendantPid = await hosts.local.teardown.stopAttendant();
+  if (!attendantPid.ok) return attendantPid;
+  const fileServerPid = await hosts.local.teardown.stopTraffic();
+  if (!fileServerPid.ok) return fileServerPid;
   return ok({
-    router: routing.value.pid,
-    ...(attending.value === null ? {} : { attendant: attending.value }),
-    ...(serving.value === null ? {} : { 'file server': serving.value }),
+    router: routerStatus.value.pid,
+    ...(attendantPid.value === null ? {} : { attendant: attendantPid.value }),
+    ...(fileServerPid.value === null ? {} : { 'file server': fileServerPid.value }),
   });
 }

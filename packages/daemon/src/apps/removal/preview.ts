@@ -27,19 +27,21 @@ export async function previewRemoval(
     const reason = `${target} is under the freeze of ${freeze.by}: ${freeze.reason}`;
     return refused(refusal('removal-frozen', reason, { remedy: `Clear it first: ${freeze.clearedBy}` }));
   }
-  const needed = await whyServerStays(fleet.last, (user) => recordedPlan(store, user), { target, deleteState });
-  if (needed !== null) return refused(needed);
-  const kept = deletablePart(await recordedState(store, target), deleteState && isRestoredElsewhere);
-  const why = deleteState && kept !== null ? await whyNotDeletable(context, drivers, target, kept) : null;
+  const serverRefusal = await whyServerStays(fleet.last, (user) => recordedPlan(store, user), { target, deleteState });
+  if (serverRefusal !== null) return refused(serverRefusal);
+  const recorded = deletablePart(await recordedState(store, target), deleteState && isRestoredElsewhere);
+  const why = deleteState && recorded !== null ? await whyNotDeletable(context, drivers, target, recorded) : null;
   if (why !== null) return refused(why);
-  const stays = deleteState && kept === null ? await whyDataStays(context, drivers, target) : null;
-  if (stays !== null) return refused(stays);
+  const dataRefusal = deleteState && recorded === null ? await whyDataStays(context, drivers, target) : null;
+  if (dataRefusal !== null) return refused(dataRefusal);
+
   const bound = fleet.last.fleet.bindings.get(target);
   const binding = bound?.binding;
-  // A machine that never sealed the target is not asked; its owner may not have granted it.
+  // Use the machine of the recorded plan. If the target was never sealed on the binding's machine, that machine's owner
+  // may not have granted it.
   const machine = (await recordedPlan(store, target))?.machine ?? context.machine.name;
   const isHere = drivers.hosts.hasFilesHere(machine);
-  const state = kept?.state;
+  const state = recorded?.state;
   // Prefix a remote path with its machine, so that it is not mistaken for a local one.
   const shown = (path: string): string => (isHere ? path : `${machine}:${path}`);
   const host = hostUnlessRemoved(drivers, machine);
@@ -47,34 +49,39 @@ export async function previewRemoval(
     const real = await host?.upkeep.realPaths(target, paths);
     return paths.filter((_, at) => typeof real?.[at] === 'string');
   };
+
   const stores = state === undefined ? [] : stateEntries(state).map((entry) => join(state.root, entry));
   const boundRoot = binding?.node === machine ? binding.state?.root : undefined;
   const roots = await existing([...new Set([state?.root, boundRoot])].filter((root) => root !== undefined));
-  // An older agent reports every path of a state as missing. Without stores, the command would skip its backup (I10).
+  // An older agent reports every path of a state as missing. In that case all stores are listed, because the command
+  // would skip its backup if there were none (I10).
   const isUnknown = !isHere && host !== null && state !== undefined && !roots.includes(state.root);
+
   // `state.backup_root` is a path only on the machine that the binding names.
   const locationsOn = (node: string) =>
     [undefined, ...(binding?.node === node ? [binding] : [])].map((one) => backupSettings(target, one).location);
   const backups = new Set(
     locationsOn(isHere ? machine : context.machine.name).map((one) => backupDirectory(directories, one)),
   );
-  const remote = new Set<string>();
+  const remoteBackups = new Set<string>();
   for (const location of isHere || state === undefined ? [] : locationsOn(machine)) {
     const listed = await host?.backups?.list(location);
-    if (listed?.ok && listed.value.backups.length > 0) remote.add(shown(listed.value.directory));
+    if (listed?.ok && listed.value.backups.length > 0) remoteBackups.add(shown(listed.value.directory));
   }
-  const own = [
+
+  const leftovers = [
     ...[...backups].map((path) => ({ what: 'backups', path }) as const),
     { what: 'binding', path: bound?.document.file ?? join(fleet.directory, 'bindings', `${target}.toml`) },
     { what: 'steward-freeze', path: binding?.steward?.store },
     { what: 'history', path: join(directories.state, RECORDS) },
     { what: 'fleet-logs', path: directories.logs },
   ] as const;
-  const named = own.flatMap(({ what, path }) => (path === undefined ? [] : [{ what, path }]));
+  const localLeftovers = leftovers.flatMap(({ what, path }) => (path === undefined ? [] : [{ what, path }]));
   const real = await drivers.hosts.local.upkeep.realPaths(
     target,
-    named.map(({ path }) => path),
+    localLeftovers.map(({ path }) => path),
   );
+
   const server = serverStoreOf(state);
   const keptSecrets = deleteState ? [] : [...generatedForData(binding)];
   return ok({
@@ -88,8 +95,8 @@ export async function previewRemoval(
       ...roots.map(
         (root) => ({ what: deleteState && root === state?.root ? 'state-root' : 'state', path: shown(root) }) as const,
       ),
-      ...[...remote].map((path) => ({ what: 'backups', path }) as const),
-      ...named.filter((_, at) => real[at] !== null),
+      ...[...remoteBackups].map((path) => ({ what: 'backups', path }) as const),
+      ...localLeftovers.filter((_, at) => real[at] !== null),
     ],
   });
 }

@@ -67,7 +67,7 @@ function backupNotes(binding: Binding, fleet: Fleet, nowMs: number): string[] {
   ];
 }
 
-/** `binding` and `fleet` are those after the change. */
+/** The notes for each setting that the request changes. `binding` and `fleet` must already include the change. */
 export function notesFor(request: ChangeSettingsRequest, binding: Binding, fleet: Fleet, nowMs: number): string[] {
   const { repository, deployOnPush, previews, limits, healthPath, backups, compress } = request;
   const compression = compress

@@ -1,4 +1,4 @@
-// Turns a form of the page into lines of the binding. A key whose value stays keeps its spelling. Pure.
+// Writes a form of the dashboard into the binding's text. A key whose value is unchanged is not rewritten. Pure.
 import type { ChangeSettingsRequest } from '@idunn/client';
 import { type Binding, type BindingDocument, parseBinding } from '@idunn/config';
 import { tomlOf, withoutTable, withSetting } from '@idunn/config/toml';
@@ -18,7 +18,7 @@ export const plainVariables = (environment: Binding['environment']): Record<stri
     }),
   );
 
-const unlessNone = <T extends object>(items: T): T | undefined => (Object.keys(items).length > 0 ? items : undefined);
+const nonEmpty = <T extends object>(items: T): T | undefined => (Object.keys(items).length > 0 ? items : undefined);
 
 export function editedText(bound: BindingDocument, request: Request): string {
   const { binding, document } = bound;
@@ -31,6 +31,7 @@ export function editedText(bound: BindingDocument, request: Request): string {
       text = withSetting(text, table, key, value === null ? null : tomlOf(value));
     }
   }
+
   if (deployOnPush === true) set('source', { deploy_on_push: true });
   if (deployOnPush === false) set('source', { deploy_on_push: null, poll: null });
   if (previews === null) text = withoutTable(text, 'previews');
@@ -42,9 +43,11 @@ export function editedText(bound: BindingDocument, request: Request): string {
     else text = withoutTable(text, 'health');
   } else if (healthPath === null && binding.compose?.health !== undefined) {
     set('compose', { health: null });
-    // This timeout was written with the health path, so remove both. An error on `/` must not restart the databases.
+    // This timeout was written with the health path, so remove both. Otherwise an error on `/`, the default path, would
+    // restart the project's databases.
     if (binding.continuity.failed_after_ms === HUNG_AFTER_MS) set('continuity', { failed_after_ms: null });
   }
+
   if (backups) {
     const zone = backups.cron === null || backups.timeZone === 'UTC' ? null : backups.timeZone;
     set('state', { backup_schedule: backups.cron, backup_time_zone: zone, backup_keep: backups.keep });
@@ -58,32 +61,33 @@ export function editedText(bound: BindingDocument, request: Request): string {
 
 function containerLimits(limits: NonNullable<Request['limits']>): Keys | undefined {
   const entries = limits.flatMap(({ container, memoryBytes, cpuMillis }) => {
-    const own = {
+    const keys = {
       ...(memoryBytes !== null && { memory_bytes: memoryBytes }),
       ...(cpuMillis !== null && { cpu_millis: cpuMillis }),
     };
-    return unlessNone(own) ? [[container ?? '', own] as const] : [];
+    return nonEmpty(keys) ? [[container ?? '', keys] as const] : [];
   });
-  return unlessNone(Object.fromEntries(entries));
+  return nonEmpty(Object.fromEntries(entries));
 }
 
 function previewKeys({ binding, document }: BindingDocument, form: NonNullable<Request['previews']>): Keys {
   const written: Keys = Object(document.value['previews'])['environment'] ?? {};
   const plain = plainVariables(binding.previews?.environment ?? {});
-  const kept = Object.entries(written).filter(([name]) => !Object.hasOwn(plain, name));
-  const given = Object.entries(form.variables).map(
+  // The form shows only plain text variables, so the others stay as they are written.
+  const notInForm = Object.entries(written).filter(([name]) => !Object.hasOwn(plain, name));
+  const fromForm = Object.entries(form.variables).map(
     ([name, text]) => [name, plain[name] === text ? written[name] : { text, always: true }] as const,
   );
   return {
     domain: form.domain,
     same_site: form.sameSite || null,
-    branches: unlessNone(form.branches),
+    branches: nonEmpty(form.branches),
     ...(form.max !== binding.previews?.max && { max: form.max }),
     ...(form.data !== (binding.previews?.data ?? 'empty') && { data: form.data }),
-    seed: unlessNone(form.seed),
-    scrub: form.scrub && unlessNone(form.scrub),
-    neutralise: unlessNone(form.neutralise),
+    seed: nonEmpty(form.seed),
+    scrub: form.scrub && nonEmpty(form.scrub),
+    neutralise: nonEmpty(form.neutralise),
     uploads: form.uploads || null,
-    environment: unlessNone(Object.fromEntries([...kept, ...given])),
+    environment: nonEmpty(Object.fromEntries([...notInForm, ...fromForm])),
   };
 }

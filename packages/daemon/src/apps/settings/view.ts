@@ -23,10 +23,10 @@ export async function readSettings(
   const { source, compose } = binding;
   const { fleet } = deps.context.fleet.last;
   const { plan } = await readLive(deps, target);
-  const known = plan ?? (await builtLast(deps.context.store, target))?.plan;
-  const limits = limitsOf(binding, projectOf(known?.launch)?.services.map(({ name }) => name) ?? []);
-  const own = backupSettings(target, binding);
-  const { schedule, keep, isImplied } = scheduledSettings(own, fleet, target);
+  const lastPlan = plan ?? (await builtLast(deps.context.store, target))?.plan;
+  const limits = savedLimits(binding, projectOf(lastPlan?.launch)?.services.map(({ name }) => name) ?? []);
+  const backup = backupSettings(target, binding);
+  const { schedule, keep, isImplied } = scheduledSettings(backup, fleet, target);
   const { offsite } = fleet;
   return ok({
     schema: 'idunn.settings/v1',
@@ -43,8 +43,8 @@ export async function readSettings(
     hasAuthority: fleet.acme !== undefined,
     limits,
     healthPath: compose?.health ?? binding.health?.path ?? null,
-    live: liveOf(plan, limits),
-    backups: { cron: own.schedule?.cron ?? null, timeZone: own.schedule?.timeZone ?? 'UTC', keep },
+    live: liveSettings(plan, limits),
+    backups: { cron: backup.schedule?.cron ?? null, timeZone: backup.schedule?.timeZone ?? 'UTC', keep },
     impliedSchedule: isImplied ? schedule : null,
     offsite: offsite
       ? { bucket: offsite.bucket, keepDays: offsite.keepDays, isCovered: isCovered(fleet, target) }
@@ -55,20 +55,20 @@ export async function readSettings(
   });
 }
 
-function limitsOf({ compose, limits }: Binding, containers: readonly string[]): ServiceSettings['limits'] {
+function savedLimits({ compose, limits }: Binding, containers: readonly string[]): ServiceSettings['limits'] {
   const names = compose ? [...new Set([...containers, ...Object.keys(compose.limits ?? {})])] : [null];
   return names.map((container) => {
-    const own = container === null ? limits : compose?.limits?.[container];
-    return { container, memoryBytes: own?.memory_bytes ?? null, cpuMillis: own?.cpu_millis ?? null };
+    const saved = container === null ? limits : compose?.limits?.[container];
+    return { container, memoryBytes: saved?.memory_bytes ?? null, cpuMillis: saved?.cpu_millis ?? null };
   });
 }
 
-function liveOf(plan: AnyPlan | undefined, saved: ServiceSettings['limits']): ServiceSettings['live'] {
+function liveSettings(plan: AnyPlan | undefined, saved: ServiceSettings['limits']): ServiceSettings['live'] {
   if (plan === undefined || isStaticPlan(plan)) return null;
   const { health, launch } = plan;
   const limits = saved.map(({ container }) => {
-    const own = container === null ? launch.limits : projectOf(launch)?.limits?.[container];
-    return { container, memoryBytes: own?.memoryBytes ?? null, cpuMillis: own?.cpuMillis ?? null };
+    const planned = container === null ? launch.limits : projectOf(launch)?.limits?.[container];
+    return { container, memoryBytes: planned?.memoryBytes ?? null, cpuMillis: planned?.cpuMillis ?? null };
   });
   if (health.kind !== 'attended') return { healthPath: health.path, limits };
   return { healthPath: health.probe.kind === 'http' ? health.probe.path : null, limits };

@@ -9,25 +9,25 @@ export type SleepPhase = Sleep['phase'];
 export interface SleepRelations {
   /** The services that this one needs while it is awake. */
   readonly providers: readonly string[];
-  /** Its app and the app's parts, which wake with it. Empty for a part that has no visitors of its own. */
+  /** The service's app and the app's parts, which wake with it. Empty for a part that has no visitors of its own. */
   readonly family: readonly string[];
   /** How long the service must be idle before it sleeps, or `null` if it never does. */
   readonly sleepAfterMs: number | null;
   readonly isPreview: boolean;
 }
 
-/** A service that is up, at one look. */
+/** A snapshot of a service that is up, whether awake or asleep. */
 export interface ServiceAtLook {
   readonly target: string;
   /** The service's sleep phase, or `null` while it is awake. */
   readonly phase: SleepPhase | null;
   readonly idleMs: number;
-  /** A request is open or waits, or Idunn is at work on it. */
+  /** Whether a request to the service is open or waiting, or Idunn is working on the service. */
   readonly isInUse: boolean;
   /** The router has confirmed that it holds the service's requests, or the service has no route. */
   readonly isHeld: boolean;
   readonly isStopped: boolean;
-  /** Its phase has lasted too long, or its restart is not going to succeed soon. */
+  /** Whether the service has been in its phase too long, or its restart is not going to succeed soon. */
   readonly isStalled: boolean;
 }
 
@@ -43,20 +43,23 @@ export interface SleepDecision {
   readonly changes: readonly (readonly [target: string, phase: SleepPhase | null])[];
   /** The services that must make room in memory. They count as idle from now on. */
   readonly evicted: readonly string[];
-  /** No preview starts until another one has stopped. */
+  /** If set, memory is short, and no preview starts until another one has stopped. */
   readonly awaitsRoom: boolean;
 }
 
 const MIB = 1_048_576;
-/** Memory is short below this share. That is before `memory-low` opens, and before builds are cancelled. */
+/**
+ * Memory is short when less than this is available. That happens before the incident `memory-low` opens, and before
+ * builds are cancelled.
+ */
 const ROOM = { share: 0.1, leastBytes: 128 * MIB, toStartBytes: 256 * MIB } as const;
-/** The least idle time before a preview must make room. It must not fall asleep between the requests of one page. */
+/** A preview is evicted only after this much idle time, so that it stays awake between the requests of one page. */
 const EVICT_AFTER_MS = 10_000;
 
 function reach(from: readonly string[], next: (target: string) => readonly string[]): Set<string> {
-  const found = new Set(from);
-  for (const target of found) for (const other of next(target)) found.add(other);
-  return found;
+  const visited = new Set(from);
+  for (const target of visited) for (const other of next(target)) visited.add(other);
+  return visited;
 }
 
 /** These services, and all that must be awake with them. */
@@ -64,47 +67,48 @@ export const neededBy = (relations: SleepEvidence['relations'], targets: readonl
   reach(targets, (target) => [...(relations.get(target)?.providers ?? []), ...(relations.get(target)?.family ?? [])]);
 
 /** Moves each service one phase towards what is needed. Providers wake first and fall asleep last. */
-export function decideSleep(e: SleepEvidence): SleepDecision {
-  const { services, relations } = e;
+export function decideSleep(evidence: SleepEvidence): SleepDecision {
+  const { services, relations } = evidence;
   const providersOf = (target: string): readonly string[] => relations.get(target)?.providers ?? [];
   // Services in a cycle do not wait for each other.
-  const follows = (one: ServiceAtLook, other: ServiceAtLook): boolean =>
-    providersOf(one.target).includes(other.target) && !reach([other.target], providersOf).has(one.target);
+  const dependsOn = (service: ServiceAtLook, other: ServiceAtLook): boolean =>
+    providersOf(service.target).includes(other.target) && !reach([other.target], providersOf).has(service.target);
   const isPreview = (target: string): boolean => relations.get(target)?.isPreview === true;
-  const limitOf = ({ target }: ServiceAtLook): number | null => relations.get(target)?.sleepAfterMs ?? null;
+  const idleLimit = ({ target }: ServiceAtLook): number | null => relations.get(target)?.sleepAfterMs ?? null;
   const neededIf = (test: (one: ServiceAtLook) => boolean): Set<string> =>
-    neededBy(relations, [...e.pinned, ...services.filter(test).map(({ target }) => target)]);
-  const isFirm = (one: ServiceAtLook): boolean =>
-    one.isInUse || limitOf(one) === null || one.phase === 'waking' || one.phase === 'failed';
+    neededBy(relations, [...evidence.pinned, ...services.filter(test).map(({ target }) => target)]);
+  const mustRun = (service: ServiceAtLook): boolean =>
+    service.isInUse || idleLimit(service) === null || service.phase === 'waking' || service.phase === 'failed';
   const isRecent = (one: ServiceAtLook, limitMs: number): boolean => one.phase !== 'asleep' && one.idleMs < limitMs;
-  const needed = neededIf((one) => isFirm(one) || isRecent(one, limitOf(one) ?? 0));
+  const needed = neededIf((one) => mustRun(one) || isRecent(one, idleLimit(one) ?? 0));
 
+  // When memory is short, evict the preview that has been idle longest, unless another is already stopping.
   const previews = services.filter(({ target }) => isPreview(target));
   const isStarting =
-    e.pinned.some(isPreview) || previews.some((one) => one.phase === 'asleep' && needed.has(one.target));
-  const isTight = isShort(e.memory, isStarting);
-  const isLeaving = previews.some((one) => !needed.has(one.target) && !one.isStopped && !one.isStalled);
-  const spared = neededIf((one) => isFirm(one) || isRecent(one, isPreview(one.target) ? EVICT_AFTER_MS : Infinity));
-  const [oldest] = previews
+    evidence.pinned.some(isPreview) || previews.some((one) => one.phase === 'asleep' && needed.has(one.target));
+  const lacksMemory = isShort(evidence.memory, isStarting);
+  const isStopping = previews.some((one) => !needed.has(one.target) && !one.isStopped && !one.isStalled);
+  const spared = neededIf((one) => mustRun(one) || isRecent(one, isPreview(one.target) ? EVICT_AFTER_MS : Infinity));
+  const [idlest] = previews
     .filter(({ target }) => needed.has(target) && !spared.has(target))
     .filter(({ target, phase }) => phase === null && relations.get(target)?.family[0] === target)
     .toSorted((a, b) => b.idleMs - a.idleMs);
-  const evicted = isTight && !isLeaving ? (relations.get(oldest?.target ?? '')?.family ?? []) : [];
-  const awaitsRoom = isTight && (isLeaving || evicted.length > 0);
+  const evicted = lacksMemory && !isStopping ? (relations.get(idlest?.target ?? '')?.family ?? []) : [];
+  const awaitsRoom = lacksMemory && (isStopping || evicted.length > 0);
 
-  function nextOf(one: ServiceAtLook): SleepPhase | null {
-    const isNeeded = needed.has(one.target);
-    switch (one.phase) {
+  function nextOf(service: ServiceAtLook): SleepPhase | null {
+    const isNeeded = needed.has(service.target);
+    switch (service.phase) {
       case null:
-        return isNeeded || services.some((other) => !other.isStopped && follows(other, one)) ? null : 'drowsy';
+        return isNeeded || services.some((other) => !other.isStopped && dependsOn(other, service)) ? null : 'drowsy';
       case 'drowsy':
-        return isNeeded ? null : one.isHeld ? 'asleep' : 'drowsy';
+        return isNeeded ? null : service.isHeld ? 'asleep' : 'drowsy';
       case 'asleep': {
-        if (!isNeeded || (awaitsRoom && isPreview(one.target))) return 'asleep';
-        return services.every((other) => isOver(other.phase) || !follows(one, other)) ? 'waking' : 'asleep';
+        if (!isNeeded || (awaitsRoom && isPreview(service.target))) return 'asleep';
+        return services.every((other) => isOver(other.phase) || !dependsOn(service, other)) ? 'waking' : 'asleep';
       }
       case 'waking':
-        return one.isStalled ? 'failed' : 'waking';
+        return service.isStalled ? 'failed' : 'waking';
       case 'failed':
         return 'failed';
     }
@@ -113,7 +117,7 @@ export function decideSleep(e: SleepEvidence): SleepDecision {
   return { changes, evicted, awaitsRoom };
 }
 
-/** Nobody has a reason to wait any longer for a service in this phase. */
+/** Whether the wait for a service to wake is over: it is awake, or has failed to wake. */
 export const isOver = (phase: SleepPhase | null): boolean => phase === null || phase === 'failed';
 
 function isShort(memory: SleepEvidence['memory'], isStarting: boolean): boolean {

@@ -35,14 +35,17 @@ const FIRST_PART_PORT = 19_000;
 export async function addStaging(work: StagingWork): Promise<Outcome<StagingChange>> {
   const { context, request, app, target } = work;
   const [existing] = membersOf(work);
-  const named = request.machine ?? machineOf(work, (existing ?? app.binding).node);
-  const found = machineNamed(context, named);
-  if (!found.ok) return cannot(found.refusal.reason, `To add it, name its ssh address: --on root@${named}`);
-  const machine = found.value;
+  const machineName = request.machine ?? machineOf(work, (existing ?? app.binding).node);
+  const lookup = machineNamed(context, machineName);
+  if (!lookup.ok) return cannot(lookup.refusal.reason, `To add it, name its ssh address: --on root@${machineName}`);
+  const machine = lookup.value;
   if (existing !== undefined && machineOf(work, existing.node) !== machine)
-    return cannot(`${target} exists already, on another machine.`, `Run idunn move ${target} ${named}`);
+    return cannot(`${target} exists already, on another machine.`, `Run idunn move ${target} ${machineName}`);
+
   const notes = existing === undefined ? await writeBindings(work, machine) : ok([`${target} exists already.`]);
   if (!notes.ok) return notes;
+
+  // A member whose source is pushed, and that was never built, starts with the commit that its original built last.
   for (const member of membersOf(work)) {
     const original = await builtLast(context.store, member.staging_of ?? '');
     if (original === null || member.source.push !== true || (await builtLast(context.store, member.target))) continue;
@@ -60,6 +63,7 @@ async function writeBindings(work: StagingWork, machine: string): Promise<Outcom
   }
   const members = await chooseMembers(work);
   if (!members.ok) return members;
+
   const salt = randomBytes(32);
   const standIn = standInsInForm(await templateValues(work, app.binding, app.binding.environment), new Map(), (text) =>
     createHmac('sha256', salt).update(text).digest('hex'),
@@ -71,14 +75,15 @@ async function writeBindings(work: StagingWork, machine: string): Promise<Outcom
   );
   const generated = previewBindings(order, (name) => bindingFileOf(work, name));
   if (!generated.ok) return generated;
+
   const isApp = ({ member }: GeneratedBinding): number => Number(member.target === target);
-  for (const one of generated.value.toSorted((left, right) => isApp(left) - isApp(right))) {
-    const stored = await storeSecrets(work, order, one, by);
+  for (const entry of generated.value.toSorted((left, right) => isApp(left) - isApp(right))) {
+    const stored = await storeSecrets(work, order, entry, by);
     if (!stored.ok) return stored;
-    const { binding, document, digest } = one.bound;
+    const { binding, document, digest } = entry.bound;
     // Create users and directories only on this machine. An agent's machine gets them when its owner grants the powers.
-    const here = (name: string | undefined): string[] => (isHere && name !== undefined ? [name] : []);
-    const needs = { users: here(binding.workload.user), directories: here(binding.state?.root), replaces: true };
+    const ifLocal = (name: string | undefined): string[] => (isHere && name !== undefined ? [name] : []);
+    const needs = { users: ifLocal(binding.workload.user), directories: ifLocal(binding.state?.root), replaces: true };
     const file = { path: document.file, text: document.text };
     const granted = await grantBinding(context, { ...needs, target: binding.target, binding: file }, { digest }, by);
     if (!granted.ok) return granted;
@@ -93,12 +98,14 @@ async function chooseMembers(work: StagingWork): Promise<Outcome<readonly Previe
   if (!hosted.ok) return hosted;
   const data = await dataDirectoryOf(fleet.directory, machine.user.uid === 0);
   const members: PreviewMember[] = [];
+  // `from` is the production service that a member copies. `null` stands for a database hosted outside the fleet.
   for (const from of [...servicesOf(fleet.last.fleet, app, { workers: true }), ...(store ? [null] : [])]) {
     const isApp = from === app.target;
     const target = isApp ? work.target : partName(work.target, app.target, from ?? `${app.target}-${store?.kind}`);
     const root = stateRootOf(data, target);
-    const known = fleet.last.fleet.bindings.get(target)?.binding;
-    const isLeftOver = known?.staging_of !== undefined && known.part_of === work.target;
+    const existing = fleet.last.fleet.bindings.get(target)?.binding;
+    // A part that an earlier staging of this name left behind may be written again.
+    const isLeftOver = existing?.staging_of !== undefined && existing.part_of === work.target;
     if (!isLeftOver && fleet.last.targets.includes(target))
       return cannot(`A service ${target} exists already.`, 'Choose another name, such as qa.');
     if (!isLeftOver && (await readdir(root).catch(() => [])).length > 0)
@@ -106,6 +113,7 @@ async function chooseMembers(work: StagingWork): Promise<Outcome<readonly Previe
         `${target} would keep its data in ${root}, which is not empty.`,
         'Move that away, or choose another name.',
       );
+
     const first = isApp ? undefined : Math.max(FIRST_PART_PORT, ...members.map(({ port }) => port + 1));
     const port = await freePort(join(fleet.directory, 'bindings'), first);
     const server = from === null ? (hosted.value ?? store?.kind ?? null) : null;
@@ -115,7 +123,7 @@ async function chooseMembers(work: StagingWork): Promise<Outcome<readonly Previe
 }
 
 function notesOn({ app, target }: StagingWork, generated: readonly GeneratedBinding[]): readonly string[] {
-  const named = (kind: 'random' | 'missing'): string => [...new Set(generated.flatMap((one) => one[kind]))].join(', ');
+  const names = (kind: 'random' | 'missing'): string => [...new Set(generated.flatMap((one) => one[kind]))].join(', ');
   const withheld = withheldGrants(app.binding).join(', ');
   const domains = app.binding.route?.names ?? [];
   const withDomain = generated
@@ -124,8 +132,8 @@ function notesOn({ app, target }: StagingWork, generated: readonly GeneratedBind
     .join(', ');
   return [
     ...generated.map(({ bound }) => `Wrote ${bound.document.file}.`),
-    named('random') && `These have random values in place of production’s: ${named('random')}.`,
-    named('missing') && `These have no value until you run idunn env set ${target} NAME=VALUE: ${named('missing')}.`,
+    names('random') && `These have random values in place of production’s: ${names('random')}.`,
+    names('missing') && `These have no value until you run idunn env set ${target} NAME=VALUE: ${names('missing')}.`,
     withDomain && `These still name production’s domain. Check them with idunn env list ${target}: ${withDomain}.`,
     withheld && `These stay with production: ${withheld}.`,
     app.binding.source.poll !== undefined && isFromGit(app.binding.source)

@@ -27,10 +27,11 @@ export async function changeStaging(
   if (parts.drafting === undefined) return cannot('This daemon writes no bindings.', 'Use ladder files.');
   const { context, drivers } = parts.drafting;
   const target = `${service}-${name}`;
-  for (const one of existsSync(bindingFileOf({ context }, target)) ? [service, target] : [service]) {
-    const read = await admitBindings(context, one);
+  for (const boundTarget of existsSync(bindingFileOf({ context }, target)) ? [service, target] : [service]) {
+    const read = await admitBindings(context, boundTarget);
     if (!read.ok) return read;
   }
+
   const { bindings } = context.fleet.last.fleet;
   const [app, staging] = [bindings.get(service), bindings.get(target)?.binding];
   const owner = app?.binding.staging_of ?? app?.binding.preview_of ?? app?.binding.part_of;
@@ -47,6 +48,7 @@ export async function changeStaging(
   const production = home ? memberProduction(call, home.peers, home.member) : ownProduction(call);
   const live = await production.read(service);
   if (!live.ok) return live;
+
   const work = { ...call, request, app, production, target };
   const done = await ACTIONS[action](work).catch(asRefused);
   if (!done.ok) return done;

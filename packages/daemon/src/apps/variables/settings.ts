@@ -1,3 +1,5 @@
+// Reads the variables of a binding, compares them with what is deployed, and decides how a new value is written.
+
 import type { ChangeVariablesRequest, VariableList, VariableSetting } from '@idunn/client';
 import {
   type Binding,
@@ -20,7 +22,10 @@ export function settingOf(bound: BoundVariable | null): VariableSetting | null {
   return 'text' in bound ? { kind: 'text', value: bound.text } : { kind: 'secret', value: bound.secret };
 }
 
-/** Compares a binding's variables with the serving plan. `hasNewValue` lists secrets changed since its start. */
+/**
+ * Lists a binding's variables, and says of each whether the serving plan has it yet. `hasNewValue` names the secrets
+ * that changed after the service started.
+ */
 export function listVariables(
   binding: Binding,
   served: Plan | null,
@@ -43,6 +48,7 @@ export function listVariables(
           (running !== undefined && 'literal' in running && running.literal === setting?.value);
     return isSame ? 'deployed' : 'pending';
   };
+
   const names = new Set([...Object.keys(binding.environment), ...plain.keys(), ...secrets.keys()]);
   return [...names].toSorted().map((name) => {
     const bound = boundTo(binding, name);
@@ -62,7 +68,7 @@ export function writtenFor(
     return refused(refusal('variable-has-slot', reason));
   }
   if (value === null) return ok(null);
-  // A password that is set again must not end up in the binding, which others can read.
+  // A variable that was a secret stays one. Its new value must not end up in the binding, which others can read.
   if ((!secret || plain.includes(name)) && before?.kind !== 'secret') return ok({ text: value });
   if (value === '') {
     const remedy = `For an empty text, run idunn env unset ${binding.target} ${name}, and set it without --secret.`;

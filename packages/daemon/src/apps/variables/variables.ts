@@ -26,7 +26,10 @@ import { boundTo, listVariables, settingOf, writtenFor } from './settings.ts';
 
 const SURVEY_MS = 60_000;
 
-/** Reads and edits `[environment]` of a binding, and grants root. Only the file keeps a setting. */
+/**
+ * The API handlers that read and edit a binding's `[environment]`, and that allow a container to run as root. These
+ * settings are stored only in the binding's file.
+ */
 export function variableParts(
   context: DaemonContext,
   { secrets, compared }: Pick<ApiParts, 'secrets' | 'compared'>,
@@ -35,7 +38,7 @@ export function variableParts(
   const { fleet, store, machine } = context;
   const inTurn = createLanes();
 
-  async function bindingOf(target: string): Promise<Outcome<BindingDocument>> {
+  async function serviceBinding(target: string): Promise<Outcome<BindingDocument>> {
     const reading = await fleet.readFor(target);
     if (!reading.ok) return reading;
     const bound = reading.value.fleet.bindings.get(target);
@@ -45,13 +48,14 @@ export function variableParts(
     return refused(refusal('not-a-service', `${target} is a static release: it has no process.`, { remedy }));
   }
 
-  async function standingOf(target: string): Promise<{ served: Plan | null; atWork: string | undefined }> {
+  /** The plan that serves now, and in `atWork` the id of the transaction that is running, if any. */
+  async function readServing(target: string): Promise<{ served: Plan | null; atWork: string | undefined }> {
     const record = await readRecord(store, 'target', target);
     const serving = record === null ? null : onDuty(record);
     return { served: serving === null ? null : await readServicePlan(store, serving.plan), atWork: record?.queue[0] };
   }
 
-  async function record(target: string, changes: VariableChanges['changes'], by: Requester): Promise<void> {
+  async function recordChanges(target: string, changes: VariableChanges['changes'], by: Requester): Promise<void> {
     const atMs = machine.clock.wallMs();
     const history = changes.flatMap(({ name, change, after }) =>
       change === 'unchanged'
@@ -76,46 +80,51 @@ export function variableParts(
   }
 
   const change: VariableParts['change'] = async (target, given, by, isSession = false) => {
-    const bound = await bindingOf(target);
+    const bound = await serviceBinding(target);
     if (!bound.ok) return bound;
     const { binding, document } = bound.value;
+
     const whyLocked = (one: (typeof given.variables)[number]) =>
       isSession ? whyVariableLocked(binding, one, given.secret && !given.plain?.includes(one.name)) : undefined;
     const pasted =
       given.envText === undefined ? null : (await import('./env-text.ts')).readEnvText(binding, given, whyLocked);
     if (pasted?.ok === false) return pasted;
-    const earlier = given.from && (await variablesOfRelease(store, target, given.from));
-    if (earlier?.ok === false) return earlier;
-    const taken = earlier && { variables: [...earlier.value.keys()].map((name) => ({ name, value: null })) };
-    const request = { ...given, ...pasted?.value, ...taken };
+    const ofRelease = given.from && (await variablesOfRelease(store, target, given.from));
+    if (ofRelease?.ok === false) return ofRelease;
+    // With `from`, the variables come from an earlier release. Their values are looked up in `ofRelease` below.
+    const restored = ofRelease && { variables: [...ofRelease.value.keys()].map((name) => ({ name, value: null })) };
+    const request = { ...given, ...pasted?.value, ...restored };
     const whyValueLocked = (name: string) =>
-      isSession ? whySettingLocked(binding, name, earlier?.value.get(name) ?? null) : undefined;
+      isSession ? whySettingLocked(binding, name, ofRelease?.value.get(name) ?? null) : undefined;
     const locked = lockedRefusal(
       request.variables.map((one) => [one.name, whyLocked(one) ?? whyValueLocked(one.name)]),
     );
     if (locked !== null) return locked;
-    // Read this before the queue. A command accepted in between then shows in the queue or changes the generation.
+
+    // Read the generation before the queue. A command that is accepted in between then either shows in the queue or
+    // changes the generation.
     const generation = (await store.get(keyOf('desired', target)))?.generation ?? 0;
-    const { served, atWork } = await standingOf(target);
+    const { served, atWork } = await readServing(target);
     // Redeploying the current commit after a running deployment would undo that deployment.
     if (request.deploys === true && atWork !== undefined) {
       return refused(refusal('deployment-under-way', `${atWork} of ${target} is still running; nothing was changed.`));
     }
+
     const logins = request.variables.filter(({ name, value }) => value && carriesLogin(boundTo(binding, name) ?? ''));
     const declined = logins.length === 0 ? null : await withOwnDatabase(context, bound.value);
     let text = declined ?? document.text;
     const values: { name: string; value: string }[] = [];
     for (const variable of request.variables) {
-      const isFree = declined !== null && logins.includes(variable);
-      const written = writtenFor(binding, variable, isFree ? { ...request, force: true } : request);
+      const replacesLogin = declined !== null && logins.includes(variable);
+      const written = writtenFor(binding, variable, replacesLogin ? { ...request, force: true } : request);
       if (!written.ok) return written;
       const { name, value } = variable;
       const secret = written.value !== null && 'secret' in written.value ? written.value.secret : null;
       if (secret !== null) values.push({ name: secret, value: Buffer.from(value ?? '').toString('base64') });
-      const setting = earlier?.value.get(name) ?? written.value;
+      const setting = ofRelease?.value.get(name) ?? written.value;
       const [current] = listVariables(binding, served, new Set()).filter((one) => one.name === name);
       const before = boundTo(binding, name);
-      // Such a variable reaches the program only because its recipe asks for it.
+      // A variable that is deployed without `always` counts as required by the recipe, so removing it needs `force`.
       const isRequired = before !== null && !isAlwaysGiven(before) && current?.state === 'deployed';
       if (setting === null && isRequired && request.force !== true) {
         return refused(refusal('variable-required', `The recipe of ${target} requires ${name}; nothing was changed.`));
@@ -123,9 +132,10 @@ export function variableParts(
       const isDeployed = current?.state === 'deployed' && isDeepStrictEqual(current.setting, settingOf(setting));
       if (!isDeployed) text = withVariable(text, name, setting);
     }
+
     const edited = parseBinding(text, document.file);
     if (!edited.ok) return edited;
-    // The values come first, so that no binding names a secret that is not there.
+    // Store the secrets before writing the binding, so that it never names a missing secret.
     const stored = values.length === 0 ? null : await secrets.set(target, { secrets: values }, by);
     if (stored?.ok === false) return stored;
     const renewed = (stored?.value.changes ?? []).flatMap((one) => (one.change === 'unchanged' ? [] : one.name));
@@ -135,11 +145,13 @@ export function variableParts(
       const how = before === null ? 'created' : after === null ? 'removed' : 'changed';
       return { name, change: isSame ? 'unchanged' : how, before, after };
     });
+
     if (text !== document.text) {
       const written = await rewriteBinding(bound.value, text);
       if (!written.ok) return written;
     }
-    await record(target, changes, by);
+    await recordChanges(target, changes, by);
+
     const ref = served === null ? null : pinnedRef(served);
     const conditions = request.deploys === true && { expect: { generation, stateVersion: await store.stateVersion() } };
     const { region } = fleet.last.fleet;
@@ -151,7 +163,7 @@ export function variableParts(
   };
 
   const allowRoot: VariableParts['allowRoot'] = async (target, by) => {
-    const bound = await bindingOf(target);
+    const bound = await serviceBinding(target);
     if (!bound.ok) return bound;
     const { binding, document } = bound.value;
     const isProject = binding.compose !== undefined;
@@ -174,9 +186,9 @@ export function variableParts(
   return {
     allowRoot: (target, by) => inTurn(target, () => allowRoot(target, by)),
     async list(target, isSession = false) {
-      const bound = await bindingOf(target);
+      const bound = await serviceBinding(target);
       if (!bound.ok) return bound;
-      const { served } = await standingOf(target);
+      const { served } = await readServing(target);
       const renewed = served === null ? [] : ((await compared(served)).difference?.changedSecrets ?? []);
       const { binding } = bound.value;
       const variables = listVariables(binding, served, new Set(renewed));
@@ -202,7 +214,7 @@ export function variableParts(
       });
     },
     async checkSessionSecrets(target, names) {
-      const bound = await bindingOf(target);
+      const bound = await serviceBinding(target);
       return (
         (bound.ok && lockedRefusal(names.map((name) => [name, whySecretLocked(bound.value.binding, name)]))) || bound
       );

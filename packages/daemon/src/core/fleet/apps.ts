@@ -6,18 +6,19 @@ import { hasNoRepository } from '../../apps/project-binding/stage.ts';
 
 type Bound = Pick<Fleet, 'bindings' | 'parts'>;
 
+/** The binding of the app that `target` is a part of, or `null` if it is not a part. */
 function appOf({ bindings, parts }: Bound, target: string): Binding | null {
   const app = bindings.get(target)?.binding.part_of;
   return app !== undefined && parts?.has(app) === true ? (bindings.get(app)?.binding ?? null) : null;
 }
 
-/** Each message of the live status asks for this, so it is computed once for each reading of the bindings. */
+/** Caches `sharedIn` for each reading of the bindings, because every message of the live status needs it. */
 const sharedByReading = new WeakMap<Bound, ReadonlySet<string>>();
 
 /** The services that another app links to, uses or logs in to, or that give it a secret. */
 function sharedIn(fleet: Bound): ReadonlySet<string> {
-  const known = sharedByReading.get(fleet);
-  if (known !== undefined) return known;
+  const cached = sharedByReading.get(fleet);
+  if (cached !== undefined) return cached;
   const ownerOf = (target: string): string => appOf(fleet, target)?.target ?? target;
   const shared = new Set<string>();
   const parts = [...(fleet.parts?.values() ?? [])].flat();
@@ -35,7 +36,10 @@ function sharedIn(fleet: Bound): ReadonlySet<string> {
   return shared;
 }
 
-/** The parts that a role for this app covers. Whoever controls a shared part would control another app's data. */
+/**
+ * The parts that a person's role for this app also covers. Shared parts are left out, because whoever controls one
+ * would control another app's data.
+ */
 export const coveredParts = (fleet: Bound, app: string): readonly string[] =>
   fleet.parts?.get(app)?.flatMap(({ target }) => (sharedIn(fleet).has(target) ? [] : target)) ?? [];
 
@@ -83,7 +87,9 @@ export function backupOfServer(binding: Binding | undefined): 'store' | 'snapsho
   return server === null ? null : SERVERS[server.kind].store === null ? 'snapshot' : 'store';
 }
 
-/** The server of Idunn's own that holds a service's store. A login alone makes no store, and gets no backup. */
+/**
+ * The server of this fleet that holds a service's store. A mere login to a server is not a store, and gets no backup.
+ */
 export const serverOfStore = (binding: Binding | undefined): string | undefined =>
   binding?.secret[serverStoreOf(binding.state)?.secret ?? '']?.server;
 
@@ -91,15 +97,18 @@ export const serverOfStore = (binding: Binding | undefined): string | undefined 
 export const storesIn = ({ bindings }: Bound, server: string): string[] =>
   [...bindings].flatMap(([target, { binding }]) => (serverOfStore(binding) === server ? target : []));
 
-/** The others whose store a service may write to: in its app, or in a server where it has a login and no store. */
-export function storesInReach({ bindings }: Bound, own: Binding): string[] {
-  const app = own.part_of ?? own.target;
-  const logins = Object.values(own.secret).flatMap(({ server }) => (server === serverOfStore(own) ? [] : [server]));
+/**
+ * The other services whose stores this service may write to: those of its own app, and those in a server where it has a
+ * login but no store.
+ */
+export function storesInReach({ bindings }: Bound, self: Binding): string[] {
+  const app = self.part_of ?? self.target;
+  const logins = Object.values(self.secret).flatMap(({ server }) => (server === serverOfStore(self) ? [] : [server]));
   const owners = [...bindings].flatMap(([target, { binding }]) => {
-    const server = target === own.target ? undefined : serverOfStore(binding);
+    const server = target === self.target ? undefined : serverOfStore(binding);
     return server && ((binding.part_of ?? target) === app || logins.includes(server)) ? target : [];
   });
-  // An app whose binding has a fault may have a store too.
+  // If the app's binding has a fault, it is missing here. Assume that the app has a store.
   return bindings.has(app) ? owners : [app, ...owners];
 }
 
@@ -116,7 +125,10 @@ export const partsWithData = ({ parts }: Bound, app: string): readonly Binding[]
 export const snapshotParts = (fleet: Bound, app: string): string[] =>
   partsWithData(fleet, app).flatMap((part) => (backupOfServer(part) === 'snapshot' ? part.target : []));
 
-/** The server that has all the data of an app without a state. Its backups are the app's. */
+/**
+ * For an app without a state of its own, the one server that holds all its data, or else `null`. That server's backups
+ * count as the app's.
+ */
 export function onlyDataIn(fleet: Bound, app: string): string | null {
   const [only = null, ...others] = snapshotParts(fleet, app);
   return fleet.bindings.get(app)?.binding.state === undefined && others.length === 0 ? only : null;

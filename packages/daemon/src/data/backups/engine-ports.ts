@@ -4,8 +4,9 @@ import type { MoveStore } from '../../hosts/move/move-store.ts';
 import type { BackupKeeper } from './manager.ts';
 
 /**
- * A host reads no binding and no record. These ports add both to the engine's requests: where backups go, and which
- * release the state belongs to. They also record the backup of each deployment in the history.
+ * Wraps a host's restore and migration ports. A host reads neither bindings nor records, so the wrappers add to each
+ * request where backups go, and which release the state belongs to. They also record the backup of each deployment in
+ * the history.
  */
 export function withBackupSettings(
   host: Pick<MachinePorts, 'restore' | 'migration'>,
@@ -13,7 +14,7 @@ export function withBackupSettings(
   warn: (error: unknown) => void,
   moves?: Pick<MoveStore, 'dataVersion'>,
 ): PropertyDescriptorMap {
-  const located = <Request extends { readonly plan: { readonly target: string } }>(request: Request): Request => {
+  const withRoot = <Request extends { readonly plan: { readonly target: string } }>(request: Request): Request => {
     const { backupRoot } = keeper.settingsOf(request.plan.target).location;
     return backupRoot === undefined ? request : { ...request, backupRoot };
   };
@@ -23,22 +24,22 @@ export function withBackupSettings(
       if (!verified.ok || verified.value.revision !== undefined) return verified;
       if (!isDigest(verified.value.digest))
         return ok({ ...verified.value, ...(await moves?.dataVersion(request.plan.target)) });
-      // This is a whole backup, so it names a commit. An older agent does not pass that on.
-      const found = await keeper.find(request.fromService ?? request.plan.target, request.file, signal);
-      return found.ok ? ok({ ...verified.value, revision: found.value.manifest.revision }) : verified;
+      // A whole backup names its commit, but an older agent does not report it. Read it from the manifest.
+      const stored = await keeper.find(request.fromService ?? request.plan.target, request.file, signal);
+      return stored.ok ? ok({ ...verified.value, revision: stored.value.manifest.revision }) : verified;
     },
     async replace(request, signal) {
       const servedRelease = request.replaced?.afterFailure ? undefined : await keeper.projectRelease(request.plan);
-      return port.replace(located({ ...request, ...(servedRelease && { servedRelease }) }), signal);
+      return port.replace(withRoot({ ...request, ...(servedRelease && { servedRelease }) }), signal);
     },
   });
   const migration = (port: MigrationPort): MigrationPort => ({
-    rehearse: (change, ...rest) => port.rehearse(located(change), ...rest),
+    rehearse: (change, ...rest) => port.rehearse(withRoot(change), ...rest),
     async backUp(grant, signal) {
       const servedRelease = await keeper.projectRelease(grant.plan);
-      const taken = await port.backUp(located({ ...grant, ...(servedRelease && { servedRelease }) }), signal);
+      const taken = await port.backUp(withRoot({ ...grant, ...(servedRelease && { servedRelease }) }), signal);
       if (!taken.ok) return taken;
-      // Record before the engine continues. It does not ask again afterwards, so a crash would lose the entry.
+      // Record the backup before returning. The engine never repeats this call, so a later crash would lose the entry.
       const { undo: _, ...backup } = taken.value;
       await keeper.recordOnce(grant.plan.target, backup).catch(warn);
       keeper.pruneAfter(grant, taken.value).catch(warn);

@@ -1,4 +1,4 @@
-// One test restore or opening of a backup: which file, which release, and on which machine.
+// Runs one test restore of a backup, or opens a backup. It chooses the file, the release and the machine.
 import { basename } from 'node:path';
 import { type Deployable, type EngineApi, lastServed } from '@idunn/authority';
 import type { BackupTrial, OpenedBackup } from '@idunn/client';
@@ -21,7 +21,10 @@ export interface TrialContext {
   readonly permit: EngineApi['releases']['permit'];
 }
 
-/** Tries the live release, as a restore would start it. If that does not fit, tries the one that the backup names. */
+/**
+ * Runs a test restore with the live release, which a real restore would start. If that release does not run on the
+ * data, the test is repeated with the release that the backup names.
+ */
 export async function runTrial(
   deps: TrialContext,
   order: TrialOrder,
@@ -29,20 +32,22 @@ export async function runTrial(
 ): Promise<Outcome<BackupTrial>> {
   const { context, keeper } = deps;
   const { target, by } = order;
-  const chosen = await choose(deps, order, signal);
+  const chosen = await chooseBackup(deps, order, signal);
   if (!chosen.ok) return chosen;
   const { file, plan } = chosen.value;
   const backups = await keeper.backupsOf(target);
   if (!backups.ok) return backups;
   const host = backups.value;
   const record = await readRecord(context.store, 'target', target);
-  async function tryWith(of: Plan, deployed: Deployable | null): Promise<Outcome<BackupFindings>> {
+
+  async function tryWith(testPlan: Plan, deployed: Deployable | null): Promise<Outcome<BackupFindings>> {
     // A revoked build must not run (I13).
     const release = deployed !== null && deps.permit(deployed.build).ok && { release: deployed.release };
-    const request = { file, plan: withRehearsalTime(of, record?.explicitWaits), ...release };
-    const tooOld = tooOldFor(of.machine, 'a test restore');
+    const request = { file, plan: withRehearsalTime(testPlan, record?.explicitWaits), ...release };
+    const tooOld = tooOldFor(testPlan.machine, 'a test restore');
     return host.tryOut?.(request, signal).catch(asRefused) ?? refused(tooOld);
   }
+
   const first = await tryWith(plan, record && lastServed(record));
   if (!first.ok) return first;
   let [findings, commit] = [first.value, codeVersionOfPlan(plan)];
@@ -52,20 +57,22 @@ export async function runTrial(
   const older = findings.isUnfit && named && (await readServicePlan(context.store, named.plan));
   if (named && older && older.state && (await deps.hosts.on(plan.machine).release.installed(named.release)).ok) {
     const second = await tryWith(older, named);
-    const own = named.revision === plan.source.commit ? 'images' : 'commit';
-    const note = `The live release does not run on this data. A restore needs the backup’s own ${own} too.`;
+    const needed = named.revision === plan.source.commit ? 'images' : 'commit';
+    const note = `The live release does not run on this data. A restore needs the backup’s own ${needed} too.`;
     if (second.ok)
       [findings, commit] = [{ ...second.value, notes: [note, ...second.value.notes] }, codeVersionOf(named)];
   }
-  const { isUnfit: _, revision: __, ...found } = findings;
+
+  const { isUnfit: _, revision: __, ...result } = findings;
   const hasOffsite = order.file === undefined && isCovered(context.fleet.last.fleet, target);
   const read = () => host.read(target, file);
   const offsite =
-    hasOffsite && (found.outcome === 'verified' || found.outcome === 'loaded')
+    hasOffsite && (result.outcome === 'verified' || result.outcome === 'loaded')
       ? await (await import('../offsite/actions.ts')).compare(context, { target, name: basename(file), read }, signal)
       : null;
+
   const triedAt = new Date(context.machine.clock.wallMs()).toISOString();
-  const trial = { target, file, triedAt, commit, ...found, notes: [...found.notes], ...(offsite && { offsite }) };
+  const trial = { target, file, triedAt, commit, ...result, notes: [...result.notes], ...(offsite && { offsite }) };
   const { outcome, reason } = trial;
   const body = { file, outcome, ...(reason !== null && { because: reason }), ...(offsite && { offsite }) };
   if (!signal.aborted) await keeper.record(by, 'backup-trial.ended', target, body);
@@ -80,7 +87,7 @@ export async function runOpening(
   use: (opened: OpenedBackup, signal: AbortSignal) => Promise<void>,
 ): Promise<Outcome<unknown>> {
   const { target, by } = order;
-  const chosen = await choose(deps, order, signal);
+  const chosen = await chooseBackup(deps, order, signal);
   if (!chosen.ok) return chosen;
   const { file, plan } = chosen.value;
   const barred = whyMachineRefuses(deps.context, { target, machine: plan.machine }, 'backup --open');
@@ -93,7 +100,7 @@ export async function runOpening(
   });
 }
 
-async function choose(
+async function chooseBackup(
   { context, keeper }: TrialContext,
   { target, file, by }: TrialOrder,
   signal: AbortSignal,
@@ -101,17 +108,19 @@ async function choose(
   const plan = await keeper.planOf(target, signal);
   if (!plan.ok) return plan;
   if (file !== undefined) return ok({ plan: plan.value, file });
+
   const listed = await keeper.listTaken(target, keeper.settingsOf(target));
   if (!listed.ok) return listed;
-  // What a restore replaced may well be broken, and only the first two kinds go off-site.
+  // Skip the backups of what a restore replaced, because that data may be broken. Idunn's own test restores take only
+  // scheduled and manual backups, the kinds that go off-site.
   const kinds = ['scheduled', 'manual', ...(by === IDUNN ? [] : ['migration', 'deployment'])];
   const { backups, unreadable, directory } = listed.value;
-  const own = backups.find(
+  const readable = backups.find(
     ({ manifest }) => manifest.fleet === context.fleet.last.fleet.id && kinds.includes(manifest.kind),
   );
-  // Names sort by time. A newer file whose very beginning is damaged must not be passed over.
+  // Include the unreadable files, so that a damaged newest backup is noticed. File names sort by time.
   const damaged = unreadable.filter((one) => /_\d{4}-[^/]*_(?:scheduled|manual)\.tar\.gz$/.test(one.file));
-  const newest = [...(own ? [own] : []), ...damaged]
+  const newest = [...(readable ? [readable] : []), ...damaged]
     .map((one) => one.file)
     .toSorted()
     .at(-1);

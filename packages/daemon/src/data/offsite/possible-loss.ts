@@ -6,24 +6,24 @@ import { isOfFleet, madeAt } from './layout.ts';
 import { isCovered } from './settings.ts';
 
 /**
- * Chooses the backup that a restore would use. `backups` are newest first. A database server has none, because its data
- * is in those of its apps.
+ * Chooses the backup that a restore would use. `backups` are sorted newest first. For a database server it returns
+ * `null`, because the server's data is in the backups of its apps.
  */
 export function backupToRestore(fleet: Fleet, target: string, backups: readonly StoredBackup[]): StoredBackup | null {
   const isStore = backupOfServer(fleet.bindings.get(target)?.binding) === 'store' && storesIn(fleet, target).length > 0;
-  const own = isStore ? [] : backups.filter(({ subject }) => subject === target);
+  const ofTarget = isStore ? [] : backups.filter(({ subject }) => subject === target);
   // Prefer a queue's backup that is not newer than its app's. A newer one lacks jobs that have run since, and the app's
   // older data lacks their results.
   const app = snapshotTaker(fleet, target)?.target;
   const ofApp = backups.find(({ subject }) => subject === app);
-  return own.find(({ takenAt }) => ofApp === undefined || takenAt <= ofApp.takenAt) ?? own.at(-1) ?? null;
+  return ofTarget.find(({ takenAt }) => ofApp === undefined || takenAt <= ofApp.takenAt) ?? ofTarget.at(-1) ?? null;
 }
 
 /** The services whose backups together hold the data of this one and of its parts. */
-function holdersOf(fleet: Fleet, target: string): string[] {
-  const own = fleet.bindings.get(target)?.binding;
-  const all = [own ?? [], fleet.parts?.get(target) ?? []].flat().filter(({ state }) => state !== undefined);
-  return all.flatMap((one) => {
+function dataHolders(fleet: Fleet, target: string): string[] {
+  const binding = fleet.bindings.get(target)?.binding;
+  const stateful = [binding ?? [], fleet.parts?.get(target) ?? []].flat().filter(({ state }) => state !== undefined);
+  return stateful.flatMap((one) => {
     const apps = backupOfServer(one) === 'store' ? storesIn(fleet, one.target) : [];
     return apps.length > 0 ? apps : one.target;
   });
@@ -42,10 +42,11 @@ export function possibleLoss(
   uploaded: readonly StoredBackup[] | undefined,
 ): PossibleLoss | undefined {
   const binding = fleet.bindings.get(target)?.binding;
-  const holders = holdersOf(fleet, target);
+  const holders = dataHolders(fleet, target);
   if (holders.length === 0 || (binding?.preview_of ?? binding?.region) !== undefined) return undefined;
   if (fleet.offsite === undefined) return everything('no off-site backups; run idunn offsite init URL');
   if (uploaded === undefined) return { kind: 'unknown', since: null, reason: 'the bucket has not answered yet' };
+
   const times: string[] = [];
   for (const holder of holders) {
     const backup = backupToRestore(fleet, holder, uploaded);
@@ -53,6 +54,7 @@ export function possibleLoss(
     if (backup === null) return everything(`the bucket has no backup of ${holder}; ${next}`);
     times.push(madeAt(backup));
   }
+
   // The data is of no use without the secrets and commits that go with it.
   const ofFleet = uploaded.find(isOfFleet);
   if (ofFleet === undefined) return everything('the bucket lacks its settings and secrets; run idunn offsite backup');

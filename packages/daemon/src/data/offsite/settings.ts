@@ -1,4 +1,4 @@
-// What `[offsite]` covers. Nothing here loads the S3 client or age.
+// Decides which data goes to the off-site bucket. This file loads neither the S3 client nor the age library.
 
 import { join, resolve } from 'node:path';
 import { type Binding, type Fleet, machineOfFiles } from '@idunn/config';
@@ -12,20 +12,20 @@ export const NOT_CONFIGURED: Outcome<never> = refused(
 );
 
 /**
- * Whether a target's backups go to the bucket. On an agent's machine the binding must ask for backups, because the
- * machine's owner may not have granted them. So must that of a staging.
+ * Whether a target's backups go to the bucket. A service on an agent's machine needs a backup schedule in its binding,
+ * because the machine's owner may not have granted backups. A staging needs such a schedule too.
  */
 export function isCovered(fleet: Fleet, target: string): boolean {
   const binding = fleet.bindings.get(target)?.binding;
   if (fleet.offsite?.exclude.includes(target) !== false || binding?.state === undefined) return false;
   if (backupOfServer(binding) === 'store' || binding.preview_of !== undefined) return false;
   const taker = snapshotTaker(fleet, target) ?? binding;
-  // A Redis that no app's backup takes along has a schedule of its own.
+  // A Redis that is not backed up with an app has a schedule of its own.
   const isScheduled = taker.state?.backup_schedule !== undefined || backupOfServer(taker) === 'snapshot';
   return (machineOfFiles(binding) === MACHINE && !binding.staging_of) || isScheduled;
 }
 
-/** A repository on this machine, which would be lost with it. */
+/** The binding's repository if it is a path on this machine, and so would be lost with the machine. */
 export function localOrigin({ source: { origin, ref } }: Binding): { path: string; ref: string } | null {
   return origin.startsWith('/') ? { path: resolve(origin), ref } : null;
 }
@@ -35,8 +35,8 @@ export const sourcesIn = (state: string): string => join(state, 'sources');
 export const bundleOf = (state: string, target: string): string => join(sourcesIn(state), `${target}.bundle`);
 
 /**
- * Holds the key of one object: the target's newest upload, whose content is on this machine anyway. So a test restore
- * can decrypt that copy, and the daemon still opens no other. A fleet's backup leaves out names that begin with a dot.
+ * The file with the key of the target's newest upload. With it a test restore can decrypt that upload, whose content is
+ * on this machine anyway, but no other. The name begins with a dot, so the fleet's backup leaves the file out.
  */
 export const fileKeyPath = (state: string, target: string): string => join(state, `.offsite-key-${target}`);
 

@@ -1,4 +1,5 @@
-// Adds a server, for `idunn add` and for the page. Each step plans from the files, so a new daemon can take the next.
+// Adds a server such as a database to an app, for `idunn add` and for the dashboard. Each step makes its plan from the
+// files, so the next step also works after the daemon has restarted.
 import { readFile, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Requester } from '@idunn/authority';
@@ -49,7 +50,10 @@ type ServerRequest = AddServerRequest & Readonly<{ app: string; by: Requester }>
 type Step = 'prepare' | 'link' | 'undo';
 type Plan = Extract<Awaited<ReturnType<typeof planServer>>, { ok: true }>['value'];
 
-/** A server's binding before its start. It is not put back once `unlessFilesIn` has the files of the new version. */
+/**
+ * The binding text to put back if the server fails to start. It is not put back once the new version has written files
+ * into the directory `unlessFilesIn`.
+ */
 type Undo = Readonly<{ text: string; unlessFilesIn: string | null }>;
 
 const fileOf = ({ context }: Deps, name: string): string => join(context.fleet.directory, 'bindings', name);
@@ -61,20 +65,22 @@ function notWritten(error: unknown): Outcome<never> {
 }
 
 /**
- * Takes one step for the operator. For the page it takes all, and answers once the server has a binding, because its
- * download may take minutes. The app changes only once the server runs.
+ * `idunn add` sets `request.operator`, and asks for one step at a time. For the dashboard, this takes all steps, but
+ * answers as soon as the server has a binding, because the download may take minutes. The app's binding changes only
+ * once the server runs.
  */
 export async function addServer(deps: Deps, request: ServerRequest): Promise<Outcome<ApiReply<'addServer'>>> {
   const { additions, turns, context } = deps;
   await context.fleet.read();
   const bound = context.fleet.last.fleet.bindings.get(request.app);
   if (bound?.binding.compose !== undefined) return addToProject(deps, bound, request).catch(notWritten);
-  const taken = await takeStep(deps, request, request.operator?.step ?? 'prepare').catch(notWritten);
-  if (!taken.ok) return taken;
-  const target = taken.value.server;
-  if (additions.get(target) === 'adding') return taken;
+  const result = await takeStep(deps, request, request.operator?.step ?? 'prepare').catch(notWritten);
+  if (!result.ok) return result;
+  const target = result.value.server;
+  if (additions.get(target) === 'adding') return result;
   additions.delete(target);
-  if (request.operator) return taken;
+  if (request.operator) return result;
+
   additions.set(target, 'adding');
   // The page cannot grant anything on another machine.
   void prepareOnAgent(deps, target, `Run idunn add ${request.kind} --to ${request.app}, which asks for that.`)
@@ -85,7 +91,7 @@ export async function addServer(deps: Deps, request: ServerRequest): Promise<Out
     })
     .catch(notWritten)
     .then((linked) => (linked.ok ? additions.delete(target) : additions.set(target, linked.refusal)));
-  return taken;
+  return result;
 }
 
 async function takeStep(deps: Deps, request: ServerRequest, step: Step) {
@@ -95,7 +101,10 @@ async function takeStep(deps: Deps, request: ServerRequest, step: Step) {
   return done.ok ? ok(planned.value.answer) : done;
 }
 
-/** After `prepare`, the server's binding is the one that was asked for, and nothing about it is judged again. */
+/**
+ * Works out the new bindings of the server and the app. After `prepare`, the server's binding is already the requested
+ * one, so the later steps do not check it again.
+ */
 async function planServer({ context, drivers, parts }: Deps, request: ServerRequest, step: Step) {
   const [{ app, kind, version, operator }, { directory }] = [request, context.fleet];
   await context.fleet.read();
@@ -104,6 +113,7 @@ async function planServer({ context, drivers, parts }: Deps, request: ServerRequ
   if (bound === undefined) return refused(refusal('target-not-bound', `No valid binding names ${app}.`));
   const machine = await serverMachine({ context, drivers }, bound.binding);
   if (!machine.ok) return machine;
+
   const [{ source }, { node, isRoot }] = [bound.binding, machine.value];
   const head = sourceRequest(bound.binding, source.selection, source.commit ?? null);
   const fetches = !operator && step !== 'undo' && isFromGit(source);
@@ -114,6 +124,7 @@ async function planServer({ context, drivers, parts }: Deps, request: ServerRequ
   const served = (await servedLast(context.store, app))?.plan.state ?? null;
   const dataRoot = (served ?? bound.binding.state)?.root;
   const isGone = served !== null && (await parts.engine.whyStateGone(app, served)) !== null;
+
   const order: AdditionOrder = {
     ...request,
     bindings: new Map([...bindings].map(([name, { document }]) => [name, document.text])),
@@ -129,6 +140,7 @@ async function planServer({ context, drivers, parts }: Deps, request: ServerRequ
     },
     ...operator,
   };
+
   const command = ['idunn add', kind, version ?? [], '--to', app].flat().join(' ');
   const advice = (remedy: string) => (operator ? remedy : remedy.replace('add --replace', `run ${command} --replace`));
   const declined = (why: { code: string; reason: string; remedy: string }): Outcome<never> =>
@@ -138,6 +150,7 @@ async function planServer({ context, drivers, parts }: Deps, request: ServerRequ
   const { target, text, unused, moved = null } = chosen.value;
   const obstacle = moved && (await whyNotMoved(parts.backups, targets, moved, machine.value));
   if (obstacle?.ok === false) return declined(obstacle.refusal);
+
   const [stateRoot, appRoot] = [machine.value.rootOf(target), machine.value.rootOf(app)];
   const users = text === null && isRoot ? [uniqueUser(directory, target)] : [];
   const port = await machine.value.freePort(firstPortOf(request));
@@ -149,13 +162,16 @@ async function planServer({ context, drivers, parts }: Deps, request: ServerRequ
   const remedy = `To go on with it, run ${command}.`;
   if (!operator && text !== before && !isNew)
     return declined({ code: 'init-exists', reason: `${target} has another version`, remedy });
+
   const directories = text === null ? [stateRoot] : moved ? [moved.to] : [];
   const appDirectories = bound.binding.state?.root === undefined && isNewDatabase ? [appRoot] : [];
-  // A service's name must not expose existing data, such as /srv/www, to a session.
+  // The directories follow from the service's name, which must not expose existing data, such as /srv/www, to a user of
+  // the dashboard.
   for (const root of operator ? [] : [...directories, ...appDirectories]) {
     if (await machine.value.hasFilesIn(root))
       return declined({ code: 'init-exists', reason: `${root} is there already, and not empty`, remedy });
   }
+
   const { admitted, down } = targets.find((one) => one.target === app) ?? {};
   const answer: ApiReply<'addServer'> = {
     schema: 'idunn.server-added/v1',
@@ -170,37 +186,40 @@ async function planServer({ context, drivers, parts }: Deps, request: ServerRequ
     moved: moved && { from: moved.from, owners: moved.owners },
   };
   const undo: Undo = { text: before ?? serverBinding(usual).text, unlessFilesIn: isNew ? (unused ?? stateRoot) : null };
-  const here =
+  const localNeeds =
     node === undefined ? { users, directories, appDirectories } : { users: [], directories: [], appDirectories: [] };
-  return ok({ target, text: text ?? server, before, undo, bound, binding, answer, ...here });
+  return ok({ target, text: text ?? server, before, undo, bound, binding, answer, ...localNeeds });
 }
 
-/** Writes the server's binding. */
+/** Writes the undo file, and then the server's binding. */
 async function prepare(deps: Deps, { by, operator }: ServerRequest, plan: Plan): Promise<Outcome<unknown>> {
   const { target, text, before, directories } = plan;
   if (!operator && deps.additions.get(target) === 'adding') return ok('begun');
   if (text === before && (await wasInterrupted(deps, target))) return ok('unchanged');
-  const kept = await replaceFile(undoFileOf(deps, target), JSON.stringify(plan.undo));
-  if (kept.kind === 'failed') return notWritten(kept.because);
+  const saved = await replaceFile(undoFileOf(deps, target), JSON.stringify(plan.undo));
+  if (saved.kind === 'failed') return notWritten(saved.because);
   if (text === before) return ok('unchanged');
   if (before !== undefined)
     return makeStateDirectories(directories).then(() => rewrite(deps, by, target, before, text));
-  // The command creates the user, because it also records that for `idunn setup --remove`.
+  // `idunn add` creates the user itself, because it also records that for `idunn setup --remove`.
   const [users, binding] = [operator ? [] : plan.users, { path: fileOf(deps, `${target}.toml`), text }];
   const grant = { target, binding, users, directories, replaces: false };
   return grantBinding(deps.context, grant, { digest: digestBytes(text) }, by);
 }
 
-/** Whether an earlier `prepare` still waits for the server's start, so that its undo must stay. */
+/** Whether the server has not started since an earlier `prepare`. The undo file of that step must then be kept. */
 async function wasInterrupted(deps: Deps, target: string): Promise<boolean> {
-  const kept = await stat(undoFileOf(deps, target)).catch(() => null);
-  if (kept === null) return false;
+  const undoFile = await stat(undoFileOf(deps, target)).catch(() => null);
+  if (undoFile === null) return false;
   const entries = await deps.parts.history({ subject: target, limit: ENTRIES_LIMIT });
-  const earlier = entries.find(({ kind, atMs }) => kind === 'target.admitted' || atMs < kept.mtimeMs);
-  return earlier === undefined ? entries.length < ENTRIES_LIMIT : earlier.atMs < kept.mtimeMs;
+  const earlier = entries.find(({ kind, atMs }) => kind === 'target.admitted' || atMs < undoFile.mtimeMs);
+  return earlier === undefined ? entries.length < ENTRIES_LIMIT : earlier.atMs < undoFile.mtimeMs;
 }
 
-/** A version or port that cannot start must not stay in the binding, unless the only files are of that version. */
+/**
+ * Puts the server's binding back after a failed start, so that a bad version or port does not stay in it. The new
+ * binding stays if the server's only files are those of the new version.
+ */
 async function undo(deps: Deps, { by }: ServerRequest, { target }: Plan): Promise<Outcome<unknown>> {
   const file = undoFileOf(deps, target);
   const { text, unlessFilesIn } = JSON.parse(await readFile(file, 'utf8')) as Undo;
@@ -210,6 +229,7 @@ async function undo(deps: Deps, { by }: ServerRequest, { target }: Plan): Promis
   return stays ? ok('unchanged') : rewrite(deps, by, target, before, text);
 }
 
+/** Writes the app's binding with its link to the server. */
 async function link(deps: Deps, { app, by }: ServerRequest, plan: Plan): Promise<Outcome<unknown>> {
   const { target, bound, binding } = plan;
   await removeTree(undoFileOf(deps, target));
@@ -219,7 +239,7 @@ async function link(deps: Deps, { app, by }: ServerRequest, plan: Plan): Promise
   if (!written.ok) return written;
   const body = { name: target, before: digestBytes(bound.document.text), digest: digestBytes(binding) };
   await recordGrant(deps.context, by, { kind: 'server.added', subject: app, body });
-  // The app may have got its first data directory. If its machine refuses that, so does the next deployment.
+  // The app may now need its first data directory. A refusal is ignored here, because the next deployment repeats it.
   await prepareOnAgent(deps, app, `Run idunn up ${app}.`);
   return ok(await deps.context.fleet.read());
 }

@@ -8,7 +8,7 @@ import { receiptAnswerOf } from '../../access/api/views.ts';
 import { servedLast } from '../../deploy/verify/dossier.ts';
 import type { ServerAdditions } from './add.ts';
 
-/** Compares an app's servers with its binding, and with the plan that served last. */
+/** Lists an app's servers, and says of each whether it is being added, linked in the binding, or deployed. */
 export async function listServers(
   parts: ApiParts,
   additions: ServerAdditions,
@@ -17,8 +17,8 @@ export async function listServers(
   const context = parts.drafting?.context;
   const binding = context?.fleet.last.fleet.bindings.get(app)?.binding;
   if (!context || !binding) return ok({ schema: 'idunn.servers/v1', servers: [] });
-  // Read together with the binding, so that an addition which ends meanwhile does not look unlinked.
-  const known = new Map(additions);
+  // Copy the additions now, with the binding. One that ends during the next `await` would otherwise look unlinked.
+  const additionsNow = new Map(additions);
   const served = (await servedLast(context.store, app))?.plan;
   const login = binding.secret[serverStoreOf(binding.state)?.secret ?? ''];
   const servers = (parts.appOf?.(app).parts ?? [])
@@ -30,7 +30,7 @@ export async function listServers(
         (isDatabase && carriesLogin(value)) ||
         slotsOfVariable(value).some((slot) => slot.replace(/^dependency-\w+:/, '') === link);
       const variables = Object.entries(binding.environment).flatMap(([name, value]) => (leadsThere(value) ? name : []));
-      const addition = known.get(target);
+      const addition = additionsNow.get(target);
       let state: ServerList['servers'][number]['state'] = 'pending';
       if (addition === 'adding') state = addition;
       else if (link === undefined) state = 'unlinked';
@@ -41,7 +41,10 @@ export async function listServers(
   return ok({ schema: 'idunn.servers/v1', servers });
 }
 
-/** `idunn up --new-state`, only for an app's first database. It never gives up data that has gone missing (I15). */
+/**
+ * Deploys as `idunn up --new-state` does, but only for an app's first database. It refuses if the app's existing data
+ * has gone missing (I15).
+ */
 export async function startEmpty(
   parts: ApiParts,
   request: Requester & { readonly target: string; readonly operationId: string },

@@ -1,4 +1,5 @@
-// What `idunn add` writes into a lone Dockerfile's binding, and what it shows for a compose file. Pure.
+// The texts of `idunn add` for a Compose project. A project with only a Dockerfile gets the server in its binding. For
+// a project with a compose file, the user is shown the lines to add. Pure.
 import type { AddServerRequest } from '@idunn/client';
 import {
   type Binding,
@@ -18,13 +19,14 @@ const MARIADB_VERSION = '11';
  * The server container that a request asks for. If it exists already, settings that the request omits stay as they are.
  */
 export function wantedContainer({ compose }: Binding, { kind, version, variables }: AddServerRequest): ProjectServer {
-  const known = compose?.servers?.find((one) => one.kind === kind);
-  const names = known === undefined && variables.length === 0 ? [SERVERS[kind].urlVariable] : variables;
+  const existing = compose?.servers?.find((one) => one.kind === kind);
+  const names = existing === undefined && variables.length === 0 ? [SERVERS[kind].urlVariable] : variables;
+  // The last word of a variable's name says which part of the server's URL it gets. The default is the whole URL.
   const parts = names.map((name) => [name, partNamed(name.toUpperCase().split('_').at(-1) ?? '') ?? 'url'] as const);
   return {
     kind,
-    version: version ?? known?.version ?? SERVERS[kind].version ?? MARIADB_VERSION,
-    variables: { ...known?.variables, ...Object.fromEntries(parts) },
+    version: version ?? existing?.version ?? SERVERS[kind].version ?? MARIADB_VERSION,
+    variables: { ...existing?.variables, ...Object.fromEntries(parts) },
   };
 }
 
@@ -36,6 +38,7 @@ export function bindingWithServer(
   const { target, compose, environment, route } = binding;
   const [names, password] = [Object.keys(server.variables), passwordVariableOf(server.kind)];
   const others = (compose?.servers ?? []).filter(({ kind }) => kind !== server.kind);
+
   const shared = names.find((name) => others.some(({ variables }) => Object.hasOwn(variables, name)));
   if (shared !== undefined) {
     const remedy = 'Name another variable with --variable.';
@@ -46,8 +49,9 @@ export function bindingWithServer(
     const remedy = 'To use a new, empty server in its place, add --replace. Back up first: no data moves by itself.';
     return refused(refusal('init-exists', `${target} has a value for ${taken.join(' and ')} already.`, { remedy }));
   }
+
   const servers = [...others, server].toSorted((one, other) => one.kind.localeCompare(other.kind));
-  let text = taken.reduce((sum, name) => withSetting(sum, 'environment', name, null), document.text);
+  let text = taken.reduce((edited, name) => withSetting(edited, 'environment', name, null), document.text);
   text = withSetting(text, 'compose', 'dockerfile', tomlOf(dockerfile));
   text = withSetting(text, 'compose', 'servers', tomlOf(servers));
   // The project now has more than one container, so the binding must say which is the website.

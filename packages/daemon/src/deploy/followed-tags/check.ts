@@ -33,7 +33,10 @@ export interface TagCheckDeps {
   save(record: TagsRecord): Promise<void>;
 }
 
-/** Submits an update if the registries have images that were never tried. Returns the next record. */
+/**
+ * Submits an update if the registries have images that were never deployed. Returns the next record, or `later` if the
+ * check must be repeated, for example because the project is busy.
+ */
 export async function checkTags(deps: TagCheckDeps, record: TagsRecord): Promise<Outcome<TagsRecord | 'later'>> {
   const { target, update: last } = record;
   const before = await deps.idle(target);
@@ -41,9 +44,12 @@ export async function checkTags(deps: TagCheckDeps, record: TagsRecord): Promise
   const newer = await deps.newerImages(target, before.release);
   if (!newer.ok) return newer;
   const served = await servedImages(deps, record, before, newer.value);
+
   // During the pulls, an operator may have deployed, rolled back or taken the project down.
   const live = await deps.idle(target);
   if (live?.incarnation !== before.incarnation) return ok('later');
+
+  // An image that has served before and was left, as by a rollback, is not deployed again.
   const tags = Object.keys(newer.value).filter((tag) => served[tag] === newer.value[tag]);
   const images = Object.fromEntries(Object.entries(newer.value).filter(([tag]) => !tags.includes(tag)));
   const checked = { ...record, served, left: { incarnation: live.incarnation, tags } };
@@ -51,20 +57,24 @@ export async function checkTags(deps: TagCheckDeps, record: TagsRecord): Promise
   if (Object.keys(images).length === 0)
     return ok({ ...checked, update: last?.incarnation === live.incarnation ? null : last });
 
-  const same =
+  const repeat =
     last?.incarnation === live.incarnation && isDeepStrictEqual({ ...last.images }, { ...images }) ? last : null;
-  if (same?.transaction && !WORTH_RETRYING.has((await deps.refusalOf(same.transaction)) ?? '')) return ok(checked);
-  const operationId = same?.transaction === null ? same.operationId : risingId(deps.ids, deps.clock, 'op');
+  if (repeat?.transaction && !WORTH_RETRYING.has((await deps.refusalOf(repeat.transaction)) ?? '')) return ok(checked);
+  // If the last update was saved without a transaction, it may have been submitted. Its id prevents a second run.
+  const operationId = repeat?.transaction === null ? repeat.operationId : risingId(deps.ids, deps.clock, 'op');
   const update = { incarnation: live.incarnation, images, operationId, transaction: null };
   await deps.save({ ...checked, update });
   const reason = `a new image for ${Object.keys(images).join(', ')}`.slice(0, REASON_LIMIT);
-  const asked = { kind: 'up', target, ref: live.revision, images, operationId, ifGeneration: live.generation } as const;
-  const taken = await deps.submit({ ...asked, actor: TAGS_ACTOR, tenant: 'local', reason });
-  if (taken.ok) return ok({ ...checked, update: { ...update, transaction: taken.value.transaction } });
-  return taken.refusal.code === 'intake-uncertain' ? ok('later') : taken;
+  const up = { kind: 'up', target, ref: live.revision, images, operationId, ifGeneration: live.generation } as const;
+  const receipt = await deps.submit({ ...up, actor: TAGS_ACTOR, tenant: 'local', reason });
+  if (receipt.ok) return ok({ ...checked, update: { ...update, transaction: receipt.value.transaction } });
+  return receipt.refusal.code === 'intake-uncertain' ? ok('later') : receipt;
 }
 
-/** Adds to the record's images those of the last update, and those that an operator has deployed and left. */
+/**
+ * The images that are known to have served: those in the record, those of the last update if it went live, and those of
+ * the previous release, which an operator has left.
+ */
 async function servedImages(
   deps: TagCheckDeps,
   { target, update, served }: TagsRecord,
@@ -73,9 +83,10 @@ async function servedImages(
 ): Promise<Images> {
   const wentLive = update?.transaction && (await deps.refusalOf(update.transaction)) === undefined;
   const known: Images = { ...served, ...(wentLive && update.images) };
-  const open = Object.entries(newer).filter(([tag, image]) => known[tag] !== image && previous?.tags.includes(tag));
-  if (previous === undefined || open.length === 0) return known;
-  // An image that is not new to the previous release is the one that it ran. Its other tags may be gone for good.
+  const unsure = Object.entries(newer).filter(([tag, image]) => known[tag] !== image && previous?.tags.includes(tag));
+  if (previous === undefined || unsure.length === 0) return known;
+  // If a tag's image is not new to the previous release, that release ran it. A failed check is ignored, because the
+  // release's other tags may no longer exist.
   const since = await deps.newerImages(target, previous.release);
-  return since.ok ? { ...known, ...Object.fromEntries(open.filter(([tag]) => !(tag in since.value))) } : known;
+  return since.ok ? { ...known, ...Object.fromEntries(unsure.filter(([tag]) => !(tag in since.value))) } : known;
 }

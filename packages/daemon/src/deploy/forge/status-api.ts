@@ -1,3 +1,5 @@
+// Posts a commit status to a forge such as GitHub or GitLab, and interprets the answer.
+
 import { readFile } from 'node:fs/promises';
 import { type IncomingHttpHeaders, type IncomingMessage, request as requestHttp } from 'node:http';
 import { request as requestHttps } from 'node:https';
@@ -46,6 +48,7 @@ export async function postStatus(
     description: description.slice(0, LIMITS.description),
     ...(url !== null && url.length <= LIMITS.url && { target_url: url }),
   };
+
   const { ca_file: caFile } = binding.source;
   const ca = [...getCACertificates(), ...getCACertificates('system'), ...(caFile ? [await readFile(caFile)] : [])];
   const headers = { authorization: `Bearer ${token}`, 'content-type': 'application/json', 'user-agent': 'Idunn' };
@@ -55,6 +58,7 @@ export async function postStatus(
       .on('error', reject)
       .end(JSON.stringify(body));
   });
+
   let text = '';
   for await (const chunk of answer.setEncoding('utf8')) if ((text += chunk).length > LIMITS.answer) break;
   return { status: answer.statusCode ?? 0, headers: answer.headers, body: text };
@@ -67,6 +71,7 @@ export function judgeAnswer({ status, headers, body }: ForgeAnswer, nowMs: numbe
   const afterMs = /^\d+$/.test(after) ? Number(after) * 1_000 : Date.parse(after) - nowMs;
   const resetMs = limit('remaining') === 0 ? limit('reset') * 1_000 - nowMs : 0;
   const waitMs = Math.min(Math.max(0, afterMs || 0, resetMs || 0), WAIT_LIMIT_MS);
+
   const detail = `HTTP ${status}`;
   // GitLab refuses to set the state that a status already has.
   const isSet = (status >= 200 && status < 300) || (status === 400 && body.includes('Cannot transition status'));

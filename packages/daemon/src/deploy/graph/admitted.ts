@@ -8,20 +8,22 @@ import { listRecords, type RecordReader, readRecord, readServicePlan } from '../
 
 export type PlannedNode = ReturnType<typeof nodeOf>;
 
-/** The nodes of the last reading by their plans' digests, so that only a new plan is read. */
+/** Caches the nodes of the last `admittedNodes` call by plan digest, so that only new plans are read. */
 const lastRead = new WeakMap<RecordReader, ReadonlyMap<string, PlannedNode>>();
 
-/** The nodes by the part of a target's record that names them. A changed record has a new key. */
+/**
+ * Caches a node by the replica object in a target's record. A changed record has a new object, and misses the cache.
+ */
 const ofReplica = new WeakMap<object, PlannedNode>();
 
 /** The current release of every target, from the records. */
 export async function admittedNodes(store: RecordReader): Promise<ReadonlyMap<string, PlannedNode>> {
-  const known = lastRead.get(store);
+  const cache = lastRead.get(store);
   const nodes = new Map<string, PlannedNode>();
   for (const record of await listRecords(store, 'target', null)) {
     if (isFurther(record.target)) continue;
     const digest = (record.stranded ?? record.admitted)?.plan;
-    const node = digest === undefined ? null : (known?.get(digest) ?? (await nodeAt(store, digest)));
+    const node = digest === undefined ? null : (cache?.get(digest) ?? (await nodeAt(store, digest)));
     if (digest !== undefined && node !== null) nodes.set(digest, node);
   }
   lastRead.set(store, nodes);
@@ -34,7 +36,7 @@ interface Running {
   readonly isDown: (target: string) => Promise<boolean>;
 }
 
-/** What runs beside these targets: on this machine, and on the other members if one of them is in the region. */
+/** The releases that run on this machine. If one of `targets` is in a region, those of the other members are added. */
 export async function running(
   { fleet, store }: Pick<DaemonContext, 'fleet' | 'store'>,
   home: HomePort | undefined,
@@ -58,7 +60,7 @@ export async function admittedNodesOf(
 ): Promise<ReadonlyMap<string, PlannedNode>> {
   const nodes = new Map<string, PlannedNode>();
   const cached: RecordReader = { ...store, get: (key) => store.getCached?.(key) ?? store.get(key) };
-  const found = await inSlices(targets, async (target) => {
+  const perTarget = await inSlices(targets, async (target) => {
     const record = await readRecord(cached, 'target', target);
     const current = record?.stranded ?? record?.admitted ?? null;
     if (current === null) return null;
@@ -67,7 +69,7 @@ export async function admittedNodesOf(
     if (node !== null) ofReplica.set(current, node);
     return node;
   });
-  for (const node of found) if (node !== null) nodes.set(node.target, node);
+  for (const node of perTarget) if (node !== null) nodes.set(node.target, node);
   return nodes;
 }
 
@@ -82,7 +84,9 @@ export async function isDown(store: RecordReader, target: string): Promise<boole
   return record?.down !== undefined && record.queue.length === 0;
 }
 
-/** The admitted dependents that start with this stored secret of the provider; without a name, with any. */
+/**
+ * The admitted dependents that need the provider's stored secret `name` to start. Without `name`, any secret counts.
+ */
 export async function credentialUsers(store: RecordReader, provider: string, name?: string): Promise<string[]> {
   const users: string[] = [];
   for (const { target, dependencies } of (await admittedNodes(store)).values()) {

@@ -1,3 +1,5 @@
+// Builds the API's views of the dependency graph: what each target needs, and whether its providers are ready.
+
 import type { EngineApi, HomePort, StaticView, TargetView } from '@idunn/authority';
 import type { DeepReadonly, DependencyStatus, GraphAnswer } from '@idunn/client';
 import type { PlannedDependency } from '@idunn/config';
@@ -16,19 +18,21 @@ type Incarnation = TargetView['incarnations'][number];
 
 const isReady = ({ present, ready }: Incarnation): boolean => present?.fresh === true && ready !== null;
 
-type Shown = DeepReadonly<GraphAnswer['targets'][number]>;
+type GraphTarget = DeepReadonly<GraphAnswer['targets'][number]>;
 
 export type DependenciesByRole = Partial<Record<Incarnation['role'], readonly DependencyStatus[]>>;
 
 const blockers = (dependencies: readonly DependencyStatus[]): readonly string[] =>
   dependencies.filter((one) => !one.ready && one.kind !== 'optional').map((one) => one.provider ?? one.capability);
 
-/** Adds the dependencies to Expected, and to Ready the required providers that are not Ready themselves. */
-export function withDependencies(one: Incarnation, byRole: DependenciesByRole = {}) {
-  const needs = byRole[one.role] ?? [];
-  if (needs.length === 0) return one;
+/**
+ * Adds an incarnation's dependencies to its `expected`, and lists in `blockedBy` the required ones that are not ready.
+ */
+export function withDependencies(incarnation: Incarnation, byRole: DependenciesByRole = {}) {
+  const needs = byRole[incarnation.role] ?? [];
+  if (needs.length === 0) return incarnation;
   const dependencies = needs.map(({ kind, capability, schema, provider }) => ({ kind, capability, schema, provider }));
-  return { ...one, expected: { ...one.expected, dependencies }, blockedBy: blockers(needs) };
+  return { ...incarnation, expected: { ...incarnation.expected, dependencies }, blockedBy: blockers(needs) };
 }
 
 export interface GraphViews {
@@ -38,7 +42,7 @@ export interface GraphViews {
   dependencies(views: readonly TargetView[]): Promise<ReadonlyMap<string, DependenciesByRole>>;
 }
 
-const NOTHING: Omit<PlannedNode, 'target' | 'address'> = {
+const NO_RELATIONS: Omit<PlannedNode, 'target' | 'address'> = {
   capabilities: [],
   dependencies: [],
   after: [],
@@ -60,7 +64,7 @@ export function graphViews(
   }
 
   /** The release that a transaction is deploying, which may be waiting for its dependencies. */
-  async function coming(transaction: string | undefined): Promise<PlannedNode | null> {
+  async function deployingNode(transaction: string | undefined): Promise<PlannedNode | null> {
     const state = transaction === undefined ? undefined : (await readRecord(store, 'transaction', transaction))?.state;
     const plan = state && ('subject' in state && state.subject ? state.subject.plan : 'plan' in state && state.plan);
     return typeof plan === 'string' ? nodeAt(store, plan) : null;
@@ -75,36 +79,37 @@ export function graphViews(
       const relevant = views.filter(
         ({ target, transaction }) => transaction !== null || nodes.get(target)?.dependencies.length,
       );
-      const found = relevant.map(async ({ target, transaction, incarnations }) => {
-        // Only a first release or a candidate is shown, so other transactions cost no reading.
+      const entries = relevant.map(async ({ target, transaction, incarnations }) => {
+        // A transaction's plan is shown only for a first release or a candidate, so it is read only then.
         const isShown = !nodes.has(target) || incarnations.some(({ role }) => role === 'candidate');
         const [admitted, candidate] = await Promise.all(
-          [nodes.get(target), isShown ? await coming(transaction?.id) : null].map(
+          [nodes.get(target), isShown ? await deployingNode(transaction?.id) : null].map(
             async (node) => node && Promise.all(node.dependencies.map(statusOf)),
           ),
         );
         return [target, { ...(admitted && { admitted }), ...(candidate && { candidate }) }] as const;
       });
-      return new Map(await Promise.all(found));
+      return new Map(await Promise.all(entries));
     },
 
     async view(subject, signal) {
-      const { fleet: now, targets: bound } = await fleet.read();
+      const { fleet: current, targets: bound } = await fleet.read();
       const { nodes: admitted, others, isDown } = await running(context, home, bound);
       const all = [...new Set([...bound, ...admitted.keys()])].filter((target) => target !== OBSERVER_TARGET);
-      const roots = subject === null ? all : rootsOf(subject, now.profiles, all);
+      const roots = subject === null ? all : rootsOf(subject, current.profiles, all);
       if ('code' in roots) return refused(roots);
-      const plain = all.filter((target) => now.bindings.get(target)?.binding.external_capability.length === 0);
+      const plain = all.filter((target) => current.bindings.get(target)?.binding.external_capability.length === 0);
       const declare = declarations(
-        now,
+        current,
         release,
         plain.map((target) => ({ target, ref: null })),
         signal,
       );
 
+      /** For a target without a planned release, reads the relations that its source declares. */
       async function fromSource(target: string) {
         const declared = await declare(target);
-        if (!declared.ok) return { ...NOTHING, refusal: declared.refusal };
+        if (!declared.ok) return { ...NO_RELATIONS, refusal: declared.refusal };
         const chosen = declared.value.dependencies.map(({ candidates, ...need }) => {
           const provider = bindProvider(target, { ...need, candidates }, admitted);
           return { ...need, provider: provider.ok ? provider.value : null, why: provider.ok ? null : provider.refusal };
@@ -113,13 +118,14 @@ export function graphViews(
         return { ...declared.value, dependencies, refusal: chosen.find(({ why }) => why !== null)?.why ?? null };
       }
 
-      const targets: Shown[] = [];
+      const targets: GraphTarget[] = [];
       const reached = new Set(roots);
+      // The loop also visits the providers that it adds to the set.
       for (const target of reached) {
         const view = await engine.target(target);
-        const next = await coming(view?.transaction?.id);
-        const known = next ?? admitted.get(target);
-        const node = known === undefined ? await fromSource(target) : { ...known, refusal: null };
+        const next = await deployingNode(view?.transaction?.id);
+        const planned = next ?? admitted.get(target);
+        const node = planned === undefined ? await fromSource(target) : { ...planned, refusal: null };
         const dependencies = await Promise.all(node.dependencies.map(statusOf));
         for (const { provider } of dependencies) if (provider !== null) reached.add(provider);
         const serving = view?.incarnations.filter(({ role }) => role === 'admitted') ?? [];
@@ -127,19 +133,19 @@ export function graphViews(
           next === null ? dependencies : await Promise.all(admitted.get(target)?.dependencies.map(statusOf) ?? []);
         const site = view?.static ?? null;
         const { capabilities, after, before, conflicts } = node;
-        const there = others?.get(target);
+        const remote = others?.get(target);
         targets.push({
           target,
           desired: view?.desired ?? 'down',
           expected: serving[0]?.expected.revision ?? site?.revision ?? null,
           ready: site === null ? serving.some(isReady) && blockers(live).length === 0 : isServed(site),
-          ...(there && {
-            desired: there.isDown ? 'down' : 'up',
-            expected: there.commit,
-            ready: there.whyNotReady === null && blockers(live).length === 0,
+          ...(remote && {
+            desired: remote.isDown ? 'down' : 'up',
+            expected: remote.commit,
+            ready: remote.whyNotReady === null && blockers(live).length === 0,
           }),
           phase: view?.transaction?.phase ?? null,
-          from: next === null ? (known === undefined ? 'source' : 'admitted') : 'transaction',
+          from: next === null ? (planned === undefined ? 'source' : 'admitted') : 'transaction',
           capabilities,
           dependencies,
           after,
@@ -154,18 +160,19 @@ export function graphViews(
           ],
         });
       }
-      const lacking = targets.filter(
+
+      const undeployed = targets.filter(
         ({ target, from }) => from === 'source' && subject !== null && roots.includes(target),
       );
       const order = await resolveWith(
         declare,
-        lacking.map(({ target }) => target),
+        undeployed.map(({ target }) => target),
         admitted,
         isDown,
       );
       return ok({
         schema: 'idunn.graph/v1',
-        fleet: now.id,
+        fleet: current.id,
         targets,
         refusal: order.ok ? null : order.refusal,
       });

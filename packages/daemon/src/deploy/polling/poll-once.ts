@@ -25,51 +25,54 @@ export type Polled = { readonly head: string } | 'paused' | 'busy';
 /** Asks the origin once, and deploys its head if that is a commit which was never tried. */
 export async function pollOnce(deps: PollDeps, binding: Binding, signal: AbortSignal): Promise<Outcome<Polled>> {
   const { target, source } = binding;
-  const before = await standingOf(deps, target);
+  const before = await readPollState(deps, target);
   if (typeof before === 'string') return ok(before);
   const head = await deps.head(binding, signal);
   if (!head.ok) return head;
   // During the fetch, an operator may have deployed, rolled back or taken the target down.
-  const standing = await standingOf(deps, target);
-  if (typeof standing === 'string') return ok(standing);
+  const state = await readPollState(deps, target);
+  if (typeof state === 'string') return ok(state);
+
   const commit = head.value;
-  const held = await deps.store.get(keyOfPoll(target));
+  const stored = await deps.store.get(keyOfPoll(target));
   const { seen, intent }: Pick<PollRecord, 'seen' | 'intent'> =
-    held === null ? { seen: [], intent: null } : pollSchema.parse(held.value);
+    stored === null ? { seen: [], intent: null } : pollSchema.parse(stored.value);
   const retry = deps.retryOf?.(target);
   const isRetry = retry?.commit === commit;
   const attempt = isRetry ? `${commit} after ${retry.after}` : commit;
   if (seen.includes(attempt)) return ok({ head: commit });
 
-  if (isRetry || !standing.served.includes(commit)) {
+  if (isRetry || !state.served.includes(commit)) {
+    // Save the operation id before submitting. After a crash the same id is used, so the commit is deployed only once.
     const operationId = intent?.commit === attempt ? intent.operationId : risingId(deps.ids, deps.clock, 'op');
     if (operationId !== intent?.operationId) {
-      const intended = await keep(deps, target, { seen, intent: { commit: attempt, operationId } });
+      const intended = await savePoll(deps, target, { seen, intent: { commit: attempt, operationId } });
       if (!intended.ok) return intended;
     }
     const news = source.image === undefined ? `a new commit on ${source.ref}` : `a new image for ${source.image}`;
     const by = { actor: 'poll', tenant: 'local', reason: isRetry ? 'its rollback was a false alarm' : news };
-    const asked = { kind: 'up', target, ref: commit, operationId, ifGeneration: standing.generation } as const;
-    const taken = await deps.submit({ ...asked, ...by }, signal);
-    if (!taken.ok && taken.refusal.code === 'intake-uncertain') return ok('busy');
-    // Without its receipt, the command may have run long ago.
-    if (!taken.ok && taken.refusal.code !== 'operation-unknown') return taken;
+    const command = { kind: 'up', target, ref: commit, operationId, ifGeneration: state.generation } as const;
+    const receipt = await deps.submit({ ...command, ...by }, signal);
+    if (!receipt.ok && receipt.refusal.code === 'intake-uncertain') return ok('busy');
+    // `operation-unknown` means that the receipt is gone. The command may have run long ago, so the commit counts as
+    // seen.
+    if (!receipt.ok && receipt.refusal.code !== 'operation-unknown') return receipt;
   }
-  const kept = await keep(deps, target, { seen: [attempt, ...seen].slice(0, SEEN_LIMIT), intent: null });
-  return kept.ok ? ok({ head: commit }) : kept;
+  const saved = await savePoll(deps, target, { seen: [attempt, ...seen].slice(0, SEEN_LIMIT), intent: null });
+  return saved.ok ? ok({ head: commit }) : saved;
 }
 
-async function standingOf(
+async function readPollState(
   { store }: PollDeps,
   target: string,
 ): Promise<{ readonly generation: number; readonly served: readonly string[] } | 'paused' | 'busy'> {
-  const held = await store.get(keyOf('target', target));
-  if (held === null) return 'paused';
-  const record = held.value as unknown as TargetRecord;
+  const stored = await store.get(keyOf('target', target));
+  if (stored === null) return 'paused';
+  const record = stored.value as unknown as TargetRecord;
   if (record.down !== undefined || (onDuty(record) ?? servedSite(record)) === null) return 'paused';
   // Do not queue commits behind a freeze or a rollout. Afterwards only the newest is deployed.
   if (record.queue.length > 0) return 'busy';
-  return { generation: held.generation, served: commitsServed(record) };
+  return { generation: stored.generation, served: commitsServed(record) };
 }
 
 const commitsServed = (record: TargetRecord): string[] =>
@@ -81,13 +84,13 @@ export async function copySeenCommits(
   store: PollDeps['store'],
   target: string,
 ): Promise<Outcome<'kept'>> {
-  const [held, polled] = await Promise.all([from.get(keyOf('target', target)), from.get(keyOfPoll(target))]);
-  const served = held === null ? [] : commitsServed(held.value as unknown as TargetRecord);
+  const [stored, polled] = await Promise.all([from.get(keyOf('target', target)), from.get(keyOfPoll(target))]);
+  const served = stored === null ? [] : commitsServed(stored.value as unknown as TargetRecord);
   const tried = polled === null ? [] : pollSchema.parse(polled.value).seen;
-  return keep({ store }, target, { seen: [...new Set([...served, ...tried])].slice(0, SEEN_LIMIT), intent: null });
+  return savePoll({ store }, target, { seen: [...new Set([...served, ...tried])].slice(0, SEEN_LIMIT), intent: null });
 }
 
-async function keep(
+async function savePoll(
   { store }: Pick<PollDeps, 'store'>,
   target: string,
   what: Pick<PollRecord, 'seen' | 'intent'>,

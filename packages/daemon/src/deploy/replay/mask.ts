@@ -11,12 +11,16 @@ const PREFIX = /^(?:v\d{1,2}|(?:de|en|es|fr|it|ja|nl|pl|pt|ru|sv|zh)(?:-[A-Za-z]
 const TRIVIAL = /^(?:\d{0,3}|[a-z…*])$/;
 /** The name of a route, as in `/dl/…` or `/otp/…`. */
 const ABBREVIATION = /^[a-z]{2,3}$/;
+/** `ONSET` and `CODA` match the consonants that may begin and end a syllable. */
 const ONSET = '(?:[bcfgp][lr]|[dtw]r|kn|[cptw]h|thr|s(?:ch|[cpt]r|[chklmnptw])|qu|[b-df-hj-npr-tvwz])?';
 const CODA = '(?:[cgs]ht?|ck|ff|[cfpsx]t|th|[lnr](?:ch|th|[cdgkt])|l[flmp]|m[bp]|r[mn]|wn|[bcdfgk-nprtwx])?s?';
-/** Lower-case letters that form syllables, as few random ones do. The limit on the length bounds the backtracking. */
+/**
+ * Matches lower-case letters that form syllables, which random letters rarely do. The length limit bounds the
+ * backtracking.
+ */
 const PRONOUNCEABLE = new RegExp(`^(?=.{1,16}$)(?:${ONSET}[aeiouy]{1,3}(?![aeiouy])${CODA})+$`);
 const QUERY_VALUE = /([?&][\w.%[\]-]{1,64}=)[^\s&"'<>]+/g;
-const ADDRESS = /[\w.+-]{1,64}(?:@|%40)(?:[a-z\d-]{1,63}\.)+[a-z]{2,}/gi;
+const EMAIL = /[\w.+-]{1,64}(?:@|%40)(?:[a-z\d-]{1,63}\.)+[a-z]{2,}/gi;
 /** The shortest piece of a token that is masked. A shorter piece also occurs in other text by chance. */
 const LEAST_PIECE = 4;
 
@@ -30,10 +34,11 @@ function isShown(segment: string, at: number, segments: readonly string[]): bool
   if (TRIVIAL.test(name) || PREFIX.test(name) || words.every(isKnown)) return true;
   if (at === 1 && segments[2] && ABBREVIATION.test(segment)) return true;
   // A title may have a number or an abbreviation among its words.
-  const others = words.filter((word) => !isWord(word));
+  const nonWords = words.filter((word) => !isWord(word));
   const isTitle =
-    others.length * 2 <= words.length && others.every((one) => /^(?:[a-z]{0,4}\d?|20\d\d|\d\d)$/.test(one));
-  return segments.slice(0, at).every(isSection) && (others.length === 0 || (words.length > 3 && isTitle));
+    nonWords.length * 2 <= words.length && nonWords.every((one) => /^(?:[a-z]{0,4}\d?|20\d\d|\d\d)$/.test(one));
+  // Other words are shown only directly below known sections.
+  return segments.slice(0, at).every(isSection) && (nonWords.length === 0 || (words.length > 3 && isTitle));
 }
 
 /** The path with `***` for each segment that may be a token. */
@@ -44,8 +49,8 @@ export const maskPath = (path: string): string =>
     .join('/');
 
 /**
- * The pattern of `skip_paths` that covers this path and those that differ only from its first id or token on. `null`
- * if that would cover every page.
+ * A pattern for `skip_paths` that covers this path, with `*` for everything from its first id or token on. It is `null`
+ * if the pattern would cover every page.
  */
 export function patternFor(path: string): string | null {
   const pattern = maskPath(path).replace(/\/(?:\*{3}|\d+\b).*/, '/*');
@@ -65,8 +70,8 @@ export function outputMask(paths: readonly string[], otherPaths: readonly string
   const spellings = [...new Set(tokens.flatMap(spellingsOf))].toSorted((a, b) => b.length - a.length);
   return (line) => {
     const withoutWords = line.replace(/(?<=\/|%2F)[a-z]+\b/g, (word) => (words.has(word) ? MASK : word));
-    const masked = spellings.reduce(hide, withoutWords).replace(QUERY_VALUE, `$1${MASK}`).replace(ADDRESS, MASK);
-    // A long line was cut, maybe within a token.
+    const masked = spellings.reduce(hide, withoutWords).replace(QUERY_VALUE, `$1${MASK}`).replace(EMAIL, MASK);
+    // A long line may have been cut within a token, so also hide a token's beginning at the end of the line.
     const isCutToken = (end: string): boolean => end.length >= LEAST_PIECE && tokens.some((one) => one.startsWith(end));
     return masked.replace(/(?<=[/="'])[^\s/="']+$/, (end) => (isCutToken(end) ? MASK : end));
   };

@@ -1,3 +1,5 @@
+// Audits that the lease, the route and the observer's receipt agree with the record of the admitted process.
+
 import type { TargetView } from '@idunn/authority';
 import type { ReleaseFindings } from '@idunn/host';
 import { PAYLOAD_TYPE, verificationKey, verifyEnvelope } from '@idunn/kernel';
@@ -5,10 +7,10 @@ import { CHECKS } from '@idunn/kernel/messages';
 import type { AuditCheck } from '@idunn/release';
 import type { Dossier } from './dossier.ts';
 
-/** Where the host says that the program is reached, if not at the port of its activation. */
+/** The socket or address at which the host reaches the program, if that is not the port of its activation. */
 type Reached = Pick<ReleaseFindings, 'socket' | 'backend'>;
 
-/** Lease row and route, each read on its own, must name the same process as the record (I3). */
+/** Checks that the lease row and the route, which are read independently, name the same process as the record (I3). */
 export function authorityChecks({ body, plan }: Dossier, view: TargetView, reached: Reached = {}): AuditCheck[] {
   if (body === null) return [];
   return [
@@ -39,11 +41,11 @@ type Body = NonNullable<Dossier['body']>;
 function leaseCheck({ document, epoch }: Body, lease: TargetView['lease']): AuditCheck {
   const check = CHECKS.writeLease;
   if (lease === null) return { check, verdict: 'unknown', detail: 'the lease row could not be read' };
-  const named = lease.state === 'held' && lease.activation === document.activation && lease.epoch === epoch;
-  const found = `lease ${lease.epoch}, ${lease.state === 'held' ? `held by ${lease.activation}` : lease.state}`;
-  return named
-    ? { check, verdict: 'ok', detail: found }
-    : { check, verdict: 'differs', detail: `${found}; the record has lease ${epoch} of ${document.activation}` };
+  const matches = lease.state === 'held' && lease.activation === document.activation && lease.epoch === epoch;
+  const actual = `lease ${lease.epoch}, ${lease.state === 'held' ? `held by ${lease.activation}` : lease.state}`;
+  return matches
+    ? { check, verdict: 'ok', detail: actual }
+    : { check, verdict: 'differs', detail: `${actual}; the record has lease ${epoch} of ${document.activation}` };
 }
 
 function routeCheck({ incarnation, document }: Body, route: TargetView['route'], reached: Reached): AuditCheck {
@@ -53,11 +55,11 @@ function routeCheck({ incarnation, document }: Body, route: TargetView['route'],
   const port = endpoint === null ? 'none' : `${endpoint.host}:${endpoint.port}`;
   const backend = socket === undefined ? port : `unix:${socket}`;
   const [only, ...more] = route.members;
-  const named = only?.incarnation === incarnation && only.backend === backend && more.length === 0;
-  const found = route.members.map((member) => `${member.backend} (${member.incarnation})`).join(', ') || 'nobody';
-  return named
+  const matches = only?.incarnation === incarnation && only.backend === backend && more.length === 0;
+  const actual = route.members.map((member) => `${member.backend} (${member.incarnation})`).join(', ') || 'nobody';
+  return matches
     ? { check, verdict: 'ok', detail: `${route.endpoint} leads to ${backend}` }
-    : { check, verdict: 'differs', detail: `${route.endpoint} leads to ${found}; the record has ${backend}` };
+    : { check, verdict: 'differs', detail: `${route.endpoint} leads to ${actual}; the record has ${backend}` };
 }
 
 /** Checks the observer's signed Ready receipt on which the process was admitted (I4). */
@@ -69,6 +71,7 @@ export function readyCheck({ body, ready }: Dossier, observerPublicKey: string |
     return [{ check, verdict: 'unknown', detail: `only its digest is on record: ${ready.receipt}` }];
   }
   if (observerPublicKey === null) return [{ check, verdict: 'unknown', detail: 'the observer’s key is not kept here' }];
+
   const keys = [verificationKey(observerPublicKey)];
   const opened = verifyEnvelope({ envelope: ready.envelope, keys, payloadType: PAYLOAD_TYPE });
   if (!opened.ok) return [{ check, verdict: 'differs', detail: opened.refusal.reason }];

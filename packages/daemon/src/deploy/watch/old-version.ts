@@ -13,7 +13,10 @@ export interface OldVersion {
   readonly builds: ReplayedBuilds;
 }
 
-/** Whether the old version still answers what visitors got lately. `broken` are requests that it once answered. */
+/**
+ * Replays recent requests on the old version, to see whether it still answers them. `broken` are requests that fail
+ * now, and that the old version once answered.
+ */
 export async function tryOldVersion(
   old: OldVersion | null,
   broken: readonly LoggedRequest[],
@@ -22,9 +25,9 @@ export async function tryOldVersion(
   if (old === null) return { kind: 'not-tried', because: 'it is no longer kept' };
   const { deps, builds } = old;
   const settings = { ...deps.settings, replay: deps.settings.replay === 'off' ? 'off' : 'stop' } as const;
-  const done = await replay({ ...deps, settings }, builds, signal, () => undefined);
-  if (!done.ok) return { kind: 'failed', because: done.refusal.reason.replace(/^.*?: |\.$/g, '') };
-  const { tried, note, warnings, hasFailedAlike } = done.value;
+  const replayed = await replay({ ...deps, settings }, builds, signal, () => undefined);
+  if (!replayed.ok) return { kind: 'failed', because: replayed.refusal.reason.replace(/^.*?: |\.$/g, '') };
+  const { tried, note, warnings, hasFailedAlike } = replayed.value;
   // A replay overlooks a page that both versions fail, but a migration may have broken it for both.
   const [failing] = hasFailedAlike ? await failingInOldVersion(old, broken, signal) : [];
   if (failing !== undefined)
@@ -32,7 +35,10 @@ export async function tryOldVersion(
   return tried !== undefined && warnings.length === 0 ? PASSED : { kind: 'not-tried', because: warnings[0] ?? note };
 }
 
-/** The failed requests that the old version fails too. A page that needs the network fails on every copy. */
+/**
+ * Returns those of `failures` that the old version fails too. A page that needs the network is left out, because it
+ * fails on every copy.
+ */
 export async function failingInOldVersion(
   old: OldVersion | null,
   failures: readonly LoggedRequest[],

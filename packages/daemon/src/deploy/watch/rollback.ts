@@ -9,7 +9,7 @@ import type { Watch } from './record.ts';
 import { CONFIRM_MS, inState, LOOK_MS, type Watched, watchMsOf } from './watched.ts';
 
 /** With these refusals, the old version has failed on today's data. */
-const OF_DATA: ReadonlySet<string> = new Set(['state-moved-on', 'rehearsal-failed', 'migration-rehearsal-failed']);
+const DATA_CODES: ReadonlySet<string> = new Set(['state-moved-on', 'rehearsal-failed', 'migration-rehearsal-failed']);
 
 /** Submits the recorded rollback, and returns the watch with its result. */
 export async function rollBack(world: Watched, watch: Watch, signal: AbortSignal): Promise<Watch> {
@@ -19,21 +19,23 @@ export async function rollBack(world: Watched, watch: Watch, signal: AbortSignal
   let transaction: string | null = null;
   for (; !signal.aborted; await pause(world.timers, LOOK_MS / 4, signal)) {
     if (transaction === null) {
-      const taken = await world.submit({ kind: 'rollback', target, to: previous.release, operationId, ...by });
-      if (taken === 'later') continue;
-      if (!taken.ok) return failed(watch, taken.refusal);
-      ({ transaction } = taken.value);
+      const receipt = await world.submit({ kind: 'rollback', target, to: previous.release, operationId, ...by });
+      if (receipt === 'later') continue;
+      if (!receipt.ok) return failed(watch, receipt.refusal);
+      ({ transaction } = receipt.value);
     }
+
     const view = await world.transaction(transaction);
     if (view === null) return failed(watch, { reason: `${transaction} is no longer kept` });
     if (view.result === null) continue;
     if (view.result.outcome !== 'admitted')
       return failed(watch, view.result.refusal ?? { reason: view.result.outcome });
+
     const variables = await world.variableAdvice();
-    const read = `The errors are in idunn logs ${target} --previous.`;
+    const logsHint = `The errors are in idunn logs ${target} --previous.`;
     return {
       ...inState(watch, 'rolled-back', `${shown.because}. Idunn rolled back to ${versionText(watch, previous)}`),
-      advice: variables && { ...variables, text: `${read} ${variables.text}` },
+      advice: variables && { ...variables, text: `${logsHint} ${variables.text}` },
       rolledBackMs: world.clock.wallMs(),
     };
   }
@@ -47,7 +49,7 @@ function failed(
   const { shown, previous, blame } = watch;
   const to = previous === null ? '' : ` to ${versionText(watch, previous)}`;
   const because = `${shown.because}. Idunn could not roll back${to}: ${why.reason.replace(/\.$/, '')}`;
-  const isOfData = OF_DATA.has(why.code ?? '') || (why.code === 'contract-breaking' && blame?.data === 'migrated');
+  const isOfData = DATA_CODES.has(why.code ?? '') || (why.code === 'contract-breaking' && blame?.data === 'migrated');
   const advice =
     isOfData && blame?.backup
       ? adviceWithData(watch, blame.lastGood, blame.backup)
@@ -55,7 +57,10 @@ function failed(
   return { ...inState(watch, 'errors', because), advice };
 }
 
-/** Watches the old version for one more period. Yields a change only if that version fails alike. */
+/**
+ * Watches the old version for one more period after a rollback. It yields an updated watch only if the old version has
+ * the same errors.
+ */
 export async function* reviewRollback(world: Watched, watch: Watch, signal: AbortSignal): AsyncGenerator<Watch> {
   const { blame, rolledBackMs } = watch;
   if (blame === null || rolledBackMs === null) return;

@@ -14,7 +14,7 @@ import {
 import type { ServedVersion } from './record.ts';
 
 const LIMITS = { versions: 32, storedPages: 200 } as const;
-/** A version that was live for this long without an incident sets what is normal, whatever its errors. */
+/** Once a version has been live this long without an incident, its errors count as normal, however many they are. */
 const ACCEPTED_MS = 86_400_000;
 /** If a page's last responses were good this many times, its errors were an outage and not the version's fault. */
 const RECOVERED_REQUESTS = 10;
@@ -24,7 +24,7 @@ export interface JudgedVersions {
   readonly earlier: readonly ServedVersion[];
   /** The error counts of each version, by the id of its transaction. */
   readonly counts: ReadonlyMap<string, PageCounts>;
-  /** What a new version is compared with. */
+  /** The error counts that a new version is compared with. */
   readonly normal: PageCounts;
 }
 
@@ -38,14 +38,16 @@ export function withNextVersion(
   next: ServedVersion,
   { switchMs, isRollback }: { readonly switchMs: number; readonly isRollback: boolean },
 ): ServedVersion[] {
-  // A person may roll back for a fault that gives no errors, so Idunn never returns to what they have left.
+  // A rollback marks the versions that it goes back past with `isLeft`. Idunn never returns to those, because a person
+  // may roll back for a fault that causes no errors.
   const exact = versions.findIndex(({ release }) => release === next.release);
-  // Under other domains, a rollback seals the old commit as a new release.
+  // If the domains have changed, a rollback seals the old commit as a new release, so look for the commit instead.
   const returnsTo = exact === -1 ? versions.map(codeVersionOf).indexOf(codeVersionOf(next)) : exact;
   const isLeft = (at: number): boolean => isRollback && (returnsTo === -1 || at < returnsTo);
   const ended = versions.map(
     (one, at): ServedVersion => ({ untilMs: switchMs, ...one, ...(isLeft(at) && { isLeft: true }) }),
   );
+
   const good = versionToRetain(ended);
   const sinceMs = Math.min(switchMs - ACCEPTED_MS, good?.sinceMs ?? switchMs);
   const isRecent = ({ untilMs = switchMs }: ServedVersion, at: number): boolean =>
@@ -60,13 +62,14 @@ export function judgeVersions(versions: readonly ServedVersion[], log: readonly 
   let normal: PageCounts = new Map();
   for (const { pages = {}, ...version } of versions.toReversed()) {
     const requests = log.filter(({ atMs }) => atMs >= version.sinceMs && atMs < (version.untilMs ?? 0));
-    const own = new Map([...countPages(requests), ...Object.entries(pages)]);
+    const pageCounts = new Map([...countPages(requests), ...Object.entries(pages)]);
     const verdict = version.verdict === 'unproven' ? verdictOf(version, requests, normal) : version.verdict;
-    if (verdict === 'good' && liveMs(version) >= ACCEPTED_MS) normal = own;
-    else if (verdict !== 'bad') normal = withOlderCounts(own, normal);
-    counts.set(version.transaction, own);
+    if (verdict === 'good' && liveMs(version) >= ACCEPTED_MS) normal = pageCounts;
+    else if (verdict !== 'bad') normal = withOlderCounts(pageCounts, normal);
+    counts.set(version.transaction, pageCounts);
     judged.unshift({ ...version, verdict });
   }
+
   const good = versionToRetain(judged);
   const earlier = judged.map((one) => (one === good ? { ...one, pages: busiest(counts.get(one.transaction)) } : one));
   return { earlier, counts, normal };
@@ -82,9 +85,9 @@ function verdictOf(
     const last = ofPage.slice(-RECOVERED_REQUESTS);
     for (const request of last.some(isBad) ? ofPage : ofPage.filter((one) => !isBad(one))) comparison.add(request);
   }
-  const found = comparison.judge();
+  const result = comparison.judge();
   // Errors from a single client count only on a page that worked before. Elsewhere that client may be a scanner.
-  const hadRise = found.kind === 'rise' && (!found.isOneClient || normal.has(found.group));
+  const hadRise = result.kind === 'rise' && (!result.isOneClient || normal.has(result.group));
   if (hadRise && liveMs(version) < ACCEPTED_MS) return 'bad';
   return new ErrorComparison(countPages(requests)).whyNoBasis === null ? 'good' : 'unproven';
 }
@@ -95,8 +98,8 @@ const busiest = (counts: PageCounts = new Map()): NonNullable<ServedVersion['pag
   Object.fromEntries([...counts].sort(([, a], [, b]) => b.of - a.of).slice(0, LIMITS.storedPages));
 
 /**
- * The last version that was good for the page that fails now. A version that was replaced during its watch, before
- * anybody asked for that page, may have the same fault. So one that has answered the page comes first.
+ * The last version that was good for the page that fails now. A version that has answered the page is preferred. One
+ * that was replaced during its watch, before anybody asked for the page, may have the same fault.
  */
 export function lastGoodFor(
   { earlier, counts }: JudgedVersions,

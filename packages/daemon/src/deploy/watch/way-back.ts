@@ -38,19 +38,19 @@ export function wayBackReader(
   api: ApiParts,
   { target, versions }: Watch,
 ): Watched['wayBack'] {
-  let checked: { readonly key: string; readonly refusal: Refusal | null } | undefined;
+  let cached: { readonly key: string; readonly refusal: Refusal | null } | undefined;
 
   /**
    * Why a rollback would be refused. The check reads all files of the release, so it is cached until the binding
    * changes.
    */
-  async function refusalOf(release: string, bindingText: string, signal: AbortSignal): Promise<Refusal | null> {
+  async function whyRefused(release: string, bindingText: string, signal: AbortSignal): Promise<Refusal | null> {
     const key = `${release} ${bindingText}`;
-    if (checked?.key === key) return checked.refusal;
+    if (cached?.key === key) return cached.refusal;
     // A silent machine or unreadable data is not an obstacle, because the rollback itself waits for those.
     const planned = await api.rollbackPlan(target, release, signal).catch(() => null);
     const refusal = planned?.ok === false && planned.refusal.code !== 'lease-row-unreadable' ? planned.refusal : null;
-    checked = { key, refusal };
+    cached = { key, refusal };
     return refusal;
   }
 
@@ -63,9 +63,10 @@ export function wayBackReader(
     const steps = later.map(async ({ transaction, sinceMs }): Promise<DataStep> => {
       const { kind, migration } = (await api.engine.transaction(transaction)) ?? {};
       const isBeforeRestore = sinceMs < restoredMs;
-      // A backup of another commit's restored data is no way back to the good version.
+      // After another commit's data was restored, later backups hold that data. They cannot bring the good version
+      // back, so they are left out.
       const step = migration && hasOtherData && !isBeforeRestore ? { ...migration, backup: null } : migration;
-      // A rollback runs no migration, and its findings are about the version that it replaced.
+      // Ignore a rollback's `migration`: it ran none, and its findings are about the version that it replaced.
       return { ...(kind !== 'rollback' && step && { migration: step }), isBeforeRestore };
     });
     return Promise.all(steps);
@@ -82,8 +83,8 @@ export function wayBackReader(
       hasState: live?.plan.state !== null,
       isSameVersion: live !== null && old !== null && isSameVersion(live.plan, old.plan),
       lacksMigrations: data !== null && currentVersion(data).lacks.includes(codeVersionOf(good)),
-      refusal: await refusalOf(good.release, document?.text ?? '', signal),
-      // Idunn adds PATH for the languages that it installs.
+      refusal: await whyRefused(good.release, document?.text ?? '', signal),
+      // PATH is not missing from the binding: Idunn adds it for the languages that it installs.
       unset: variables.filter(({ name, setting }) => setting === null && name !== 'PATH').map(({ name }) => name),
       ref: old === null ? good.revision : pinnedRef(old.plan),
       deployed: await deployedSince(good),

@@ -32,29 +32,29 @@ export function fleetContainers(
     has(target) {
       const host = hosts.on(engine.machineOf(target));
       if (host === hosts.local) return hosts.local.containers.has(target);
-      // A silent machine has a status and an incident of its own.
+      // Skip a machine that does not answer. It has a status and an incident of its own.
       if (host.containers === undefined || host.link?.standing().kind !== 'attached') return false;
-      // A project keeps running while its binding has a fault.
+      // A binding with a fault is missing here, but its project keeps running, so assume that it has containers.
       const bound = fleet.last.fleet.bindings.get(target);
       return bound === undefined || bound.binding.compose !== undefined;
     },
     async status(target, { plan, ...rest }) {
       const request = { ...rest, plan: plan && { launch: plan.launch, state: plan.state } };
-      const found = await read(target, (containers) => containers.status(target, request));
+      const result = await read(target, (containers) => containers.status(target, request));
       const unprotected = [...(plan?.state?.project?.unprotected ?? [])];
-      return found.ok ? found.value : { containers: [], unknownBecause: found.refusal.reason, unprotected };
+      return result.ok ? result.value : { containers: [], unknownBecause: result.refusal.reason, unprotected };
     },
     newerImages: (target, ...rest) =>
-      read(target, (containers) => containers.newerImages(target, ...rest)).then((found) =>
-        found.ok ? found.value : found,
+      read(target, (containers) => containers.newerImages(target, ...rest)).then((result) =>
+        result.ok ? result.value : result,
       ),
     database: (target, ...rest) =>
-      read(target, (containers) => containers.database(target, ...rest)).then((found) =>
-        found.ok ? found.value : found,
+      read(target, (containers) => containers.database(target, ...rest)).then((result) =>
+        result.ok ? result.value : result,
       ),
     usage: (target) => read(target, (containers) => containers.usage(target)).then(orNone),
     writes: (target) => read(target, (containers) => containers.writes(target)).then(orNone),
   };
 }
 
-const orNone = <T>(found: Outcome<T[]>): T[] => (found.ok ? found.value : []);
+const orNone = <T>(result: Outcome<T[]>): T[] => (result.ok ? result.value : []);

@@ -1,4 +1,5 @@
-// Writes `[machines]` of fleet.toml for an operator who has not, with a certificate that agents pin.
+// Sets up the listener to which agents connect. If the operator has not written `[machines]` in fleet.toml, this writes
+// it, with a generated certificate that the agents pin.
 import { X509Certificate } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import { isIPv6 } from 'node:net';
@@ -31,7 +32,7 @@ const isGenerated = ({ cert_file: file = '' }: MachinesSettings): boolean => bas
 
 /**
  * The hosts at which an agent may reach the daemon, the likeliest first. Behind NAT no interface has the public
- * address, but the laptop's ssh knows it.
+ * address, so `reachedAt`, the address that the laptop's ssh uses, comes first.
  */
 function hostsOf({ address, reachedAt, own }: DaemonAddresses): readonly string[] {
   if (address !== undefined) return [address.host];
@@ -39,7 +40,10 @@ function hostsOf({ address, reachedAt, own }: DaemonAddresses): readonly string[
   return [...all].filter((host) => !isLoopback(host) && !LINK_LOCAL.test(host)).slice(0, CANDIDATES_LIMIT);
 }
 
-/** A new listener takes every address, unless the operator has named one of this machine's. */
+/**
+ * Chooses a new listener's address and URL. It listens on all addresses, unless the operator has named one of this
+ * machine's. Returns `null` if the machine has no usable address.
+ */
 export function newListener(addresses: DaemonAddresses, port: number): { listen: string; url: string } | null {
   const hosts = hostsOf(addresses);
   const [first] = hosts;
@@ -49,22 +53,26 @@ export function newListener(addresses: DaemonAddresses, port: number): { listen:
   return { listen: `${bracketed(host)}:${port}`, url: `wss://${bracketed(first)}:${port}` };
 }
 
-/** The URLs that a new agent tries, in order. A certificate of the operator's is valid only for their own URL. */
+/**
+ * The URLs that a new agent tries, in order. Further hosts are added only with a generated certificate, because the
+ * operator's own certificate is valid only for the configured URL.
+ */
 export function urlsToTry(settings: MachinesSettings, addresses: DaemonAddresses): string[] {
-  const [written, { address }] = [urlOf(settings), addresses];
-  const at = (host: string): string => {
-    const url = new URL(written);
+  const [configured, { address }] = [urlOf(settings), addresses];
+  const urlAt = (host: string): string => {
+    const url = new URL(configured);
     url.hostname = bracketed(host);
     if (address?.port !== undefined) url.port = String(address.port);
     return url.href;
   };
-  if (address !== undefined) return [at(address.host)];
+  if (address !== undefined) return [urlAt(address.host)];
   const isEverywhere = isGenerated(settings) && ANY_HOST.test(addressOf(settings.listen).host);
-  return [...new Set([written, ...(isEverywhere ? hostsOf(addresses).map(at) : [])])];
+  return [...new Set([configured, ...(isEverywhere ? hostsOf(addresses).map(urlAt) : [])])];
 }
 
 /**
- * Whether the listener serves the requested address. An address that no interface has may be forwarded to any of them.
+ * Whether the listener serves the requested address. An address that no interface has is accepted, because it may be
+ * forwarded to the listener.
  */
 function listensAt({ listen }: MachinesSettings, { address, own }: DaemonAddresses): boolean {
   const { host, port } = addressOf(listen);
@@ -84,20 +92,23 @@ export async function ensureListener(
 ): Promise<Outcome<MachinesSettings>> {
   const written = (await fleet.read()).fleet.machines;
   if (written !== undefined && !isGenerated(written)) return ok(written);
+
   const isInUse = machines.entries().some(({ publicKey, removed }) => publicKey !== null && removed === null);
-  const kept = isInUse || addresses.address === undefined ? written : undefined;
-  if (kept !== undefined && !listensAt(kept, addresses)) {
-    const reason = `The daemon listens on ${kept.listen}, where other machines have joined.`;
+  const fixed = isInUse || addresses.address === undefined ? written : undefined;
+  if (fixed !== undefined && !listensAt(fixed, addresses)) {
+    const reason = `The daemon listens on ${fixed.listen}, where other machines have joined.`;
     const remedy = 'Leave out --address. Or change [machines] in fleet.toml, and repeat idunn machine add for each.';
     return refused(refusal('hub-cannot-listen', reason, { remedy }));
   }
+
   const chosen = addresses.address?.port ?? (written && addressOf(written.listen).port);
   const port = chosen ?? (await freePort(join(fleet.directory, 'bindings'), FIRST_PORT));
-  const place = kept ?? newListener(addresses, port);
+  const place = fixed ?? newListener(addresses, port);
   if (place === null) {
     const remedy = 'Name the address at which the new machine reaches this one: --address HOST';
     return refused(refusal('machines-not-configured', 'The daemon’s machine has no network address.', { remedy }));
   }
+
   const file = join(directories.state, PEM_FILE);
   const pem = await certificateIn(file);
   if (!pem.ok) return pem;
@@ -118,6 +129,6 @@ async function certificateIn(file: string): Promise<Outcome<string>> {
     if ((error as NodeJS.ErrnoException).code !== 'ENOENT') return refused(refusal('files-unusable', String(error)));
   }
   const { cert, key } = placeholderCredentials('Idunn');
-  const kept = await replaceFile(file, cert + key);
-  return kept.kind === 'failed' ? refused(refusal('files-unusable', kept.because)) : ok(cert + key);
+  const saved = await replaceFile(file, cert + key);
+  return saved.kind === 'failed' ? refused(refusal('files-unusable', saved.because)) : ok(cert + key);
 }

@@ -39,10 +39,11 @@ async function needsOn(
   const bound = fleet.bindings.get(target);
   // Only a Compose project needs its machine before it has a binding.
   if (bound === undefined) return { ...NOTHING, target, features: ['compose'] };
-  const own = needsOfBinding(fleet, bound, machine);
-  const sendsData = forMove && (bound.binding.state !== undefined || own.features.includes('acme'));
-  const needs = sendsData ? { ...own, features: [...own.features, 'backup', 'offsite'] } : own;
-  // A new staging has production's recipe.
+  const basic = needsOfBinding(fleet, bound, machine);
+  const sendsData = forMove && (bound.binding.state !== undefined || basic.features.includes('acme'));
+  const needs = sendsData ? { ...basic, features: [...basic.features, 'backup', 'offsite'] } : basic;
+
+  // A new staging has no build yet. It has production's recipe, so production's last plan stands in.
   const { staging_of: original = target } = bound.binding;
   const last = ((await builtLast(context.store, target)) ?? (await builtLast(context.store, original)))?.plan;
   if (last === undefined || last.machine === machine) return needs;
@@ -52,7 +53,8 @@ async function needsOn(
 }
 
 /**
- * Creates a service's data directory on an agent, unless it has served there: lost data must not come back empty (I15).
+ * Creates a service's data directory on an agent's machine. It does nothing if the service has already served from that
+ * directory, because lost data must not come back empty (I15).
  */
 async function createRoot(context: DaemonContext, machine: string, setup: AgentSetup, target: string) {
   const { state, compose } = context.fleet.last.fleet.bindings.get(target)?.binding ?? {};
@@ -61,7 +63,10 @@ async function createRoot(context: DaemonContext, machine: string, setup: AgentS
   return setup.createRoot(target, state.root, compose === undefined ? [] : [join(state.root, PROJECT_STORE.path)]);
 }
 
-/** Compares the service's languages on its last machine with those on `name`. A lost machine cannot be asked. */
+/**
+ * Compares the service's languages on its last machine with those on the machine `name`. The check is skipped if the
+ * last machine does not answer.
+ */
 async function whyUnfit({ store }: DaemonContext, hosts: Machines, name: string, needs: ServiceNeeds) {
   const last = (await builtLast(store, needs.target))?.plan.machine ?? name;
   const [from, to] = [hosts.agentOf(last), hosts.agentOf(name)];
@@ -69,6 +74,7 @@ async function whyUnfit({ store }: DaemonContext, hosts: Machines, name: string,
   return whyOtherLanguage(needs, from?.host ?? hosts.local.facts, { name, host: to.host });
 }
 
+/** Returns what the machine lacks for these services. If it lacks nothing, creates their roots and returns `null`. */
 async function prepareOne(
   context: DaemonContext,
   hosts: Machines,
@@ -85,6 +91,7 @@ async function prepareOne(
     const publicKey = context.machines.entry(name)?.publicKey ?? '';
     return ok({ name, ssh, publicKey, command: (await setup.describe()).command, missing });
   }
+
   for (const service of needs) {
     const unfit = await whyUnfit(context, hosts, name, service);
     if (unfit !== null) return refused(unfit);
@@ -95,8 +102,9 @@ async function prepareOne(
 }
 
 /**
- * Answers the machines that lack something, and creates the new state roots on the others. Without `machine`, it takes
- * the services with their parts, and only those of their machines that were added by ssh and answer now.
+ * Returns the machines that lack something, and creates the new state roots on the others. If the request names no
+ * machine, it checks the machines of the services and their parts, but only those that were added by ssh and answer
+ * now.
  */
 export async function prepareMachines(
   context: DaemonContext,
@@ -106,16 +114,17 @@ export async function prepareMachines(
   const answer: MachinePreparation = { schema: 'idunn.machine-preparation/v1', machines: [] };
   if (context.machines.entries().length === 0) return ok(answer);
   const { bindings, parts } = (await context.fleet.read()).fleet;
+
   const isNamed = machine !== undefined;
-  const others = isNamed ? [] : services.flatMap((app) => parts?.get(app)?.map(({ target }) => target) ?? []);
+  const theirParts = isNamed ? [] : services.flatMap((app) => parts?.get(app)?.map(({ target }) => target) ?? []);
   const nodeOf = (target: string): string => machine ?? bindings.get(target)?.binding.node ?? '';
-  for (const [name, there] of Map.groupBy(new Set([...services, ...others]), nodeOf)) {
+  for (const [name, targets] of Map.groupBy(new Set([...services, ...theirParts]), nodeOf)) {
     const [remote, ssh] = [hosts.agentOf(name), await sshAddressOf(context, name)];
     const isAttached = remote?.link.standing().kind === 'attached';
     if (remote !== null && isNamed && !isAttached) return refused(notAttached(name));
-    // An older agent names what it lacks when it refuses the plan.
+    // An older agent has no `setup`, and is skipped. It says what it lacks when it refuses the plan.
     if (remote?.setup === undefined || !isAttached || (!isNamed && ssh === null)) continue;
-    const prepared = await prepareOne(context, hosts, { name, ssh }, remote.setup, there, forMove === true).catch(
+    const prepared = await prepareOne(context, hosts, { name, ssh }, remote.setup, targets, forMove === true).catch(
       asRefused,
     );
     if (!prepared.ok) return prepared;

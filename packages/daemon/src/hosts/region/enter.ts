@@ -51,16 +51,18 @@ interface Wish extends Pick<BucketSettings, 'url' | 'credentials'>, Pick<Invitat
 export async function enter(context: DaemonContext, request: Entering): Promise<Outcome<RegionJoined>> {
   const { fleet } = await context.fleet.read();
   const { state } = context.directories;
-  const wish = wishOf(request, fleet.id, fleet.region);
+  const wish = parseRequest(request, fleet.id, fleet.region);
   if (!wish.ok) return wish;
   const { name, url, credentials, autoScalingGroup, peer, bucketCa, acme } = wish.value;
   const location = parseBucketUrl(url);
   if (!location.ok) return location;
+
   const given = request.address === 'auto' ? fleet.region?.address : request.address;
-  const found = given === undefined ? findAddress(networkInterfaces(), peer) : ok(given);
-  if (!found.ok) return found;
-  const address = regionAddress(found.value);
-  if (address === null) return badAddress(`${found.value} is no IP address of a private network.`);
+  const chosen = given === undefined ? findAddress(networkInterfaces(), peer) : ok(given);
+  if (!chosen.ok) return chosen;
+  const address = regionAddress(chosen.value);
+  if (address === null) return badAddress(`${chosen.value} is no IP address of a private network.`);
+
   const file =
     credentials === 'instance-role' ? null : 'file' in credentials ? credentials.file : credentialsFileIn(state);
   const named = request.machine ?? fleet.region?.machine;
@@ -69,6 +71,7 @@ export async function enter(context: DaemonContext, request: Entering): Promise<
   const takesCa = bucketCa && request.caFile === undefined && fleet.region === undefined;
   const caFile = takesCa ? await writeCaFile(context, 'bucket', bucketCa) : ok(request.caFile);
   if (!caFile.ok) return caFile;
+
   const change = await changeFleetFile(context.fleet.directory, (text) =>
     withTableValues(text, 'region', {
       name,
@@ -77,11 +80,12 @@ export async function enter(context: DaemonContext, request: Entering): Promise<
       credentials_file: file,
       credentials: file === null ? 'instance-role' : null,
       ...(caFile.value === undefined ? {} : { ca_file: caFile.value }),
-      address: found.value,
+      address: chosen.value,
       ...(autoScalingGroup === undefined ? {} : { auto_scaling_group: autoScalingGroup }),
     }),
   );
   if (!change.ok) return change;
+
   if (change.value.fleet.region === undefined) throw new TypeError('[region] was just written');
   const settings = regionSettings(change.value.fleet.region);
   const fits = fleet.region === undefined ? await canListen(address) : isSameMember(fleet.region, settings);
@@ -91,20 +95,22 @@ export async function enter(context: DaemonContext, request: Entering): Promise<
 
   const bucket = await createBucket({ ...bucketSettings(context, settings), credentials });
   if (!bucket.ok) return bucket;
-  using held = new DisposableStack();
-  held.defer(() => bucket.value.close());
+  using cleanup = new DisposableStack();
+  cleanup.defer(() => bucket.value.close());
   const tested = await bucket.value.test(RACE_AT_INIT);
   if (!tested.ok) return tested;
-  const kept = await keepKeys(state, wish.value, fleet.region !== undefined);
-  if (!kept.ok) return kept;
+
+  const saved = await saveKeys(state, wish.value, fleet.region !== undefined);
+  if (!saved.ok) return saved;
   await forgetLeft(state);
   const ports = { ...context.machine, bucket: bucket.value };
   const isFounding = request.action === 'init' && fleet.region === undefined;
   const member = await (isFounding ? foundRegion(ports, name, self.value) : joinRegion(ports, self.value));
-  // A section that was written by hand names a region that may not exist yet.
+  // A `[region]` that was written by hand may name a region that does not exist yet. `init` then creates it.
   const isAbsent = !member.ok && member.refusal.code === 'region-absent' && request.action === 'init';
   const joined = isAbsent ? await foundRegion(ports, name, self.value) : member;
   if (!joined.ok) return joined;
+
   const written = await change.value.write();
   if (!written.ok) return written;
   await context.fleet.read();
@@ -128,7 +134,7 @@ export async function invite(context: DaemonContext, settings: RegionSettings): 
   return ok(codeOf({ name, bucket, credentials: read.value, key: key.value, autoScalingGroup, peer, ...authorities }));
 }
 
-function wishOf(request: Entering, fleetId: string, present: RegionSettings | undefined): Outcome<Wish> {
+function parseRequest(request: Entering, fleetId: string, present: RegionSettings | undefined): Outcome<Wish> {
   if (request.action === 'join') {
     const read = readCode(request.code);
     if (!read.ok) return read;
@@ -145,7 +151,7 @@ function wishOf(request: Entering, fleetId: string, present: RegionSettings | un
   return ok({ name, url, credentials: credentials.value, key: null, autoScalingGroup: request.autoScalingGroup });
 }
 
-async function keepKeys(state: string, { credentials, key }: Wish, isMember: boolean): Promise<Outcome<unknown>> {
+async function saveKeys(state: string, { credentials, key }: Wish, isMember: boolean): Promise<Outcome<unknown>> {
   if (typeof credentials === 'object' && 'accessKeyId' in credentials) {
     const written = await writeCredentials(state, credentialsText(credentials));
     if (!written.ok) return written;
@@ -179,8 +185,8 @@ async function canListen(address: string): Promise<Outcome<'free'>> {
 const badAddress = (reason: string): Outcome<never> => refused(refusal('region-address-unusable', reason));
 
 /**
- * This machine's default name in the region. An instance's host name follows from its address, which a group gives to
- * later instances too.
+ * This machine's default name in the region: its host name, or in an auto scaling group its instance id. There the host
+ * name is not unique, because it follows from an address that later instances may get too.
  */
 async function defaultName(context: DaemonContext, { autoScalingGroup }: Wish): Promise<Outcome<string>> {
   const identity = autoScalingGroup === undefined ? ok('') : await ec2Identity(awsOf(context));

@@ -17,7 +17,7 @@ const MOVE_WAIT_MS = 15_000;
 const REPEAT_SEARCH_MS = 3_000;
 const IDS_KEPT = 4_096;
 
-/** The field of each answer that gives the client an id, by which its next calls go to the same member. */
+/** For each call, the field of its answer that holds an id. Later calls with that id must go to the same member. */
 const ID_FIELDS: Partial<Record<CallName, string>> = {
   command: 'transaction',
   submitBatch: 'id',
@@ -56,25 +56,30 @@ export class Homes {
     return this.ofService(subject) ?? this.#ids.get(subject) ?? (await this.#search(subject, signal));
   }
 
-  /** The other member that has already taken this command, if it says so in time. A receipt does not move (I12). */
+  /**
+   * Finds the other member that has already accepted this command, if it answers in time. A repeat must go there,
+   * because a receipt does not move with its service (I12).
+   */
   async ofRepeat(service: string, operationId: string, signal: AbortSignal): Promise<string | null> {
     if (!this.#isShared(service)) return null;
     const body = { action: 'find-operation', operationId } as const;
     const search = this.#firstMember(async (member) => {
-      const found = await this.#peers.call(member, 'askRegion', { by: IDUNN, body, signal });
-      return found.ok && fieldsOf(found.value)['subject'] === service;
+      const answer = await this.#peers.call(member, 'askRegion', { by: IDUNN, body, signal });
+      return answer.ok && fieldsOf(answer.value)['subject'] === service;
     });
     return (await within(this.#deps.context.machine.timers, REPEAT_SEARCH_MS, search)) === 'late' ? null : search;
   }
 
-  /** Lets a move finish, as the router does for requests. */
+  /** Waits, for a limited time, until none of the services is between two machines. The router does so for requests. */
   afterMove(services: readonly string[], signal: AbortSignal): Promise<void> {
     const isMoving = (one: string): boolean =>
       this.#isShared(one) && this.#region.home.standing(one).kind !== 'here' && this.ofService(one) === null;
     return until(this.#deps.context.machine, MOVE_WAIT_MS, () => signal.aborted || !services.some(isMoving));
   }
 
-  /** Notes the id in a member's answer as it passes. Call it just before the answer is piped. */
+  /**
+   * Reads the id from a forwarded answer, and remembers which member gave it. Call it just before piping the answer.
+   */
   learn(name: CallName, member: string, answer: IncomingMessage): void {
     const field = ID_FIELDS[name];
     if (field === undefined || answer.statusCode !== 200) return;
@@ -100,7 +105,10 @@ export class Homes {
     }
   }
 
-  /** A transaction or batch stays on the member that ran it. Only those of the region's services are found. */
+  /**
+   * Asks the other members for a transaction or batch, whose records stay on the member that ran it. It is found only
+   * if it is about services of the region.
+   */
   async #search(id: string, signal: AbortSignal): Promise<string | null> {
     const { engine } = this.#deps;
     const isBatch = id.startsWith('batch:');
@@ -109,8 +117,8 @@ export class Homes {
     const member = await this.#firstMember(async (name) => {
       const kept = await this.#peers.call(name, isBatch ? 'getBatch' : 'getTransaction', { by: IDUNN, of: id, signal });
       if (!kept.ok) return false;
-      const about = 'targets' in kept.value ? kept.value.targets : [kept.value];
-      return about.every(({ target }) => this.#isShared(target));
+      const entries = 'targets' in kept.value ? kept.value.targets : [kept.value];
+      return entries.every(({ target }) => this.#isShared(target));
     });
     if (member !== null) this.#note(id, member);
     return member;
@@ -119,10 +127,10 @@ export class Homes {
   /** Asks all other members at once, and waits only for the first that says yes. */
   #firstMember(has: (member: string) => Promise<boolean>): Promise<string | null> {
     const { machine, machines } = this.#region.view();
-    const found = Promise.withResolvers<string>();
-    const asked = machines
+    const firstYes = Promise.withResolvers<string>();
+    const calls = machines
       .filter(({ name, state }) => name !== machine && state !== 'ended')
-      .map(async ({ name }) => (await has(name)) && found.resolve(name));
-    return Promise.race([found.promise, Promise.all(asked).then(() => null)]);
+      .map(async ({ name }) => (await has(name)) && firstYes.resolve(name));
+    return Promise.race([firstYes.promise, Promise.all(calls).then(() => null)]);
   }
 }

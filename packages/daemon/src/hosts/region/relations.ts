@@ -1,3 +1,5 @@
+// Tells which releases run on each member of a region and whether they are Ready, for dependencies across machines.
+
 import type { ServiceRelations } from '@idunn/authority';
 import type { RegionRelations } from '@idunn/client';
 import { isStaticPlan, nodeOf } from '@idunn/config';
@@ -19,17 +21,20 @@ export async function ownRelations(
   { region }: Member,
   only: string | null,
 ): Promise<Record<string, ServiceRelations>> {
-  const own: Record<string, ServiceRelations> = {};
+  const local: Record<string, ServiceRelations> = {};
   for (const service of only === null ? context.fleet.last.targets : [only]) {
     const { kind } = region.home.standing(service);
     const isNew = kind === 'unclaimed' && context.fleet.last.fleet.bindings.get(service)?.binding.region !== undefined;
-    const found = kind === 'here' || isNew ? await engine.relationsOf?.(service) : undefined;
-    if (found !== undefined && (found.releases.length > 0 || (found.isDown && !isNew))) own[service] = found;
+    const entry = kind === 'here' || isNew ? await engine.relationsOf?.(service) : undefined;
+    if (entry !== undefined && (entry.releases.length > 0 || (entry.isDown && !isNew))) local[service] = entry;
   }
-  return own;
+  return local;
 }
 
-/** Implements `HomePort.others`. It asks every living member, because a first deployment has no claim at its gate. */
+/**
+ * Implements `HomePort.others`. It asks every living member and does not rely on the claims, because a first deployment
+ * has no claim yet when it reaches its gate.
+ */
 export async function otherRelations(
   deps: RegionDeps,
   member: Member,
@@ -39,8 +44,9 @@ export async function otherRelations(
   const { region, peers, settings } = member;
   const claims = region.claims().filter((one) => isShared(context, one) && one.service === (only ?? one.service));
   if (only === null ? region.floor() < FORMAT_3 : claims.length === 0) return new Map();
-  const own = await ownRelations(deps, member, only);
-  if (only !== null && Object.hasOwn(own, only)) return new Map();
+  const local = await ownRelations(deps, member, only);
+  if (only !== null && Object.hasOwn(local, only)) return new Map();
+
   const body = { action: 'read-relations', service: only } as const;
   const living = region.view().machines.filter(({ name, state }) => name !== settings.machine && state === 'alive');
   const answers = await Promise.all(
@@ -53,13 +59,14 @@ export async function otherRelations(
       return answer !== 'late' && answer.ok ? Object.entries((answer.value as RegionRelations).services) : [];
     }),
   );
+
   const others = new Map<string, ServiceRelations>(answers.flat());
   for (const claim of claims.filter(({ service }) => !others.has(service))) {
     const claimed = await fromClaim(context.directories.state, claim);
     if (claimed !== null) others.set(claim.service, claimed);
   }
-  // A service outside the region may have the name of one inside.
-  const isLocal = (name: string): boolean => Object.hasOwn(own, name) || !isShared(context, { service: name });
+  // A local service outside the region may have the same name as one of the region. The local one wins.
+  const isLocal = (name: string): boolean => Object.hasOwn(local, name) || !isShared(context, { service: name });
   return new Map([...others].filter(([service]) => !isLocal(service)));
 }
 

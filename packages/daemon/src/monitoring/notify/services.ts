@@ -1,4 +1,5 @@
-// The request that each service documents, and what its answers mean. The README has the sources.
+// Builds the request for each notification service, such as Slack, and interprets its answer. The README cites their
+// documentation.
 import type { IncomingHttpHeaders } from 'node:http';
 import type { ChannelAddress } from './address.ts';
 import { fitted, type LinkedMessage, paragraphs } from './message.ts';
@@ -28,7 +29,7 @@ export function requestOf({ kind, url: address, to }: ChannelAddress, message: L
       // Use a code block, where Mattermost ignores mentions. It does not wrap code, so wrap the text here.
       return json({ text: markdown(message, 3_980, (text) => codeBlock(wrapped(text))) });
     case 'telegram': {
-      // Telegram finds mentions, commands and links in plain text, but not in `pre`.
+      // Mark the text as `pre`, because Telegram would find mentions, commands and links in plain text.
       const { title, detail, link, footer } = fitted(message, 4_096);
       const head = paragraphs(title, detail);
       const text = paragraphs(head, link, footer);
@@ -70,18 +71,23 @@ export interface ServiceAnswer {
   readonly body: string;
 }
 
-/** Returns what came back, or throws a `DeliveryError`. */
+/**
+ * Returns the HTTP status as text if the message was delivered. Otherwise it throws a `DeliveryError`, which says when
+ * to retry, if ever.
+ */
 export function judgeAnswer({ kind }: ChannelAddress, { status, headers, body }: ServiceAnswer, nowMs: number): string {
   const isPage = headers['content-type']?.startsWith('text/html') === true && body.trimStart().startsWith('<');
   if (status >= 200 && status < 300 && (!isPage || kind === 'heartbeat')) return `HTTP ${status}`;
+
   const fields = fieldsIn(body);
-  const moved = fields.parameters?.migrate_to_chat_id;
+  const newChat = fields.parameters?.migrate_to_chat_id;
   const words = isPage ? 'a web page' : (fields.description ?? fields.message ?? fields.error ?? body);
-  const text = `HTTP ${status} ${words}${moved === undefined ? '' : `; the chat is now ${moved}`}`;
-  // Mattermost answers 501 if its webhooks are switched off.
+  const text = `HTTP ${status} ${words}${newChat === undefined ? '' : `; the chat is now ${newChat}`}`;
+  // Retry only after a timeout, a rate limit or a server error. 501 is final: Mattermost sends it if its webhooks are
+  // switched off.
   if (status !== 408 && status !== 429 && (status < 500 || status === 501)) throw new DeliveryError(text, 'never');
-  const asked = String(fields.parameters?.retry_after ?? fields.retry_after ?? headers['retry-after'] ?? 0);
-  throw new DeliveryError(text, (/^[\d.]+$/.test(asked) ? Number(asked) * 1_000 : Date.parse(asked) - nowMs) || 0);
+  const wait = String(fields.parameters?.retry_after ?? fields.retry_after ?? headers['retry-after'] ?? 0);
+  throw new DeliveryError(text, (/^[\d.]+$/.test(wait) ? Number(wait) * 1_000 : Date.parse(wait) - nowMs) || 0);
 }
 
 interface ErrorFields extends Partial<Record<'description' | 'message' | 'error' | 'retry_after', string | number>> {

@@ -18,13 +18,13 @@ export const RULES = {
   memory: { atLeastMs: 5 * MINUTE_MS, requests: 100, atMostMs: 360 * MINUTE_MS },
   calmMs: 3 * MINUTE_MS,
   illMs: MINUTE_MS,
-  /** An outage may have caused errors for this long before a look finds it. */
+  /** An outage may have caused errors for this long before a sample shows it. */
   unnoticedMs: MINUTE_MS,
-  /** So many good answers since the last error end the symptom. */
+  /** This many good answers since the last error end the symptom. */
   goodInARow: 3,
 };
 
-/** One look at a service. `ended` and `errors` count its requests since the look before. */
+/** One sample of a service. `ended` and `errors` count its requests since the previous sample. */
 export interface HealthReading extends Omit<ServingTarget, 'target'> {
   readonly atMs: number;
   readonly ended: number;
@@ -44,9 +44,9 @@ type Run = Counted & { readonly lastErrorMs: number };
 export interface Judgement {
   readonly atMs: number;
   readonly plan: string;
-  /** Newest first. */
+  /** The request counts of the recent samples, newest first. */
   readonly traffic: readonly Counted[];
-  /** Set while errors are many. `owed`: the good answers that must still follow. */
+  /** Set while the service has too many errors. `owed` is the number of good answers that must still follow. */
   readonly failing: {
     readonly detail: string;
     readonly share: number;
@@ -54,21 +54,21 @@ export interface Judgement {
     atMs: number;
     owed: number;
   } | null;
-  /** Set until the health check has been good for a minute. `forMs`: the time that it was bad. */
+  /** Set from a failed health check until the check has passed for a minute. `forMs` is how long it has failed. */
   readonly ill: { readonly detail: string; readonly forMs: number; readonly atMs: number } | null;
   /** The crashes of the service's workers, or `null` before the first sample. */
   readonly crashes: WorkerCrashes | null;
   readonly refusing: string | null;
   readonly launches?: string | undefined;
-  /** Since when an outage explains the errors. */
+  /** The time from which an outage explains the errors, or `null` if there is no outage. */
   readonly outSinceMs: number | null;
   readonly symptom?: NonNullable<TargetStatus['symptom']>;
 }
 
-/** The detail of each incident that has its cause. */
+/** The incidents that should be open, each with its detail. */
 export type HealthCauses = { readonly [code in 'many-errors' | 'unhealthy' | 'writes-refused']?: string | undefined };
 
-/** The judgement before the first look. What an earlier daemon found stands until it is disproved. */
+/** The judgement before the first sample. An incident that an earlier daemon opened stays until samples disprove it. */
 export const firstJudgement = (atMs: number, plan: string, open: HealthCauses = {}): Judgement => ({
   atMs,
   plan,
@@ -89,7 +89,9 @@ export function judge(before: Judgement, reading: HealthReading): Judgement {
   if (isOut || reading.trouble !== undefined) return judgeLook({ ...before, launches, outSinceMs: sinceMs }, reading);
   const wasRestarted = reading.plan === before.plan && (before.launches ?? launches) !== launches;
   if (before.outSinceMs === null && !wasRestarted) return judgeLook({ ...before, launches }, reading);
-  // The errors of an outage that is over say nothing about the service now. Those from before it still count.
+
+  // An outage or a restart has just ended. Drop its errors, which say nothing about the service now. Errors from before
+  // it still count.
   const traffic = before.traffic.filter(({ atMs }) => atMs < sinceMs);
   const failing = before.failing !== null && before.failing.sinceMs < sinceMs ? before.failing : null;
   return judgeLook({ ...before, traffic, failing, launches, outSinceMs: null }, { ...reading, ended: 0, errors: 0 });
@@ -101,29 +103,34 @@ function judgeLook({ symptom: _last, ...before }: Judgement, reading: HealthRead
   const isNew = plan !== before.plan;
   const traffic = isNew
     ? []
-    : remembered(ended > 0 ? [{ atMs, ended, errors }, ...before.traffic] : before.traffic, atMs);
+    : recentTraffic(ended > 0 ? [{ atMs, ended, errors }, ...before.traffic] : before.traffic, atMs);
   const runs = runsOf(traffic);
   const failing = failingAfter(
     isNew && before.failing ? { ...before.failing, owed: 0 } : before.failing,
     runs,
     reading,
   );
+
   const ill = illAfter(before, reading);
   const isInherited = before.crashes === null && before.ill !== null;
   const crashes = crashesAfter((isNew ? null : before.crashes) ?? new Map(), reading, isInherited);
+
   const newest = runs.find((run) => run.ended >= 2 * RULES.most.errors) ?? runs.at(-1);
   const isRecent = failing !== null || atMs - (newest?.lastErrorMs ?? 0) < RULES.memory.atLeastMs;
   const isAllIll = replicas.every(({ isWell }) => isWell === false);
   const hasRecovered = runs.some((run) => run.errors === 0 && run.ended >= RULES.goodInARow);
+  // The service is unhealthy if it refuses writes, if most of its newest requests fail, or if every replica's health
+  // check has failed for long enough. A worker that keeps crashing makes it only degraded.
   const grave =
     refusing ??
-    (newest && isRecent && !hasRecovered && passes(newest, RULES.most) ? inWords(newest) : undefined) ??
+    (newest && isRecent && !hasRecovered && exceeds(newest, RULES.most) ? inWords(newest) : undefined) ??
     (isAllIll && ill !== null && ill.forMs >= RULES.illMs ? ill.detail : undefined);
   const detail = grave ?? loopingWorker(crashes, atMs);
   const symptom = detail !== undefined && ({ health: grave ? 'unhealthy' : 'degraded', detail } as const);
-  // Errors that are over must not open the incident again.
-  const kept = before.failing !== null && failing === null ? [] : traffic;
-  return { ...before, atMs, plan, traffic: kept, failing, ill, crashes, refusing, ...(symptom && { symptom }) };
+
+  // Forget the traffic when the incident closes, so that the same errors do not open it again.
+  const retained = before.failing !== null && failing === null ? [] : traffic;
+  return { ...before, atMs, plan, traffic: retained, failing, ill, crashes, refusing, ...(symptom && { symptom }) };
 }
 
 export const causesOf = ({ atMs, failing, ill, crashes, refusing }: Judgement): HealthCauses => ({
@@ -132,15 +139,18 @@ export const causesOf = ({ atMs, failing, ill, crashes, refusing }: Judgement): 
   'writes-refused': refusing ?? undefined,
 });
 
-function remembered(traffic: readonly Counted[], nowMs: number): readonly Counted[] {
+function recentTraffic(traffic: readonly Counted[], nowMs: number): readonly Counted[] {
   const { atLeastMs, requests, atMostMs } = RULES.memory;
   let newer = 0;
+  // Keep a sample for `atMostMs` if the newer samples together have fewer than `requests`, else for `atLeastMs`.
   return traffic.filter(
     ({ atMs, ended }) => nowMs - atMs < ((newer += ended) - ended < requests ? atMostMs : atLeastMs),
   );
 }
 
-/** The sums of the newest look, of the newest two, and so on. `atMs` is the time of the first error. */
+/**
+ * Running totals: of the newest sample, of the newest two, and so on. A run's `atMs` is the time of its first error.
+ */
 function runsOf(traffic: readonly Counted[]): readonly Run[] {
   let run: Run = { atMs: 0, ended: 0, errors: 0, lastErrorMs: 0 };
   return traffic.map(({ atMs, ended, errors }) => {
@@ -150,23 +160,25 @@ function runsOf(traffic: readonly Counted[]): readonly Run[] {
   });
 }
 
-const passes = ({ ended, errors }: Counted, rule: typeof RULES.most): boolean =>
+const exceeds = ({ ended, errors }: Counted, rule: typeof RULES.most): boolean =>
   errors >= rule.errors && errors > rule.share * ended;
 
 const inWords = ({ ended, errors }: Counted): string => `${errors} of its last ${ended} requests got a server error`;
 
 function failingAfter(before: Judgement['failing'], runs: readonly Run[], now: Counted): Judgement['failing'] {
-  // If no request has succeeded since, the errors count as still going on.
+  // If every request of the newest sample failed, the errors count as lasting until now.
   const isUnbroken = runs[0] !== undefined && runs[0].errors >= runs[0].ended;
   const lasts = (run: Run): boolean => (isUnbroken ? now.atMs : run.lastErrorMs) - run.atMs >= RULES.lastingMs;
-  const many = runs.find((run) => (passes(run, RULES.most) || passes(run, RULES.some)) && lasts(run));
+  const many = runs.find((run) => (exceeds(run, RULES.most) || exceeds(run, RULES.some)) && lasts(run));
+
   // The incident closes at half the share of errors at which it opens.
   if (before === null || now.errors > (RULES.some.share / 2) * now.ended) {
-    const found = many
+    const incident = many
       ? { detail: inWords(many), share: many.errors / many.ended, sinceMs: before?.sinceMs ?? many.atMs }
       : before;
-    return found && { ...found, atMs: now.atMs, owed: RULES.most.errors / found.share };
+    return incident && { ...incident, atMs: now.atMs, owed: RULES.most.errors / incident.share };
   }
+
   const [owed, calmMs] = [before.owed - (now.ended - now.errors), now.atMs - before.atMs];
   return calmMs >= (owed > 0 ? RULES.memory.atMostMs : RULES.calmMs) ? null : { ...before, owed };
 }
@@ -179,6 +191,7 @@ function illAfter({ ill, atMs: lastMs }: Judgement, { atMs, replicas, trouble }:
       (replicas.length > 1 ? `the health check of replica ${bad.join(', ')} fails` : 'its health check fails');
     return { detail, atMs, forMs: ill === null ? 0 : ill.forMs + atMs - lastMs };
   }
+  // While a replica's health is unknown, the time does not count towards recovery.
   if (ill === null || replicas.some(({ isWell }) => isWell === null)) return ill && { ...ill, atMs };
   return atMs - ill.atMs >= RULES.illMs ? null : ill;
 }

@@ -3,13 +3,13 @@
 import type { UsageFigures } from '@idunn/client';
 import type { MachineUsage } from '@idunn/host';
 
-/** The router's histogram. A last bucket has everything above. */
+/** The upper bounds of the buckets in the router's latency histogram. One more bucket counts everything above. */
 export const BOUNDS_MS = [1, 2.5, 5, 10, 25, 50, 100, 250, 500, 1_000, 2_500, 10_000];
 
 export const SUMS = ['requests', 'errors', 'latencyMs', 'cpuMs', 'cpuSpanMs'] as const;
 export const LEVELS = ['memoryBytes', 'dataBytes'] as const;
 
-/** What was measured of one service in a span of time. What is absent was not measured. */
+/** One service's measurements over a span of time. A missing field was not measured. */
 export type Sample = { [field in (typeof SUMS | typeof LEVELS)[number]]?: number } & { buckets?: readonly number[] };
 
 /** Adds the counts, and keeps the higher of each level. */
@@ -53,17 +53,17 @@ export function figuresOf(sample: Sample): UsageFigures {
 }
 
 export type RouterReading = NonNullable<MachineUsage['router']>;
-/** `ended`: the requests whose result is known. Those of maintenance mode have none. */
+/** `ended` counts the requests whose result is known. Requests in maintenance mode are not among them. */
 export type CountedTraffic = Sample & { readonly ended: number };
 
 /** Each target's traffic between two readings. A new router counts from 0, and so does a route that was made again. */
 export function trafficBetween(before: RouterReading, now: RouterReading): Map<string, CountedTraffic> {
   const earlier = new Map(before.pid === now.pid ? before.routes.map((one) => [one.route, one]) : []);
-  const all = new Map<string, CountedTraffic>();
+  const byTarget = new Map<string, CountedTraffic>();
   for (const route of now.routes) {
-    const known = earlier.get(route.route);
+    const previous = earlier.get(route.route);
     const fields = ['requests', 'failed', 'serverErrors', 'latencyMs'] as const;
-    const base = known && fields.every((field) => known[field] <= route[field]) ? known : undefined;
+    const base = previous && fields.every((field) => previous[field] <= route[field]) ? previous : undefined;
     const since = (field: (typeof fields)[number]): number => route[field] - (base?.[field] ?? 0);
     const buckets = route.buckets.map((count, at) => Math.max(0, count - (base?.buckets[at] ?? 0)));
     const sample = {
@@ -73,10 +73,10 @@ export function trafficBetween(before: RouterReading, now: RouterReading): Map<s
     };
     // A TCP route has no answers: a connection that did not fail went well.
     const ended = buckets.length === 0 ? Math.max(sample.requests, sample.errors) : answersIn(sample) + since('failed');
-    const other = all.get(route.target);
-    all.set(route.target, { ...merged(other ?? {}, sample), ended: ended + (other?.ended ?? 0) });
+    const other = byTarget.get(route.target);
+    byTarget.set(route.target, { ...merged(other ?? {}, sample), ended: ended + (other?.ended ?? 0) });
   }
-  return all;
+  return byTarget;
 }
 
 export interface ProcessReading {
@@ -88,7 +88,7 @@ export interface ProcessReading {
 export function usedBetween(before: ProcessReading | undefined, { atMs, trees }: ProcessReading): Sample {
   if (trees.length === 0) return {};
   const memoryBytes = trees.reduce((sum, tree) => sum + tree.memoryBytes, 0);
-  // No process runs in 0 bytes. Docker reports that where the kernel counts no memory for containers.
+  // Docker reports 0 bytes if the kernel counts no memory for containers, so 0 means that nothing was measured.
   const memory = memoryBytes > 0 ? { memoryBytes } : {};
   if (before === undefined || before.trees.length === 0) return memory;
   const earlierMs = (pid: number): number => before.trees.find((tree) => tree.pid === pid)?.cpuMs ?? 0;

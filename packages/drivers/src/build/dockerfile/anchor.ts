@@ -21,9 +21,10 @@ export interface AnchorContext {
 }
 
 /**
- * Starts an idle container whose namespaces the build's commands join, and returns its pid. It has the network that the
- * binding grants. Podman lets a command keep running after its build is cancelled, but the kernel kills it with this
- * container. The container exits by itself at the step's latest end, even if the daemon has died.
+ * Starts an idle helper container, and returns its pid. The build's commands join its namespaces, and so get the
+ * network that the binding grants. Podman lets a command keep running after its build is cancelled, but the kernel
+ * kills the command with this container. The container exits by itself at the step's latest end, even if the daemon has
+ * died.
  */
 export async function startAnchor(engine: ContainerEngine, context: AnchorContext): Promise<Outcome<number>> {
   const { name, labels, uid, limits, egress, timeoutMs } = context;
@@ -31,12 +32,13 @@ export async function startAnchor(engine: ContainerEngine, context: AnchorContex
   if (!image.ok) return image;
   const user = await engine.userOf(uid === 0 ? STEP_USER : { uid, gid: process.getgid?.() ?? uid });
   if (!user.ok) return user;
+
   const node = ownNode();
   const forwarder = egress === null ? null : forwarderIn(egress.socket);
   const shown = forwarder?.shown.flatMap((one) => (one.kind === 'read-only' ? { ...one, writable: false } : []));
   // Apply the build's limits to the helper container too, to detect an engine that would silently drop one.
-  const held = { ...limits, memoryBytes: limits.memoryBytes && Math.max(limits.memoryBytes, LEAST_BYTES) };
-  const made = await createLimited(engine, name, {
+  const applied = { ...limits, memoryBytes: limits.memoryBytes && Math.max(limits.memoryBytes, LEAST_BYTES) };
+  const created = await createLimited(engine, name, {
     Image: image.value.Id,
     Entrypoint: [
       ...(forwarder?.words ?? []),
@@ -48,9 +50,10 @@ export async function startAnchor(engine: ContainerEngine, context: AnchorContex
     User: user.value,
     Labels: labels,
     Healthcheck: { Test: ['NONE'] },
-    HostConfig: confined({ network: 'none', mounts: shown ?? node.mounts, devices: [], limits: held }),
+    HostConfig: confined({ network: 'none', mounts: shown ?? node.mounts, devices: [], limits: applied }),
   });
-  const started = made.ok ? await engine.start(name) : made;
+
+  const started = created.ok ? await engine.start(name) : created;
   const pid = started.ok ? await addToBackground(engine, name) : started;
   return !pid.ok || pid.value > 0 ? pid : refused(refusal('step-not-started', `The container ${name} ended at once.`));
 }

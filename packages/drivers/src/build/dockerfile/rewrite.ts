@@ -17,7 +17,7 @@ import { checkFetching, flagsOf, type PreviewRules, variableFor } from './flags.
 import { shortHash } from './layers.ts';
 
 export interface RewriteContext {
-  /** By `ImageName.reference`. */
+  /** The checked base images, by `ImageName.reference`. */
   readonly images: ReadonlyMap<string, BaseImage>;
   readonly args: Variables;
   /** Added to every stage. They give the target its own layer cache, and make its layers findable. */
@@ -48,7 +48,7 @@ export interface Rewritten {
 
 interface Scope {
   readonly environment: Map<string, string>;
-  /** The values of its `ARG`s, and their lines. A stage that is built on this one inherits them. */
+  /** The values of the stage's `ARG`s. `declarations` has their lines. A stage built on this one inherits both. */
   readonly declared: Map<string, string>;
   readonly declarations: string[];
   shell: readonly string[];
@@ -71,6 +71,7 @@ export function rewrite(dockerfile: Dockerfile, context: RewriteContext): Rewrit
       `# syntax=${syntax} would run that image as the builder; only docker/dockerfile works`,
     );
   }
+
   const lines: string[] = [];
   const [files, args, scopes] = [new Map<string, string>(), new Map<string, string>(), new Map<BuildStage, Scope>()];
   const secrets = new Map<string, string>();
@@ -80,6 +81,7 @@ export function rewrite(dockerfile: Dockerfile, context: RewriteContext): Rewrit
     return origin.kind === 'stage' ? `idunn-${origin.stage.name}` : 'scratch';
   };
   const labels = Object.entries(context.labels).map(([name, value]) => `${name}=${value}`);
+
   for (const stage of stages) {
     const { from, base } = stage;
     checkPlatform(from, globals);
@@ -98,6 +100,7 @@ export function rewrite(dockerfile: Dockerfile, context: RewriteContext): Rewrit
       // Drop a preview's labels. With them, a branch could save its layers from removal, or disguise its build's
       // containers as production's (I11).
       if (context.preview && /^(?:ONBUILD )?LABEL\b/i.test(`${one.keyword} ${one.text}`)) continue;
+
       const variables = new Map([...declared, ...scope.environment]);
       for (const [name, value] of ['ARG', 'ENV'].includes(one.keyword) ? assignments(one, variables) : []) {
         const given = context.args.get(name) ?? (value === null ? globals.get(name) : undefined);
@@ -109,6 +112,7 @@ export function rewrite(dockerfile: Dockerfile, context: RewriteContext): Rewrit
       }
       if (one.keyword === 'ARG') declarations.push(`ARG ${one.text}`);
       if (one.keyword === 'SHELL') scope.shell = jsonWords(one.text) ?? scope.shell;
+
       checkFetching(one, context.hasHostNetwork);
       const source = (written: string): string => {
         const origin = stage.sources.get(written);
@@ -123,16 +127,18 @@ export function rewrite(dockerfile: Dockerfile, context: RewriteContext): Rewrit
         secrets.set(id, value);
         return true;
       };
+
       const isFromStage = context.hasHeredocs && one.keyword !== 'RUN' && one.heredocs.length > 0;
       const keyword = isFromStage ? `COPY --from=${HEREDOCS}` : one.keyword;
       const head = [keyword, ...flagsOf(one, { ...context, variables, source, takeSecret })].join(' ');
       const texts =
         one.keyword === 'RUN'
-          ? [after(exported, command(one, scope.shell), scope.shell)]
-          : copies(one, variables, files);
+          ? [withExports(exported, runText(one, scope.shell), scope.shell)]
+          : instructionTexts(one, variables, files);
       lines.push(...texts.map((text) => `${head} ${text}`));
     }
   }
+
   // I11: BUILDKIT_SYNTAX selects the builder, and related arguments select its caches and network.
   const reserved = [...args.keys()].find((name) => name.startsWith('BUILDKIT_') && name !== 'BUILDKIT_INLINE_CACHE');
   if (reserved !== undefined) throw new DockerfileFault(1, `the build argument ${reserved} is not supported`);
@@ -161,9 +167,9 @@ function heredocStage(files: Variables): readonly string[] {
 }
 
 function imageOf({ image }: Extract<FromSource, { kind: 'image' }>, { images }: RewriteContext): BaseImage {
-  const found = images.get(image.reference);
-  if (found === undefined) throw new TypeError(`an unchecked image: ${image.reference}`);
-  return found;
+  const checked = images.get(image.reference);
+  if (checked === undefined) throw new TypeError(`an unchecked image: ${image.reference}`);
+  return checked;
 }
 
 function scopeOf(base: FromSource, scopes: ReadonlyMap<BuildStage, Scope>, context: RewriteContext): Scope {
@@ -178,15 +184,16 @@ function scopeOf(base: FromSource, scopes: ReadonlyMap<BuildStage, Scope>, conte
 }
 
 function checkPlatform({ flags, line }: Instruction, globals: Variables): void {
-  const own = globals.get('BUILDPLATFORM') ?? '';
+  const host = globals.get('BUILDPLATFORM') ?? '';
   for (const { name, value } of flags) {
     const [platform = ''] = expandWords(value, globals);
-    if (name === 'platform' && `${platform || own}/`.replace('x86_64', 'amd64').startsWith(`${own}/`)) continue;
-    throw new DockerfileFault(line, `FROM --${name}=${platform}: Idunn builds only for this machine, which is ${own}`);
+    if (name === 'platform' && `${platform || host}/`.replace('x86_64', 'amd64').startsWith(`${host}/`)) continue;
+    throw new DockerfileFault(line, `FROM --${name}=${platform}: Idunn builds only for this machine, which is ${host}`);
   }
 }
 
-function command({ text, heredocs }: Instruction, shell: readonly string[]): string {
+/** The text of a `RUN`. One with here-documents is converted to the JSON form, which older engines support. */
+function runText({ text, heredocs }: Instruction, shell: readonly string[]): string {
   const [first] = heredocs;
   if (first === undefined) return text;
   if (!/^<<-?\s*\S+$/.test(text)) {
@@ -197,14 +204,15 @@ function command({ text, heredocs }: Instruction, shell: readonly string[]): str
   return JSON.stringify(['/bin/sh', '-c', run, 'sh', first.body]);
 }
 
-function after(exported: readonly string[], text: string, shell: readonly string[]): string {
+/** Wraps the text of a `RUN` in a shell that first runs these `export` commands. */
+function withExports(exported: readonly string[], text: string, shell: readonly string[]): string {
   if (exported.length === 0) return text;
   const words = jsonWords(text) ?? [...shell, text];
   return JSON.stringify(['/bin/sh', '-c', `${exported.join('; ')}; exec "$@"`, 'sh', ...words]);
 }
 
 /** The text of any instruction except `RUN`. A `COPY` of several here-documents becomes one `COPY` per document. */
-function copies(
+function instructionTexts(
   { keyword, text, heredocs, line }: Instruction,
   variables: Variables,
   files: Map<string, string>,

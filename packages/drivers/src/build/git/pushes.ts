@@ -1,3 +1,5 @@
+// Stores the commits that are pushed to Idunn as Git packs, verifies them, and packs them again for another receiver.
+
 import { stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { PUSHED_ORIGIN } from '@idunn/config';
@@ -13,7 +15,7 @@ import type { PushedCache } from './pushed-cache.ts';
 const COMMITS_LIMIT = 1_000;
 /** More packs than this are merged into one, dropping objects that no kept commit needs. */
 export const PACKS_LIMIT = 16;
-/** A pack of no object is a header and a checksum. */
+/** The size of a pack without objects, which has only a header and a checksum. */
 const EMPTY_PACK_BYTES = { sha1: 32, sha256: 44 } as const;
 
 export interface Push {
@@ -38,8 +40,8 @@ export interface Pushed {
 export async function knownCommits({ cache, index }: Pushed): Promise<Outcome<readonly string[]>> {
   const [newest] = index.commits;
   if (newest === undefined) return ok([]);
-  const held = await cache.hold(index.packs, newest);
-  if (!held.ok) return held;
+  const loaded = await cache.hold(index.packs, newest);
+  if (!loaded.ok) return loaded;
   // Include ancestors, because the sender may have rewritten the pushed commits but still has earlier ones.
   const { stdout } = await cache.walk(index.commits, [], `--max-count=${COMMITS_LIMIT}`);
   return ok([...new Set([...index.commits, ...(stdout.toString().match(/^[0-9a-f]+$/gm) ?? [])])]);
@@ -53,11 +55,14 @@ export interface PackWanted {
 }
 export type PackUse = (pack: AsyncIterable<Uint8Array>, tags: readonly string[]) => Promise<Outcome<'kept'>>;
 
-/** Passes `use` a pack of what the commit needs beyond the known ones. `null`: the commit was not pushed. */
+/**
+ * Calls `use` with a pack of the objects that the commit needs and the receiver lacks. Returns `null` if the commit was
+ * never pushed.
+ */
 export async function packCommit(pushed: Pushed, wanted: PackWanted, use: PackUse): Promise<Outcome<'kept'> | null> {
-  const own = await knownCommits(pushed);
-  if (!own.ok) return own;
-  if (own.value.length === 0) return null;
+  const stored = await knownCommits(pushed);
+  if (!stored.ok) return stored;
+  if (stored.value.length === 0) return null;
   return packObjects(pushed.cache.repository, wanted, (pack) => use(pack, pushed.index.tags ?? []));
 }
 
@@ -69,12 +74,13 @@ export async function packObjects(
 ): Promise<Outcome<'kept'> | null> {
   // Check first which commits exist here, because Git fails when told to exclude a commit that it does not have.
   const ids = [commit, ...known].map((id) => `${id}\n`);
-  const found = await git.run({ directory, words: ['cat-file', '--batch-check'], input: ids, signal }, 1_048_576);
+  const listing = await git.run({ directory, words: ['cat-file', '--batch-check'], input: ids, signal }, 1_048_576);
   if (signal.aborted) return withdrawn(PUSHED_ORIGIN);
-  const held = new Set(found.stdout.toString().match(/^[0-9a-f]+(?= commit )/gm));
-  if (!held.has(commit)) return null;
+  const present = new Set(listing.stdout.toString().match(/^[0-9a-f]+(?= commit )/gm));
+  if (!present.has(commit)) return null;
+
   const words = ['pack-objects', '--quiet', '--revs', '--thin', '--stdout', '--delta-base-offset'];
-  const input = [`${commit}\n`, ...known.filter((id) => held.has(id)).map((id) => `^${id}\n`)];
+  const input = [`${commit}\n`, ...known.filter((id) => present.has(id)).map((id) => `^${id}\n`)];
   let used: Outcome<'kept'> = withdrawn(PUSHED_ORIGIN);
   const { exit, stderr } = await git.stream({ directory, words, input, signal }, async (pack) => {
     used = await use(pack);
@@ -89,13 +95,15 @@ export async function acceptPush(pushed: Pushed, push: Push, pack: string): Prom
   // A different object format means a different repository, so start again with an empty index.
   const index =
     (pushed.index.commits[0] ?? pushed.index.head)?.length === commit.length ? pushed.index : NOTHING_PUSHED;
-  const held = await cache.hold(index.packs, commit);
-  if (!held.ok) return held;
+  const loaded = await cache.hold(index.packs, commit);
+  if (!loaded.ok) return loaded;
+
   const { size } = await stat(join(store.directory, pack));
   await cache.unmark();
-  const proven = await prove(cache, index, push, pack);
+  const proven = await verify(cache, index, push, pack);
   if (cache.repository.signal.aborted) return withdrawn(PUSHED_ORIGIN);
   if (!proven.ok) return proven;
+
   const next: PushIndex = {
     ...index,
     packs: size > EMPTY_PACK_BYTES[formatOf(commit)] ? [...index.packs, pack] : index.packs,
@@ -112,32 +120,35 @@ export async function acceptPush(pushed: Pushed, push: Push, pack: string): Prom
   return ok('kept');
 }
 
-async function prove(cache: PushedCache, index: PushIndex, push: Push, pack: string): Promise<Outcome<'proven'>> {
+/** Checks that the commit's history and objects are complete, and that it descends from the minimum revision. */
+async function verify(cache: PushedCache, index: PushIndex, push: Push, pack: string): Promise<Outcome<'proven'>> {
   const { commit, minimumRevision } = push;
   const invalid = (why: string): Outcome<never> =>
     refused(refusal('push-invalid', `What was pushed for ${commit} cannot be used: ${why.split('\n')[0]}`));
   const added = await cache.add(pack);
   if (added.exit !== 0) return invalid(added.stderr);
-  const asked = { head: commit, commit: null, minimumRevision: null, recipePath: null };
-  const found = await inspectCommit(cache.repository, asked);
-  if (found.tip !== commit || typeof found.commit?.tree !== 'string')
+  const query = { head: commit, commit: null, minimumRevision: null, recipePath: null };
+  const inspected = await inspectCommit(cache.repository, query);
+  if (inspected.tip !== commit || typeof inspected.commit?.tree !== 'string')
     return invalid('it holds no proper commit of this id.');
+
   if ((await cache.walk([commit], index.commits, '--quiet')).exit !== 0) {
     const remedy =
       'Run git fetch --unshallow in the clone. In CI, check out the whole history, as fetch-depth: 0 does.';
     const reason = `The clone is shallow, and no earlier push brought the history of ${commit} that it lacks.`;
     return refused(refusal('source-shallow', reason, { remedy }));
   }
-  const whole = await cache.walk([commit], index.commits, '--quiet', '--objects');
-  if (whole.exit !== 0) return invalid(whole.stderr);
+
+  const objects = await cache.walk([commit], index.commits, '--quiet', '--objects');
+  if (objects.exit !== 0) return invalid(objects.stderr);
   if (await isAncestor(cache.repository, minimumRevision, commit)) return ok('proven');
   const reason = `The commit ${commit} does not descend from the minimum revision ${minimumRevision}.`;
   return refused(refusal('minimum-revision-unproven', reason));
 }
 
 /**
- * Keeps the old packs until the merged pack alone is verified to contain every kept commit. After a failure, the next
- * push retries.
+ * Merges all packs into one. The old packs stay until the new one is verified to contain every kept commit. After a
+ * failure, the next push retries.
  */
 async function merge({ store, cache, index }: Pushed, commit: string): Promise<void> {
   const { git, directory, signal } = cache.repository;
@@ -159,6 +170,6 @@ async function merge({ store, cache, index }: Pushed, commit: string): Promise<v
 export async function pushedHead({ cache, index }: Pushed, wanted: string | null): Promise<Outcome<string | null>> {
   const head = index.commits.find((commit) => wanted !== null && commit.startsWith(wanted)) ?? index.head;
   if (head === null) return ok(null);
-  const held = await cache.hold(index.packs, head);
-  return held.ok ? ok(head) : held;
+  const loaded = await cache.hold(index.packs, head);
+  return loaded.ok ? ok(head) : loaded;
 }

@@ -31,9 +31,10 @@ export async function letIn(
   await giveHome(paths.home, user);
   await giveToSteps(paths.temporary, user);
   await showToSteps(paths.inputs);
+
   const programs = [program, ...Object.values(grant.allowedPrograms)];
   const searched = (grant.environment['PATH'] ?? '').split(delimiter).filter((path) => path.startsWith('/'));
-  const own = await openingOf(paths.root, user);
+  const stageOpening = await openingOf(paths.root, user);
   const named = [...programs, ...searched];
   const real = await Promise.all(named.map((path) => realpath(path).catch(() => null)));
   // Expose both the given path and its symlink target. A missing path is left for the step to report.
@@ -42,33 +43,38 @@ export async function letIn(
     return at === null ? [] : [path, at];
   });
   const others = await Promise.all(shown.map((path) => openingOf(path, user)));
-  const stage = own === null ? null : { ...own, shown: paths.root, writable: true };
+  const stage = stageOpening === null ? null : { ...stageOpening, shown: paths.root, writable: true };
   const openings = [stage, ...others].filter((opening) => opening !== null);
   if (openings.length === 0) return ok([]);
+
   const needed = [tree, program];
   // An ACL can grant more than the modes do, so test as the user.
-  const plain = userWords({ ...user, stateGid: null });
-  const barred = await firstBarred(plain, [...needed, ...named]);
+  const asUser = userWords({ ...user, stateGid: null });
+  const barred = await firstBarred(asUser, [...needed, ...named]);
   if (barred === null) return ok([]);
-  const opened = bubblewrap === null ? null : openingWords(bubblewrap, widest(openings), user);
-  if (opened !== null && (await firstBarred(opened, needed)) === null) return ok(opened);
-  const path = await firstBarred(plain, needed);
-  return path === null ? ok([]) : closed(request.step.id, user, path);
+  const prefix = bubblewrap === null ? null : openingWords(bubblewrap, widest(openings), user);
+  if (prefix !== null && (await firstBarred(prefix, needed)) === null) return ok(prefix);
+  // The namespace is unavailable or did not help. Refuse only if the tree or the step's own program is out of reach.
+  const path = await firstBarred(asUser, needed);
+  return path === null ? ok([]) : refuseUnreachable(request.step.id, user, path);
 }
 
-function closed(step: string, { uid }: StepUser, path: string): Outcome<never> {
+function refuseUnreachable(step: string, { uid }: StepUser, path: string): Outcome<never> {
   const reason = `Step ${step} runs as user ${uid}, because Idunn is root, and that user cannot get to ${path}.`;
   const remedy = `Install bubblewrap where it may mount, or run setfacl -m u:${uid}:x on each directory on the way.`;
   return refused(refusal('step-not-started', reason, { remedy }));
 }
 
-/** The opening that exposes the entry below the last closed directory on a path. `null` if none is closed. */
+/**
+ * A directory is closed if the user may not enter it. Returns the opening that exposes the entry below the last closed
+ * directory on the path, or `null` if none is closed.
+ */
 async function openingOf(path: string, user: StepUser): Promise<Opening | null> {
-  const barring: string[] = [];
+  const closedParents: string[] = [];
   for (let at = dirname(path); at !== '/'; at = dirname(at)) {
-    if (await isClosed(at, { ...user, stateGid: null })) barring.unshift(at);
+    if (await isClosed(at, { ...user, stateGid: null })) closedParents.unshift(at);
   }
-  const [first, last = first] = [barring[0], barring.at(-1)];
+  const [first, last = first] = [closedParents[0], closedParents.at(-1)];
   if (first === undefined || last === undefined) return null;
   return { closed: first, shown: join(last, relative(last, path).split(sep)[0] ?? ''), writable: false };
 }
@@ -80,6 +86,7 @@ function widest(openings: readonly Opening[]): readonly Opening[] {
   return [...byPlace.values()].toSorted((a, b) => a.shown.length - b.shown.length);
 }
 
+/** The first path that fails `test -x` under the command prefix `words`, or `null` if all pass. */
 async function firstBarred(words: readonly string[], paths: readonly string[]): Promise<string | null> {
   const [file = '', ...rest] = words;
   for (const path of new Set(paths)) {

@@ -23,7 +23,7 @@ export async function clearContainers(
   request: { readonly target: string; readonly graceMs: number; readonly launch?: LaunchContract },
   next: NextLaunch | undefined,
 ): Promise<StopAnswer> {
-  return answerOf(await clear(context, request, next));
+  return stopAnswer(await clear(context, request, next));
 }
 
 /** Removes the website's container of an activation that is leaving, unless its successor has it unchanged. */
@@ -34,12 +34,12 @@ export async function clearWebsite(
 ): Promise<StopAnswer> {
   const id = websiteContainerOf(note);
   const isInherited = notes.all().some((other) => ownsContainers(other) && websiteContainerOf(other) === id);
-  const found = id === undefined || isInherited ? ok(null) : await inspectContainer(compose, id);
-  if (!found.ok || found.value === null) return answerOf(found);
-  return answerOf(await removeContainers(compose, { target: note.target, isCopy: false }, [found.value], graceMs));
+  const website = id === undefined || isInherited ? ok(null) : await inspectContainer(compose, id);
+  if (!website.ok || website.value === null) return stopAnswer(website);
+  return stopAnswer(await removeContainers(compose, { target: note.target, isCopy: false }, [website.value], graceMs));
 }
 
-const answerOf = (cleared: Outcome<unknown>): StopAnswer =>
+const stopAnswer = (cleared: Outcome<unknown>): StopAnswer =>
   cleared.ok
     ? { kind: 'gone', proof: 'tree-empty', forced: false }
     : { kind: 'unknown', because: cleared.refusal.reason };
@@ -55,13 +55,15 @@ async function clear(
     const stopped = await stopProject(compose, placement, { graceMs });
     return stopped.ok ? suspended : stopped;
   }
-  const [found, project] = await Promise.all([containersOf(compose, placement.name), prepareNext(compose, next)]);
-  if (!found.ok) return found;
+
+  const [current, project] = await Promise.all([containersOf(compose, placement.name), prepareNext(compose, next)]);
+  if (!current.ok) return current;
   // If the next version's model cannot be read, remove only the website. That version's start then fails with the
   // reason, and the rollback finds the other containers still running.
-  const isUnread = (service: string): boolean => project === null && service !== projectOf(launch)?.website?.service;
-  const kept = project === null ? new Set<string>() : keptServices(project.model, found.value);
-  const leaving = found.value.filter(({ service }) => !kept.has(service) && !isUnread(service));
+  const isSpared = (service: string): boolean => project === null && service !== projectOf(launch)?.website?.service;
+  const kept = project === null ? new Set<string>() : keptServices(project.model, current.value);
+  const leaving = current.value.filter(({ service }) => !kept.has(service) && !isSpared(service));
+
   const published = projectOf(launch ?? next.launch)?.ports ?? [];
   await ports.hold(
     target,
@@ -80,8 +82,8 @@ async function prepareNext(context: ComposeContext, next: NextLaunch): Promise<R
 /** Removes Docker's containers and resources of a target that is down, and of its copies. Data and images stay. */
 export async function removeFromEngine(context: ComposeContext, target: string): Promise<Outcome<unknown>> {
   const labels = { [LABEL.fleet]: context.fleet, [LABEL.target]: target };
-  const found = await containersWith(context, labels);
-  const removed = found.ok ? await removeContainers(context, { target, isCopy: true }, found.value, 0) : found;
+  const listed = await containersWith(context, labels);
+  const removed = listed.ok ? await removeContainers(context, { target, isCopy: true }, listed.value, 0) : listed;
   if (!removed.ok) return removed;
   await removeTree(privateDirectory(context, projectName(context, target)));
   return removeResources(context, labels);

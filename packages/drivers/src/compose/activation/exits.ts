@@ -46,18 +46,20 @@ export interface ContainerEnding {
  */
 export function endingOf(
   running: RunningProject,
-  found: readonly ProjectContainer[],
+  containers: readonly ProjectContainer[],
   verdicts: ReadonlyMap<string, ExitVerdict>,
 ): ContainerEnding | null {
   const vital = vitalContainers(running);
-  const isIdle = !found.some(({ isRunning }) => isRunning);
-  for (const own of [...vital, ...running.containers]) {
-    const container = found.find(({ id }) => id === own.id);
-    const isOneOff = running.services.some(({ name, isOneOff: is }) => is && name === own.service);
-    const isWanted = !isOneOff && (verdicts.get(own.id) ?? 'restart') === 'restart';
+  const isIdle = !containers.some(({ isRunning }) => isRunning);
+  for (const started of [...vital, ...running.containers]) {
+    const container = containers.find(({ id }) => id === started.id);
+    const isOneOff = running.services.some(({ name, isOneOff: is }) => is && name === started.service);
+    const shouldRun = !isOneOff && (verdicts.get(started.id) ?? 'restart') === 'restart';
     if (container?.isRunning === true) continue;
-    if (vital.includes(own) || (isWanted && (isIdle || container === undefined)))
-      return { service: own.service, container };
+    // A vital container always ends the activation. Any other does so only if it should be running, and either it was
+    // removed or no container runs any more.
+    if (vital.includes(started) || (shouldRun && (isIdle || container === undefined)))
+      return { service: started.service, container };
   }
   return null;
 }

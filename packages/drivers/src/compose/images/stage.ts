@@ -1,4 +1,4 @@
-// Translates the builds of a model to the staged tree.
+// Rewrites the paths in a model's `build` sections, so that they point into the build's working directory, the stage.
 import { isAbsolute, join, resolve } from 'node:path';
 import type { ContextUse } from '../../build/dockerfile/clone.ts';
 import { textInTree } from '../../build/dockerfile/context.ts';
@@ -7,13 +7,15 @@ import { escaped, unescaped } from '../model.ts';
 import { placeOfPath } from '../names.ts';
 import type { BuildSection } from './builds.ts';
 
-/** The place of a model's path in the tree. `null` for a URL, and for a path outside the repository. */
+/** A model's path, relative to the repository. It is `null` for a URL, and for a path outside the repository. */
 export function inTree(path: string): string | null {
   const place = isAbsolute(path) ? placeOfPath(unescaped(path)) : null;
   return place?.kind === 'tree' ? place.inTree : null;
 }
 
-/** A text of the model, with a path of the repository replaced by that of the stage. */
+/**
+ * If a value of the model is a path in the repository, returns its path in the stage. Other values stay as they are.
+ */
 export function stagedPath(tree: string, text: string): string {
   const path = inTree(text);
   return path === null ? text : escaped(join(tree, path));

@@ -40,17 +40,20 @@ async function lostValues(
   for (const { service, environment, image, isOneOff } of old.containers) {
     const next = model.services[service];
     if (isOneOff || next === undefined) continue;
-    const found = await inspectImage(engine, image.id);
+    const info = await inspectImage(engine, image.id);
     // If the old image is gone, assume that each variable which the new compose file does not name came from the image.
     const unnamed = environment.filter((line) => !Object.hasOwn(next.environment ?? {}, line.replace(/=.*/s, '')));
-    const ofImage = found.ok && found.value ? itemsOf(found.value.Config?.['Env']).map(String) : unnamed;
+    const ofImage = info.ok && info.value ? itemsOf(info.value.Config?.['Env']).map(String) : unnamed;
     const names = changedVariables({ environment, ofImage }, next);
     if (names.length > 0) lost.add(`the old value of ${names.join(' and ')} in ${service}`);
   }
   return [...lost];
 }
 
-/** Refuses a take-over that would lack an old container, data or variable. The rehearsal might not notice. */
+/**
+ * Refuses a take-over if the new project lacks a container, data or a variable of the old one. The rehearsal might not
+ * notice the loss.
+ */
 export async function whyIncomplete(
   context: ComposeContext,
   old: OldProject,

@@ -1,4 +1,4 @@
-// Finds the old project's data on the machine, and what of it the new project would leave behind.
+// For a take-over, finds the old project's data on the machine, and which of it the new project would leave behind.
 import { realpath, stat } from 'node:fs/promises';
 import { dirname, join, relative, resolve } from 'node:path';
 import { projectOf } from '@idunn/config';
@@ -42,6 +42,7 @@ export async function readOldProject(
   if (!containers.ok) return containers;
   const old = await oldMounts(context, name, containers.value, project);
   if (!old.ok) return old;
+
   const next = Object.keys(project.model.services).flatMap((service) =>
     mountsInData(project, [service])
       .filter(({ kind }) => kind !== 'file')
@@ -55,6 +56,7 @@ export async function readOldProject(
     const what = mount.volume === null ? (mount.source ?? 'a deleted path') : `the volume ${mount.volume}`;
     leftBehind.add(`${what} (${mount.target} in ${mount.service})`);
   }
+
   const readers = await outsideReaders(context, name, pairs);
   if (!readers.ok) return readers;
   return ok({ name, containers: containers.value, pairs, leftBehind: [...leftBehind], readers: readers.value });
@@ -95,17 +97,19 @@ async function oldMounts(
   const volumes = await allVolumes(context);
   if (!volumes.ok) return volumes;
   const [directory, inTree] = [directoryOf(containers), dirname(projectOf(launch)?.files[0] ?? '')];
+  // A mount's namesake is where the new project would keep the same path or volume in its data directory.
   const namesakeOf = (path: string): string | null => {
     const place = directory === null ? null : placeOfPath(join(TREE_PATH, inTree, relative(directory, path)));
     return place === null || place.kind === 'host' ? null : place.inData;
   };
-  const found: FoundMount[] = [];
+
+  const result: FoundMount[] = [];
   for (const { service, mounts } of containers.filter(({ isOneOff }) => !isOneOff)) {
     for (const { Type, Name, Source, Destination, RW } of mounts) {
       const common = { service, target: resolve('/', Destination), isWritable: RW };
       const volume = volumes.value.find((one) => one.Name === Name);
       if (Type === 'bind')
-        found.push({ ...common, volume: null, source: await realOrNull(Source), namesake: namesakeOf(Source) });
+        result.push({ ...common, volume: null, source: await realOrNull(Source), namesake: namesakeOf(Source) });
       if (volume === undefined || volume.Options?.['type'] === 'tmpfs') continue;
       const options = mapValues(volume.Options ?? {}, escaped);
       const isPlain = volume.Driver === 'local' && options['device'] === undefined;
@@ -113,10 +117,10 @@ async function oldMounts(
       const path = isPlain ? volume.Mountpoint : deviceOf({ driver: volume.Driver, driver_opts: options });
       const key = volume.Labels?.[LABEL.project] === name ? volume.Labels['com.docker.compose.volume'] : undefined;
       const namesake = key === undefined ? null : volumePath(key);
-      found.push({ ...common, volume: volume.Name, source: path && (await realOrNull(path)), namesake });
+      result.push({ ...common, volume: volume.Name, source: path && (await realOrNull(path)), namesake });
     }
   }
-  return ok(found);
+  return ok(result);
 }
 
 async function sharedMounts(name: string, { model, written }: RunnableProject): Promise<SharedMounts> {

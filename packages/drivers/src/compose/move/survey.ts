@@ -1,4 +1,5 @@
-// What the first `up`, the planner and the build need to know of a project that plain Compose runs.
+// Finds projects that Compose runs without Idunn, and reads what the first `up`, the planner and the build need to know
+// to take one over.
 import { realpath } from 'node:fs/promises';
 import { basename, dirname, relative, resolve } from 'node:path';
 import type { ProjectOutline } from '@idunn/config';
@@ -24,7 +25,7 @@ import {
 const OLD_FILE_LIMIT_BYTES = 128 * 1_024;
 
 type Order = Pick<ProjectOrder, 'target' | 'takeOver'>;
-type Found = NonNullable<ProjectSurvey['plainProjects']>[number];
+type PlainProject = NonNullable<ProjectSurvey['plainProjects']>[number];
 
 interface ProjectNames {
   /** What the project may be called. */
@@ -38,22 +39,23 @@ export async function surveyEngine(
   survey: Pick<ProjectSurvey, 'files' | 'missingFiles'>,
   { names }: Inspection,
 ): Promise<Pick<ProjectSurvey, 'plainProjects' | 'oldProject'>> {
-  const own = { names: [order.target, names?.project ?? order.target], services: names?.services ?? [] };
-  return { plainProjects: await findPlainProjects(context, own), ...(await surveyOldProject(context, order, survey)) };
+  const next = { names: [order.target, names?.project ?? order.target], services: names?.services ?? [] };
+  return { plainProjects: await findPlainProjects(context, next), ...(await surveyOldProject(context, order, survey)) };
 }
 
 /**
- * Matches two projects by name. Coolify and Dokploy give a project a random name, so the same services count too. Pure.
+ * Says whether two projects match by name, or else by their services. The services count because Coolify and Dokploy
+ * give a project a random name. Pure.
  */
-function matchOf(old: ProjectNames, next: ProjectNames): Found['match'] | null {
-  const plain = (name: string): string => name.toLowerCase().replaceAll(/[^a-z0-9]/g, '');
-  if (old.names.some((name) => next.names.map(plain).includes(plain(name)))) return 'name';
+function matchOf(old: ProjectNames, next: ProjectNames): PlainProject['match'] | null {
+  const normalized = (name: string): string => name.toLowerCase().replaceAll(/[^a-z0-9]/g, '');
+  if (old.names.some((name) => next.names.map(normalized).includes(normalized(name)))) return 'name';
   const hasAll = next.services.length > 0 && next.services.every((name) => old.services.includes(name));
   return hasAll ? 'services' : null;
 }
 
 /** Lists the plain Compose projects that may be this project, the likeliest first. Skips those already taken over. */
-async function findPlainProjects(context: ComposeContext, next: ProjectNames): Promise<Found[]> {
+async function findPlainProjects(context: ComposeContext, next: ProjectNames): Promise<PlainProject[]> {
   const [containers, volumes] = await Promise.all([allContainers(context), allVolumes(context)]);
   if (!containers.ok || !volumes.ok) return [];
   const targets = await namesIn(dirname(projectDirectory(context, 'any')));
@@ -64,15 +66,16 @@ async function findPlainProjects(context: ComposeContext, next: ProjectNames): P
     if (labels && !(LABEL.fleet in labels) && !projects.has(labels[LABEL.project]))
       projects.set(labels[LABEL.project], []);
   }
-  const found = [...projects].flatMap(([name, own]) => {
+
+  const matches = [...projects].flatMap(([name, group]) => {
     if (name === undefined || notes.some((note) => note?.movedFrom === name)) return [];
-    const directory = own[0]?.Labels?.[PLAIN_LABEL.directory] ?? null;
-    const services = own.flatMap(({ Labels }) => Labels?.[LABEL.service] ?? []);
+    const directory = group[0]?.Labels?.[PLAIN_LABEL.directory] ?? null;
+    const services = group.flatMap(({ Labels }) => Labels?.[LABEL.service] ?? []);
     const match = matchOf({ names: [name, basename(directory ?? name)], services }, next);
-    return match === null ? [] : { name, directory, match, isRunning: own.some(({ State }) => State === 'running') };
+    return match === null ? [] : { name, directory, match, isRunning: group.some(({ State }) => State === 'running') };
   });
-  const rank = ({ match, isRunning }: Found): number => 2 * Number(match !== 'name') + Number(!isRunning);
-  return found.toSorted((one, other) => rank(one) - rank(other));
+  const rank = ({ match, isRunning }: PlainProject): number => 2 * Number(match !== 'name') + Number(!isRunning);
+  return matches.toSorted((one, other) => rank(one) - rank(other));
 }
 
 /** The containers that are still to be taken over. A read error gives an empty list, and the rehearsal reports it. */
@@ -81,8 +84,8 @@ export async function awaitedContainers(
   { target, takeOver }: { readonly target: string; readonly takeOver?: string | undefined },
 ): Promise<readonly PlainContainer[]> {
   if (takeOver === undefined || (await readMoveNote(context, target)).movedFrom !== undefined) return [];
-  const found = await plainContainers(context, takeOver);
-  return found.ok ? found.value : [];
+  const listed = await plainContainers(context, takeOver);
+  return listed.ok ? listed.value : [];
 }
 
 /** Adds the take-over to a project's outline. It stays there afterwards, so that the next `up` gets the same plan. */
@@ -107,8 +110,8 @@ export async function oldImage(
   { service, name }: { readonly service: string; readonly name: string },
 ): Promise<EngineImage | null> {
   const old = containers.find((one) => one.service === service && one.image.name === name && !one.isOneOff);
-  const found = old && (await inspectImage(context.engine, old.image.id));
-  return found?.ok === true ? found.value : null;
+  const image = old && (await inspectImage(context.engine, old.image.id));
+  return image?.ok === true ? image.value : null;
 }
 
 /** The old project's ports, and its copies of the files that Git does not track. */
@@ -129,7 +132,8 @@ async function surveyOldProject(
     if (first === undefined) continue;
     files[path] = Buffer.concat([first, ...more.flatMap((bytes) => [Buffer.from('\n'), bytes])]).toString('base64');
   }
-  const ports = containers.flatMap(({ service, ports: own }) => own.map((port) => ({ service, ...port })));
+
+  const ports = containers.flatMap(({ service, ports: exposed }) => exposed.map((port) => ({ service, ...port })));
   // Prefer a running container, because a stopped one may come from a start with other compose files.
   const { labels } = containers.find(({ isRunning }) => isRunning) ?? containers[0] ?? {};
   const started = labels?.[PLAIN_LABEL.composeFiles]?.split(',') ?? [];

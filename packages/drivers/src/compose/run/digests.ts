@@ -17,10 +17,10 @@ export const digestOf = (value: unknown): Digest => digestJson(JSON.parse(JSON.s
 
 /** Labels each service with a digest of all that its containers are made from. */
 export function withDigests(model: ComposeModel, inputs: DigestInputs): ComposeModel {
-  const own = mapValues(model.services, (service) => ownDigest(model, service, inputs));
+  const ownDigests = mapValues(model.services, (service) => ownDigest(model, service, inputs));
   const services = mapValues(model.services, (service, name) => {
-    const followed = closureOf([name], (one) => followedBy(model, one));
-    const digest = digestOf([...followed].map((one) => own[one] ?? null));
+    const followed = closureOf([name], (one) => replacedWith(model, one));
+    const digest = digestOf([...followed].map((one) => ownDigests[one] ?? null));
     return { ...service, labels: { ...service.labels, [RUN_LABEL.digest]: digest } };
   });
   return { ...model, services };
@@ -43,7 +43,7 @@ function ownDigest(model: ComposeModel, service: ModelService, { variables, cont
  * The services whose replacement also replaces this service. They include dependencies without a fixed address, because
  * this service may have cached their old address.
  */
-function followedBy(model: ComposeModel, name: string): readonly string[] {
+function replacedWith(model: ComposeModel, name: string): readonly string[] {
   const service = model.services[name] ?? {};
   const dependencies = Object.entries(service.depends_on ?? {}).flatMap(([other, { restart, condition }]) => {
     const moves = condition !== 'service_completed_successfully' && !hasFixedAddress(model, other);
@@ -58,10 +58,10 @@ type Existing = Pick<ProjectContainer, 'service' | 'isRunning' | 'labels'>;
 export function keptServices(model: ComposeModel, containers: readonly Existing[]): ReadonlySet<string> {
   const isCurrent = (name: string): boolean => {
     const service = model.services[name];
-    const own = containers.filter((one) => one.service === name);
+    const existing = containers.filter((one) => one.service === name);
     const digest = service?.labels?.[RUN_LABEL.digest];
     const isSame = ({ isRunning, labels }: Existing): boolean => isRunning && labels[RUN_LABEL.digest] === digest;
-    return service !== undefined && own.length === countOf(service) && own.every(isSame);
+    return service !== undefined && existing.length === countOf(service) && existing.every(isSame);
   };
   const withJoined = (name: string) => [...closureOf([name], (one) => joinedBy(model.services[one] ?? {}))];
   return new Set(Object.keys(model.services).filter((name) => withJoined(name).every(isCurrent)));

@@ -5,9 +5,12 @@ import { closureOf, policyRestarts } from './services.ts';
 export const START_LIMITS = {
   /** A container that has run this long has not crashed at its start. */
   settledMs: 3_000,
-  /** How long a start waits for a health check or a port that cannot fail the start. */
+  /** How long a start waits for an optional health check or port. After that, the start goes on without it. */
   courtesyMs: 20_000,
-  /** For this long after its start, a container that is not up yet excuses the crashes of others. */
+  /**
+   * For this long after its start, a container that is not up yet excuses the crashes of others: they may need it, so
+   * their crashes are not counted.
+   */
   comingUpMs: 90_000,
   /** A container counts as failed after this many unexcused crashes. */
   crashes: 3,
@@ -97,23 +100,23 @@ export function awaitedOf(service: ServiceOutline, facts: RunFacts): string | nu
 /** `started`: its containers run, or will be restarted. `failed`: it has failed, and the start goes on without it. */
 export type ServiceProgress = 'unstarted' | 'started' | 'healthy' | 'completed' | 'failed';
 
-function meets(standing: ServiceProgress, condition: string): boolean {
-  if (standing === 'completed' || standing === 'failed') return true;
+function meets(progress: ServiceProgress, condition: string): boolean {
+  if (progress === 'completed' || progress === 'failed') return true;
   if (condition === 'service_completed_successfully') return false;
-  return condition === 'service_healthy' ? standing === 'healthy' : standing !== 'unstarted';
+  return condition === 'service_healthy' ? progress === 'healthy' : progress !== 'unstarted';
 }
 
 /** The services that one call of Compose can start now. Compose itself orders their `service_started` dependencies. */
 export function nextWave(
   services: readonly ServiceOutline[],
-  standingOf: (name: string) => ServiceProgress,
+  progressOf: (name: string) => ServiceProgress,
 ): readonly string[] {
   const wave = new Set<string>();
   const isReady = ({ name, conditions }: ServiceOutline): boolean =>
-    standingOf(name) === 'unstarted' &&
+    progressOf(name) === 'unstarted' &&
     !wave.has(name) &&
     Object.entries(conditions).every(([other, wanted]) =>
-      meets(wave.has(other) ? 'started' : standingOf(other), wanted),
+      meets(wave.has(other) ? 'started' : progressOf(other), wanted),
     );
   for (let next = services.find(isReady); next !== undefined; next = services.find(isReady)) wave.add(next.name);
   return [...wave];

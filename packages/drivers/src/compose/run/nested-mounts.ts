@@ -27,10 +27,12 @@ interface FileUse {
 export function withSubpaths(model: ComposeModel, fleet: string, placement: ProjectPlacement): ComposeModel | null {
   const volumes: NonNullable<ComposeModel['volumes']> = {};
   const services = mapValues(model.services, (service, name): ModelService => {
+    // A service's own mounts count too if it is scaled, or if another service takes its volumes.
     const isShared = countOf(service) > 1 || Object.values(model.services).some((one) => lendersOf(one).includes(name));
     const others = Object.values(model.services).filter((one) => one !== service || isShared);
     const writable = others.flatMap((one) => pathsOf(model, one)).filter(({ isWritable }) => isWritable);
-    const guarded = (
+
+    const asSubpath = (
       path: string | null,
       mount: { target: string; read_only?: boolean | undefined },
       nocopy: boolean,
@@ -46,22 +48,24 @@ export function withSubpaths(model: ComposeModel, fleet: string, placement: Proj
       const volume = { nocopy, subpath: escaped(below(device, path) ?? '') };
       return { type: 'volume', source, target: mount.target, read_only: mount.read_only === true, volume };
     };
+
     const mounts = (service.volumes ?? []).map((mount) => {
       const { type, source = '' } = mount;
-      if (type === 'bind') return guarded(unescaped(source), mount, true) ?? mount;
+      if (type === 'bind') return asSubpath(unescaped(source), mount, true) ?? mount;
       const { nocopy = false, subpath = '' } = Object(mount['volume']) as { nocopy?: boolean; subpath?: string };
       const device = type === 'volume' ? deviceOf(model.volumes?.[source] ?? {}) : null;
-      return guarded(device && join(device, unescaped(subpath)), mount, nocopy) ?? mount;
+      return asSubpath(device && join(device, unescaped(subpath)), mount, nocopy) ?? mount;
     });
+
     const files = (['secrets', 'configs'] as const).map((section) => {
-      const left = ((service[section] ?? []) as readonly FileUse[]).filter(({ source, target = source }) => {
+      const rest = ((service[section] ?? []) as readonly FileUse[]).filter(({ source, target = source }) => {
         const { file } = model[section]?.[source] ?? {};
         const at = { target: posix.resolve(FILE_FOLDERS[section], target), read_only: true };
-        const mount = guarded(file === undefined ? null : unescaped(file), at, true);
+        const mount = asSubpath(file === undefined ? null : unescaped(file), at, true);
         if (mount !== null) mounts.push(mount);
         return mount === null;
       });
-      return [section, left];
+      return [section, rest];
     });
     return { ...service, ...Object.fromEntries(files), volumes: mounts };
   });

@@ -15,7 +15,7 @@ import {
 } from './services.ts';
 import { placeStorage, type Resource, type Storage } from './storage.ts';
 
-/** The keys that only say how to get the image or the model. */
+/** These keys only say how to get the image or the model, so the model that runs does not need them. */
 const SPENT_KEYS = ['build', 'develop', 'platform', 'profiles', 'env_file', 'label_file', 'extends'];
 
 export const labelsOf = (fleet: string, { target, isCopy }: Pick<ProjectPlacement, 'target' | 'isCopy'>) => ({
@@ -33,8 +33,9 @@ export function rewriteModel(written: ComposeModel, fleet: string, storage: Stor
       : { ...resource, name: `${placement.name}_${key}`, labels: { ...resource.labels, ...labels } };
   const byService = { ...written, services: mapValues(written.services, (one) => withServiceNames(one, written)) };
   const model = placeStorage(byService, storage);
+
   const services = mapValues(model.services, (service, name): ModelService => {
-    // The router serves the TCP ports.
+    // Docker publishes no TCP port, because the router serves those. A copy publishes no port at all.
     const ports = placement.isCopy ? [] : (service.ports ?? []).filter(({ protocol = 'tcp' }) => protocol !== 'tcp');
     const needs = [...conditionsOf(model, name).keys()].join(' ');
     // The host name looks like a container's id, as Docker's default does.
@@ -52,6 +53,7 @@ export function rewriteModel(written: ComposeModel, fleet: string, storage: Stor
       labels: { ...service.labels, ...labels, [RUN_LABEL.needs]: needs, ...givenLabel(service) },
     };
   });
+
   return {
     name: placement.name,
     services,
@@ -102,6 +104,7 @@ function withServiceNames(service: ModelService, model: ComposeModel): ModelServ
   return { ...service, ...Object.fromEntries(namespaces), ...(lenders.length > 0 && { volumes_from: lenders }) };
 }
 
+/** A label that lists where configs and secrets appear in the container, so that they are not taken for its writes. */
 function givenLabel(service: ModelService): Readonly<Record<string, string>> {
   const paths = Object.entries({ configs: '/', secrets: '/run/secrets/' }).flatMap(([section, base]) =>
     ((service[section] ?? []) as readonly { readonly source: string; readonly target?: string }[]).map(

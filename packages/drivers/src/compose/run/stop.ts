@@ -20,10 +20,10 @@ const LOOK_MS = 250;
 const KILL_MS = 60_000;
 
 export const stopProject: StopProject = async (context, placement, { graceMs, keptFor }) => {
-  const found = await containersOf(context, placement.name);
-  if (!found.ok) return found;
-  const kept = keptFor === undefined ? new Set() : keptServices(keptFor.model, found.value);
-  const leaving = found.value.filter(({ service }) => !kept.has(service));
+  const current = await containersOf(context, placement.name);
+  if (!current.ok) return current;
+  const kept = keptFor === undefined ? new Set() : keptServices(keptFor.model, current.value);
+  const leaving = current.value.filter(({ service }) => !kept.has(service));
   const removed = await removeContainers(context, placement, leaving, graceMs);
   if (!removed.ok || keptFor !== undefined) return removed;
   const cleared = await removeResources(context, { [LABEL.project]: placement.name });
@@ -44,20 +44,22 @@ export async function removeContainers(
       .filter((one) => one.service === service)
       .flatMap(({ labels }) => labels[RUN_LABEL.needs]?.split(' ') ?? []);
   const needs = (one: string, other: string): boolean => closureOf([one], needsOf).has(other);
+
   const stops = new Map<ProjectContainer, Promise<Outcome<unknown>>>();
-  const stopped = (container: ProjectContainer): Promise<Outcome<unknown>> => {
+  const stopOnce = (container: ProjectContainer): Promise<Outcome<unknown>> => {
     const { service } = container;
     // Stop dependants first, but ignore circular dependencies, which containers of different releases can have.
     const first = containers.filter((one) => needs(one.service, service) && !needs(service, one.service));
     const stopping =
-      stops.get(container) ?? Promise.all(first.map(stopped)).then(() => stopContainer(context, container, graceMs));
+      stops.get(container) ?? Promise.all(first.map(stopOnce)).then(() => stopContainer(context, container, graceMs));
     stops.set(container, stopping);
     return stopping;
   };
+
   const remove = async (container: ProjectContainer): Promise<Outcome<unknown>> => {
     const { id, service } = container;
     if (!isCopy) {
-      const ended = await stopped(container);
+      const ended = await stopOnce(container);
       if (!ended.ok) return ended;
       await beforeRemoval(context, { target, service, id });
     }
@@ -66,11 +68,12 @@ export async function removeContainers(
     if (removed.ok || !removed.refusal.reason.includes('already in progress')) return removed;
     return send(context, { method: 'POST', path: `${path}/wait`, query: { condition: 'removed' }, allow: [404] });
   };
+
   const failed = (await Promise.all(containers.map(remove))).find((one) => !one.ok);
   return failed?.ok === false ? failed : ok('stopped');
 }
 
-/** Stops a container as Compose does, but without waiting for a program that cannot hear the signal. */
+/** Stops a container as Compose does, but kills it at once if its program ignores the stop signal. */
 export async function stopContainer(
   context: ComposeContext,
   container: ProjectContainer,
@@ -82,12 +85,14 @@ export async function stopContainer(
   if (isPaused) await send(context, { method: 'POST', path: `${path}/unpause` });
   const graceMs = container.graceMs ?? Math.min(longestMs, DEFAULT_GRACE_MS);
   await runPreStopHooks(context, container, graceMs);
+
   const kill = () => send(context, { method: 'POST', path: `${path}/kill` });
   const hadHandler = await hasHandler(pid, stopSignal);
   if (!hadHandler && (await isDeafTo(pid, stopSignal))) await kill();
   const query = { t: String(Math.ceil(graceMs / 1_000)) };
   const signal = AbortSignal.timeout(graceMs + KILL_MS);
   const stopping = send(context, { method: 'POST', path: `${path}/stop`, query, allow: [304, 404], signal });
+
   for (;;) {
     const ended = await within(context.timers, LOOK_MS, stopping);
     if (ended !== 'late') return ended;

@@ -16,7 +16,7 @@ export interface Storage {
   readonly resolve: (inTree: string) => string;
 }
 
-/** `path` relative to `root`, if it is that or below it. */
+/** `path` relative to `root`. It is the empty string for `root` itself, and `null` for a path outside it. */
 export function below(root: string, path: string): string | null {
   const inside = relative(join('/', root), join('/', path));
   return inside === '..' || inside.startsWith('../') ? null : inside;
@@ -84,6 +84,7 @@ export function placeStorage(written: ComposeModel, storage: Storage): ComposeMo
     if (device !== null) return { ...volume, driver_opts: { ...options, device: placed(escaped(device), storage) } };
     return external || driver !== 'local' || Object.keys(options).length > 0 ? volume : { ...volume, ...inData(name) };
   });
+
   const services = mapValues(written.services, (service, name): ModelService => {
     const mounts = [...(service.volumes ?? []), ...imageVolumes(written, name, storage)].flatMap((mount) => {
       if (mount.type === 'bind') return placedBinds(mount, service, storage);
@@ -95,6 +96,7 @@ export function placeStorage(written: ComposeModel, storage: Storage): ComposeMo
     });
     return mounts.length === 0 ? service : { ...service, volumes: mounts };
   });
+
   const files = (section: ComposeModel['secrets']) =>
     mapValues(section, (one) => (one.file === undefined ? one : { ...one, file: placed(one.file, storage) }));
   return { ...written, services, volumes, secrets: files(written.secrets), configs: files(written.configs) };
@@ -110,7 +112,7 @@ function placed(path: string, { placement, uploads, resolve }: Storage): string 
   return escaped(join(placement.data, 'files', resolve(place.inTree)));
 }
 
-/** A mounted folder also shows the untracked files that the binding provides in it, such as `.env` in `.:/app`. */
+/** Places a bind mount, and adds a mount for each uploaded file inside its folder, such as `.env` in `.:/app`. */
 function placedBinds(mount: ModelMount, service: ModelService, storage: Storage): readonly ModelMount[] {
   const { source = '' } = mount;
   const place = placeOfPath(unescaped(source));

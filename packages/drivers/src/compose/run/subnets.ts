@@ -58,7 +58,7 @@ export interface SubnetSearch {
   readonly pools: readonly string[];
   /** The subnets of Docker's networks, and those that projects have reserved. */
   readonly taken: readonly string[];
-  /** What the machine reaches by other routes than to Docker's networks. */
+  /** The subnets in the machine's routing table that are not Docker's networks. */
   readonly foreign: readonly string[];
 }
 
@@ -105,14 +105,14 @@ export function getsSubnet(network: Resource): boolean {
   return isPlain && driver === 'default' && config.every(({ subnet = '' }) => rangeOf(subnet) === null);
 }
 
-/** Whether the service's next container has the addresses of this one. */
+/** Whether the service keeps its IP addresses when its container is replaced. */
 export function hasFixedAddress(model: ComposeModel, name: string): boolean {
   const service = model.services[networkOwnerOf(model, name)] ?? {};
   const isFixed = ([network, options]: [string, Readonly<Record<string, unknown>> | null]): boolean =>
     options?.['ipv4_address'] !== undefined || getsSubnet(model.networks?.[network] ?? {});
   // Other services are reached on the project's own networks, so an external one does not count.
-  const own = Object.entries(service.networks ?? {}).filter(([network]) => !model.networks?.[network]?.external);
-  return countOf(service) === 1 && service.network_mode !== 'bridge' && own.every(isFixed);
+  const internal = Object.entries(service.networks ?? {}).filter(([network]) => !model.networks?.[network]?.external);
+  return countOf(service) === 1 && service.network_mode !== 'bridge' && internal.every(isFixed);
 }
 
 /**
@@ -133,7 +133,7 @@ type Addressed = Pick<ProjectContainer, 'service' | 'addresses'>;
 
 export interface StayingContainers {
   readonly kept: readonly Addressed[];
-  /** Another version's container, beside which its service gets a new one. */
+  /** A container of another version that keeps running while its service gets a new one. */
   readonly spared: Addressed | undefined;
 }
 
@@ -156,8 +156,8 @@ export function numbersBeside(
   const free = FIXED_NUMBERS.findLast((number) => ![...numbers.values()].includes(number));
   return Object.fromEntries(
     [...numbers].flatMap(([service, number]) => {
-      const own = number === taken ? free : number;
-      return number === undefined || own === undefined ? [] : [[service, own]];
+      const chosen = number === taken ? free : number;
+      return number === undefined || chosen === undefined ? [] : [[service, chosen]];
     }),
   );
 }

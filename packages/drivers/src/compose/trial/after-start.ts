@@ -8,7 +8,10 @@ import { sendRequests } from './requests.ts';
 import { type CopyStart, startIsolated } from './start.ts';
 import { fingerprintsOf, writtenPaths } from './written.ts';
 
-/** The old version's time limit on the copy: a multiple of the new version's start. The servers run already. */
+/**
+ * The old version's time limit on the copy is `leastMs` plus a multiple of the new version's start time. The servers
+ * are already running by then.
+ */
 const OLD_START = { leastMs: 20_000, timesNew: 3 } as const;
 /** A page is tried at least this often, because one failure proves nothing. */
 const LEAST_TRIES = 2;
@@ -44,18 +47,21 @@ export async function afterStart(
     isDeclaredOneOff(project.model, name) ? start.runsOneOffs : start.changed.includes(name),
   );
   const changedMs = starts.length === 0 ? 0 : startMs - (await headStartMs(copy, starts));
+
   if (orders) start.progress?.({ step: 'trial', text: 'sending real requests' });
   const replayed = orders ? await sendRequests(context, started, orders) : null;
   started.visitor.close();
+
   const paths = writtenPaths(started.fingerprints, await fingerprintsOf(project));
   // Unchanged files prove nothing if a container keeps running, because it may have the new version's writes in memory.
   const keepsAny = names.some((name) => !isDeclaredOneOff(project.model, name) && !start.changed.includes(name));
   const written = paths.length === 0 && (!keepsAny || starts.length === 0) ? null : paths;
-  const found = { data, copyMs, startMs, changedMs, replayed, written };
-  if (written === null || old === null) return { ...found, old: null };
+  const result = { data, copyMs, startMs, changedMs, replayed, written };
+  if (written === null || old === null) return { ...result, old: null };
+
   const requests = (orders?.requests ?? []).filter((_, at) => replayed?.pages[at]?.fault === null);
   const timeoutMs = Math.min(start.timeoutMs, OLD_START.leastMs + OLD_START.timesNew * startMs);
-  return { ...found, old: await tryOld(copy, { ...start, ...old, runsOneOffs: false, timeoutMs }, requests, signal) };
+  return { ...result, old: await tryOld(copy, { ...start, ...old, runsOneOffs: false, timeoutMs }, requests, signal) };
 }
 
 /**
@@ -83,6 +89,7 @@ async function tryOld(
   const started = await startIsolated(copy, { ...start, progress: undefined }, signal);
   const tookMs = context.clock.monotonicMs() - beganMs;
   if (!started.ok) return { breaks: [started.failure.because], tookMs };
+
   const replayed =
     requests.length === 0 ? null : await sendRequests(context, started, { requests, repeated: 'failing' });
   const failed = replayed?.pages.filter(

@@ -4,8 +4,8 @@ import { withDependencies, withoutServices } from './services.ts';
 
 const MIB = 1_024 ** 2;
 /**
- * `assumedBytes` is the estimate for a service that is not running now. `reserveBytes` stays free, and is a little more
- * than background work must leave free.
+ * `assumedBytes` is the estimate for a service that is not running now. `reserveBytes` of memory must stay free, which
+ * is a little more than the minimum for background work.
  */
 const MEMORY = { assumedBytes: 48 * MIB, perContainerBytes: 8 * MIB, reserveBytes: 128 * MIB } as const;
 

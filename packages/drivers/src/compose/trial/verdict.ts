@@ -25,11 +25,11 @@ export const isKnown = (
 
 export interface FailedRound {
   readonly failure: StartFailure;
-  /** How the live version did on a copy of its own. `none`: there is no live version to compare. */
+  /** The result of starting the live version on its own copy. `none` means that there is no live version. */
   readonly live: StartFailure | 'passed' | 'none';
   readonly shape: ProjectShape;
   readonly leftOut: LeftOut;
-  /** The copy lacks something of the machine that the project mounts. */
+  /** Whether the project mounts something of the machine that the copy lacks. */
   readonly hasStandIns: boolean;
 }
 
@@ -38,6 +38,7 @@ export interface FailedRound {
  * another round, returns the services to leave out, which are always more than before.
  */
 export function nextStep({ failure, live, shape, leftOut, hasStandIns }: FailedRound): 'refuse' | 'untried' | LeftOut {
+  // The live version starts, so the new one is at fault. If it only ran short of room, try with fewer services first.
   if (live === 'passed') return (failure.kind === 'room' && choicesOf(shape, leftOut)[1]) || 'refuse';
   const isOwnExit = endedByItself(failure);
   const { kind, service } = live === 'none' ? failure : live;
@@ -50,11 +51,14 @@ export function nextStep({ failure, live, shape, leftOut, hasStandIns }: FailedR
 }
 
 /** The grants whose absence cannot explain why a copy fails. */
-const IDLE_GRANT = /^(?:root$|port:|build:|logging:|host-path:\/etc\/(?:localtime|timezone)\b)/;
+const IRRELEVANT_GRANT = /^(?:root$|port:|build:|logging:|host-path:\/etc\/(?:localtime|timezone)\b)/;
 
-/** A project that is to be taken over is known to work. So only something that a copy lacks excuses a failure. */
+/**
+ * Like `nextStep`, for a take-over. The old project is known to work, so a failure is excused only if the copy lacks
+ * something: a grant, room or the network.
+ */
 export function nextStepOfMove(round: FailedRound, grants: readonly string[]): ReturnType<typeof nextStep> {
-  const lacksMachine = !grants.every((grant) => IDLE_GRANT.test(grant));
+  const lacksMachine = !grants.every((grant) => IRRELEVANT_GRANT.test(grant));
   const next = nextStep({ ...round, hasStandIns: lacksMachine });
   const isExcused = lacksMachine || round.failure.kind === 'room' || lacksNetwork(round.failure);
   return next === 'untried' && !isExcused ? 'refuse' : next;
@@ -68,7 +72,7 @@ const lacksNetwork = ({ lastLines }: StartFailure): boolean =>
 
 const ALLOW_NETWORK = 'set network = true under [rehearsal] in the binding; the copy then reaches real systems';
 
-/** What would let a copy start. */
+/** Advice on what to change so that the project can start on a copy. */
 export function wayToTry({ kind }: Pick<StartFailure, 'kind'>, hasNetwork: boolean): string {
   if (kind === 'room') return 'Give the machine more memory, swap or disk space to have deployments rehearsed.';
   const grants = 'A copy gets no device, privilege or socket of the machine.';

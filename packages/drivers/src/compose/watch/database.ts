@@ -23,13 +23,15 @@ export async function containerDatabase(
 ): Promise<Outcome<(DatabaseSettings & { readonly bytes: number | null }) | null>> {
   const all = await liveContainers(context, target);
   if (!all.ok) return all;
-  const found = all.value.find((one) => serviceOf(one) === service);
-  if (found === undefined) return ok(null);
-  const container = await readJson(context, { method: 'GET', path: `/containers/${found.Id}/json` }, mounted);
+  const live = all.value.find((one) => serviceOf(one) === service);
+  if (live === undefined) return ok(null);
+
+  const container = await readJson(context, { method: 'GET', path: `/containers/${live.Id}/json` }, mounted);
   if (!container.ok) return container;
-  const image = await readJson(context, { method: 'GET', path: `/images/${found.Image}/json` }, configured);
+  const image = await readJson(context, { method: 'GET', path: `/images/${live.Image}/json` }, configured);
   if (!image.ok) return image;
   if (container.value === null) return ok(null);
+
   const { Config, Mounts } = container.value;
   const holdsData = (path: string): boolean =>
     DATA_PATH.test(path) || (Config.Env ?? []).some((line) => `${line}/`.startsWith(`PGDATA=${path}/`));

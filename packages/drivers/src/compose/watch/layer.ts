@@ -58,9 +58,9 @@ export async function writtenPlaces(
  * first such file, which is enough to name the place. No link is followed.
  */
 export async function changesIn([upper = '', ...lower]: readonly string[], mounts: readonly string[]) {
-  let left = LIMITS.entries;
+  let budget = LIMITS.entries;
   async function walk(directory: string, isNew: boolean): Promise<Change[]> {
-    const isOnWay = mounts.some((mount) => mount.startsWith(`${directory}/`));
+    const hasMount = mounts.some((mount) => mount.startsWith(`${directory}/`));
     const changes: Change[] = [];
     for (const entry of await readdir(join(upper, directory), { withFileTypes: true }).catch(() => [])) {
       const Path = posix.join(directory, entry.name);
@@ -68,12 +68,12 @@ export async function changesIn([upper = '', ...lower]: readonly string[], mount
       if (entry.isDirectory()) {
         const isAdded = isNew || !lower.some((layer) => isDirectory(join(layer, Path)));
         // Past the limit, assume that a directory holds data, without looking inside.
-        const inside = --left < 0 ? null : await walk(Path, isAdded);
+        const inside = --budget < 0 ? null : await walk(Path, isAdded);
         if (inside?.length !== 0) changes.push({ Path, Kind: isAdded ? ADDED : CHANGED }, ...(inside ?? []));
-      } else if (entry.isFile() && (--left < 0 || (await sizeOf(join(upper, Path))) > 0)) {
+      } else if (entry.isFile() && (--budget < 0 || (await sizeOf(join(upper, Path))) > 0)) {
         changes.push({ Path, Kind: ADDED });
       }
-      if (changes.length > 0 && ((isNew && !isOnWay) || changes.length > LIMITS.entries)) break;
+      if (changes.length > 0 && ((isNew && !hasMount) || changes.length > LIMITS.entries)) break;
     }
     return changes;
   }

@@ -28,15 +28,15 @@ export async function projectStatus(
   }: { readonly plan: Pick<Plan, 'launch' | 'state'> | null } & Omit<ContainerCircumstances, 'outline' | 'nowMs'>,
 ): Promise<ProjectStatus> {
   const watcher = watcherOf(context);
-  const found = await watcher.containers(target);
+  const live = await watcher.containers(target);
   const now = { ...rest, outline: await outlineOf(context, target, plan), nowMs: context.clock.wallMs() };
   const unprotected = [...(plan?.state?.project?.unprotected ?? [])];
-  if (!found.ok)
-    return { containers: describeContainers(null, now), unknownBecause: found.refusal.reason, unprotected };
-  const noted = found.value.map((container) => ({ container, note: watcher.follow(target, container.Id).note }));
+  if (!live.ok) return { containers: describeContainers(null, now), unknownBecause: live.refusal.reason, unprotected };
+
+  const noted = live.value.map((container) => ({ container, note: watcher.follow(target, container.Id).note }));
   const containers = describeContainers(noted, now);
   for (const one of containers.filter(({ health }) => health === 'unhealthy')) {
-    const { Health } = found.value.find((container) => nameAmong(found.value, container) === one.name)?.State ?? {};
+    const { Health } = live.value.find((container) => nameAmong(live.value, container) === one.name)?.State ?? {};
     const redact = await within(context.timers, HEALTH_OUTPUT.redactorMs, watcher.secretsOf(target).redactor());
     const output = redact !== 'late' && redact.ok ? redact.value(Health?.Log?.at(-1)?.Output ?? '').trim() : '';
     if (output !== '') one.healthOutput = output.slice(-HEALTH_OUTPUT.characters).toWellFormed();
@@ -67,15 +67,15 @@ export interface ProjectWrites {
 /** What the project's containers wrote outside their volumes, and what was saved of earlier ones. */
 export async function projectWrites(context: ComposeContext, target: string): Promise<ProjectWrites[]> {
   const watcher = watcherOf(context);
-  const found = await watcher.containers(target);
-  const live = (found.ok ? found.value : []).map(async (one) => {
+  const listed = await watcher.containers(target);
+  const live = (listed.ok ? listed.value : []).map(async (one) => {
     const places = await writtenPlaces(context, one, watcher.follow(target, one.Id).note.layers);
     return { service: serviceOf(one), places: places ?? [], savedIn: null };
   });
-  const kept = await keptFiles(context, target);
+  const saved = await keptFiles(context, target);
   return [
     ...(await Promise.all(live)).filter(({ places }) => places.length > 0),
-    ...kept.map(({ service, places, files }) => ({ service, places, savedIn: files })),
+    ...saved.map(({ service, places, files }) => ({ service, places, savedIn: files })),
   ];
 }
 
@@ -89,20 +89,21 @@ const stats = z.object({
  * because a partial sum would mislead.
  */
 export async function projectUsage(context: ComposeContext, target: string): Promise<Omit<TreeUsage, 'activation'>[]> {
-  const found = await watcherOf(context).containers(target);
-  const running = (found.ok ? found.value : []).filter(({ State }) => State.Pid > 0);
+  const listed = await watcherOf(context).containers(target);
+  const running = (listed.ok ? listed.value : []).filter(({ State }) => State.Pid > 0);
   const query = { stream: 'false', 'one-shot': 'true' };
   const read = await Promise.all(
     running.map(({ Id }) => readJson(context, { method: 'GET', path: `/containers/${Id}/stats`, query }, stats)),
   );
   if (read.some((one) => !one.ok)) return [];
   return running.flatMap(({ Id, State }, index) => {
-    const one = read[index];
-    if (!one?.ok || one.value === null) return [];
-    const { usage = 0, stats: parts = {} } = one.value.memory_stats;
+    const answer = read[index];
+    if (!answer?.ok || answer.value === null) return [];
+    const { usage = 0, stats: parts = {} } = answer.value.memory_stats;
     const memoryBytes = Math.max(0, usage - (parts['total_inactive_file'] ?? parts['inactive_file'] ?? 0));
-    const cpuMs = one.value.cpu_stats.cpu_usage.total_usage / 1e6;
+    const cpuMs = answer.value.cpu_stats.cpu_usage.total_usage / 1e6;
     if (cpuMs > 0 && usage > 0) return [{ pid: State.Pid, cpuMs, memoryBytes }];
+    // Docker reported 0 for CPU or memory, so take that figure from the container's processes.
     const counted = usageOfProcesses(processesOfContainer(Id, State.Pid));
     return [{ pid: State.Pid, cpuMs: cpuMs || counted.cpuMs, memoryBytes: memoryBytes || counted.memoryBytes }];
   });

@@ -27,17 +27,18 @@ export async function runMigrationPod(
 ): Promise<string | null> {
   const untilMs = clock.monotonicMs() + timeoutMs;
   const leftMs = (): number => untilMs - clock.monotonicMs();
-  const look = (): KubePod | undefined => cluster.cached('pods').get(name);
-  const isOver = (pod = look()): boolean =>
+  const readPod = (): KubePod | undefined => cluster.cached('pods').get(name);
+  const isOver = (pod = readPod()): boolean =>
     pod === undefined || lastEndOf(pod) !== undefined || hasEnded(pod) || isDeleted(pod) || isOnLostNode(pod);
-  const isStuck = (pod = look()): boolean => pod !== undefined && !isOver(pod) && obstacleOf(pod) !== null;
+  const isStuck = (pod = readPod()): boolean => pod !== undefined && !isOver(pod) && obstacleOf(pod) !== null;
+
   for (let isCreated = false; !signal.aborted && leftMs() > 0; ) {
     try {
       const created = isCreated ? null : await runOnce(cluster, name, template);
       if (created?.ok === false) return `did not start: ${created.refusal.reason}`;
       isCreated = true;
       await cluster.until(() => isOver() || isStuck(), leftMs(), signal);
-      if (isOver() || !(await cluster.until(() => !isStuck(), PATIENCE_MS, signal))) return faultOf(look());
+      if (isOver() || !(await cluster.until(() => !isStuck(), PATIENCE_MS, signal))) return faultOf(readPod());
     } catch (fault) {
       if (!(fault instanceof MachineSilent)) throw fault;
       await pause(timers, RETRY_MS, signal);

@@ -30,27 +30,31 @@ export async function stopSet(context: ClusterContext, owner: SetOwner, graceMs:
   const { cluster, notes, options } = context;
   const { target, activation } = owner;
   const labels = { [LABEL.fleet]: cluster.fleet, [LABEL.activation]: activation };
-  const left = (): KubePod[] => cluster.pods(target, activation).filter((pod) => !hasEnded(pod));
+  const livePods = (): KubePod[] => cluster.pods(target, activation).filter((pod) => !hasEnded(pod));
   const note = notes.of(activation);
   if (!note?.isSpent) await notes.add(activation, { isSpent: true });
+
   // A candidate that never passed its probe has no requests to finish, so it gets the shortest grace. A candidate with
   // a grant keeps the full grace, because it may be writing.
   const isIdle = note !== null && !note.hasPassed && note.epoch === undefined;
-  const pause = left().some(({ spec }) => spec.containers.some((one) => 'lifecycle' in one)) ? PRE_STOP_SECONDS : 0;
+  const pause = livePods().some(({ spec }) => spec.containers.some((one) => 'lifecycle' in one)) ? PRE_STOP_SECONDS : 0;
   const graceSeconds = isIdle || graceMs === 0 ? 1 : pause + Math.ceil(graceMs / 1_000);
   const deleted = await deleteAll(cluster, labels, graceSeconds);
+
   // List the pods from the API server, because the cache may not have the newest pod yet.
   const listed = deleted.ok ? await cluster.api.list('pods', labels) : deleted;
   if (!listed.ok) return { kind: 'unknown', because: listed.refusal.reason };
   for (const pod of listed.value.items) await cluster.caughtUp('pods', pod);
   await cluster.shows(() => SET_KINDS.every((kind) => cluster.cached(kind).of(target, activation).every(isDeleted)));
-  // The set's deletion may reach a pod before the shorter grace does. Its kubelet then waits out the whole pause.
+
+  // Deleting the set may delete a pod before the shorter grace applies. The kubelet then waits out the whole pre-stop
+  // pause, so allow for it.
   const reportMs = REPORT_MS + (graceSeconds < pause ? pause * 1_000 : 0);
   const isOverdue = ({ metadata }: KubePod): boolean =>
     Date.parse(metadata.deletionTimestamp ?? '') + reportMs < options.clock.wallMs();
   await cluster.until(
-    () => left().every((pod) => isOnLostNode(pod) || isOverdue(pod)),
+    () => livePods().every((pod) => isOnLostNode(pod) || isOverdue(pod)),
     graceSeconds * 1_000 + reportMs,
   );
-  return left().length === 0 ? { kind: 'gone', proof: 'tree-empty', forced: false } : { kind: 'parent-gone' };
+  return livePods().length === 0 ? { kind: 'gone', proof: 'tree-empty', forced: false } : { kind: 'parent-gone' };
 }

@@ -25,10 +25,10 @@ export class Redactors {
   /** The activation's redactor, or `null` if it had secrets and the key to them is lost. */
   async known(activation: string): Promise<Redactor | null> {
     const given = await this.#given?.of(activation);
-    const kept = await keptValues(activationFiles(this.#runtime, activation).keptSecrets);
-    if (given?.ok === false && kept.length === 0) return null;
+    const files = await keptValues(activationFiles(this.#runtime, activation).keptSecrets);
+    if (given?.ok === false && files.length === 0) return null;
     const remembered = given?.ok === true ? given.value : [];
-    return redactorOf([...kept, ...remembered.filter(({ bytes }) => !kept.some((one) => one.bytes.equals(bytes)))]);
+    return redactorOf([...files, ...remembered.filter(({ bytes }) => !files.some((one) => one.bytes.equals(bytes)))]);
   }
 
   async of(activation: string): Promise<Redactor> {
@@ -38,9 +38,9 @@ export class Redactors {
   /** Stores the secrets of a running activation if the records lack them, as after an upgrade or a restore. */
   adopt(target: string, activation: string): void {
     const remember = async (): Promise<void> => {
-      const kept = await keptValues(activationFiles(this.#runtime, activation).keptSecrets);
-      const given = kept.length === 0 ? undefined : await this.#given?.of(activation);
-      if (given?.ok === true && given.value.length === 0) await this.#given?.keep(target, activation, kept);
+      const files = await keptValues(activationFiles(this.#runtime, activation).keptSecrets);
+      const given = files.length === 0 ? undefined : await this.#given?.of(activation);
+      if (given?.ok === true && given.value.length === 0) await this.#given?.keep(target, activation, files);
     };
     // Ignore a failure: the next daemon tries again, and until a reboot the runtime directory has the values.
     this.#adopting = this.#adopting.then(remember).catch(() => null);

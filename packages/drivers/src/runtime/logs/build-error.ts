@@ -5,7 +5,10 @@ const LINE_CHARACTERS = 400;
 
 /** BuildKit's plain progress numbers each line by its instruction, and these may run in parallel. */
 const FAILED_INSTRUCTION = /^#\d+ (?=ERROR\b)/;
-/** Podman, Docker's classic builder and BuildKit's API run or report one instruction after another. */
+/**
+ * Matches the line that begins an instruction in the output of Podman, Docker's classic builder or BuildKit's API.
+ * These report one instruction after another.
+ */
 const INSTRUCTION = /^(?:\[\d+\/\d+\] )?(?:STEP|Step) \d+\/\d+ ?:|^\[(?:\S+ +)? *\d+\/\d+\] [A-Z]+ /;
 /** What BuildKit, npm and Maven put before the line of another program. */
 const PREFIX = /^(?:#\d+ (?:\d+\.\d+ )?)?\s*(?:npm (?:error|ERR!) +|\[(?:ERROR|FATAL)\] +)?/;
@@ -44,7 +47,8 @@ export function buildErrorIn(output: readonly string[]): string | undefined {
   const lines = ofFailedInstruction(output.map((line) => stripVTControlCharacters(line.slice(0, 2 * LINE_CHARACTERS))))
     .map((line) => ({ text: line.replace(PREFIX, '').trim(), isMarked: MARKED.test(line) }))
     .filter(({ text }) => text !== '' && !NO_CAUSE.some((pattern) => pattern.test(text)));
-  const places = [
+
+  const candidates = [
     // A script often raises an error of its own when the shell has not found its program.
     lines.findIndex(({ text }, index) => text.endsWith(' not found') && RAISED.test(lines[index + 1]?.text ?? '')),
     ...KINDS.map(({ pattern, isLast }) =>
@@ -53,7 +57,8 @@ export function buildErrorIn(output: readonly string[]): string | undefined {
     lines.findIndex(({ text, isMarked }) => isMarked && text.includes(' ')),
     lines.findLastIndex(({ text }) => /\b(?:error|failed|cannot|unable to|not permitted)(?:[ :.]|$)/i.test(text)),
   ];
-  const at = places.find((place) => place !== -1) ?? -1;
+
+  const at = candidates.find((place) => place !== -1) ?? -1;
   const [line, next = ''] = [lines[at]?.text, lines[at + 1]?.text];
   // Rust names the place on the next line.
   const goesOn = line?.endsWith(':') === true || next.startsWith('--> ');
@@ -62,8 +67,8 @@ export function buildErrorIn(output: readonly string[]): string | undefined {
 
 /** Keeps only the failed instruction's lines, because an instruction that succeeded may have printed errors too. */
 function ofFailedInstruction(lines: readonly string[]): readonly string[] {
-  const [number] = lines.flatMap((line) => FAILED_INSTRUCTION.exec(line)?.[0] ?? []);
-  const own = number === undefined ? lines : lines.filter((line) => line.startsWith(number));
-  const isHeading = (line: string): boolean => INSTRUCTION.test(line.slice(number?.length));
-  return number === undefined ? own.slice(own.findLastIndex(isHeading) + 1) : own.filter((line) => !isHeading(line));
+  const [prefix] = lines.flatMap((line) => FAILED_INSTRUCTION.exec(line)?.[0] ?? []);
+  const part = prefix === undefined ? lines : lines.filter((line) => line.startsWith(prefix));
+  const isHeading = (line: string): boolean => INSTRUCTION.test(line.slice(prefix?.length));
+  return prefix === undefined ? part.slice(part.findLastIndex(isHeading) + 1) : part.filter((line) => !isHeading(line));
 }

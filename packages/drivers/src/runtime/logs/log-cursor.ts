@@ -71,6 +71,7 @@ export class LogCursor {
     return this.#open(0, 0);
   }
 
+  /** Finds where reading starts, going back from the log itself through its rotated files. */
   async #seek(): Promise<void> {
     const { lines, sinceMs } = this.#start;
     this.#rest = '';
@@ -79,6 +80,7 @@ export class LogCursor {
       const path = this.#pathOf(age);
       const stats = await statsOf(path);
       if (stats === null) return age === 0 ? undefined : this.#open(age - 1, 0);
+      // A last line without a line break counts as a line, unless the log is followed.
       const isOpenEnded = age === 0 && !this.#follows && (await bytesOf(path, stats.size - 1, stats.size)) !== '\n';
       if (breaks !== null && isOpenEnded && stats.size > 0) breaks -= 1;
       const byLines = breaks === null ? null : await backOver(path, stats.size, breaks);
@@ -99,10 +101,12 @@ export class LogCursor {
     if (isAtEnd && !this.#follows && rest !== '') parts.push(rest);
     this.#offset += bytes.length;
     this.#rest = rest.slice(0, LINE_LIMIT_BYTES + 1);
+
     const texts = await this.#redacted(parts.map((part) => (part.length > LINE_LIMIT_BYTES ? TOO_LONG : utf8(part))));
-    // Secrets are deleted only after the file is replaced. So if the inode is unchanged, the redaction above was
-    // complete.
+    // If the file was replaced meanwhile, drop these lines. Secrets are deleted only after such a replacement, so an
+    // unchanged inode proves that the redaction above knew them all.
     if ((await statsOf(path))?.ino !== stats.ino) return [];
+
     const spans = [...file.spans, ...file.spans.slice(-1).map((last) => spanAfter(last, stats))];
     let at = 0;
     const lines = parts.flatMap((part, index) => {
@@ -117,7 +121,10 @@ export class LogCursor {
     return lines;
   }
 
-  /** A multi-line secret collapses into one line. Pad at the front, so that no line gets too early a time. */
+  /**
+   * Redacts the lines, and keeps their number. A multi-line secret collapses into one line, so the result is padded
+   * with `undefined`. The padding is at the front, so that no line gets too early a time.
+   */
   async #redacted(lines: readonly string[]): Promise<readonly (string | undefined)[]> {
     if (lines.length === 0) return [];
     const clean = (await this.#redact(lines.join('\n'))).split('\n');

@@ -1,3 +1,5 @@
+// Interprets Nomad's answers about a job: whether its program is starting, running or has ended, and why.
+
 import { constants } from 'node:os';
 import type { Exit } from '@idunn/authority';
 import { z } from 'zod';
@@ -30,8 +32,8 @@ const isOver = ({ ClientStatus }: Allocation): boolean => ['complete', 'failed',
 const eventsOf = ({ TaskStates }: Allocation) => Object.values(TaskStates ?? {}).flatMap(({ Events }) => Events ?? []);
 
 /**
- * Only the first run of the allocation that consumed the orders is the program. The receipt may appear before Nomad
- * reports it running.
+ * The state of a job's program. The receipt names the allocation that consumed the start orders, and only that
+ * allocation's first run counts. The receipt may appear before Nomad reports the allocation as running.
  */
 export function stateOf(
   job: Answered<'job'>,
@@ -40,15 +42,15 @@ export function stateOf(
 ): ManagedState {
   if (receipt === null)
     return job.Stop || allocations.some(isOver) ? { kind: 'ended', exit: null } : { kind: 'starting' };
-  const own = allocations.find(({ ID }) => ID === receipt.allocation);
-  const exit = own === undefined ? null : exitOf(own);
-  if (own === undefined || exit !== null || isOver(own)) return { kind: 'ended', exit };
+  const started = allocations.find(({ ID }) => ID === receipt.allocation);
+  const exit = started === undefined ? null : exitOf(started);
+  if (started === undefined || exit !== null || isOver(started)) return { kind: 'ended', exit };
   const changed = job.Version === 0 ? null : `its job was ${job.Stop ? 'stopped' : 'changed'} (version ${job.Version})`;
-  return { kind: 'running', pid: receipt.pid, run: own.ID, unit: job.ID, changed };
+  return { kind: 'running', pid: receipt.pid, run: started.ID, unit: job.ID, changed };
 }
 
-function exitOf(own: Allocation): Exit | null {
-  const ended = eventsOf(own).find(({ Type }) => Type === 'Terminated');
+function exitOf(started: Allocation): Exit | null {
+  const ended = eventsOf(started).find(({ Type }) => Type === 'Terminated');
   // Nomad says -1 when it lost sight of the process.
   if (ended === undefined || ended.ExitCode < 0) return null;
   const signal = Object.entries(constants.signals).find(([, number]) => number === ended.Signal)?.[0] ?? null;
@@ -68,6 +70,6 @@ export function whyUnplaced(evaluations: Answered<'evaluations'>): string | null
 export function whyEnded(allocations: readonly Allocation[]): string | null {
   const ended = allocations.find(isOver);
   if (ended === undefined) return null;
-  const told = eventsOf(ended).filter(({ Type }) => /Fail|Terminated|Killing/.test(Type));
-  return told.map(({ Type, DisplayMessage }) => `${Type}: ${DisplayMessage}`).join('; ') || ended.ClientStatus;
+  const causes = eventsOf(ended).filter(({ Type }) => /Fail|Terminated|Killing/.test(Type));
+  return causes.map(({ Type, DisplayMessage }) => `${Type}: ${DisplayMessage}`).join('; ') || ended.ClientStatus;
 }

@@ -11,8 +11,8 @@ import type {
 import { MAX_CORRELATIONS } from './limits.ts';
 
 /**
- * The observer's newest verified statement about each incarnation. Each method returns the correlation if more than its
- * age changed, or `null`.
+ * Holds the observer's newest verified statement about each incarnation. Each method that updates a correlation returns
+ * it if more than its age has changed, and otherwise `null`.
  */
 export class Correlations {
   readonly #held = new Map<IncarnationKey, Correlation>();
@@ -28,34 +28,35 @@ export class Correlations {
   /** A statement replaces the presence. A Ready receipt is kept only for the same activation and epoch (I5). */
   present(statement: PresentStatement, atMs: number): Correlation | null {
     const { incarnation, activation, state, epoch, presenceSequence, fresh, disagreements } = statement;
-    const held = this.get(incarnation);
-    const before = held?.ready ?? null;
+    const current = this.get(incarnation);
+    const before = current?.ready ?? null;
     // A statement that a presence has gone stale is no sign of life, so the earlier time is kept.
-    const lapsed = !fresh && held?.activation === activation && held.present?.sequence === presenceSequence;
-    const observedAtMs = (lapsed ? held.present?.observedAtMs : undefined) ?? atMs;
-    const stands = fresh && state === 'active' && disagreements.length === 0;
-    const same = before !== null && before.activation === activation && before.epoch === epoch;
+    const lapsed = !fresh && current?.activation === activation && current.present?.sequence === presenceSequence;
+    const observedAtMs = (lapsed ? current.present?.observedAtMs : undefined) ?? atMs;
+    const isWell = fresh && state === 'active' && disagreements.length === 0;
+    const isSameRun = before !== null && before.activation === activation && before.epoch === epoch;
     return this.#put({
       incarnation,
       activation,
       present: { state, epoch, sequence: presenceSequence, observedAtMs, fresh },
-      ready: stands && same ? before : null,
+      ready: isWell && isSameRun ? before : null,
       disagreements: disagreements.map(plain),
     });
   }
 
   /** A receipt counts only together with a matching statement (I4). */
-  ready(said: { receipt: ReadyReceipt; digest: Digest; envelope: Envelope }, atMs: number): Correlation | null {
-    const { incarnation, activation, epoch, presenceSequence: sequence } = said.receipt;
-    const held = this.get(incarnation);
-    if (held === null || held.activation !== activation || held.present === null) return null;
-    if (held.present.epoch !== epoch || !held.present.fresh || held.disagreements.length > 0) return null;
-    const { digest: receipt, envelope } = said;
-    return this.#put({ ...held, ready: { receipt, activation, epoch, sequence, observedAtMs: atMs, envelope } });
+  ready(signed: { receipt: ReadyReceipt; digest: Digest; envelope: Envelope }, atMs: number): Correlation | null {
+    const { incarnation, activation, epoch, presenceSequence: sequence } = signed.receipt;
+    const last = this.get(incarnation);
+    if (last === null || last.activation !== activation || last.present === null) return null;
+    if (last.present.epoch !== epoch || !last.present.fresh || last.disagreements.length > 0) return null;
+    const { digest: receipt, envelope } = signed;
+    return this.#put({ ...last, ready: { receipt, activation, epoch, sequence, observedAtMs: atMs, envelope } });
   }
 
-  standing(standing: ObservedStatus, atMs: number, receipts: ReadonlyMap<Digest, Envelope> | null): Correlation | null {
-    const { incarnation, activation, present, ready } = standing;
+  /** Replaces an incarnation's correlation with the status that the observer reports. */
+  standing(status: ObservedStatus, atMs: number, receipts: ReadonlyMap<Digest, Envelope> | null): Correlation | null {
+    const { incarnation, activation, present, ready } = status;
     const envelope = ready && receipts?.get(ready.receipt);
     const before = this.get(incarnation)?.ready ?? null;
     return this.#put({
@@ -84,7 +85,7 @@ export class Correlations {
                 observedAtMs: atMs,
                 ...(envelope && { envelope }),
               },
-      disagreements: standing.disagreements.map(plain),
+      disagreements: status.disagreements.map(plain),
     });
   }
 

@@ -32,43 +32,50 @@ export function runsSealed(command: CommandLine, sealed: Sealed, script: Ticket[
   const { words, cwd } = command;
   const at = words.findIndex((_, index) => isProgram(command, index, sealed));
   const [program, before = ''] = [words[at], words[at - 1]];
-  const places = words.slice(0, at).filter((_, index) => CLASS_PATH.has(words[index - 1] ?? ''));
-  if (places.length > 0) {
+  const classPaths = words.slice(0, at).filter((_, index) => CLASS_PATH.has(words[index - 1] ?? ''));
+  if (classPaths.length > 0) {
     const isNamed = sealed.module === undefined || program === sealed.module;
-    return isNamed && places.some((list) => list.split(':').some((place) => holds(place, sealed.file, cwd)));
+    return isNamed && classPaths.some((list) => list.split(':').some((place) => holds(place, sealed.file, cwd)));
   }
+
   if (program === undefined) return false;
   if (before === '-m') {
-    return program === sealed.module && meets(program.replaceAll('.', '/'), sealed.file, cwd) !== false;
+    return program === sealed.module && resolvesTo(program.replaceAll('.', '/'), sealed.file, cwd) !== false;
   }
-  if (program === sealed.module || names(program, sealed.file, cwd)) return true;
+  if (program === sealed.module || namesFile(program, sealed.file, cwd)) return true;
   return isScript(resolve(cwd, program), script) && runsSealed({ words: words.slice(at), cwd }, sealed, undefined);
 }
 
-/** After an unknown option, an argument counts as the program only if it names a file. */
+/**
+ * Whether the argument at this index is the program. After an unknown option it may be that option's value, so it
+ * counts only if it names a file or the sealed module.
+ */
 function isProgram({ words, cwd }: CommandLine, at: number, { file, module }: Sealed): boolean {
   const [before = '', word = ''] = [words[at - 1], words[at]];
   if (at === 0 || word === '' || (word.startsWith('-') && !TAKES_PROGRAM.has(before))) return false;
   if (TAKES_PROGRAM.has(before)) return true;
   if (CLASS_PATH.has(before) || TAKES_FILE.has(before)) return false;
   const isSure = (at === 1 || !before.startsWith('-')) && !SUBCOMMANDS.has(word);
-  return isSure || word === module || realFile(resolve(cwd, word)) !== null || names(word, file, cwd);
+  return isSure || word === module || realFile(resolve(cwd, word)) !== null || namesFile(word, file, cwd);
 }
 
-/** The program may have changed its working directory. If the path no longer resolves, a matching suffix is enough. */
-const names = (word: string, file: string, cwd: string): boolean =>
-  meets(word, file, cwd) ?? (!isAbsolute(word) && file.endsWith(`/${normalize(word)}`));
+/**
+ * Whether an argument names the file. The program may have changed its working directory, so if the path no longer
+ * resolves, a matching suffix is enough.
+ */
+const namesFile = (word: string, file: string, cwd: string): boolean =>
+  resolvesTo(word, file, cwd) ?? (!isAbsolute(word) && file.endsWith(`/${normalize(word)}`));
 
 /** Whether a path resolves to the file. `null` if it resolves to no file at all. */
-function meets(path: string, file: string, cwd: string): boolean | null {
+function resolvesTo(path: string, file: string, cwd: string): boolean | null {
   const sealed = realFile(file);
-  const found = ENDINGS.map((ending) => realFile(resolve(cwd, `${path}${ending}`))).filter((real) => real !== null);
-  return found.length === 0 ? null : found.some((one) => one === sealed);
+  const files = ENDINGS.map((ending) => realFile(resolve(cwd, `${path}${ending}`))).filter((real) => real !== null);
+  return files.length === 0 ? null : files.some((one) => one === sealed);
 }
 
 /** Whether an entry of Java's class path includes the file: the file itself, its directory, or `DIRECTORY/*`. */
 function holds(place: string, file: string, cwd: string): boolean {
-  if (names(place, file, cwd)) return true;
+  if (namesFile(place, file, cwd)) return true;
   const directory = real(resolve(cwd, place.replace(/\/?\*$/, '')));
   return directory !== null && (real(file)?.startsWith(`${directory}${sep}`) ?? false);
 }
@@ -78,8 +85,8 @@ function isScript(path: string, script: Ticket['script']): boolean {
 }
 
 function realFile(path: string): string | null {
-  const found = real(path);
-  return found !== null && statSync(found, { throwIfNoEntry: false })?.isFile() === true ? found : null;
+  const resolved = real(path);
+  return resolved !== null && statSync(resolved, { throwIfNoEntry: false })?.isFile() === true ? resolved : null;
 }
 
 function real(path: string): string | null {

@@ -3,6 +3,7 @@ import type { ProcessIdentity } from '@idunn/readiness';
 import type { Standpoint } from '@idunn/system';
 import { processIds, readEnvironment, readStat, ticksSinceBoot } from '@idunn/system/linux/proc';
 
+/** A process that has an activation's id in its environment. */
 interface Carrier {
   readonly pid: number;
   readonly startTime: string;
@@ -24,8 +25,8 @@ export function carrierScan(machine: typeof MACHINE = MACHINE): () => Promise<Ca
   const settled = new Map<number, { readonly startTime: string; readonly activation: string | null }>();
 
   async function carriedBy(pid: number, startTime: string, nowTicks: bigint): Promise<string | null> {
-    const known = settled.get(pid);
-    if (known?.startTime === startTime) return known.activation;
+    const cached = settled.get(pid);
+    if (cached?.startTime === startTime) return cached.activation;
     const read = await machine.readEnvironment(pid, 'IDUNN_ACTIVATION');
     if (read === 'unreadable') return null;
     if (nowTicks - BigInt(startTime) > SETTLED_TICKS) settled.set(pid, { startTime, activation: read.value });
@@ -33,10 +34,11 @@ export function carrierScan(machine: typeof MACHINE = MACHINE): () => Promise<Ca
   }
 
   return sharedRead(async () => {
-    const found = new Map<string, Carrier[]>();
+    const byActivation = new Map<string, Carrier[]>();
     const nowTicks = machine.ticksSinceBoot();
     const all = new Set(machine.processIds());
     for (const pid of settled.keys()) if (!all.has(pid)) settled.delete(pid);
+    // All readers share this iterator, so each pid is read once.
     const pids = all.values();
     const read = async (): Promise<void> => {
       for (const pid of pids) {
@@ -49,13 +51,13 @@ export function carrierScan(machine: typeof MACHINE = MACHINE): () => Promise<Ca
         const activation = await carriedBy(pid, startTime, nowTicks);
         if (activation === null) continue;
         const carrier = { pid, startTime };
-        const others = found.get(activation);
-        if (others === undefined) found.set(activation, [carrier]);
+        const others = byActivation.get(activation);
+        if (others === undefined) byActivation.set(activation, [carrier]);
         else others.push(carrier);
       }
     };
     await Promise.all(Array.from({ length: READERS }, read));
-    return found;
+    return byActivation;
   });
 }
 

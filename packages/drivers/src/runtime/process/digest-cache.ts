@@ -25,14 +25,14 @@ const LINE = /^=(\d+:\d+:\d+:\d+:\d+) (\S+)$/;
  * defect only causes files to be read again.
  */
 export function digestCache(file: string, clock: Pick<Clock, 'bootId' | 'wallMs'>): KeptDigests {
-  const begin = `${clock.bootId}\n`;
+  const header = `${clock.bootId}\n`;
   const text = readOwn(file);
-  const lines = text?.startsWith(begin) === true ? text.slice(begin.length).split('\n') : null;
-  const whole = lines !== null && lines.length <= REMEMBERED_FILES ? lines : null;
-  let begun = whole !== null;
-  let kept = whole?.length ?? 0;
+  const lines = text?.startsWith(header) === true ? text.slice(header.length).split('\n') : null;
+  const usable = lines !== null && lines.length <= REMEMBERED_FILES ? lines : null;
+  let hasHeader = usable !== null;
+  let lineCount = usable?.length ?? 0;
   return {
-    known: (whole ?? []).flatMap((line) => {
+    known: (usable ?? []).flatMap((line) => {
       const [, stamp, digest] = LINE.exec(line) ?? [];
       return stamp !== undefined && digest !== undefined && isDigest(digest) ? [[stamp, digest] as const] : [];
     }),
@@ -40,14 +40,14 @@ export function digestCache(file: string, clock: Pick<Clock, 'bootId' | 'wallMs'
       const ageNs = BigInt(Math.round(clock.wallMs())) * 1_000_000n - changedNs;
       if (ageNs < SETTLED_NS) return;
       try {
-        if (!begun || kept >= REMEMBERED_FILES) {
+        if (!hasHeader || lineCount >= REMEMBERED_FILES) {
           rmSync(file, { force: true });
-          writeFileSync(file, begin, { mode: 0o600, flag: 'wx' });
-          begun = true;
-          kept = 0;
+          writeFileSync(file, header, { mode: 0o600, flag: 'wx' });
+          hasHeader = true;
+          lineCount = 0;
         }
         appendFileSync(file, `=${stamp} ${digest}\n`);
-        kept += 1;
+        lineCount += 1;
       } catch {
         // On a full disk, the next daemon just reads the file again.
       }
@@ -61,9 +61,9 @@ function readOwn(file: string): string | null {
     const descriptor = openSync(file, constants.O_RDONLY | constants.O_NOFOLLOW | constants.O_NONBLOCK);
     try {
       const { uid, mode } = fstatSync(descriptor);
-      const own =
+      const isPrivate =
         uid === process.geteuid?.() && (mode & constants.S_IFMT) === constants.S_IFREG && (mode & 0o077) === 0;
-      return own ? readFileSync(descriptor, 'utf8') : null;
+      return isPrivate ? readFileSync(descriptor, 'utf8') : null;
     } finally {
       closeSync(descriptor);
     }

@@ -41,8 +41,8 @@ export function localProcesses(
       const trees = [identity, ...joined].flatMap((one) =>
         one === null || one === 'damaged' ? [] : [insideTree(one, unified)],
       );
-      const others = carriers.filter(({ pid }) => !trees.some((holds) => holds(pid)));
-      return endAll(others, { from, timers, killMs });
+      const strays = carriers.filter(({ pid }) => !trees.some((holds) => holds(pid)));
+      return endAll(strays, { from, timers, killMs });
     },
   };
 }

@@ -30,6 +30,7 @@ function expand([file, ...args]: Argv, path: string, depth: number): Argv | stri
   } catch (error) {
     return messageOf(error);
   }
+
   if (head.subarray(0, ELF.length).equals(ELF)) return [file, ...args];
   const line = /^#!([^\n]*)/.exec(head.toString('utf8'))?.[1] ?? '';
   if (line.endsWith('\r')) return 'its first line ends as on Windows; save it with Unix line ends';
@@ -37,10 +38,11 @@ function expand([file, ...args]: Argv, path: string, depth: number): Argv | stri
   if (interpreter === undefined || depth === 0) {
     return 'it is neither an ELF program nor a script that names its interpreter';
   }
+
   const named = basename(interpreter) === 'env' ? foundByEnv(option, path) : [interpreter, ...(option ? [option] : [])];
-  const [program, ...own] = named;
+  const [program, ...programArgs] = named;
   if (program === undefined) return `its first line asks for "${option}", which no directory of PATH has (${path})`;
-  const words = expand([program, ...own, file, ...args], path, depth - 1);
+  const words = expand([program, ...programArgs, file, ...args], path, depth - 1);
   return typeof words === 'string' ? `its first line names ${program}: ${words}` : words;
 }
 

@@ -1,3 +1,5 @@
+// Turns an ACME server's error responses into messages for the operator and times to retry.
+
 import type { OrderFault } from './model.ts';
 
 const HOUR_MS = 3_600_000;
@@ -31,7 +33,7 @@ export function problemOf(document: unknown): { readonly type: string; readonly 
   };
 }
 
-/** `Retry-After` is seconds or a date (RFC 9110, 10.2.3). */
+/** The time until which `Retry-After` asks to wait, or `null`. The header has seconds or a date (RFC 9110, 10.2.3). */
 export function retryAfterMs(header: unknown, nowMs: number): number | null {
   if (typeof header !== 'string') return null;
   const atMs = /^\d+$/.test(header) ? nowMs + Number(header) * 1_000 : Date.parse(header);
@@ -48,8 +50,8 @@ export function errorOfAnswer(status: number, document: unknown, retryAfter: unk
     return new OrderError('certificate-rate-limited', reason, notBeforeMs ?? nowMs + HOUR_MS);
   }
   const code = status >= 500 ? 'certificate-authority-unreachable' : 'certificate-refused';
-  const said = status < 500 && type === '' ? ', not in ACME: acme.directory may be wrong' : `: ${detail}`;
-  return new OrderError(code, `The authority answered ${status}${said}.`, notBeforeMs);
+  const explanation = status < 500 && type === '' ? ', not in ACME: acme.directory may be wrong' : `: ${detail}`;
+  return new OrderError(code, `The authority answered ${status}${explanation}.`, notBeforeMs);
 }
 
 /** How long to wait before the same request is sent again; `null` if the answer asks for no short wait. */

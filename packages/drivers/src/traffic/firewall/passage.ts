@@ -36,22 +36,24 @@ export function obstaclesTo(listing: string, { host, port }: ListenAddress): rea
   });
 }
 
-/** All possible outcomes of the chain. The kernel allows no cycles between chains. */
-function follow(rules: Map<string, Tree[]>, chain: string, packet: Packet, known: Map<string, Set<End>>): Set<End> {
+/** All possible outcomes of the chain. The recursion ends, because the kernel allows no cycles between chains. */
+function follow(rules: Map<string, Tree[]>, chain: string, packet: Packet, cache: Map<string, Set<End>>): Set<End> {
   const ends = new Set<End>();
   for (const rule of rules.get(chain) ?? []) {
     const statements = list(rule['expr']).flatMap((one) => withoutMap(tree(one), packet));
-    const matches = statements.map((one) => holds(one, packet));
+    const matches = statements.map((one) => passes(one, packet));
     if (matches.includes(false)) continue;
+
     const last = statements.at(-1) ?? {};
     if ('anyVerdict' in last) ends.add('accept').add('drop');
     const verdict = verdictOf(last);
     if (verdict === null) continue;
     const next = typeof verdict === 'string' ? '' : chainOf({ ...rule, chain: verdict.target });
-    if (next !== '' && !known.has(next)) known.set(next, follow(rules, next, packet, known));
-    const reached = new Set(typeof verdict === 'string' ? [verdict] : known.get(next));
+    if (next !== '' && !cache.has(next)) cache.set(next, follow(rules, next, packet, cache));
+    const reached = new Set(typeof verdict === 'string' ? [verdict] : cache.get(next));
     const goesOn = typeof verdict !== 'string' && verdict.comesBack && reached.delete('return');
     for (const end of reached) ends.add(end);
+    // Later rules are reached only if a jump may return, or if this rule may not have matched.
     if (!goesOn && !matches.includes(null)) return ends;
   }
   return ends.add('return');
@@ -76,18 +78,20 @@ function withoutMap(statement: Tree, packet: Packet): readonly Tree[] {
 }
 
 /** Whether the packet passes a statement's condition, or `null` if that cannot be determined. */
-function holds(statement: Tree, packet: Packet): boolean | null {
+function passes(statement: Tree, packet: Packet): boolean | null {
   if ('match' in statement) return compare(tree(statement['match']), packet);
   const { type, name } = tree(statement['xt']);
   const isCondition = ['limit', 'quota', 'meter', 'ct count'].some((kind) => kind in statement);
   return isCondition || (type === 'match' && name !== 'comment') ? null : true;
 }
 
+/** Evaluates one of nft's comparisons for the packet. Returns `null` if the result cannot be determined. */
 function compare({ op = '==', left, right }: Tree, packet: Packet): boolean | null {
   const { payload, meta, ct, '&': masked } = tree(left);
   const { protocol, field } = tree(payload);
   if (/^(?:udp|udplite|icmp|icmpv6|sctp|esp|ah)$/.test(String(protocol))) return false;
   if (op !== '==' && op !== 'in' && op !== '!=') return null;
+
   const [operand, mask] = list(masked);
   const isMark = tree(tree(operand)['meta'])['key'] === 'mark';
   const named = field ?? tree(meta)['key'] ?? (tree(ct)['key'] === 'state' && 'state');
@@ -95,6 +99,7 @@ function compare({ op = '==', left, right }: Tree, packet: Packet): boolean | nu
   const value = isMark ? Number(packet['mark']) & Number(mask) : packet[key];
   if (key.startsWith('iif') && right === 'lo') return op === '!=';
   if (value === undefined || (typeof right === 'string' && right.startsWith('@'))) return null;
+
   const isAmong = list(tree(right)['set'] ?? right).some((one) => {
     const [from, to] = list(tree(one)['range']);
     return one === value || (Number(from) <= Number(value) && Number(value) <= Number(to));

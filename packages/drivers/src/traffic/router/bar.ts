@@ -12,9 +12,9 @@ const PRIVILEGED_BELOW = 1_024;
 const ofRouter = new Map<number, HeldSocket>();
 
 /**
- * Why the router could not listen on an address, or `null` if it can or already does. A test bind happens only if /proc
- * suggests a problem, so an unused port is left alone. `proxies`: programs that may hold the address, with their own
- * privileges. `routerPid` is `null` if the router may not hold it.
+ * Why the router could not listen on an address, or `null` if it can or already does. It tries to bind only if /proc
+ * suggests a problem, so an unused port is left alone. `proxies` names the programs that may listen there, with their
+ * own privileges. `routerPid` is `null` if the router must not be the listener.
  */
 export async function barTo(
   address: ListenAddress,
@@ -22,20 +22,23 @@ export async function barTo(
   proxies: readonly string[] = [],
 ): Promise<Bar | null> {
   const { host, port } = address;
-  const known = ofRouter.get(port);
-  if (routerPid !== null && known !== undefined && isStillHeld(known)) return null;
+  const cached = ofRouter.get(port);
+  if (routerPid !== null && cached !== undefined && isStillHeld(cached)) return null;
+
   const sockets = await listeningOn(port);
   if ((port >= PRIVILEGED_BELOW || proxies.length > 0) && sockets.length === 0) return null;
-  const held = routerPid === null ? null : await socketAmong(routerPid, sockets);
-  if (held !== null) {
-    ofRouter.set(port, held);
+  const routerSocket = routerPid === null ? null : await socketAmong(routerPid, sockets);
+  if (routerSocket !== null) {
+    ofRouter.set(port, routerSocket);
     return null;
   }
-  const fault = await tryOn(address);
+
+  const fault = await tryBind(address);
   if (fault === 'EACCES' && proxies.length === 0) {
     return { kind: 'forbidden', because: `this user may not listen on port ${port}` };
   }
   if (fault !== 'EADDRINUSE') return null;
+
   const holders = await holdersOf(sockets);
   // A holder that we cannot see may be the proxy, which runs as another user. If it is not, the proxy's driver refuses.
   if (proxies.length > 0 && (holders.length === 0 || holders.some(({ name }) => proxies.includes(name)))) return null;
@@ -49,12 +52,12 @@ async function holdersOf(sockets: readonly { readonly socket: string }[]): Promi
   for (const name of await readdir('/proc')) {
     const pid = Number(name);
     if (!Number.isInteger(pid) || (await socketAmong(pid, sockets)) === null) continue;
-    holders.push({ name: (await text(`/proc/${pid}/comm`)).trim(), pid });
+    holders.push({ name: (await readOrEmpty(`/proc/${pid}/comm`)).trim(), pid });
   }
   return holders;
 }
 
-const tryOn = ({ host, port }: ListenAddress): Promise<string | null> =>
+const tryBind = ({ host, port }: ListenAddress): Promise<string | null> =>
   new Promise((resolve) => {
     const server = createServer();
     server.once('error', (error: NodeJS.ErrnoException) => resolve(error.code ?? error.message));
@@ -62,4 +65,4 @@ const tryOn = ({ host, port }: ListenAddress): Promise<string | null> =>
   });
 
 /** Empty for a process that has exited, or that this user may not inspect. */
-const text = (file: string): Promise<string> => readFile(file, 'latin1').catch(() => '');
+const readOrEmpty = (file: string): Promise<string> => readFile(file, 'latin1').catch(() => '');

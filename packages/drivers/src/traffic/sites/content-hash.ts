@@ -5,7 +5,7 @@ import type { IHasher } from 'hash-wasm';
 import { isHashedByName, mayBeHashed } from './hashed.ts';
 import type { SiteManifest } from './layout.ts';
 
-/** The fewest characters of a hash that a name must hold. */
+/** A file name counts as hashed only if it contains at least this many characters of the hash. */
 const HASH_LENGTH = 8;
 const HEXADECIMAL = /[0-9a-f]{8}/;
 const ROLLUP_DIGITS = 'ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_';
@@ -35,21 +35,21 @@ export async function hashedByContent(
 
   async function carriesOwnHash({ path, digest }: ArtifactFile): Promise<boolean> {
     const name = basename(path);
-    const holds = (hash: string): boolean => name.includes(hash.slice(0, HASH_LENGTH));
-    if (holds(digest.slice('sha256:'.length))) return true;
+    const nameHas = (hash: string): boolean => name.includes(hash.slice(0, HASH_LENGTH));
+    if (nameHas(digest.slice('sha256:'.length))) return true;
     const others: readonly IHasher[] = HEXADECIMAL.test(name) ? [md4, md5] : [];
     const hashers = [xxh3, ...others].map((hasher) => hasher.init());
     for await (const piece of createReadStream(join(root, path), { signal })) {
       for (const hasher of hashers) hasher.update(piece as Buffer);
     }
-    return holds(asRollupWrites(xxh3.digest())) || others.some((hasher) => holds(hasher.digest()));
+    return nameHas(asRollupWrites(xxh3.digest())) || others.some((hasher) => nameHas(hasher.digest()));
   }
 
-  const known = new Map(before?.hashed === undefined ? [] : before.files);
+  const oldDigests = new Map(before?.hashed === undefined ? [] : before.files);
   const wasHashed = new Set(before?.hashed);
   const hashed: string[] = [];
   for (const file of doubtful) {
-    const isHashed = known.get(file.path) === file.digest ? wasHashed.has(file.path) : await carriesOwnHash(file);
+    const isHashed = oldDigests.get(file.path) === file.digest ? wasHashed.has(file.path) : await carriesOwnHash(file);
     if (isHashed) hashed.push(file.path);
   }
   return hashed;

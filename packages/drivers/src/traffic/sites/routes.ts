@@ -25,15 +25,19 @@ export interface SiteRoutesOptions {
   readonly log: (text: string) => void;
 }
 
-const AGAIN_MS = { first: 100, most: 5_000 } as const;
+const RETRY_MS = { first: 100, most: 5_000 } as const;
 
-/** Keeps the running file server as the only member of each site's route. A flip changes nothing here. */
+/**
+ * Keeps the running file server as the only member of each site's route. Switching a site's symlink to a new release
+ * does not change the route.
+ */
 export class SiteRoutes {
   readonly #options: SiteRoutesOptions;
   readonly #store: SiteRouteStore;
   readonly #turns = new Turns();
-  /** By target: cancels the next retry. */
+  /** For each target, the function that cancels its pending retry. */
   readonly #retries = new Map<string, () => void>();
+  /** The last known activation of the file server. When it changes, all routes are published again. */
   #followed: string | null = null;
   #isClosed = false;
 
@@ -62,7 +66,7 @@ export class SiteRoutes {
   resume(): void {
     const sites = this.#store.read();
     if (!sites.ok) this.#options.log(sites.refusal.reason);
-    else for (const target of sites.value.keys()) void this.#repair(target, AGAIN_MS.first);
+    else for (const target of sites.value.keys()) void this.#repair(target, RETRY_MS.first);
   }
 
   /**
@@ -76,11 +80,12 @@ export class SiteRoutes {
     return this.#turns.take(target, async () => {
       const reached = await server.ask('reach', { directory, link: site.currentLink });
       if (!reached.ok) return reached;
-      const known = this.routeOf(target);
-      if (known !== null && digestJson(known) === digestJson(route)) return ok('fit');
+      const recorded = this.routeOf(target);
+      if (recorded !== null && digestJson(recorded) === digestJson(route)) return ok('fit');
+
       const read = await port.read(route.name);
       if (read.kind === 'unknown') return refused(refusal('route-unreadable', read.because));
-      if (read.kind === 'seen' && hasService(read.value.members)) return taken(route);
+      if (read.kind === 'seen' && hasService(read.value.members)) return refuseTakenRoute(route);
       const staged = await port.stage(target, route, []);
       // Remove a new route again, so that a first deployment that ends before its flip does not keep the address.
       const removed = staged.ok && read.kind === 'absent' ? await port.remove(route.name) : staged;
@@ -90,22 +95,24 @@ export class SiteRoutes {
 
   serve({ target, route, site, drainMs }: StaticPlan): Promise<Outcome<{ readonly served: string | null }>> {
     return this.#turns.take(target, async () => {
-      const left = this.routeOf(target)?.name === route?.name ? null : await this.#withdraw(target);
-      if (left?.ok === false) return left;
+      const withdrawn = this.routeOf(target)?.name === route?.name ? null : await this.#withdraw(target);
+      if (withdrawn?.ok === false) return withdrawn;
       if (route === null) return ok({ served: null });
+
       const routed = { target, link: site.currentLink, route, drainMs };
       const written = await this.#store.write(target, routed);
       const member = written.ok ? await this.#publish(routed) : written;
       if (!member.ok) {
-        void this.#repair(target, AGAIN_MS.first);
+        void this.#repair(target, RETRY_MS.first);
         return member;
       }
+
       const observed = await this.#options.port.observe(route.name, OBSERVATION.path(member.value.activation));
       const served = releaseIn(observed);
       if (served.kind === 'seen') return ok({ served: served.value });
-      const said =
+      const response =
         observed.kind === 'seen' ? `it answers ${observed.value.status} ${observed.value.body}` : 'it is gone';
-      const why = served.kind === 'unknown' ? served.because : said;
+      const why = served.kind === 'unknown' ? served.because : response;
       return refused(refusal('site-not-served', `Route ${route.name} does not answer from the link: ${why}.`));
     });
   }
@@ -127,7 +134,7 @@ export class SiteRoutes {
 
   close(): void {
     this.#isClosed = true;
-    for (const withdraw of this.#retries.values()) withdraw();
+    for (const cancelRetry of this.#retries.values()) cancelRetry();
   }
 
   /** Deletes the record last, because it identifies the target's route. */
@@ -141,9 +148,10 @@ export class SiteRoutes {
     return written.ok ? ok('withdrawn') : written;
   }
 
+  /** Publishes the target's recorded route. After a failure, retries in `waitMs`, and doubles the wait each time. */
   async #repair(target: string, waitMs: number): Promise<void> {
     const { timers, log } = this.#options;
-    const because = await this.#turns
+    const failure = await this.#turns
       .take(target, async () => {
         const sites = this.#store.read();
         const site = sites.ok && !this.#isClosed ? sites.value.get(target) : undefined;
@@ -151,12 +159,13 @@ export class SiteRoutes {
         return published?.ok === false ? published.refusal.reason : null;
       })
       .catch(messageOf);
+
     this.#retries.get(target)?.();
     this.#retries.delete(target);
-    if (because === null || this.#isClosed) return;
-    if (waitMs < AGAIN_MS.most) log(`The site ${target} is not served yet. ${because}`);
-    const again = (): void => void this.#repair(target, Math.min(2 * waitMs, AGAIN_MS.most));
-    this.#retries.set(target, timers.after(waitMs, again));
+    if (failure === null || this.#isClosed) return;
+    if (waitMs < RETRY_MS.most) log(`The site ${target} is not served yet. ${failure}`);
+    const retry = (): void => void this.#repair(target, Math.min(2 * waitMs, RETRY_MS.most));
+    this.#retries.set(target, timers.after(waitMs, retry));
   }
 
   async #publish({ target, link, route, drainMs }: RoutedSite): Promise<Outcome<RouteMember>> {
@@ -165,27 +174,31 @@ export class SiteRoutes {
     const { stripPrefix, ...unstripped } = route;
     const serving = await server.ask('serve', { target, link, prefixes: (stripPrefix && route.prefixes) ?? [] });
     if (!serving.ok) return serving;
+
     const { activation } = serving.value;
     const backend = { host: '127.0.0.1', port: serving.value.port };
-    // The key covers the contract, so reading the route back shows whether anything needs publishing.
+    // The incarnation includes a digest of the route's contract and backend. If the router already has a member with
+    // this incarnation, nothing needs publishing.
     const incarnation = `${target}@${digestJson({ route, activation, backend })}` as const;
     const member = { incarnation, activation, backend };
+
     const read = await port.read(route.name);
-    const before = read.kind === 'seen' ? read.value.members : [];
-    if (before.some((one) => one.incarnation === incarnation)) return ok(member);
+    const oldMembers = read.kind === 'seen' ? read.value.members : [];
+    if (oldMembers.some((one) => one.incarnation === incarnation)) return ok(member);
     // Restored records may have given the route back to a service.
-    if (hasService(before)) return taken(route);
+    if (hasService(oldMembers)) return refuseTakenRoute(route);
+
     const staged = await port.stage(target, unstripped, [member]);
     const published = staged.ok ? await port.publish(staged.value) : staged;
     if (!published.ok) return published;
-    for (const one of before) await port.drain?.(route.name, one.incarnation, drainMs);
+    for (const one of oldMembers) await port.drain?.(route.name, one.incarnation, drainMs);
     return ok(member);
   }
 }
 
 const hasService = (members: readonly RouteMember[]): boolean => members.some((one) => !isFileServer(one.activation));
 
-const taken = ({ name }: RouteContract): Outcome<never> =>
+const refuseTakenRoute = ({ name }: RouteContract): Outcome<never> =>
   refused(refusal('site-route-taken', `A service is the member of route ${name}.`));
 
 function releaseIn(observed: Evidence<RouteObservation>): Evidence<string> {

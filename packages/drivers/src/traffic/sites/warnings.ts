@@ -15,12 +15,14 @@ export function siteWarnings({ site, route }: StaticPlan, root: string, files: r
     const unused = [...(headers.length > 0 ? ['headers'] : []), ...(dotfiles.length > 0 ? ['dotfiles'] : [])];
     return unused.map((key) => `static_release.${key} has no effect without a [route]. Set it in your web server.`);
   }
+
   const hidden = files.flatMap(({ path }) => {
     const names = path.split('/');
-    const at = hiddenAt(names, dotfiles);
-    if (at === -1 || BOOKKEEPING.test(names[at] ?? '')) return [];
-    return names.slice(0, at + 1).join('/') + (at < names.length - 1 ? '/' : '');
+    const hiddenIndex = hiddenAt(names, dotfiles);
+    if (hiddenIndex === -1 || BOOKKEEPING.test(names[hiddenIndex] ?? '')) return [];
+    return names.slice(0, hiddenIndex + 1).join('/') + (hiddenIndex < names.length - 1 ? '/' : '');
   });
+
   const unreachable = files
     .filter(({ path, link }) => path.includes('\\') || (link !== undefined && !existsSync(join(root, path))))
     .map(({ path }) => path);
@@ -28,18 +30,19 @@ export function siteWarnings({ site, route }: StaticPlan, root: string, files: r
     const matcher = matcherOf(rule);
     return !files.some(({ path }) => matcher.test(path));
   });
+
   return [
-    ...naming(
+    ...warnAboutPaths(
       'Not served, because the name begins with a dot',
       hidden,
       'To serve one, add its name to dotfiles under [static_release] in the recipe.',
     ),
-    ...naming(
+    ...warnAboutPaths(
       'Not served, because the name has a backslash or the link leads to no file of the site',
       unreachable,
       'Rename the file, or have the build copy it.',
     ),
-    ...naming(
+    ...warnAboutPaths(
       'No file matches the path of static_release.headers',
       unmatched.map(({ path }) => path),
       'Name files, such as "/index.html" or "/docs/*".',
@@ -47,7 +50,7 @@ export function siteWarnings({ site, route }: StaticPlan, root: string, files: r
   ];
 }
 
-function naming(what: string, paths: readonly string[], remedy: string): readonly string[] {
+function warnAboutPaths(what: string, paths: readonly string[], remedy: string): readonly string[] {
   const all = [...new Set(paths)];
   if (all.length === 0) return [];
   const named = all.slice(0, NAMED_LIMIT).map((path) => path.slice(0, NAME_LENGTH_LIMIT));

@@ -21,11 +21,11 @@ import {
 import { type DjangoSettings, djangoSettings, NAME_SETTINGS, pathOf, settingOf } from './settings.ts';
 import { djangoState } from './state.ts';
 
-/** A build step writes this module, so that the repository stays as it is. */
+/** The Python module with the settings for production. A build step writes it, so the repository needs no change. */
 const MODULE = 'idunn_settings';
-const WRITE = `import sys; open('${MODULE}.py', 'w').write('\\n'.join(sys.argv[1:]))`;
+const WRITE_MODULE = `import sys; open('${MODULE}.py', 'w').write('\\n'.join(sys.argv[1:]))`;
 const MIGRATE = { argv: ['python3', 'manage.py', 'migrate', '--noinput'], because: 'Django has migrations' };
-const MAKE = 'import os, sys; [os.makedirs(path, exist_ok=True) for path in sys.argv[1:]]';
+const MAKE_DIRS = 'import os, sys; [os.makedirs(path, exist_ok=True) for path in sys.argv[1:]]';
 /** A variable that the settings read without a default. */
 const REQUIRED = /\benviron\[["'](\w+)["']\](?!\s*=[^=])|\b(?:env(?:\.\w+)?|config)\(\s*["']([A-Z]\w*)["']\s*\)/g;
 
@@ -55,7 +55,7 @@ function inImage(facts: Facts, settings: DjangoSettings, wishes: Wishes): Framew
   const postgres = djangoDatabase(facts, settings, wishes);
   const { migrates, ...state } = djangoState(facts, settings, postgres !== null);
   const [debugs, key, name] = [settingOf(settings, 'DEBUG'), settingOf(settings, 'SECRET_KEY'), keyVariable(settings)];
-  const shows = {
+  const debugDoubt = {
     what: `${debugs?.where} turns DEBUG on, and its error pages show code and settings to everybody`,
     remedy: 'Turn it off and commit, or use --builder stack, which adds settings for production.',
     isUnsafe: true,
@@ -67,7 +67,7 @@ function inImage(facts: Facts, settings: DjangoSettings, wishes: Wishes): Framew
     postgres,
     knowsState: migrates || state.stores.length + state.doubts.length > 0,
     doubts: [
-      ...(debugs?.value === 'True' ? [shows] : []),
+      ...(debugs?.value === 'True' ? [debugDoubt] : []),
       ...(key !== null && name === null && /^["']/.test(key.value) ? [publicKey(key.where)] : []),
     ],
   };
@@ -82,6 +82,7 @@ function forProduction(facts: Facts, settings: DjangoSettings, wishes: Wishes): 
   // collectstatic is skipped if its output is committed. The sources of those files may not be built here, so
   // collecting again would lose files.
   const isCollected = root !== null && isTracked(facts, `${pathOf(settings, root)}/staticfiles.json`);
+
   const parts: Production[] = [
     { lines: postgres?.lines ?? [] },
     debug(facts, settings),
@@ -98,13 +99,15 @@ function forProduction(facts: Facts, settings: DjangoSettings, wishes: Wishes): 
     ...parts.flatMap((one) => one.variables ?? []),
     ...state.variables,
   ];
-  const given = [...generatedSecrets, ...[...variables, ...(postgres?.variables ?? [])].map(({ name }) => name)];
+
+  const provided = [...generatedSecrets, ...[...variables, ...(postgres?.variables ?? [])].map(({ name }) => name)];
   const url = (name: string): string => (isLoginOf(postgres, name) ? BUILD_URL : 'sqlite://');
   const text = settings.files.map((file) => file.text).join('\n');
   // A variable that the settings test with `in` gets no placeholder, because any value would turn its feature on.
   const required = [...text.matchAll(REQUIRED)]
     .map(([, a, b]) => a ?? b ?? '')
     .filter((name) => !new RegExp(`["']${name}["'] in `).test(text));
+
   // collectstatic loads the project, which may open its databases. So their folders must exist in the build.
   const folders = new Set(
     state.stores.flatMap(({ kind, mount = '.' }) => (kind === 'sqlite' ? posix.dirname(mount) : [])),
@@ -112,19 +115,20 @@ function forProduction(facts: Facts, settings: DjangoSettings, wishes: Wishes): 
   const missing = [...folders].filter(
     (one) => one !== '.' && !facts.tracked.some((path) => path.startsWith(`${one}/`)),
   );
-  const make = missing.length === 0 ? [] : [buildStep('directories', ['python3', '-c', MAKE, ...missing])];
+  const make = missing.length === 0 ? [] : [buildStep('directories', ['python3', '-c', MAKE_DIRS, ...missing])];
   const collect = buildStep('assets', ['python3', 'manage.py', 'collectstatic', '--noinput']);
+
   const because = `it imports ${settings.module}, so the repository needs no change`;
   return {
     variables,
     generatedSecrets,
     // These values are placeholders: collectstatic loads the settings, but uses none of them.
     buildVariables: {
-      ...Object.fromEntries([...given, ...required].map((name) => [name, name.endsWith('_URL') ? url(name) : '0'])),
+      ...Object.fromEntries([...provided, ...required].map((name) => [name, name.endsWith('_URL') ? url(name) : '0'])),
       DJANGO_SETTINGS_MODULE: MODULE,
     },
     steps: [
-      buildStep('settings', ['python3', '-c', WRITE, ...lines]),
+      buildStep('settings', ['python3', '-c', WRITE_MODULE, ...lines]),
       ...(hasStatic && !isCollected ? [...make, collect] : []),
     ],
     ...(health === null ? {} : { health }),

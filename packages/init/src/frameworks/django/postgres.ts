@@ -12,10 +12,10 @@ const BY_HAND = /\burlparse\((?=.*\bDATABASE_URL\b)/gi;
 /** Matches settings that switch from SQLite to the URL's database as soon as the URL is set. */
 const PREFERS_URL = /\bif\b.*\bdatabase_url\b|\bDATABASES\[["']default["']\]\.update\(|^DATABASES\[/im;
 /** A host name or address that is not the developer's own machine. */
-const ELSEWHERE = /^["'](?!127\.0\.0\.1["'])[\w-]+\./;
+const REMOTE_HOST = /^["'](?!127\.0\.0\.1["'])[\w-]+\./;
 
 export interface DjangoDatabase extends FoundDatabase {
-  /** Lines of Python that replace the values which the settings have fixed. */
+  /** Lines of Python that override the hard-coded parts of the login in the settings. */
   readonly lines: readonly string[];
 }
 
@@ -23,7 +23,8 @@ const keyOf = (part: LoginPart): string => (part === 'database' ? 'NAME' : part.
 const fromEnvironment = (parts: readonly LoginPart[]): string =>
   parts.map((part) => `${keyOf(part)}=os.environ['${libpqLogin(part).name}']`).join(', ');
 /**
- * Python that reads one part of the login. With `own_database` the variable is unset, and the project's value stays.
+ * Returns Python that reads one part of the login from a variable. If the binding has `own_database`, that variable is
+ * unset, and the project's value is used.
  */
 const unlessUnset = (part: LoginPart): string =>
   `${keyOf(part)}=os.environ.get('${libpqLogin(part).name}', DATABASES['default'].get('${keyOf(part)}'))`;
@@ -31,30 +32,32 @@ const unlessUnset = (part: LoginPart): string =>
 /** The PostgreSQL database of the settings, if Idunn can give Django its login. */
 export function djangoDatabase(facts: Facts, settings: DjangoSettings, wishes: Wishes): DjangoDatabase | null {
   if (wishes.postgres === false) return null;
-  const found = asWritten(facts, settings) ?? (wishes.postgres === true ? replaced(settings) : null);
+  const database = fromSettings(facts, settings) ?? (wishes.postgres === true ? forcedPostgres(settings) : null);
   // An image uses the project's settings unchanged, so a login that needs added lines cannot work there.
-  return wishes.builder === 'dockerfile' && found?.lines.length !== 0 ? null : found;
+  return wishes.builder === 'dockerfile' && database?.lines.length !== 0 ? null : database;
 }
 
-function asWritten(facts: Facts, settings: DjangoSettings): DjangoDatabase | null {
+function fromSettings(facts: Facts, settings: DjangoSettings): DjangoDatabase | null {
   const { files } = settings;
   const engines = valuesAfter(files, ENGINE);
   // The module for production may replace the databases of the module that it imports.
   const last = settingOf(settings, 'DATABASES');
   const applying = engines.filter(({ file }) => last === null || file === last.file);
-  const hasOther = applying.some(({ value }) => !value.includes('postg'));
+  const hasOtherEngine = applying.some(({ value }) => !value.includes('postg'));
+
   const isDeclared = declaredOf(facts).servers.some(({ value }) => value === 'postgres');
   const byUrl = valuesAfter(files, BY_URL).at(-1) ?? (isDeclared ? valuesAfter(files, BY_HAND)[0] : undefined);
   const sign = postgresSign(facts);
-  if (byUrl !== undefined && sign !== null && (!hasOther || files.some(({ text }) => PREFERS_URL.test(text)))) {
+  if (byUrl !== undefined && sign !== null && (!hasOtherEngine || files.some(({ text }) => PREFERS_URL.test(text)))) {
     const name = /["']([A-Z_]*_URL)["']/.exec(`${byUrl.value} ${last?.value}`)?.[1] ?? 'DATABASE_URL';
     return { ...sign, variables: [login(name, 'url', `read in ${byUrl.where}`)], lines: [] };
   }
+
   const [engine, second] = applying;
-  if (engine === undefined || second !== undefined || hasOther || last === null) return null;
-  if (ELSEWHERE.test(entryOf(settings, last, 'host')?.value ?? '')) return null;
+  if (engine === undefined || second !== undefined || hasOtherEngine || last === null) return null;
+  if (REMOTE_HOST.test(loginSetting(settings, last, 'host')?.value ?? '')) return null;
   const parts = LOGIN_PARTS.map((part) => {
-    const entry = entryOf(settings, last, part);
+    const entry = loginSetting(settings, last, part);
     const name = variableOf(entry);
     const isFixed = name === null && !/^(?:''|"")?$/.test(entry?.value ?? '');
     return { part, isFixed, variable: name === null ? libpqLogin(part) : login(name, part, `read in ${last.where}`) };
@@ -67,13 +70,13 @@ function asWritten(facts: Facts, settings: DjangoSettings): DjangoDatabase | nul
   };
 }
 
-/** One entry of DATABASES, or the setting that the entry names. */
-function entryOf(settings: DjangoSettings, { file, value }: DjangoSetting, part: LoginPart): DjangoSetting | null {
+/** Finds one part of the login in DATABASES. If its value names another setting, returns that setting. */
+function loginSetting(settings: DjangoSettings, { file, value }: DjangoSetting, part: LoginPart): DjangoSetting | null {
   const [entry = null] = valuesAfter([{ path: file, text: value }], new RegExp(`["']${keyOf(part)}["']\\s*:\\s*`, 'g'));
   return (entry !== null && /^[A-Z_]+$/.test(entry.value) ? settingOf(settings, entry.value) : null) ?? entry;
 }
 
-function replaced({ files }: DjangoSettings): DjangoDatabase {
+function forcedPostgres({ files }: DjangoSettings): DjangoDatabase {
   const url = valuesAfter(files, BY_URL).length === 0 ? [] : [login('DATABASE_URL', 'url', ASKED)];
   const line = `DATABASES['default'] = dict(ENGINE='django.db.backends.postgresql', ${fromEnvironment(LOGIN_PARTS)})`;
   return { because: ASKED, variables: [...url, ...LOGIN_PARTS.map(libpqLogin)], lines: [line] };

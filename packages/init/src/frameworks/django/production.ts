@@ -13,9 +13,9 @@ export interface Production extends Pick<FrameworkSettings, 'variables' | 'gener
 }
 
 export function debug(facts: Facts, settings: DjangoSettings): Production {
-  const found = settingOf(settings, 'DEBUG');
-  const isDeclared = declaredOf(facts).variables.some(({ name, value }) => value && name === variableOf(found));
-  if (found === null || found.value === 'False' || isDeclared) return { lines: [] };
+  const setting = settingOf(settings, 'DEBUG');
+  const isDeclared = declaredOf(facts).variables.some(({ name, value }) => value && name === variableOf(setting));
+  if (setting === null || setting.value === 'False' || isDeclared) return { lines: [] };
   const because = 'the step "settings" sees to that, since its error pages show code and settings to everybody';
   return { lines: ['DEBUG = False'], guesses: [declaredFact('DEBUG is off', because)] };
 }
@@ -31,15 +31,15 @@ export const keyVariable = ({ files }: DjangoSettings): string | null =>
  * sessions.
  */
 export function secretKey(settings: DjangoSettings): Production {
-  const [found, read] = [settingOf(settings, 'SECRET_KEY'), keyVariable(settings)];
-  const name = read ?? 'SECRET_KEY';
-  const isFixed = found !== null && read === null && /^["'](?!django-insecure-)/.test(found.value);
+  const [setting, variable] = [settingOf(settings, 'SECRET_KEY'), keyVariable(settings)];
+  const name = variable ?? 'SECRET_KEY';
+  const isFixed = setting !== null && variable === null && /^["'](?!django-insecure-)/.test(setting.value);
   const replaced = {
-    what: `the SECRET_KEY in ${found?.where} is public, so a random one replaces it`,
+    what: `the SECRET_KEY in ${setting?.where} is public, so a random one replaces it`,
     remedy: 'If existing data is signed or encrypted with the old key, store that first with idunn secret set.',
   };
   // A setting that copies SECRET_KEY keeps the public value, because Idunn's module replaces the key only afterwards.
-  const copy = read === null ? evidence(settings.files, /[=:][ \t]*SECRET_KEY\b/) : null;
+  const copy = variable === null ? evidence(settings.files, /[=:][ \t]*SECRET_KEY\b/) : null;
   return {
     lines: [`SECRET_KEY = os.environ['${name}']`],
     generatedSecrets: [name],
@@ -48,32 +48,34 @@ export function secretKey(settings: DjangoSettings): Production {
 }
 
 export function allowedHosts(facts: Facts, settings: DjangoSettings, { domains = [] }: Wishes): Production {
-  const found = settingOf(settings, 'ALLOWED_HOSTS');
-  const read = variableOf(found);
-  const own = (found?.value ?? '').replaceAll(
+  const setting = settingOf(settings, 'ALLOWED_HOSTS');
+  const variable = variableOf(setting);
+  const hosts = (setting?.value ?? '').replaceAll(
     /["'](?:\.?localhost|127\.0\.0\.1|\[::1\]|0\.0\.0\.0)["']|[\s[\](),]/g,
     '',
   );
-  if (found !== null && read === null && own !== '') {
-    const missing = own.includes('*') || !/^["']/.test(own) ? [] : domains.filter((name) => !own.includes(name));
+  // Settings that name more than local hosts, and read no variable, keep their list.
+  if (setting !== null && variable === null && hosts !== '') {
+    const missing = hosts.includes('*') || !/^["']/.test(hosts) ? [] : domains.filter((name) => !hosts.includes(name));
     const remedy = 'Add it there and commit; Django answers 400 for other hosts.';
     const lines = ["ALLOWED_HOSTS = [*ALLOWED_HOSTS, 'localhost', '127.0.0.1']"];
-    return { lines, doubts: missing.map((name) => ({ what: `${found.where} does not name ${name}`, remedy })) };
+    return { lines, doubts: missing.map((name) => ({ what: `${setting.where} does not name ${name}`, remedy })) };
   }
-  const name = read ?? 'ALLOWED_HOSTS';
-  const any: Doubt = {
+
+  const name = variable ?? 'ALLOWED_HOSTS';
+  const anyHostDoubt: Doubt = {
     what: 'Django accepts any host name, and links in its emails trust the name that a client sends',
     remedy: `Publish it with idunn domain add NAME, or set ${name} with idunn env set.`,
   };
-  // A declared value uses the project's separator, so the list that the project parsed from it is kept. Idunn's own
-  // value uses commas. The local names are added for the health probes.
+  // A value from the compose file may use any separator, so the list that the project's settings parsed from it is
+  // kept. Idunn's own value uses commas. The local names are added for the health probes.
   const declared = deploymentOf(facts).server?.service?.environment.get(name);
   const parsed = declared?.text ? "*globals().get('ALLOWED_HOSTS', []), " : '';
   const value = settled(declared) || domains.join() || '*';
   return {
     lines: [`ALLOWED_HOSTS = [${parsed}*os.environ['${name}'].split(','), 'localhost', '127.0.0.1', '0.0.0.0']`],
     variables: [{ name, value, why: 'the host names that Django answers for' }],
-    doubts: (declared?.text || value) === '*' ? [any] : [],
+    doubts: (declared?.text || value) === '*' ? [anyHostDoubt] : [],
   };
 }
 
@@ -89,8 +91,8 @@ export function staticFiles(settings: DjangoSettings, isCollected: boolean): Pro
 
 /** Probes speak plain HTTP to the program, so Django must not redirect them. */
 export function redirects(settings: DjangoSettings, healthPath: string): Production {
-  const found = settingOf(settings, 'SECURE_SSL_REDIRECT');
-  if (found === null || found.value === 'False') return { lines: [] };
+  const setting = settingOf(settings, 'SECURE_SSL_REDIRECT');
+  if (setting === null || setting.value === 'False') return { lines: [] };
   return {
     lines: [`SECURE_REDIRECT_EXEMPT = [*globals().get('SECURE_REDIRECT_EXEMPT', []), '^${healthPath.slice(1)}$']`],
   };

@@ -30,47 +30,52 @@ export function npmSteps(
   const manifests = [manifest, ...around.map((one) => one.manifest)];
   // A workspace's top may have no packages of its own, and start one of its members.
   const hasMembers = manifest.workspaces !== undefined || facts.tracked.includes('pnpm-workspace.yaml');
-  const needs = hasMembers || manifests.some(({ dependencies }) => Object.keys(dependencies ?? {}).length > 0);
-  const development = manifests.some(({ devDependencies }) => Object.keys(devDependencies ?? {}).length > 0);
+  const hasPackages = hasMembers || manifests.some(({ dependencies }) => Object.keys(dependencies ?? {}).length > 0);
+  const hasDevPackages = manifests.some(({ devDependencies }) => Object.keys(devDependencies ?? {}).length > 0);
+
   const siblings = (workspace?.needed ?? []).filter((one) => typeof one.manifest.scripts?.['build'] === 'string');
   const project = /"name":\s*"([\w@/.-]+)"/.exec(nxServer(facts)?.text ?? '')?.[1];
   const build = scriptOf(facts, buildScript) ?? (project === undefined ? null : `nx build ${project}`);
   const test = !tests || NOT_IN_A_BUILD.test(scriptOf(facts, 'test') ?? '') ? null : scriptOf(facts, 'test');
-  // These scripts run on every install, and often start a development tool.
+  // These scripts run on every install and often start a development tool, so the development packages must stay.
   const hooks = manifests.some(({ scripts = {} }) => 'prepare' in scripts || 'postinstall' in scripts);
-  const whole =
-    development && (sealed !== 'packages' || build !== null || test !== null || hooks || siblings.length > 0);
+  const installsAll =
+    hasDevPackages && (sealed !== 'packages' || build !== null || test !== null || hooks || siblings.length > 0);
+
   const manager = packageManager(facts);
-  const prune = whole && sealed === 'packages' && !hooks ? manager.prune : null;
+  const prune = installsAll && sealed === 'packages' && !hooks ? manager.prune : null;
   const atRoot = workspace === undefined ? {} : { cwd: workspace.root.path };
-  const installs = needs || whole;
+  const installs = hasPackages || installsAll;
   if (installs) {
     const { cache, guess } = installCache(facts, manager, prune !== null);
-    const words = whole ? manager.whole : manager.serving;
-    const own = manager.locked || words[0] !== 'ci' ? words : words.with(0, 'install');
-    steps.push(buildStep('install', [manager.program, ...own], { ...atRoot, ...(cache && { cache }) }));
+    const words = installsAll ? manager.whole : manager.serving;
+    const args = manager.locked || words[0] !== 'ci' ? words : words.with(0, 'install');
+    steps.push(buildStep('install', [manager.program, ...args], { ...atRoot, ...(cache && { cache }) }));
     guesses.push(declaredFact(`${manager.program} installs the packages`, 'package.json has dependencies'), guess);
   }
-  const script = (id: BuildStep['stage'], command: string): void => {
+
+  const addScriptStep = (id: BuildStep['stage'], command: string): void => {
     const name = id === 'build' ? buildScript : id;
     const argv = scriptCommand(facts, manager, name, command);
     steps.push(buildStep(id, argv, { stage: id }));
     const guess = declaredFact(`step "${id}" runs ${argv.join(' ')}`, `package.json has scripts.${name}`);
     guesses.push(id === 'build' ? { ...guess, step: id } : guess);
   };
+
   for (const [index, { path }] of siblings.entries()) {
     const id = `build-package-${index + 1}`;
     steps.push(buildStep(id, [manager.program, 'run', 'build'], { cwd: path }));
     guesses.push({ ...declaredFact(`${path} is built first`, 'it is needed, and has scripts.build'), step: id });
   }
-  if (build !== null) script('build', build);
-  if (test !== null) script('test', test);
+  if (build !== null) addScriptStep('build', build);
+  if (test !== null) addScriptStep('test', test);
   if (prune !== null) steps.push(buildStep('prune', [manager.program, ...prune], atRoot));
+
   return {
     steps,
     guesses,
     doubts: installs && !manager.locked ? [unlocked(manager)] : [],
-    buildVariables: { ...manager.buildVariables, ...headers(facts) },
+    buildVariables: { ...manager.buildVariables, ...nodeGypVariables(facts) },
     registries: installs ? [manager.registry] : [],
   };
 }
@@ -85,7 +90,7 @@ const isNative = (facts: Facts): boolean =>
   Object.keys(manifestOf(facts)?.dependencies ?? {}).some((name) => NATIVE.test(name));
 
 /** Without this variable, node-gyp downloads Node's headers from a host that is not a package registry. */
-function headers(facts: Facts): Readonly<Record<string, string>> {
+function nodeGypVariables(facts: Facts): Readonly<Record<string, string>> {
   return isNative(facts) && facts.nodeDirectory !== undefined ? { npm_config_nodedir: facts.nodeDirectory } : {};
 }
 
@@ -94,9 +99,10 @@ function scriptCommand(facts: Facts, manager: PackageManager, name: string, comm
   // A build script for Vercel also migrates. That part is removed, because here the build has no database and the
   // release command migrates.
   const parts = command.split(/\s*&&\s*/);
-  const own = parts.filter((part) => !/\b(?:prisma (?:migrate|db)|drizzle-kit (?:migrate|push))\b/.test(part));
-  if (own.length < parts.length || scriptOf(facts, name) === null)
-    return ['sh', '-c', ['PATH="$PWD/node_modules/.bin:$PATH"', ...own].join(' && ')];
+  const buildParts = parts.filter((part) => !/\b(?:prisma (?:migrate|db)|drizzle-kit (?:migrate|push))\b/.test(part));
+  if (buildParts.length < parts.length || scriptOf(facts, name) === null)
+    return ['sh', '-c', ['PATH="$PWD/node_modules/.bin:$PATH"', ...buildParts].join(' && ')];
+
   const hasHooks = ['pre', 'post'].some((when) => scriptOf(facts, `${when}${name}`) !== null);
   // A plain `node …` command runs directly, without the package manager.
   if (words?.argv[0] === 'node' && words.variables.length === 0 && !hasHooks) return ['node', ...words.argv.slice(1)];

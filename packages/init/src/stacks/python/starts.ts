@@ -7,11 +7,11 @@ const ENTRIES = ['app.py', 'main.py', 'server.py', 'wsgi.py', 'run.py', '__main_
 const OTHER_PROJECTS = ['Cargo.toml', 'go.mod', 'pom.xml', 'build.gradle', 'build.gradle.kts', 'Gemfile'];
 
 /** Matches the assignment of an application, created by one of these calls, to a variable. */
-const made = (calls: string): RegExp =>
+const assignedFrom = (calls: string): RegExp =>
   new RegExp(`^(\\w+)(?:\\s*:\\s*\\w+)?\\s*=\\s*(?:\\w+[.(])?(?:${calls})\\(`, 'm');
-const WSGI = made('get_wsgi_application|Flask');
-const ASGI = made('get_asgi_application|FastAPI|Starlette|Quart|Litestar|FastHTML|ProtocolTypeRouter');
-const BY_FACTORY = made('(?:create|make|get)_app(?:lication)?');
+const WSGI = assignedFrom('get_wsgi_application|Flask');
+const ASGI = assignedFrom('get_asgi_application|FastAPI|Starlette|Quart|Litestar|FastHTML|ProtocolTypeRouter');
+const BY_FACTORY = assignedFrom('(?:create|make|get)_app(?:lication)?');
 const FACTORY = /^def (create_app)\(/m;
 /** The files in which the frameworks' own commands look for the application. */
 const USUAL = /(?:^|\/)(?:[wa]sgi|main|app|api)(?:\/__init__)?\.py$/;
@@ -29,8 +29,8 @@ const SERVERS: readonly (readonly [name: string, serves: RegExp, ...command: str
 
 /** The options that tell a server where to listen. Empty if `args` already has such an option. */
 export function listening(program: string, args: readonly string[]): readonly string[] {
-  const [, , , ...own] = SERVERS.find(([name]) => name === program.replace('fastapi', 'uvicorn')) ?? [];
-  return args.some((word) => /^(?:-[bp]|--(?:bind|port|listen))/.test(word)) ? [] : own;
+  const [, , , ...options] = SERVERS.find(([name]) => name === program.replace('fastapi', 'uvicorn')) ?? [];
+  return args.some((word) => /^(?:-[bp]|--(?:bind|port|listen))/.test(word)) ? [] : options;
 }
 
 /** Whether the packages under src/ are imported by their own names. */
@@ -39,7 +39,7 @@ export const hasSourceRoot = (facts: Facts): boolean =>
   !isTracked(facts, 'src/__init__.py') &&
   evidence(sources(facts), /^\s*(?:from|import) src\b/m) === null;
 
-function moduleOf(facts: Facts, path: string): string {
+function moduleName(facts: Facts, path: string): string {
   const module = path.replace(/(?:\/__init__)?\.py$/, '');
   return (hasSourceRoot(facts) ? module.replace(/^src\//, '') : module).replaceAll('/', '.');
 }
@@ -51,20 +51,20 @@ export function served(facts: Facts): readonly StartCandidate[] {
   const kind = packages.includes('flask') ? WSGI : ASGI;
   return SERVERS.filter(([server]) => packages.includes(server)).flatMap(([server, serves, ...command]) => {
     const factory = server === 'gunicorn' && kind === WSGI ? evidence(code, FACTORY) : null;
-    const found = evidence(code, serves) ?? (serves === kind ? evidence(code, BY_FACTORY) : null) ?? factory;
-    if (found === null) return [];
+    const app = evidence(code, serves) ?? (serves === kind ? evidence(code, BY_FACTORY) : null) ?? factory;
+    if (app === null) return [];
     // A variable named `application` is preferred, because Channels or middleware may wrap Django's own object.
-    const name = /^application\s*=/m.test(found.match.input) ? 'application' : found.match[1];
-    const application = `${moduleOf(facts, found.path)}:${name}${found === factory ? '()' : ''}`;
-    const because = `${found.where} makes the application, and ${server} serves it`;
-    return [{ argv: [...command, application], because, isSuspected: !USUAL.test(found.path) }];
+    const name = /^application\s*=/m.test(app.match.input) ? 'application' : app.match[1];
+    const application = `${moduleName(facts, app.path)}:${name}${app === factory ? '()' : ''}`;
+    const because = `${app.where} makes the application, and ${server} serves it`;
+    return [{ argv: [...command, application], because, isSuspected: !USUAL.test(app.path) }];
   });
 }
 
 /** Start candidates: an application under its server, the project's one program, or a script that is run directly. */
 export function pythonStarts(facts: Facts): readonly StartCandidate[] {
-  const named = firstTracked(facts, ENTRIES);
-  // Beside a project in another language, such a script is a maintainer's tool.
+  const entry = firstTracked(facts, ENTRIES);
+  // In a project of another language that installs no Python packages, a runnable script is only a maintainer's tool.
   const isStray = firstTracked(facts, OTHER_PROJECTS) !== null && installed(facts).length === 0;
   const main = isStray ? null : evidence(ownCode(facts), /^if __name__ == ["']__main__["']/m);
   const script = (path: string, because: string) => [{ argv: ['python3', path], because, isSuspected: true }];
@@ -72,7 +72,7 @@ export function pythonStarts(facts: Facts): readonly StartCandidate[] {
   return [
     ...served(facts),
     ...(programs.length === 1 ? programs : []),
-    ...(named === null ? [] : script(named, `${named} is there`)),
+    ...(entry === null ? [] : script(entry, `${entry} is there`)),
     ...(main === null ? [] : script(main.path, `${main.where} runs itself`)),
   ];
 }

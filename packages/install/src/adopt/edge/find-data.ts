@@ -29,9 +29,9 @@ const SHARED =
 const NO_DATA = /^(?:\..*|node_modules|venv|__pycache__|lost\+found|deployment)$|-(?:wal|shm|journal)$|\.before-adopt-/;
 
 /**
- * Finds the databases that a service has open or is configured with, since many services open theirs only per request.
- * A database's directory also counts as data, because uploads are usually stored there, unless it holds more than the
- * service's data.
+ * Finds the databases that a service has open. Many services open theirs only per request, so the paths in its
+ * arguments and variables are checked too. A database's directory also counts as data, because uploads are usually
+ * stored there. It does not count if it is shared, holds source files, or is a mount point.
  */
 export function findData(service: Service, facts: Facts | null, named: Named): Data {
   const { argv, environment, directory } = service;
@@ -42,8 +42,9 @@ export function findData(service: Service, facts: Facts | null, named: Named): D
       .filter(({ name }) => !environment.has(name))
       .map(({ name, fallback }) => [name, fallback ?? ''] as const),
   ];
+
   const paths = new Map<string, string>();
-  const told: string[] = [];
+  const hinted: string[] = [];
   for (const [name, word] of words) {
     // A bare value such as `data` counts as a path only if the variable or option name suggests that.
     const isPath = (text: string): boolean => DATA_NAME.test(name) || /[/.]/.test(text);
@@ -51,15 +52,17 @@ export function findData(service: Service, facts: Facts | null, named: Named): D
     if (text === undefined) continue;
     const path = realpathSync(resolve(directory, text));
     paths.set(text, path);
-    if (DATA_NAME.test(name.split('=')[0] ?? '') && statSync(path).isDirectory()) told.push(path);
+    if (DATA_NAME.test(name.split('=')[0] ?? '') && statSync(path).isDirectory()) hinted.push(path);
   }
+
   const sources = (facts?.tracked ?? [])
     .filter((file) => !/(?:^|\/)\.(?:git)?(?:keep|ignore)$/.test(file))
     .map((file) => join(facts?.repository ?? '', facts?.prefix ?? '', file));
   const holdsSource = (path: string): boolean => sources.some((file) => isWithin(file, path));
-  const isOwn = (path: string): boolean =>
+  const isData = (path: string): boolean =>
     !SHARED.test(path) && !holdsSource(path) && statSync(path).dev === statSync(dirname(path)).dev;
-  const inside = told.filter((path) => !SHARED.test(path)).flatMap(entriesOf);
+
+  const inside = hinted.filter((path) => !SHARED.test(path)).flatMap(entriesOf);
   const candidates = [...service.databases, ...paths.values(), ...named.values(), ...inside];
   const databases = [...new Set(candidates)].filter((path) => !path.startsWith('/usr/') && isDatabase(path));
   const homes = [...new Set(databases.map(dirname))];
@@ -67,7 +70,7 @@ export function findData(service: Service, facts: Facts | null, named: Named): D
   const isSplit = (home: string): boolean => [...named.values()].some((path) => dirname(path) === home);
   return {
     databases,
-    directories: [...new Set([...[...homes, ...told].filter((path) => isOwn(path) && !isSplit(path)), ...given])],
+    directories: [...new Set([...[...homes, ...hinted].filter((path) => isData(path) && !isSplit(path)), ...given])],
     beside: homes
       .filter((home) => !SHARED.test(home))
       .flatMap(entriesOf)

@@ -17,7 +17,10 @@ const LEAST_START_MS = 15_000;
 const UNKNOWN_START_MS = 60_000;
 const FAILOVER_START_MS = 600_000;
 
-/** The claim names this boot, and no program has run under its stamp yet. Installs the data from the claim's source. */
+/**
+ * Installs the data from the claim's source. This applies while the claim names this boot, and no program has run under
+ * its stamp yet.
+ */
 export function decideInstalling(e: ServiceEvidence, claim: Claim): ServiceDecision {
   const { source, stamp, release } = claim;
   const found = known(e.local)?.wanted ?? 'removed';
@@ -25,21 +28,26 @@ export function decideInstalling(e: ServiceEvidence, claim: Claim): ServiceDecis
   // A first claim uses the data that is already on this machine.
   if (source === null) return record(tenure, { phase: 'serving' });
   if (claim.wanted === 'removed') return giveUp(e, tenure, claim);
+
   const { installed } = e.memory.done;
   if (installed !== undefined && e.local.kind === 'unknown') return IDLE;
   if (installed !== undefined) {
-    // A tenure that had already ended is irrelevant to this one.
+    // After a reboot, the earlier boot's tenure carries over, unless it had already ended.
     const before = source.how === 'rebooted' && e.tenure !== null && isLive(e.tenure) ? e.tenure : null;
-    // After an ordinary reboot, the engine restarts its own process and finishes any transaction in progress.
+    // After an ordinary reboot, the engine restarts the program and finishes any open transaction by itself. The
+    // `arriving` phase is then skipped.
     const isUnbroken = source.marker !== null && !installed.fetched && before?.claim.stamp === stamp - 1;
     const phase = isPinned(claim) || (isUnbroken && before.phase === 'serving') ? 'serving' : 'arriving';
     return record(tenure, { phase, ran: before?.ran ?? false });
   }
+
+  // After repeated failures, the claim is released to another member, if one may take it.
   const next = successorOf(e, claim);
   if (next !== null && failuresOf(e, 'install') + failuresOf(e, 'prepare') >= INSTALL_ATTEMPTS) {
-    const open = changed(e, claim, { home: null, next, avoid: avoiding(claim, e.me.member) });
-    return record(tenure, { phase: 'releasing', claim: open });
+    const openClaim = changed(e, claim, { home: null, next, avoid: avoiding(claim, e.me.member) });
+    return record(tenure, { phase: 'releasing', claim: openClaim });
   }
+
   if (source.from !== e.me.member && e.memory.prepared !== release) return { kind: 'prepare', release };
   const { copy, marker, how } = source;
   // The copy may be from before a migration. Stop the service first, so that neither that migration nor its build
@@ -50,7 +58,10 @@ export function decideInstalling(e: ServiceEvidence, claim: Claim): ServiceDecis
   return { kind: 'install', request: { stamp, copy, marker, released: how === 'released', release } };
 }
 
-/** The data is in place. Tries each release that may fit it once. The `serving` phase handles a failure. */
+/**
+ * Starts the program once its data is installed. Each release that may fit the data is tried once. If all fail, the
+ * `serving` phase handles the failure.
+ */
 export function decideArriving(e: ServiceEvidence, tenure: Tenure, claim: Claim): ServiceDecision {
   if (e.memory.done.arrived === true) return record(tenure, { phase: 'serving', claim, ran: true });
   const untried = releasesFor(e, claim).find((release) => !e.memory.tried.includes(release));
@@ -58,7 +69,7 @@ export function decideArriving(e: ServiceEvidence, tenure: Tenure, claim: Claim)
   return sendIfNeeded(e, claim) ?? arrive(e, claim, untried);
 }
 
-/** The package whose program may have written last comes first, so that code and schema match. */
+/** The releases to try. The one that may have written the data last comes first, so that code and schema match. */
 export function releasesFor(e: ServiceEvidence, claim: Claim): readonly Digest[] {
   return [...new Set([known(e.mark)?.release ?? claim.release, claim.release])];
 }
@@ -77,8 +88,8 @@ export function arrive(e: ServiceEvidence, claim: Claim, release: Digest): Servi
 }
 
 /**
- * Starts copying to the bucket. Returns `null` if that already runs or is in backoff, so that a copier that cannot
- * start does not keep the program from serving.
+ * The action that starts copying to the bucket. Returns `null` if copying already runs. It also returns `null` during
+ * the backoff after a failure, so that a broken copier does not keep the program from serving.
  */
 export function sendIfNeeded(e: ServiceEvidence, { stamp, source, release }: Claim): ServiceAction | null {
   const isSent = e.sending?.stamp === stamp && e.memory.sent === release;
@@ -92,16 +103,16 @@ export function successorOf(e: ServiceEvidence, claim: Claim): string | null {
   if (source === null || source.how === 'rebooted' || claim.attempts >= TAKES_LIMIT) return null;
   if (!e.isBucketQuick) return null;
   const former = peerOf(e, source.from);
-  const isBack = former !== undefined && former.member.wanted !== 'left' && former.silentMs < FRESH_BEAT_MS;
-  const mayReturn = isBack && source.from !== e.me.member && !claim.avoid.includes(source.from);
+  const isAvailable = former !== undefined && former.member.wanted !== 'left' && former.silentMs < FRESH_BEAT_MS;
+  const mayReturn = isAvailable && source.from !== e.me.member && !claim.avoid.includes(source.from);
   if (source.how === 'released' && mayReturn) return source.from;
   return choose(claim, e.peers, e.claims)[0] ?? null;
 }
 
-/** The service has left the region. Its open claim has no source, so no member takes it. */
+/** Releases the claim of a service that has left the region. The claim gets no source, so no member takes it. */
 export function giveUp(e: ServiceEvidence, tenure: Tenure, claim: Claim): ServiceAction {
-  const open = changed(e, unpinned(claim), { home: null, next: null, source: null, wanted: 'removed' });
-  return record(tenure, { phase: 'releasing', claim: open });
+  const openClaim = changed(e, unpinned(claim), { home: null, next: null, source: null, wanted: 'removed' });
+  return record(tenure, { phase: 'releasing', claim: openClaim });
 }
 
 export const avoiding = (claim: Claim, member: string): readonly string[] =>

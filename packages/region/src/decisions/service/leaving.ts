@@ -10,7 +10,7 @@ import { ownJobs } from './jobs.ts';
 export function decideLeaving(e: ServiceEvidence, tenure: Tenure, claim: Claim): ServiceDecision {
   const { left, finished } = e.memory.done;
   if (left === undefined) return { kind: 'leave' };
-  // Nothing was released, so the service comes back under the same stamp.
+  // The final flush failed, so the claim was not released. The service starts here again under the same stamp.
   if (finished === 'failed') return record(tenure, { phase: 'arriving', claim });
   if (finished === undefined) {
     if (e.resting.includes('finish')) return record(tenure, { phase: 'arriving', claim });
@@ -18,6 +18,7 @@ export function decideLeaving(e: ServiceEvidence, tenure: Tenure, claim: Claim):
     const send = e.sending === null ? sendIfNeeded(e, claim) : null;
     return send ?? { kind: 'finish', mark: { stamp: claim.stamp, marker: e.freshId, release } };
   }
+
   const jobs = ownJobs(e, claim);
   const source = { how: 'released', from: e.me.member, ...finished, ...jobs, proof: null, atMs: e.wallMs } as const;
   const failed = claim.settled ? {} : { next: successorOf(e, claim), avoid: avoiding(claim, e.me.member) };
@@ -25,8 +26,8 @@ export function decideLeaving(e: ServiceEvidence, tenure: Tenure, claim: Claim):
 }
 
 /**
- * What a machine must still do for a claim that it held. Returns `null` if nothing has to happen before it takes a
- * claim.
+ * Decides the cleanup after this machine has released or lost a claim. Returns `null` if no cleanup has to happen
+ * before the machine takes a claim again.
  */
 export function decideFormerHome(e: ServiceEvidence, tenure: Tenure, claim: Claim | null): ServiceDecision | null {
   if (tenure.phase === 'gone') return null;
@@ -38,6 +39,7 @@ export function decideFormerHome(e: ServiceEvidence, tenure: Tenure, claim: Clai
   // Stop the copiers before the release (R3).
   const mayCopy = isFenced || (isThisRun && isRemoved(tenure.claim));
   if (mayCopy && done.halted === undefined) return { kind: 'halt' };
+
   if (claim === null) return null;
   if (claim.stamp === stamp && isSameRun(claim.home, e.me)) {
     // An earlier request may still land, so the release is sent until the claim has changed.
@@ -45,11 +47,12 @@ export function decideFormerHome(e: ServiceEvidence, tenure: Tenure, claim: Clai
     return troubled('home-fenced', 'This boot was declared ended, or is a copy of another machine.');
   }
   if (isRemoved(tenure.claim) && claim.home?.member !== e.me.member) return record(tenure, { phase: 'gone' });
-  const isKept = claim.stamp === stamp || (claim.home?.member === e.me.member && !isFenced);
-  if (isKept) return isFenced ? IDLE : null;
+  const isStillOurs = claim.stamp === stamp || (claim.home?.member === e.me.member && !isFenced);
+  if (isStillOurs) return isFenced ? IDLE : null;
+
   const hasReleased = tenure.phase === 'releasing';
-  // Keep the data until a new home has settled, because the service may come back to it. Verifying it would also
-  // compete with the start.
+  // Keep the data in place until the new home has settled, because the service may come back here. Verifying the data
+  // now would also compete with the service's start.
   if (hasReleased && !claim.settled && claim.source?.marker === tenure.claim.source?.marker) return null;
   if (!hasReleased && done.left === undefined) return { kind: 'leave' };
   if (done.halted === undefined) return { kind: 'halt' };

@@ -19,7 +19,7 @@ export function nameNext(e: ServiceEvidence, claim: Claim): Partial<Claim> | nul
   const { next } = claim;
   const able = candidates.filter((name) => copyOn(e, name, claim)?.state !== 'unable');
   if (next !== null && candidates.includes(next)) {
-    // The only possible next home stays named, so that it keeps trying and its failure is shown.
+    // If no other candidate can prepare the service, `next` stays, so that it keeps trying and its failure is shown.
     if (able.includes(next) || able[0] === undefined) return null;
     return { next: able[0], avoid: avoiding(claim, next) };
   }

@@ -21,13 +21,15 @@ export function readEveryMs(e: ServiceEvidence, readyForMs: number): number | nu
   if (claim === null) return e.claim.kind === 'unknown' ? UNSETTLED_READ_MS : null;
   if (isRemoved(claim)) return null;
   const isTaken = isSameRun(claim.home, e.me);
-  // Keep reading even if this copy has briefly fallen behind. The home acts on an earlier beat, and may release.
+  // The next home keeps reading even if its copy has briefly fallen behind. The current home acts on an earlier beat,
+  // so it may release the claim anyway.
   if (claim.next === e.me.member && e.following?.pace === 'close' && !isTaken) {
     // Once the claim is open, further reads only delay the take.
     const awaitsRelease = followedOf(e)?.state === 'ready' && claim.home !== null && readyForMs < HURRY_MS;
     return awaitsRelease ? CUT_READ_MS : WAITING_READ_MS;
   }
-  // Held requests go to the new home as soon as it has taken the claim. Learning that it has settled is not urgent.
+  // The old home reads often until the claim is taken, because it can then forward the requests that it holds. Learning
+  // that the new home has settled is less urgent.
   if (awaitsSuccessor(e, claim)) return claim.home === null ? CUT_READ_MS : WAITING_READ_MS;
   if (isTaken) return e.heardStamp > claim.stamp ? UNSETTLED_READ_MS : null;
   return isAtRest(e, claim) ? null : UNSETTLED_READ_MS;

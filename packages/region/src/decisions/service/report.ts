@@ -1,3 +1,5 @@
+// Derives what a member reports about a service: its entries in the beat, its incidents, and its route.
+
 import type { FollowedCopy, Hosted, Sending } from '../../model/beat.ts';
 import { type Claim, isPinned, isRemoved, lossOfTake } from '../../model/claim.ts';
 import { isSameRun } from '../../model/field-schemas.ts';
@@ -14,23 +16,23 @@ import { mayTakeFromSilent } from './taking.ts';
 
 type Trouble = NonNullable<Idle['trouble']>;
 
-/** A copy that is further behind is an incident. */
+/** A copy that lags by more than this opens an incident. */
 const STALLED_MS = 60_000;
 /** A loss of writes is never resolved, so its incident closes after this time. `status` still shows the loss. */
 const LOSS_REPORTED_MS = 3_600_000;
-/** A pin that outlives its migration by more than this is an incident, whatever the cause. */
+/** An incident opens if a claim is still pinned this long after its migration, whatever the cause. */
 const PIN_OUTLIVED_MS = 5_000;
 /** A refused action becomes an incident after this many repeats. */
 const REPEATS = 3;
 
 /** The refusal of the first of these actions that has failed `least` times in a row. */
-function refusalOf(e: ServiceEvidence, kinds: readonly ActionKind[], least = 1): Trouble | null {
+function repeatedRefusal(e: ServiceEvidence, kinds: readonly ActionKind[], least = 1): Trouble | null {
   const why = kinds.map((kind) => e.memory.failed[kind]).find((failed) => (failed?.count ?? 0) >= least)?.why;
   return why === undefined ? null : { code: why.code, detail: why.reason.slice(0, 4_096) };
 }
 
 const reasonOf = (e: ServiceEvidence, kinds: readonly ActionKind[], least = 1): string | null =>
-  refusalOf(e, kinds, least)?.detail ?? null;
+  repeatedRefusal(e, kinds, least)?.detail ?? null;
 
 /**
  * The repeated failure that keeps a tenure from advancing. It blocks all else that this machine does for the service.
@@ -38,7 +40,7 @@ const reasonOf = (e: ServiceEvidence, kinds: readonly ActionKind[], least = 1): 
 const whyStuck = (e: ServiceEvidence): Trouble | null =>
   e.tenure === null || e.tenure.phase === 'gone'
     ? null
-    : refusalOf(e, ['leave', 'halt', 'set-aside', 'record'], REPEATS);
+    : repeatedRefusal(e, ['leave', 'halt', 'set-aside', 'record'], REPEATS);
 
 /** What the beat reports about a service whose claim names this boot. */
 export function hostedOf(e: ServiceEvidence): Hosted | null {
@@ -47,14 +49,14 @@ export function hostedOf(e: ServiceEvidence): Hosted | null {
   const { service, stamp, write } = claim;
   const sending = e.sending?.stamp === stamp ? sendingInBeat(e.sending, e.floor) : null;
   const { arrival } = e.memory;
-  return { service, stamp, claim: write, state: stateOf(e, claim), sending, arrival, ...ownJobs(e, claim) };
+  return { service, stamp, claim: write, state: hostedState(e, claim), sending, arrival, ...ownJobs(e, claim) };
 }
 
 function sendingInBeat({ stamp: _stamp, scanMs: _scanMs, byKind, ...sending }: OwnSending, floor = 1): Sending {
   return byKind === undefined || floor < FORMAT_3 ? sending : { ...sending, byKind };
 }
 
-function stateOf(e: ServiceEvidence, claim: Claim): Hosted['state'] {
+function hostedState(e: ServiceEvidence, claim: Claim): Hosted['state'] {
   const phase = e.tenure?.claim.stamp === claim.stamp ? e.tenure.phase : 'arriving';
   if (phase === 'leaving' || phase === 'releasing') return 'leaving';
   if (phase === 'fenced' || phase === 'gone') return 'failing';
@@ -79,12 +81,12 @@ export function followedOf(e: ServiceEvidence): FollowedCopy | null {
 
 /** Problems that the operator should see, in addition to a decision's own `trouble`. */
 export function troublesOf(e: ServiceEvidence): readonly Trouble[] {
-  const as = (code: Trouble['code'], detail: string | null): Trouble | null =>
+  const toTrouble = (code: Trouble['code'], detail: string | null): Trouble | null =>
     detail === null ? null : { code, detail };
   return [
-    as('arrival-failed', whyNotArrived(e)),
-    as('copy-stalled', whyNotCopied(e)),
-    as('writes-lost', recentLoss(e)),
+    toTrouble('arrival-failed', whyNotArrived(e)),
+    toTrouble('copy-stalled', whyNotCopied(e)),
+    toTrouble('writes-lost', recentLoss(e)),
     whyStuck(e),
   ].filter((trouble) => trouble !== null);
 }
@@ -121,7 +123,8 @@ function whyNotCopied(e: ServiceEvidence): string | null {
   const claim = known(e.claim);
   const isStaying = claim?.settled === true && claim.next === null;
   const kinds: ActionKind[] = ['send', 'write-mark', 'store-package'];
-  // Report a failed flush only while the claim is pinned. Other flushes are not retried, so it would never clear.
+  // Report a failed flush only while the claim is pinned. Other flushes are not retried, so their incident would never
+  // close.
   if (claim !== null && isPinned(claim)) kinds.push('flush');
   const behindMs = e.wallMs - (e.sending?.dueMs ?? e.sending?.untilMs ?? e.wallMs);
   const stall = behindMs > STALLED_MS ? (e.sending?.problem ?? 'The copy has stood still for over a minute.') : null;

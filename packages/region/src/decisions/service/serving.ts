@@ -7,7 +7,10 @@ import { failuresOf, known, type ServiceEvidence } from './evidence.ts';
 import { isFlushShort, isNextReady, mayRelease, nameNext } from './next.ts';
 import { decidePinned, withSchemas } from './pinned.ts';
 
-/** The home keeps the copy, the mark and the claim in line with what runs, and leaves when the next home is ready. */
+/**
+ * Decides the next step of a service's home. The home keeps the bucket's copy, the mark beside its data and the claim
+ * in line with what runs. It leaves when the next home is ready.
+ */
 export function decideServing(e: ServiceEvidence, tenure: Tenure, claim: Claim): ServiceDecision {
   const local = known(e.local);
   const wanted = wantedHere(e, tenure, claim);
@@ -17,11 +20,13 @@ export function decideServing(e: ServiceEvidence, tenure: Tenure, claim: Claim):
   // The tenure's copy of the claim may be older than the pin in the bucket, so a local migration counts too.
   if (isPinned(claim) || local?.isMigrating === true) return decidePinned(e, claim, wanted);
   if (e.local.kind === 'unknown' || local?.busy === true) return IDLE;
+
   const isAdmitted = local?.state === 'admitted';
   if (isAdmitted && !tenure.ran) return record(tenure, { claim, ran: true });
   if (!isAdmitted && wanted === 'running') return startAgain(e, tenure, claim);
-  const correction = correct(e, claim, wanted);
+  const correction = reconcile(e, claim, wanted);
   if (correction !== null) return correction;
+
   const next = e.claim.kind === 'seen' ? nameNext(e, claim) : null;
   if (next !== null) return writeClaim(e, claim, next);
   const mayLeave = isNextReady(e, claim) && isFlushShort(e) && mayRelease(e);
@@ -37,6 +42,7 @@ export function wantedHere(e: ServiceEvidence, tenure: Tenure, claim: Claim): Cl
   // next deployment.
   if (local?.wanted === 'running' && e.memory.revoked?.includes(claim.release)) return 'down';
   if (local?.wanted === 'running' && claim.halfMigrated === true) return 'down';
+
   if (tenure.ran) return local?.wanted ?? 'removed';
   const isStopped = local?.wanted === 'down' || local?.wanted === 'removed';
   if (isStopped && tenure.found !== undefined && local.wanted !== tenure.found) return local.wanted;
@@ -55,17 +61,22 @@ function startAgain(e: ServiceEvidence, tenure: Tenure, claim: Claim): ServiceDe
   return arrive(e, claim, releases[failures % releases.length] ?? claim.release);
 }
 
-/** Returns `null` once the mark and the claim match what is admitted and wanted. */
-function correct(e: ServiceEvidence, claim: Claim, wanted: Claim['wanted']): ServiceDecision | null {
+/**
+ * The next action that makes the mark and the claim match what is admitted and wanted. Returns `null` once they match,
+ * and `IDLE` if the caller must wait.
+ */
+function reconcile(e: ServiceEvidence, claim: Claim, wanted: Claim['wanted']): ServiceDecision | null {
   const local = known(e.local);
   const sealed = local?.state === 'admitted' ? local.admitted : null;
   const { stored, arrival, arrivalMs } = e.memory;
   const isStored = stored !== null && stored.sealed.plan === sealed?.plan && stored.sealed.release === sealed.release;
   if (sealed !== null && !isStored && !e.resting.includes('store-package')) return { kind: 'store-package', sealed };
+
   const isKnown = sealed === null || isStored;
   const { release, needs } = isStored ? stored : claim;
   const mark = isKnown ? correctMark(e, claim.stamp, release) : null;
   if (mark !== null && !e.resting.includes('write-mark')) return mark;
+
   if (e.claim.kind !== 'seen') return IDLE;
   const { halfMigrated: _, ...mended } = claim;
   const base = isStored ? mended : claim;
@@ -75,21 +86,22 @@ function correct(e: ServiceEvidence, claim: Claim, wanted: Claim['wanted']): Ser
   if (claim.settled && claim.wanted === wanted && claim.release === release && isDescribed) {
     return isKnown && mark === null && e.mark.kind !== 'unknown' ? null : IDLE;
   }
+
   const start = claim.settled || arrival === null ? {} : { startMs: arrival.startMs };
-  const took = claim.settled || claim.source === null ? {} : { arrivalMs };
+  const duration = claim.settled || claim.source === null ? {} : { arrivalMs };
   return writeClaim(e, withRelease(described, release), {
     settled: true,
     attempts: 0,
     wanted,
     needs,
     ...start,
-    ...took,
+    ...duration,
   });
 }
 
 /** Corrects the release recorded with the local data, which a failed deployment or a restore may have left wrong. */
 function correctMark(e: ServiceEvidence, stamp: number, release: Claim['release']): ServiceAction | null {
   const mark = known(e.mark);
-  const isTrue = mark?.stamp === stamp && mark.release === release && mark.marker === null;
-  return isTrue || e.mark.kind === 'unknown' ? null : { kind: 'write-mark', mark: { stamp, marker: null, release } };
+  const isRight = mark?.stamp === stamp && mark.release === release && mark.marker === null;
+  return isRight || e.mark.kind === 'unknown' ? null : { kind: 'write-mark', mark: { stamp, marker: null, release } };
 }

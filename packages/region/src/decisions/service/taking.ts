@@ -1,3 +1,5 @@
+// Decides when a member takes a service's claim, and from which copy of the data it starts.
+
 import { type Claim, isPinned, LOSSES_KEPT, type Source } from '../../model/claim.ts';
 import { type Copy, isSameRun, type Run } from '../../model/field-schemas.ts';
 import type { RestrictedStep } from '../../ports/restrictions.ts';
@@ -16,11 +18,11 @@ import { wantedHere } from './serving.ts';
 export const TAKE_BACK_MS = 2_000;
 export const TAKE_OPEN_MS = 30_000;
 /**
- * After an end proof, an upload that the object store had accepted lands within this time. Members without a copy wait
- * twice as long.
+ * An upload that the object store had accepted appears within this time of the end proof, so a taker waits this long.
+ * Members without a copy wait twice as long.
  */
 export const LATE_UPLOAD_MS = 5_000;
-/** A first copy that lands even later is better than none, so the bucket is checked once more after this time. */
+/** If the bucket has no copy at all, it is checked once more after this time, in case the first copy arrived late. */
 export const LAST_UPLOAD_MS = 60_000;
 export const ARRIVALS_AT_ONCE = 4;
 /**
@@ -67,8 +69,8 @@ export function restrictedStepOf(action: ServiceAction, before: Claim | null): R
 }
 
 /**
- * Whether a service outside the region has this name here, perhaps created after the package was prepared. Its data
- * must be kept.
+ * Whether this machine has a service of the same name that is not the region's. That service may have been created
+ * after the package was prepared. Its data must be kept, so this machine does not take the claim.
  */
 function hasNamesake(e: ServiceEvidence): boolean {
   const local = known(e.local);
@@ -81,10 +83,10 @@ function takeOpen(e: ServiceEvidence, claim: Claim): ServiceDecision {
   const mayTakeBack = isFormerHome && e.claimKnownForMs >= (claim.avoid.includes(me) ? TAKE_OPEN_MS : TAKE_BACK_MS);
   if (claim.next === me || mayTakeBack) return take(e, claim, {});
   if (e.claimKnownForMs < TAKE_OPEN_MS) return IDLE;
-  const takers = takersOf(e, claim);
+  const takers = possibleTakers(e, claim);
   if (takers.length === 0) return unplaced(claim);
   if (!takers.includes(me) || isFull(e)) return IDLE;
-  return prepared(e, claim) ?? take(e, claim, {});
+  return prepareIfNeeded(e, claim) ?? take(e, claim, {});
 }
 
 /**
@@ -93,21 +95,24 @@ function takeOpen(e: ServiceEvidence, claim: Claim): ServiceDecision {
  */
 function takeOver(e: ServiceEvidence, claim: Claim, home: Run, proof: EndProof | null): ServiceDecision {
   const me = e.me.member;
-  const takers = takersOf(e, claim);
+  const takers = possibleTakers(e, claim);
   if (takers.length === 0) return unplaced(claim);
   if (!takers.includes(me) || isFull(e)) return IDLE;
+
   const warm = takers.filter((name) => ['warm', 'ready'].includes(copyOn(e, name, claim)?.state ?? ''));
   const isFirst = warm.length > 0 ? warm.includes(me) : takers[0] === me;
-  const preparation = prepared(e, claim);
+  const preparation = prepareIfNeeded(e, claim);
   if (preparation !== null) return preparation;
   const quietMs = proof === null ? (e.homeMissedForMs ?? 0) - TAKE_SILENT_MS : proof.knownForMs - LATE_UPLOAD_MS;
   if (quietMs < (isFirst ? 0 : LATE_UPLOAD_MS)) return IDLE;
   if (proof === null) return takeFromSilent(e, claim, home);
+
   const { survey } = e.memory.done;
   const look = { kind: 'survey', stamp: claim.stamp, own: false, isLast: proof.knownForMs >= LAST_UPLOAD_MS } as const;
   if (survey?.stamp !== claim.stamp) return look;
   const copy = copyToTake(claim, survey.newest);
   if (copy === null) return look.isLast && !survey.isLast ? look : withoutCopy(home);
+
   // The machine that released that copy may still have the data, and then needs to fetch nothing.
   const marker =
     survey.newest === null && !isPinned(claim) && claim.source?.how === 'released' ? claim.source.marker : null;
@@ -137,9 +142,10 @@ function takeAfterReboot(e: ServiceEvidence, claim: Claim, home: Run): ServiceDe
   // Check this before preparing anything, because preparing would recreate the engine's record of the service.
   if (wanted === 'removed') return take(e, claim, { source: bare, wanted });
   // A package that cannot be prepared must not keep the operator from deploying a better one.
-  const preparation = e.mark.kind === 'seen' || e.resting.includes('prepare') ? null : prepared(e, claim);
+  const preparation = e.mark.kind === 'seen' || e.resting.includes('prepare') ? null : prepareIfNeeded(e, claim);
   if (preparation !== null) return preparation;
   if (e.mark.kind === 'unknown') return troubled('arrival-failed', `Its data cannot be read: ${e.mark.because}.`);
+
   const mark = known(e.mark);
   const isSource = mark !== null && mark.marker !== null && mark.marker === claim.source?.marker;
   const own = mark !== null && (mark.stamp === claim.stamp || isSource);
@@ -149,6 +155,7 @@ function takeAfterReboot(e: ServiceEvidence, claim: Claim, home: Run): ServiceDe
   const copy = copyToTake(claim, survey.newest);
   const source = { ...bare, copy };
   if (isPinned(claim) && e.local.kind === 'unknown') return IDLE;
+
   if (own && (survey.reaches || claim.pinned === null) && isAccountedFor(e, claim)) {
     // Keep an existing marker, because an earlier take that names it may still land.
     if (mark.marker === null) return { kind: 'write-mark', mark: { ...mark, marker: e.freshId } };
@@ -175,14 +182,14 @@ function take(e: ServiceEvidence, claim: Claim, changes: Partial<Claim>): Servic
 }
 
 /** A machine prepares the release first, so that it claims only a service that it can start. */
-const prepared = (e: ServiceEvidence, { release }: Claim): ServiceAction | null =>
+const prepareIfNeeded = (e: ServiceEvidence, { release }: Claim): ServiceAction | null =>
   e.memory.prepared === release ? null : { kind: 'prepare', release };
 
 /**
  * The members that may take the service, best first. If there are none, those on which the program once failed count
  * too.
  */
-function takersOf(e: ServiceEvidence, claim: Claim): readonly string[] {
+function possibleTakers(e: ServiceEvidence, claim: Claim): readonly string[] {
   const takers = choose(claim, e.peers, e.claims);
   return takers.length > 0 ? takers : choose({ ...claim, avoid: [] }, e.peers, e.claims);
 }
@@ -197,16 +204,16 @@ function isFull(e: ServiceEvidence): boolean {
 }
 
 /**
- * Records the loss (R8). The home's last beat may show that nothing was written for a while after the copy's last
- * change.
+ * Adds the period whose writes may be lost to the claim's losses (R8). The period starts at the copy's last change, or
+ * later if the home's last beat shows that nothing was written since.
  */
 function withLoss(e: ServiceEvidence, claim: Claim, copy: Copy, untilMs: number): Claim['losses'] {
   if (claim.home === null || Object.keys(copy.positions).length === 0) return claim.losses;
   const { member: machine } = claim.home;
   const hosted = peerOf(e, machine)?.beat?.services.find(({ service }) => service === claim.service);
-  const said = hosted?.stamp === copy.stamp && hosted.sending?.whole === true ? hosted.sending : null;
-  const isCovered = Object.entries(said?.positions ?? {}).every(([store, at]) => at <= (copy.positions[store] ?? -1));
-  const fromMs = Math.max(copy.untilMs, isCovered ? (said?.untilMs ?? 0) : 0);
+  const report = hosted?.stamp === copy.stamp && hosted.sending?.whole === true ? hosted.sending : null;
+  const isCovered = Object.entries(report?.positions ?? {}).every(([store, at]) => at <= (copy.positions[store] ?? -1));
+  const fromMs = Math.max(copy.untilMs, isCovered ? (report?.untilMs ?? 0) : 0);
   const loss = { machine, stamp: claim.stamp, fromMs, untilMs: Math.max(fromMs, untilMs) };
   return [...claim.losses, loss].slice(-LOSSES_KEPT);
 }

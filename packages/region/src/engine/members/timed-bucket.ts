@@ -4,7 +4,7 @@ import type { Bucket } from '../../ports/bucket.ts';
 import { unreachable } from '../change.ts';
 
 const QUICK_MS = 1_000;
-/** Records are read every second, so an older last reply means that a request is hanging. */
+/** The bucket is read every second. If the last reply is older than this, a request must be hanging. */
 const RECENT_MS = 3_000;
 const STOPPED = 'the daemon is stopping';
 
@@ -17,17 +17,17 @@ export interface TimedBucket extends Required<Bucket> {
 }
 
 export function timedBucket(bucket: Bucket, clock: Clock): TimedBucket {
-  let answered: { readonly atMs: number; readonly tookMs: number } | null = null;
+  let lastReply: { readonly atMs: number; readonly tookMs: number } | null = null;
   let problem: string | null = null;
   let isClosed = false;
   const createdMs = clock.monotonicMs();
-  const quietMs = (): number => clock.monotonicMs() - (answered?.atMs ?? createdMs);
+  const quietMs = (): number => clock.monotonicMs() - (lastReply?.atMs ?? createdMs);
 
   async function timed<T extends { readonly kind: string; readonly because?: string }>(answer: Promise<T>): Promise<T> {
     const fromMs = clock.monotonicMs();
     const result = await answer;
     problem = result.because ?? null;
-    if (problem === null) answered = { atMs: clock.monotonicMs(), tookMs: clock.monotonicMs() - fromMs };
+    if (problem === null) lastReply = { atMs: clock.monotonicMs(), tookMs: clock.monotonicMs() - fromMs };
     return result;
   }
 
@@ -37,10 +37,10 @@ export function timedBucket(bucket: Bucket, clock: Clock): TimedBucket {
     put: async (key, bytes, condition) =>
       isClosed ? { kind: 'unknown', because: STOPPED } : timed(bucket.put(key, bytes, condition)),
     remove: async (keys) => (isClosed || bucket.remove === undefined ? unreachable(STOPPED) : bucket.remove(keys)),
-    isQuick: () => problem === null && answered !== null && answered.tookMs <= QUICK_MS && quietMs() <= RECENT_MS,
+    isQuick: () => problem === null && lastReply !== null && lastReply.tookMs <= QUICK_MS && quietMs() <= RECENT_MS,
     health: () =>
       problem === null && quietMs() <= RECENT_MS
-        ? { answerMs: answered && Math.round(answered.tookMs), awayForMs: null, problem: null }
+        ? { answerMs: lastReply && Math.round(lastReply.tookMs), awayForMs: null, problem: null }
         : { answerMs: null, awayForMs: Math.round(quietMs()), problem: problem ?? 'no answer' },
     close(): void {
       isClosed = true;

@@ -8,11 +8,14 @@ export function sourceOf(typed: string, isImage: boolean): Pick<ServiceWishes, '
   const text = typed.trim().replace(/^(?:git clone|docker pull|podman pull)\s+/, '');
   if (isImage) return { origin: text.replace(/^https:\/\/(?:hub\.docker\.com\/[r_]\/)?/, '') };
   const origin = /^[\w-]+(?:\.[\w-]+)+\//.test(text) ? `https://${text}` : text;
-  const [, top, branch] = /^(https:\/\/[^/]+\/[^/]+\/.+?)(?:\/-)?\/tree\/([^?#]+)/.exec(origin) ?? [];
-  return top && branch ? { origin: top, branch } : { origin };
+  const [, repository, branch] = /^(https:\/\/[^/]+\/[^/]+\/.+?)(?:\/-)?\/tree\/([^?#]+)/.exec(origin) ?? [];
+  return repository && branch ? { origin: repository, branch } : { origin };
 }
 
-/** The form's values. Empty fields are left for the daemon to guess, and it validates the others. */
+/**
+ * Builds the request from the form. Empty fields are omitted, so the daemon guesses them. The daemon validates the
+ * rest.
+ */
 export function wishesOf(form: FormData): Answer<ServiceWishes> {
   const text = (name: string): string => textIn(form, name);
   const filled = (...names: string[]): object =>
@@ -21,6 +24,8 @@ export function wishesOf(form: FormData): Answer<ServiceWishes> {
   const read = variablesIn(form);
   if (!read.ok) return read;
   const given = read.value;
+
+  // A value with a placeholder such as `{port}` is sent in `settings`, and not in `variables`.
   const slotted = given.filter(
     ({ value, secret }) => !isImage && !secret && /\{(?:port|host|state[^}]*)\}/.test(value),
   );
@@ -39,7 +44,7 @@ export function wishesOf(form: FormData): Answer<ServiceWishes> {
 }
 
 export function variablesIn(form: FormData): Answer<NonNullable<ServiceWishes['variables']>> {
-  const given: NonNullable<ServiceWishes['variables']> = [];
+  const variables: NonNullable<ServiceWishes['variables']> = [];
   for (const field of form.keys()) {
     const [list, name] = field.split(':');
     if (list !== 'Variables' && list !== 'Secrets') continue;
@@ -48,24 +53,24 @@ export function variablesIn(form: FormData): Answer<NonNullable<ServiceWishes['v
       : readPasted(textIn(form, field), list);
     if (!read.ok) return read;
     // A field for one named variable may receive a URL with a password, so check whether its value looks secret.
-    given.push(
+    variables.push(
       ...read.value.map((one) => ({
         ...one,
         secret: list === 'Secrets' || (name !== undefined && looksSecret(name, one.value)),
       })),
     );
   }
-  return { ok: true, value: given };
+  return { ok: true, value: variables };
 }
 
 function readPasted(text: string, field: string): Answer<{ name: string; value: string }[]> {
-  const found = [];
+  const variables = [];
   for (const [at, line] of text.split('\n').entries()) {
     const [, name, , value = ''] = /^(?:export\s+)?(\w+)\s*=\s*(["']?)(.*?)\2(?:\s+#.*)?$/.exec(line.trim()) ?? [];
     const reason = `Line ${at + 1} of “${field}” is not NAME=value.`;
-    if (name) found.push({ name, value });
+    if (name) variables.push({ name, value });
     else if (/^\s*[^#\s]/.test(line))
       return { ok: false, refusal: { code: 'request-invalid', reason, remedy: 'Correct it.' } };
   }
-  return { ok: true, value: found };
+  return { ok: true, value: variables };
 }

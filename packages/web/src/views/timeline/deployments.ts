@@ -1,3 +1,5 @@
+// Hooks that load the daemon's history as a timeline, and find the deployments in it.
+
 import type { Answer, History } from '@idunn/client';
 import { commitText, readUntil, timelineOf } from '@idunn/client/timeline';
 import { useEffect, useMemo, useState } from 'react';
@@ -6,8 +8,8 @@ import { get } from '../../api.ts';
 const DAY_MS = 86_400_000;
 const RECENT_LINES = 30;
 /**
- * How many history entries one request fetches for each timeline line, and at most. A deployment's line takes about six
- * entries of a brief history.
+ * One request fetches `perLine` history entries for each timeline line, but at most `limit`. A deployment's line takes
+ * about six entries of a brief history.
  */
 const PAGE = { perLine: 12, limit: 1_000 } as const;
 /**
@@ -20,7 +22,7 @@ const READS = { linesEach: 15, ofMonth: 4 } as const;
 export function useTimeline(subject: string | undefined, version: unknown, lines: number, sinceMs: number = Infinity) {
   const [last, setLast] = useState<{ subject: string | undefined; answer: Answer<History> }>();
   useEffect(() => {
-    const gone = new AbortController();
+    const controller = new AbortController();
     const read = ({ limit, before }: { limit: number; before?: number }) => {
       const query = {
         brief: 'true',
@@ -28,17 +30,19 @@ export function useTimeline(subject: string | undefined, version: unknown, lines
         ...(subject && { subject }),
         ...(before && { before: `${before}` }),
       };
-      return get<History>(`/v1/history?${new URLSearchParams(query)}`, gone.signal);
+      return get<History>(`/v1/history?${new URLSearchParams(query)}`, controller.signal);
     };
+
     let readsLeft = Math.ceil(lines / READS.linesEach) || READS.ofMonth;
     const isEnough = (history: History): boolean =>
       --readsLeft === 0 ||
       ((history.entries.at(-1)?.atMs ?? Infinity) <= sinceMs && timelineOf(history, subject).length >= lines);
     void readUntil(read, isEnough, Math.min(lines * PAGE.perLine || PAGE.limit, PAGE.limit)).then(
-      (answer) => gone.signal.aborted || setLast({ subject, answer }),
+      (answer) => controller.signal.aborted || setLast({ subject, answer }),
     );
-    return () => gone.abort();
+    return () => controller.abort();
   }, [subject, version, lines, sinceMs]);
+
   const answer = last?.subject === subject ? last?.answer : undefined;
   const entries = useMemo(() => (answer?.ok ? timelineOf(answer.value, subject) : null), [answer]);
   const hasMore = answer?.ok === true && (answer.value.next !== null || (entries?.length ?? 0) > lines);

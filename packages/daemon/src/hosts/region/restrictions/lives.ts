@@ -6,18 +6,21 @@ import type { LifeChange, ListedLife, Lives, ShownLife } from '../../../access/a
 import { askOthers, type RegionAsker, whyUnasked, whyUnsynced } from './confirm.ts';
 import { answerOf, type BuildSurvey, combineLives, membersBehind } from './survey.ts';
 
-/** This machine's part of a command that another member coordinates. It answers under what the bucket holds now. */
+/**
+ * This machine's part of a command that another member coordinates. It calls `whyUnsynced` to synchronize with the
+ * bucket, so that its answer reflects what the bucket holds now.
+ */
 export const memberLives = (asking: RegionAsker, here: Lives): Lives => ({
   list: () => here.list().then((list) => ({ ...list, builds: list.builds.map((life) => forCaller(asking, life)) })),
   async show(build, waitMs) {
     await whyUnsynced(asking);
     const shown = await here.show(build, waitMs);
-    // A replacement may have ended in a revocation meanwhile.
+    // Synchronize again after a wait, because a replacement may have ended in a revocation meanwhile.
     if (waitMs > 0) await whyUnsynced(asking);
     return shown.ok ? ok(forCaller(asking, shown.value)) : shown;
   },
-  async change(...asked) {
-    const changed = await here.change(...asked);
+  async change(...args) {
+    const changed = await here.change(...args);
     await whyUnsynced(asking);
     return changed;
   },
@@ -40,7 +43,10 @@ function forCaller<L extends ListedLife>({ context, settings, by }: RegionAsker,
   };
 }
 
-/** `idunn release` for a whole region. The bucket carries a change, and the calls to the members confirm it. */
+/**
+ * Implements `idunn release` for a whole region. A change spreads through the bucket, and calls to the members confirm
+ * that it has arrived.
+ */
 export class RegionLives implements Lives {
   readonly #asking: RegionAsker;
   readonly #here: Lives;
@@ -54,40 +60,42 @@ export class RegionLives implements Lives {
 
   async list(): ReturnType<Lives['list']> {
     const { peers, by } = this.#asking;
-    const own = await this.#here.list();
+    const local = await this.#here.list();
     const others = await askOthers(this.#asking, (member) => peers.call(member, 'listLives', { by }));
-    const all = [{ member: this.#self, answer: ok(own) }, ...others].flatMap(({ member, answer }) =>
+    const all = [{ member: this.#self, answer: ok(local) }, ...others].flatMap(({ member, answer }) =>
       answer.ok ? answer.value.builds.map((life) => ({ member, life })) : [],
     );
     const builds = [...Map.groupBy(all, ({ life }) => life.build).values()]
       .flatMap(([first, ...more]) => (first === undefined ? [] : combineLives(first, ...more)))
       .sort((a, b) => b.since.localeCompare(a.since));
-    return { ...own, builds, unanswered: others.flatMap(({ answer }) => (answer.ok ? [] : answer.refusal.reason)) };
+    return { ...local, builds, unanswered: others.flatMap(({ answer }) => (answer.ok ? [] : answer.refusal.reason)) };
   }
 
   async show(build: string, waitMs: number, areAllTold = false): Promise<Outcome<ShownLife>> {
     const first = await this.#survey(build, waitMs);
-    // One member may have answered just before another sent the revocation.
+    // Ask once more if a member is behind. It may have answered just before another member sent the revocation.
     const isEarly = !areAllTold && first.ok && membersBehind(first.value).length > 0;
     const survey = isEarly ? await this.#survey(build, 0) : first;
     return survey.ok ? ok(answerOf(survey.value)) : survey;
   }
 
-  async change(named: string, asked: LifeChange, waitMs: number): Promise<Outcome<ShownLife>> {
-    // `--stop` waits for no bucket and no member.
+  async change(named: string, request: LifeChange, waitMs: number): Promise<Outcome<ShownLife>> {
+    // With `--stop`, revoke on this machine first, without waiting for the bucket or another member.
     const urgent =
-      asked.verb === 'revoke' && asked.inUse === 'stop' ? await this.#changeOn(this.#self, named, asked) : null;
-    const changed = urgent === null || isUnknown(urgent) ? await this.#changeWhereUsed(named, asked) : urgent;
+      request.verb === 'revoke' && request.inUse === 'stop' ? await this.#changeOn(this.#self, named, request) : null;
+    const changed = urgent === null || isUnknown(urgent) ? await this.#changeWhereUsed(named, request) : urgent;
     if (!changed.ok) return changed;
+
     const { build, state } = changed.value;
-    const isRevoked = asked.verb === 'revoke' && state === 'revoked';
+    const isRevoked = request.verb === 'revoke' && state === 'revoked';
     if (isRevoked) {
       // Tell the members directly too, because the bucket may be down.
-      const stop = { verb: 'revoke', reason: asked.reason, inUse: 'stop' } as const;
+      const stop = { verb: 'revoke', reason: request.reason, inUse: 'stop' } as const;
       await askOthers(this.#asking, (member) => this.#changeOn(member, build, stop));
     }
+
     const shown = await this.show(build, waitMs, isRevoked);
-    if (shown.ok && asked.verb === 'admit' && shown.value.state !== 'admitted') {
+    if (shown.ok && request.verb === 'admit' && shown.value.state !== 'admitted') {
       const remedy = 'Run idunn status to see which machine cannot reach the bucket, then repeat the command.';
       return refused(
         refusal('restrictions-unshared', `The build is still ${shown.value.state} on another machine.`, { remedy }),
@@ -96,33 +104,42 @@ export class RegionLives implements Lives {
     return shown.ok ? ok({ ...shown.value, changed: changed.value.changed ?? false }) : shown;
   }
 
-  /** Only a member that serves a build can replace it, or say why it is not revoked without `--stop`. */
-  async #changeWhereUsed(named: string, asked: LifeChange): Promise<Outcome<ShownLife>> {
+  /**
+   * Sends a revocation to the members that serve the build, because only they can replace it or say why it needs
+   * `--stop`. Any other change goes to the first member that knows the build.
+   */
+  async #changeWhereUsed(named: string, request: LifeChange): Promise<Outcome<ShownLife>> {
     const survey = await this.#survey(named, 0);
     if (!survey.ok) return survey;
-    const why = await this.#whyBlind(asked, survey.value);
+    const why = await this.#whyBlind(request, survey.value);
     if (why !== null) return refused(why);
+
     const [first] = survey.value.known;
     const { build, generation, stateVersion } = first.life;
-    const { expect, ...anyhow } = asked;
+    const { expect, ...unchecked } = request;
     const serving = survey.value.known.filter(({ life }) => life.uses.some(({ role }) => role === 'serves'));
-    const [lead = first, ...more] = asked.verb === 'revoke' ? serving : [];
-    // Each member counts its own generations, and the caller has read those of the first.
+    const [lead = first, ...more] = request.verb === 'revoke' ? serving : [];
+    // Each member counts its own generations, and `expect` refers to those of the first. If the change goes to another
+    // member, check `expect` here.
     if (lead !== first && expect && (expect.generation !== generation || expect.stateVersion !== stateVersion)) {
       const reason = `The generation is ${generation}, at state version ${stateVersion}. Nothing was done.`;
       return refused(refusal('state-changed', reason));
     }
-    let changed = await this.#changeOn(lead.member, build, lead === first ? asked : anyhow);
-    for (const { member } of more) if (changed.ok) changed = await this.#changeOn(member, build, anyhow);
+    let changed = await this.#changeOn(lead.member, build, lead === first ? request : unchecked);
+    for (const { member } of more) if (changed.ok) changed = await this.#changeOn(member, build, unchecked);
     return changed;
   }
 
-  /** Refuses to lift what this machine may not have read, and to stop a service that the caller cannot see (I10). */
-  async #whyBlind(asked: LifeChange, { known, silent, unsynced }: BuildSurvey): Promise<Refusal | null> {
-    if (asked.verb === 'admit' && unsynced !== null)
+  /**
+   * Refuses a change that would rest on missing knowledge (I10). An `admit` could lift a restriction that this machine
+   * has not read from the bucket. A `revoke` could stop a service whose member has not answered.
+   */
+  async #whyBlind(request: LifeChange, { known, silent, unsynced }: BuildSurvey): Promise<Refusal | null> {
+    if (request.verb === 'admit' && unsynced !== null)
       return refusal('bucket-unreachable', `${unsynced} Nothing was changed.`);
     const { build, state } = known[0].life;
-    if (asked.verb !== 'revoke' || asked.inUse === 'stop' || state === 'revoked') return null;
+    if (request.verb !== 'revoke' || request.inUse === 'stop' || state === 'revoked') return null;
+
     const { context, region } = this.#asking;
     for (const { service, home, settled, wanted, release } of region.claims()) {
       const isSeen = settled && known.some(({ member }) => member === home?.member);
@@ -135,10 +152,10 @@ export class RegionLives implements Lives {
     return null;
   }
 
-  #changeOn(member: string, build: string, asked: LifeChange): Promise<Outcome<ShownLife>> {
-    if (member === this.#self) return this.#here.change(build, { ...asked, renews: true }, 0);
+  #changeOn(member: string, build: string, request: LifeChange): Promise<Outcome<ShownLife>> {
+    if (member === this.#self) return this.#here.change(build, { ...request, renews: true }, 0);
     const { peers, by } = this.#asking;
-    const { verb, ...body } = asked;
+    const { verb, ...body } = request;
     return peers.call(member, `${verb}Build`, {
       by,
       of: build,
@@ -149,18 +166,19 @@ export class RegionLives implements Lives {
   async #survey(named: string, waitMs: number): Promise<Outcome<BuildSurvey>> {
     const { peers, by } = this.#asking;
     const unsynced = (await whyUnsynced(this.#asking))?.reason ?? null;
-    const [own, others] = await Promise.all([
+    const [local, others] = await Promise.all([
       this.#here.show(named, waitMs),
       askOthers(this.#asking, (member) => peers.call(member, 'getLife', { by, of: named, query: { waitMs } }), waitMs),
     ]);
-    const all = [{ member: this.#self, answer: own }, ...others];
+
+    const all = [{ member: this.#self, answer: local }, ...others];
     const [first, ...more] = all.flatMap(({ member, answer }) => (answer.ok ? { member, life: answer.value } : []));
     const unaware = all.filter(({ answer }) => isUnknown(answer)).map(({ member }) => member);
     const silent = all.flatMap(({ member, answer }) =>
       answer.ok || isUnknown(answer) ? [] : { member, reason: whyUnasked(answer.refusal) },
     );
     if (first === undefined) {
-      const reasons = [own.ok ? [] : own.refusal, silent].flat().map(({ reason }) => reason);
+      const reasons = [local.ok ? [] : local.refusal, silent].flat().map(({ reason }) => reason);
       return refused(refusal('release-unknown', reasons.join(' ')));
     }
     if (more.some(({ life }) => life.build !== first.life.build))

@@ -1,4 +1,4 @@
-// The values of a template's variables, and those that the binding must still get. Pure.
+// Gives values to the variables of a Coolify template, and finds those that the binding still lacks. Pure.
 
 import { addressValue, type ProjectContract, type TemplateRequest } from '@idunn/config';
 import { type Refusal, refusal } from '@idunn/kernel';
@@ -15,7 +15,7 @@ type Website = ProjectContract['website'];
  */
 const STAND_IN = 'generated';
 
-/** The service's variables, and what the template implies for the others. */
+/** An env file with the service's variables, and with the template's implied values for all others. */
 export function templateEnvFile({ generated, addresses, sites, implied }: CoolifyTemplate, given: Variables): Buffer {
   const internal = addresses.map((name) => {
     const [site] = sitesNamedBy(sites, name);
@@ -26,10 +26,11 @@ export function templateEnvFile({ generated, addresses, sites, implied }: Coolif
   return Buffer.concat([envFileOf(known), envFileOf(Object.fromEntries(rest), 'interpolated')]);
 }
 
+/** The template's sites that the route serves: those of the website's service, and of its port if any has that port. */
 function routedSites(sites: readonly TemplateSite[], website: Website): readonly TemplateSite[] {
-  const own = sites.filter(({ service }) => service === website?.service);
-  const exact = own.filter(({ port }) => port === website?.port);
-  return exact.length > 0 ? exact : own;
+  const ofService = sites.filter(({ service }) => service === website?.service);
+  const exact = ofService.filter(({ port }) => port === website?.port);
+  return exact.length > 0 ? exact : ofService;
 }
 
 /** Refuses a template that lacks variables. The daemon then adds them to the binding, and plans again. */

@@ -1,3 +1,5 @@
+// Works out the addresses and sockets by which a program reaches its database server and its links through the relays.
+
 import { existsSync, realpathSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import type { DatabaseAccess } from '@idunn/authority';
@@ -26,7 +28,9 @@ function socketOf(url: string): string | null {
   return directory === null ? null : `${directory}/.s.PGSQL.${addressOf(url).port}`;
 }
 
-/** What a migration needs of /run to reach a live server: the list of DNS servers, or the server's socket. */
+/**
+ * The files that a migration may need from /run to reach a live server: its socket, or else the list of DNS servers.
+ */
 export function filesToReach(login: DatabaseAccess | undefined): readonly string[] {
   if (login === undefined || login.socket !== undefined) return [];
   return [socketOf(login.url) ?? '/etc/resolv.conf'].filter(existsSync).map((path) => realpathSync(path));
@@ -47,7 +51,10 @@ export function forwardsOf({ login, forwards = [] }: Pick<StartRequest, 'login' 
   return all.filter((one, at) => at === all.findIndex(({ host, port }) => host === one.host && port === one.port));
 }
 
-/** The directories that a program must see for its relay. A restarted relay makes new sockets there. */
+/**
+ * The directories of the relay's sockets. A program must see whole directories, because a restarted relay makes new
+ * sockets in them.
+ */
 export const forwardDirectories = (request: StartRequest, { directory }: Pick<ProcessFiles, 'directory'>): string[] =>
   [...new Set(forwardsOf(request).map(({ path }) => dirname(path)))].filter((one) => one !== directory);
 
@@ -91,6 +98,7 @@ export async function withRelays(
     return refused(refusal('postgres-login-unfit', reason, { remedy: 'Store a URL with the host 127.0.0.1 instead.' }));
   }
   if (!hasOwnNetwork(launch) && !isOffline) return ok(request);
+
   const server = live && isLoopback(addressOf(live.url).host) ? live : undefined;
   const { links: all = [] } = launch;
   const wanted = all.map((link) =>
@@ -100,6 +108,7 @@ export async function withRelays(
   // more links than its service.
   const links = all.map((link, at) => (request.forwards !== undefined && wanted[at] === null ? null : link));
   if (server === undefined && links.every((one) => one === null)) return ok(request);
+
   const destinations = { ...(server && addressOf(server.url)), ...(links.length > 0 && { links }) };
   const socket = await openOuterRelay(request.activation.activation, destinations, options);
   if (!socket.ok) return socket;

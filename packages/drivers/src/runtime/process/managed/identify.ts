@@ -30,25 +30,29 @@ export interface IdentityContext {
   readonly timers: Timers;
 }
 
-/** The identity of what a manager started, from /proc. Its `controlGroup` is `null` where it has none of its own. */
+/**
+ * Reads from /proc the identity of a process that a manager started. Its `controlGroup` is `null` unless the process
+ * has a group to itself.
+ */
 export async function identifyManaged(
   { pid, run, unit }: ManagedProcess,
   { ticket, files, contract: { driver } }: { ticket: Ticket; files: ProcessFiles; contract: ManagerContract },
   { from, unified, timers }: IdentityContext,
 ): Promise<Evidence<ProcessIdentity>> {
-  const found = identify(pid, null, from);
-  if (found.kind !== 'seen') return found;
+  const identity = identify(pid, null, from);
+  if (identity.kind !== 'seen') return identity;
   try {
     for (let left = LOOKS; left > 0 && isWrapper(await readArgv(pid), ticket); left -= 1) {
-      if (vital(found.value, from).kind === 'absent') return absent;
+      if (vital(identity.value, from).kind === 'absent') return absent;
       await pause(timers, LOOK_MS);
     }
-    const controlGroup = unified === null ? null : exclusiveGroup(found.value, unified);
+
+    const controlGroup = unified === null ? null : exclusiveGroup(identity.value, unified);
     const inner = Number(/^NSpid:.*\s(\d+)$/m.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))?.[1] ?? pid);
-    const alive = vital(found.value, from);
+    const alive = vital(identity.value, from);
     if (alive.kind !== 'seen') return alive;
     const reported = inner !== pid && speaksForItself(files) ? { inner } : {};
-    return seen({ ...found.value, controlGroup, manager: { driver, unit, run }, ...reported });
+    return seen({ ...identity.value, controlGroup, manager: { driver, unit, run }, ...reported });
   } catch (error) {
     return isErrno(error, 'ENOENT', 'ESRCH') ? absent : unknown(messageOf(error));
   }
@@ -61,18 +65,18 @@ function isWrapper(words: readonly string[], { argv, gate }: Ticket): boolean {
 }
 
 /**
- * The program's control group, or `null` if it also holds an older process such as the manager. Stopping kills the
- * whole group.
+ * The program's control group, or `null` if the group also has an older process, such as the manager. A stop kills the
+ * whole group, so a shared group must not be used.
  */
 function exclusiveGroup({ pid, startTime }: ProcessIdentity, unified: Hierarchy): string | null {
   const group = ownGroup(unified, readFileSync(`/proc/${pid}/cgroup`, 'utf8'));
   if (group === null || group === '/' || group.startsWith('/..')) return null;
   const inside = members(join(unified.mount, group));
-  const own = readStat(pid);
+  const ownStat = readStat(pid);
   const isOlder = (other: number): boolean => {
     const stat = readStat(other);
     return stat.kind === 'seen' && BigInt(stat.value.startTime) < BigInt(startTime);
   };
-  const holdsParent = own.kind === 'seen' && inside.includes(own.value.parent);
+  const holdsParent = ownStat.kind === 'seen' && inside.includes(ownStat.value.parent);
   return inside.includes(pid) && !holdsParent && !inside.some(isOlder) ? group : null;
 }

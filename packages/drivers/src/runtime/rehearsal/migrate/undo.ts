@@ -1,3 +1,5 @@
+// Prepares the undo of a migration, and tells by fingerprints whether the migration changed the data at all.
+
 import type { MigrationGrant, UndoOutlook } from '@idunn/authority';
 import { type Plan, type StateContract, traitsOf } from '@idunn/config';
 import { type Outcome, ok } from '@idunn/kernel';
@@ -14,24 +16,27 @@ import type { MigrationDeps } from './deps.ts';
 import { fingerprintOf } from './files-copy.ts';
 import type { StateFingerprint } from './grant-store.ts';
 
-/** The most entries that a fingerprint lists, because requests wait meanwhile. With more, an undo always restores. */
+/**
+ * The limit on the entries in a fingerprint of files, because requests wait while it is taken. With more entries, an
+ * undo always restores the backup.
+ */
 const ENTRY_LIMIT = 2_000;
 
 export const databaseUndoOf = (deps: MigrationDeps, state: StateContract): ServerUndo | null =>
   serverFor(deps.servers, state)?.undoOf(state) ?? null;
 
-/** Adds what would keep the files of a backup from coming back. */
+/** Adds to an undo's outlook the reason, if any, why the backup's files could not be restored. */
 export function withFiles(
   { backup }: MigrationDeps,
   state: StateContract,
   size: BackupManifest | null,
-  found: UndoOutlook = { obstacles: [], losses: [] },
+  outlook: UndoOutlook = { obstacles: [], losses: [] },
 ): UndoOutlook {
   const why = whyImmovable(state) ?? (size && whyNoRoomBeside(state, backup.scratch.pathOf(''), size));
-  return why === null ? found : { ...found, obstacles: [...found.obstacles, why] };
+  return why === null ? outlook : { ...outlook, obstacles: [...outlook.obstacles, why] };
 }
 
-/** Makes the way back ready. Only a migration that runs alone and is reversible is ever undone. */
+/** Prepares the undo. Returns `null` for an overlapping or irreversible migration, because those are never undone. */
 export async function prepareUndo(
   deps: MigrationDeps,
   { id, plan, migrations, overlap }: MigrationGrant,
@@ -39,8 +44,8 @@ export async function prepareUndo(
 ): Promise<Outcome<UndoOutlook | null>> {
   if (overlap || migrations.some((place) => plan.transition?.migrations[place]?.reversible === false)) return ok(null);
   const state = stateOf(plan);
-  const found = await databaseUndoOf(deps, state)?.prepare(id);
-  return found?.ok === false ? found : ok(withFiles(deps, state, backup, found?.value));
+  const prepared = await databaseUndoOf(deps, state)?.prepare(id);
+  return prepared?.ok === false ? prepared : ok(withFiles(deps, state, backup, prepared?.value));
 }
 
 /** Takes the fingerprints of the files and the database. One that cannot be taken counts as unknown. */

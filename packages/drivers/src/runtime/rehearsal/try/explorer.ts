@@ -14,13 +14,14 @@ import type { ExplorerOrders, ExplorerResult } from './orders.ts';
 import { askPage, askPages, type ServiceAddress } from './pages.ts';
 import { watchWrites } from './written.ts';
 
-// Runs in a trial's sandbox, in the rehearser's place. It starts the app's programs and writes down what they do.
+// The program that runs inside the sandbox of `idunn try`, in place of the rehearser. It starts the app's programs and
+// records what they do.
 
 const OUTPUT_CHARACTERS = 32_768;
 const LOOK_MS = 100;
 /**
- * How long to wait for the given port once another is open, which may be for metrics or a debugger. A program without a
- * port also runs this long.
+ * How long to keep waiting for the given port once another port is open, because that one may be for metrics or a
+ * debugger. A program without a port also runs this long.
  */
 const GRACE_MS = 2_000;
 const NO_NETWORK = 'Error: this release command has no network, so no Redis. Let the service do that when it starts.';
@@ -34,9 +35,10 @@ const programs = orders.companions.map((one, index) => ({ ...one, ...trial.roles
 const runs: ObservedRun[] = [];
 
 const seenByDecoys = await openDecoys([givenPort], () => runs.at(-1)?.name ?? '');
-// As the first process, the app may listen already.
-const notTheApps = listeningSockets().flatMap(({ port }) => (isBeside && port === givenPort ? [] : port));
-const listening = () => listeningSockets().filter(({ port }) => !notTheApps.includes(port));
+// Ports that are open already are not the app's. The exception is the given port if the app is the sandbox's first
+// process, because it may be listening by now.
+const foreignPorts = listeningSockets().flatMap(({ port }) => (isBeside && port === givenPort ? [] : port));
+const listening = () => listeningSockets().filter(({ port }) => !foreignPorts.includes(port));
 const listWritten = watchWrites(trial.places, performance.timeOrigin, [dirname(orders.result)]);
 
 const time = { ...systemTimers, monotonicMs: () => performance.now() };
@@ -77,7 +79,8 @@ process.exit(0);
 /** Starts a program and adds it to `runs`. That entry then receives the program's output and its end. */
 function begin(kind: ObservedRun['kind'], { name, argv, cwd }: Pick<(typeof programs)[0], 'name' | 'argv' | 'cwd'>) {
   const run: ObservedRun = { kind, name, end: 'running', exitCode: null, signal: null, output: '' };
-  // A fifo, as in a deployment: Node's own pipes are sockets, which a program cannot open as /dev/stdout.
+  // Send the output through a FIFO, as a deployment does. Node's own pipes are sockets, which a program cannot open as
+  // /dev/stdout.
   const fifo = join(dirname(orders.result), `output-${runs.push(run)}`);
   if (kind === 'service' && isBeside) return { run, ended: null, pid: 1 };
   libc()?.mkfifo(fifo, 0o600);
@@ -120,7 +123,7 @@ async function runEach(kind: ObservedRun['kind']): Promise<void> {
 /** Waits for the address at which the service answers. Returns `null` if it ends first, or has no port in time. */
 async function whereItAnswers(): Promise<ServiceAddress | null> {
   const socketPath = trial.port === undefined ? orders.socket : null;
-  let patientMs = givenPort === null ? performance.now() + GRACE_MS : Number.POSITIVE_INFINITY;
+  let graceEndMs = givenPort === null ? performance.now() + GRACE_MS : Number.POSITIVE_INFINITY;
   for (; service.run.end === 'running' && workedMs() < untilMs; await pause(LOOK_MS)) {
     if (socketPath !== null && existsSync(socketPath)) return { socketPath };
     const open = listening().map(({ address, port }) => ({
@@ -129,11 +132,12 @@ async function whereItAnswers(): Promise<ServiceAddress | null> {
     }));
     const given = open.find(({ port }) => port === givenPort);
     if (given !== undefined) return given;
-    if (open.length > 0) patientMs = Math.min(patientMs, performance.now() + GRACE_MS);
-    if (performance.now() < patientMs) continue;
+    if (open.length > 0) graceEndMs = Math.min(graceEndMs, performance.now() + GRACE_MS);
+    if (performance.now() < graceEndMs) continue;
+    // The given port did not open within the grace, so try the other open ports.
     if (!trial.speaksHttp) return open[0] ?? null;
     for (const other of open) if ((await askPage(other, '/', trial.headers)).status !== null) return other;
-    patientMs = Number.POSITIVE_INFINITY;
+    graceEndMs = Number.POSITIVE_INFINITY;
   }
   return null;
 }

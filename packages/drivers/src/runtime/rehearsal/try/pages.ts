@@ -1,3 +1,5 @@
+// Requests an app's pages during `idunn try`, and records the answers.
+
 import { randomUUID } from 'node:crypto';
 import { once } from 'node:events';
 import { type IncomingMessage, request } from 'node:http';
@@ -41,7 +43,7 @@ export async function askPage(at: ServiceAddress, path: string, headers: Headers
  */
 export async function askPages(at: ServiceAddress, { probe, trial }: ExplorerOrders, untilMs: number) {
   const pages: ObservedPage[] = [];
-  // The time for all further pages begins with the first answer.
+  // The deadline for all further pages. It is set when the first answer arrives.
   let endMs: number | undefined;
   async function ask(kind: ObservedPage['kind'], path: string, more: Headers = {}) {
     const isFirst = endMs === undefined;

@@ -24,33 +24,37 @@ export function choose(
   headers: IncomingHttpHeaders,
   nowMs: number,
 ): Choice {
-  const [, raw, query = ''] = /^(\/[^?#]*)(\?[^#]*)?/.exec(url) ?? [];
-  const prefix = prefixes.find((one) => `${raw}/`.startsWith(`${one}/`)) ?? '';
-  if (raw === undefined) return { kind: 'malformed' };
+  const [, rawPath, query = ''] = /^(\/[^?#]*)(\?[^#]*)?/.exec(url) ?? [];
+  const prefix = prefixes.find((one) => `${rawPath}/`.startsWith(`${one}/`)) ?? '';
+  if (rawPath === undefined) return { kind: 'malformed' };
+
   const fallbackIf = (isWanted: boolean): Choice | null => {
     const page = isWanted && release.fallback !== null ? within(release.tree, release.fallback) : null;
     return page === null ? null : { kind: 'missing', status: 200, found: page };
   };
-  const names = namesOf(raw.slice(prefix.length));
+  const names = pathSegments(rawPath.slice(prefix.length));
   if (names === null) return fallbackIf(isNavigation(headers)) ?? { kind: 'malformed' };
+
   // Use a relative redirect, which works behind any proxy and cannot name another host.
-  const withSlash: Choice = { kind: 'redirect', location: `.${raw.slice(raw.lastIndexOf('/'))}/${query}` };
-  if (raw === prefix) return withSlash;
+  const withSlash: Choice = { kind: 'redirect', location: `.${rawPath.slice(rawPath.lastIndexOf('/'))}/${query}` };
+  if (rawPath === prefix) return withSlash;
+
   const notFound = (): Choice => ({ kind: 'missing', status: 404, found: within(release.tree, '404.html') });
   // No fallback under `.well-known`: browsers and password managers take a 200 there as support for a feature.
   const mayFallBack = names[0] !== '.well-known';
   if (hiddenAt(names, release.dotfiles) !== -1) return fallbackIf(mayFallBack && isNavigation(headers)) ?? notFound();
+
   const path = names.join('/');
   const index = (): ChosenFile | null => within(release.tree, [...names, 'index.html'].join('/'));
-  const found = raw.endsWith('/') ? index() : fileAt(release, path, nowMs);
+  const found = rawPath.endsWith('/') ? index() : fileAt(release, path, nowMs);
   if (found !== null) return { kind: 'file', found };
-  if (!raw.endsWith('/') && index() !== null) return withSlash;
+  if (!rawPath.endsWith('/') && index() !== null) return withSlash;
   if (!mayFallBack) return notFound();
   return fallbackIf(isNavigation(headers) || mayWantPage(names.at(-1) ?? '', headers)) ?? notFound();
 }
 
 /** Returns `null` for a path with a bad escape, a dot segment, or a name that no file can have. */
-function namesOf(raw: string): readonly string[] | null {
+function pathSegments(raw: string): readonly string[] | null {
   try {
     const names = raw.split('/').filter(Boolean).map(decodeURIComponent);
     return names.some((name) => /^\.\.?$|[/\\]/.test(name) || name.includes('\0')) ? null : names;
@@ -64,6 +68,7 @@ export function within(tree: Tree | undefined, path: string): ChosenFile | null 
   return tree === undefined || file === null ? null : { ...file, path, tree };
 }
 
+/** Looks for `path` in this release, then in an earlier release, and last with `.html` appended. */
 const fileAt = (release: Release, path: string, nowMs: number): ChosenFile | null =>
   within(release.beside.lists(path) ? release.beside : release.tree, path) ??
   within(release.earlierWith(path, nowMs), path) ??
