@@ -1,11 +1,11 @@
-import { SERVER_KINDS, SQL_SERVER_KINDS } from '@idunn/kernel/server-kinds';
+import { SERVER_KINDS, SERVERS } from '@idunn/kernel/server-kinds';
 
 const SCHEMES = [...SERVER_KINDS, 'mongodb', 'amqp', 'nats', 'smtp', 'memcache'].join('|');
 const SERVER_URL = new RegExp(String.raw`^(?:jdbc:)?(?:${SCHEMES})[\w+]*://(?:[^/@]*@)?([^/:?]*)`);
 
-const SQL_PREFIXES = SQL_SERVER_KINDS.join('|').toUpperCase();
+const PREFIXES = SERVER_KINDS.map((kind) => SERVERS[kind].variablePrefixes).join('|');
 const SERVER_HOST = new RegExp(
-  `(?:^|_)(?:DB|DATABASE|PG|${SQL_PREFIXES}|REDIS|MONGO|MONGODB|SMTP|E?MAIL)_?(?:HOST|HOSTNAME|SERVER)$`,
+  `(?:^|_)(?:DB|DATABASE|${PREFIXES}|MONGO|MONGODB|SMTP|E?MAIL)_?(?:HOST|HOSTNAME|SERVER)$`,
 );
 
 /** The host of the database, queue or mail server that a variable names, if it names one. */
