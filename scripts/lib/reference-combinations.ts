@@ -18,7 +18,7 @@ function waysOut(place: TargetPlace): readonly string[] {
   const groups = Map.groupBy(refusedAt(place), (feature) => wayOut(feature, place) ?? '');
   const rows = [...groups].map(([text, refused]) => [
     refused.map((feature) => FEATURES[feature]).join('; '),
-    text.replace(/\w+ = (?:"\w+"|true)|\[\w+\]|\{[^}]+\}/g, '`$&`'),
+    text.replace(/\w+ = (?:"\w+"|true)|\[+\w+\]+|\{[^}]+\}/g, '`$&`'),
   ]);
   return rows.length === 0 ? [] : [`### ${PLACES[place]}`, table(['refused', 'way out'], rows)];
 }

@@ -55,6 +55,7 @@ export const REFUSED: Readonly<Record<TargetPlace, Readonly<Partial<Record<Featu
     package: BUILT_HERE,
     prebuilt: BUILT_HERE,
     builders: BUILT_HERE,
+    export: 'Deploy the same commit there. Or push the images to a registry, and name them in the compose file.',
     tools: 'Take tools out of the binding, and install the language in the Dockerfile.',
     'own-user': IN_COMPOSE_FILE,
     cpu: IN_COMPOSE_FILE,
