@@ -115,7 +115,7 @@ export {
 export { resultCodeOf } from './store/sqlite/faults.ts';
 export { entriesBeyond, formatOf, lockStore, returnToCopy, saveCopy, undoReturn } from './store/sqlite/offline.ts';
 export { openRecordStore, type SqliteRecordStore } from './store/sqlite/open.ts';
-export { systemClock } from './system/clock.ts';
+export { monotonicClock, systemClock } from './system/clock.ts';
 export { namesIn } from './system/directory-names.ts';
 export { freeBytesAt, freeBytesAtSync, freeRoomAt, freeRoomAtSync } from './system/disk-room.ts';
 export { findProgram, isExecutable } from './system/find-program.ts';

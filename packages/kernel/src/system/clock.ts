@@ -3,6 +3,9 @@ import type { Clock } from '../clock.ts';
 import { windowsCalls } from '../ownership/win32.ts';
 import { ON_WINDOWS } from './platform.ts';
 
+/** A clock for deadlines. It needs no boot id, so it works on every platform. */
+export const monotonicClock: Pick<Clock, 'monotonicMs'> = { monotonicMs: () => Number(process.hrtime.bigint()) / 1e6 };
+
 /**
  * The machine's clocks. Monotonic time is CLOCK_MONOTONIC, which `process.hrtime` reads, so it compares between the
  * processes of one boot. So does the performance counter of Windows.
@@ -12,7 +15,7 @@ export function systemClock(): Clock {
   return {
     bootId,
     wallMs: () => Date.now(),
-    monotonicMs: () => Number(process.hrtime.bigint()) / 1e6,
+    ...monotonicClock,
   };
 }
 

@@ -10,7 +10,7 @@ const RETRY_MS = 500;
 
 export interface RolloutPorts {
   readonly api: KubeApi;
-  readonly clock: Clock;
+  readonly clock: Pick<Clock, 'monotonicMs'>;
   readonly timers: Timers;
 }
 

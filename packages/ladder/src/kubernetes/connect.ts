@@ -1,6 +1,6 @@
 import type { RequestOptions } from 'node:https';
 import { resolve } from 'node:path';
-import { type Outcome, ok, refusal, refused, type Timers } from '@idunn/kernel';
+import { type Outcome, ok, refusal, refused, systemTimers, type Timers } from '@idunn/kernel';
 import type { KubeConfig, User } from '@kubernetes/client-node';
 import { parseDocument } from 'yaml';
 import { z } from 'zod';
@@ -14,7 +14,8 @@ export interface ClusterOptions {
   readonly directory?: string;
   /** The context to use. Defaults to the kubeconfig's current context. */
   readonly context?: string;
-  readonly timers: Timers;
+  /** Defaults to the system's timers. */
+  readonly timers?: Timers;
   /** How long one answer may take. */
   readonly requestMs?: number;
 }
@@ -30,6 +31,7 @@ export async function connectCluster(options: ClusterOptions): Promise<Outcome<K
   if (!loaded.ok) return loaded;
   const { client, config, server } = loaded.value;
   const { createConfiguration, HttpMethod, RequestContext, Watch } = client;
+  const { timers = systemTimers, requestMs = REQUEST_MS } = options;
   const { httpApi } = createConfiguration();
   const methods = { GET: HttpMethod.GET, PATCH: HttpMethod.PATCH, DELETE: HttpMethod.DELETE };
 
@@ -45,7 +47,7 @@ export async function connectCluster(options: ClusterOptions): Promise<Outcome<K
       }
       await config.applySecurityAuthentication(context);
       const abort = new AbortController();
-      const withdraw = options.timers.after(options.requestMs ?? REQUEST_MS, () => abort.abort());
+      const withdraw = timers.after(requestMs, () => abort.abort());
       context.setSignal(abort.signal);
       try {
         const answer = await httpApi.send(context).toPromise();

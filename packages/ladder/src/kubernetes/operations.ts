@@ -1,4 +1,13 @@
-import { type Clock, type Outcome, ok, refusal, refused, type Timers } from '@idunn/kernel';
+import {
+  type Clock,
+  monotonicClock,
+  type Outcome,
+  ok,
+  refusal,
+  refused,
+  systemTimers,
+  type Timers,
+} from '@idunn/kernel';
 import type { ReleaseOperations, ReleaseSource } from '../operations/port.ts';
 import type { KubeApi } from './api.ts';
 import { awaitRollout } from './await-rollout.ts';
@@ -13,8 +22,10 @@ import { parseWorkload } from './workload.ts';
 
 export interface KubernetesOptions {
   readonly api: KubeApi;
-  readonly clock: Clock;
-  readonly timers: Timers;
+  /** Defaults to the system's clock. */
+  readonly clock?: Clock;
+  /** Defaults to the system's timers. */
+  readonly timers?: Timers;
   /** What happens to a field that another manager owns. Defaults to `refuse`. */
   readonly conflicts?: FieldConflicts;
   /** The class of the ingresses that are created. Defaults to the cluster's default class. */
@@ -26,11 +37,12 @@ export interface KubernetesOptions {
  * `KIND/NAME#CONTAINER`. Give them to `guardedOperations`.
  *
  * @example
- * const api = await connectCluster({ kubeconfig, timers: systemTimers });
- * const cluster = guardedOperations(kubernetesOperations({ api: api.value, clock, timers }), auditing);
+ * const api = await connectCluster({ kubeconfig });
+ * const cluster = guardedOperations(kubernetesOperations({ api: api.value }), auditing);
  */
 export function kubernetesOperations(options: KubernetesOptions): ReleaseOperations {
-  const { api, conflicts = 'refuse', ingressClass = null } = options;
+  const { api, clock = monotonicClock, timers = systemTimers, conflicts = 'refuse', ingressClass = null } = options;
+  const ports = { api, clock, timers };
   return {
     description: `the cluster at ${api.server}`,
     currentRelease: ({ namespace, workload }) => currentImage(api, namespace, workload),
@@ -42,13 +54,13 @@ export function kubernetesOperations(options: KubernetesOptions): ReleaseOperati
     async awaitRollout({ namespace, workload, deadlineMs }, progress) {
       const ref = parseWorkload(workload);
       if (!ref.ok) return { kind: 'failed', because: ref.refusal.reason };
-      return awaitRollout(options, { namespace, ref: ref.value, deadlineMs }, progress);
+      return awaitRollout(ports, { namespace, ref: ref.value, deadlineMs }, progress);
     },
     setRelease: (_, to) => setImage(api, to, conflicts),
     apply: (_, { namespace, source }) => applySource(api, namespace, source, conflicts),
-    scale: (_, order, progress = () => {}) => scaleWorkload(options, order, progress),
-    sleep: (_, at) => sleepNamespace(options, at),
-    wake: (_, at) => wakeNamespace(options, at),
+    scale: (_, order, progress = () => {}) => scaleWorkload(ports, order, progress),
+    sleep: (_, at) => sleepNamespace(ports, at),
+    wake: (_, at) => wakeNamespace(ports, at),
     routeHost: (_, to) => routeHost(api, to, { conflicts, ingressClass }),
     dropRoute: (_, { namespace, host }) => dropRoute(api, namespace, host),
   };

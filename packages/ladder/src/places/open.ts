@@ -1,6 +1,6 @@
 import { statSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
-import { type Clock, decodeText, type Outcome, ok, refusal, refused, type Timers } from '@idunn/kernel';
+import { type Clock, decodeText, type Outcome, ok, refusal, refused, systemTimers, type Timers } from '@idunn/kernel';
 import type { AppData } from '../data/app-data.ts';
 import { type Part, part } from '../data/report.ts';
 import type { Ladder, Slot } from '../ladder/model.ts';
@@ -32,8 +32,10 @@ export interface PlacesOptions {
   readonly trust?: (paths: readonly string[]) => Promise<Outcome<null>>;
   /** The API server for a service account's credentials. Defaults to the address that every pod knows. */
   readonly ownCluster?: string;
-  readonly clock: Clock;
-  readonly timers: Timers;
+  /** Defaults to the system's clock. */
+  readonly clock?: Clock;
+  /** Defaults to the system's timers. */
+  readonly timers?: Timers;
   /** Creates the operations for an Idunn fleet. Omitted if there is no such driver. */
   readonly fleets?: (place: FleetPlace) => Promise<Outcome<ReleaseOperations>>;
 }
@@ -139,12 +141,20 @@ async function connect(runs: RunsPlace, options: PlacesOptions): Promise<Outcome
       if (!kubeconfig.ok) return kubeconfig;
       const directory = isAccount ? runs.kubeconfig : dirname(runs.kubeconfig);
       const { connectCluster, kubernetesOperations } = await import('../kubernetes/index.ts');
-      const { clock, timers } = options;
+      const { clock, timers = systemTimers } = options;
       const context = runs.context === undefined ? {} : { context: runs.context };
       const api = await connectCluster({ kubeconfig: kubeconfig.value, directory, timers, ...context });
       if (!api.ok) return api;
       const ingress = runs.ingress_class === undefined ? {} : { ingressClass: runs.ingress_class };
-      return ok(kubernetesOperations({ api: api.value, clock, timers, conflicts: runs.conflicts, ...ingress }));
+      return ok(
+        kubernetesOperations({
+          api: api.value,
+          ...(clock && { clock }),
+          timers,
+          conflicts: runs.conflicts,
+          ...ingress,
+        }),
+      );
     }
   }
 }

@@ -1,6 +1,5 @@
 import { randomUUID } from 'node:crypto';
 import { readFileSync } from 'node:fs';
-import { systemClock, systemTimers } from '@idunn/kernel';
 import { memoryAuditing, slotOf, valueOf, worldOf } from '../../guard/testing/world.ts';
 import * as ladder from '../../index.ts';
 import { connectCluster, type KubeApi, kubernetesOperations } from '../index.ts';
@@ -29,7 +28,7 @@ export async function ownCluster(): Promise<TestCluster & { readonly server: Api
   const server = new ApiServer();
   runControllers(server.cluster);
   await server.start();
-  const api = valueOf(await connectCluster({ kubeconfig: server.kubeconfig(), timers: systemTimers }));
+  const api = valueOf(await connectCluster({ kubeconfig: server.kubeconfig() }));
   const image = (name: string): string => `registry.example.test/${name}:1`;
   return {
     server,
@@ -44,7 +43,7 @@ export async function ownCluster(): Promise<TestCluster & { readonly server: Api
 
 /** The cluster of a kubeconfig, in a namespace of its own. Deleting it afterwards is left to the cluster. */
 export async function namedCluster(file: string): Promise<TestCluster> {
-  const api = valueOf(await connectCluster({ kubeconfig: readFileSync(file, 'utf8'), timers: systemTimers }));
+  const api = valueOf(await connectCluster({ kubeconfig: readFileSync(file, 'utf8') }));
   const namespace = `idunn-ladder-${randomUUID().slice(0, 8)}`;
   return {
     api,
@@ -64,7 +63,7 @@ export async function namedCluster(file: string): Promise<TestCluster> {
 
 /** Guarded operations over the cluster, with a clearance for its namespace. */
 export async function operated({ api, namespace }: TestCluster, more: { readonly conflicts?: 'take' } = {}) {
-  const operations = kubernetesOperations({ api, clock: systemClock(), timers: systemTimers, ...more });
+  const operations = kubernetesOperations({ api, ...more });
   const slots = [slotOf('qa', { namespace, hosts: ['qa.example.test'] })];
   const clearance = valueOf(await worldOf(ladder, slots).clear({ slot: 'qa' }));
   return { operations: ladder.guardedOperations(operations, memoryAuditing()), clearance };
