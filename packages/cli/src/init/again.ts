@@ -27,7 +27,7 @@ export const textAt = (path: string): Promise<string | null> =>
 
 /** Masks passwords. A binding may have one in plain text: in a URL, as a parameter, or as a variable's whole value. */
 const withoutPasswords = (line: string): string =>
-  maskUrlPasswords(line, '***', { acrossSlashes: true })
+  maskUrlPasswords(line, '***', { evenIfPort: true })
     .replace(/(password=)[^\s&;"]+/gi, '$1***')
     .replace(/^(\w*PASS(?:WORD|WD)?\s*=\s*(?:\{\s*text\s*=\s*)?)(["'])(?!\{state-).*\2/, '$1"***"');
 

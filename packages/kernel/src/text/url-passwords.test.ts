@@ -9,6 +9,24 @@ test('each password is masked whole, and a path with an at sign stays', () => {
   );
 });
 
-test('a typed password may have a slash', () => {
-  assert.equal(maskUrlPasswords('amqp://ada:12/b@queue/a', '***', { acrossSlashes: true }), 'amqp://ada:***@queue/a');
+test('a password that reads as a port and a path is masked on request', () => {
+  assert.equal(maskUrlPasswords('http://ada:12/b@queue/a', '***', { evenIfPort: true }), 'http://ada:***@queue/a');
+});
+
+test('a password with a slash is masked', () => {
+  for (const password of ['a/b', '/ab', 'ab/', '12/b', 'a@b/c', 'a/b@c', 'x+Y/z/9==']) {
+    assert.equal(maskUrlPasswords(`at postgres://ada:${password}@db:5432/a`, '…'), 'at postgres://ada:…@db:5432/a');
+  }
+  assert.equal(maskUrlPasswords('https://ada:a/b@web:3000/@ada', '…'), 'https://ada:…@web:3000/@ada');
+});
+
+test('a port and a path are no password', () => {
+  const texts = [
+    'http://[::1]:3000/@ada',
+    'https://web:8443/users/ada@example.org',
+    'grpc://web:3000/a/@ada',
+    'docker://registry:5000/shop@sha256:ab',
+    '{"url":"redis://cache:6379/0","by":"ada@example.org"}',
+  ];
+  for (const text of texts) assert.equal(maskUrlPasswords(text, '…'), text);
 });
