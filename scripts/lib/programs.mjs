@@ -35,8 +35,8 @@ export const PROGRAMS = [
 ];
 
 /**
- * Renamed programs, by the path at which a released daemon starts them. That daemon may still run when npm has replaced
- * its package with this one.
+ * Renamed programs, by a path that they had in a release. This is a precaution, and need not be complete: a daemon runs
+ * from its fleet's copy of the package, which npm does not replace.
  */
 export const FORMER_PATHS = {
   'daemon/new-service/examiner': 'daemon/apps/new-service/examiner',
