@@ -71,10 +71,12 @@ export function describe({ wanted, globals }: Dockerfile, file: string, args: Re
         last.set(one.keyword, { value: list === null ? one.text : lineOf(list), where });
     }
   };
-  for (const one of stages.flatMap(({ instructions }) => instructions)) take(one);
+  const instructions = stages.flatMap((stage) => stage.instructions);
+  for (const one of instructions) take(one);
   const start = [last.get('ENTRYPOINT'), last.get('CMD')].filter((one) => one !== undefined);
   const [first] = start;
   const check = last.get('HEALTHCHECK');
+  const checkLine = instructions.findLast(({ keyword }) => keyword === 'HEALTHCHECK')?.line;
   const line = /\bCMD\s+(.+)/is.exec(check?.value ?? '')?.[1];
   const argv = line === undefined ? [] : (jsonWords(line) ?? ['/bin/sh', '-c', line]);
   const base = stages[0]?.base;
@@ -88,7 +90,7 @@ export function describe({ wanted, globals }: Dockerfile, file: string, args: Re
     user: last.get('USER')?.value,
     entrypoint: last.get('ENTRYPOINT')?.value ?? null,
     command: first === undefined ? null : { ...first, value: start.map(({ value }) => value).join(' ') },
-    healthcheck: check === undefined ? null : { ...check, value: expand(check.value, variables), argv },
+    healthcheck: check === undefined ? null : { ...check, value: expand(check.value, variables, checkLine), argv },
   };
 }
 

@@ -79,3 +79,10 @@ test('an argument in FROM may edit another', () => {
   const { base } = readDockerfile(source.replaceAll('@', '$'), { args: new Map(), architecture: 'x64' }).wanted;
   assert.partialDeepStrictEqual(base, { image: { reference: 'docker.io/library/build:amd64-v1_x_y-v1.x' } });
 });
+
+test('a replacement that grows too long is refused with its line', () => {
+  const edit = `\${A//a/${'b'.repeat(300)}}`;
+  for (const value of [edit, `\${UNSET:-${edit}}`, `\${A:+${edit}}`]) {
+    assert.throws(() => imagesOf(`ARG A=${'a'.repeat(300)}\n\nARG B=${value}\nFROM node`), { line: 3 });
+  }
+});

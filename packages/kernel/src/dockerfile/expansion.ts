@@ -14,25 +14,29 @@ const PART = /"((?:[^"\\]|\\.)*)"|'([^']*)'|\\(.)|(?:\$\{(?:[^{}]|\{[^{}]*\})*\}
 const FORMS = new RegExp(`${VARIABLE.source}|${EDIT.source}`, 'g');
 
 /** Replaces `$A`, `${A}`, `${A:-default}`, `${A:+other}` and plain edits. Quotes stay, and so does any other form. */
-export const expand = (text: string, variables: Variables): string =>
+export const expand = (text: string, variables: Variables, line = 1): string =>
   text.replaceAll(
     FORMS,
     (_all: string, ...[escaped, bare, braced, colon, sign, word = '', name, ...edit]: (string | undefined)[]) => {
       if (escaped !== undefined) return escaped;
-      if (name !== undefined) return edited(variables.get(name) ?? '', edit);
+      if (name !== undefined) return edited(variables.get(name) ?? '', edit, line);
       const value = variables.get(bare ?? braced ?? '');
       const isSet = value !== undefined && (colon === '' || value !== '');
-      if (sign === '+') return isSet ? expand(word, variables) : '';
-      return sign === '-' && !isSet ? expand(word, variables) : (value ?? '');
+      if (sign === '+') return isSet ? expand(word, variables, line) : '';
+      return sign === '-' && !isSet ? expand(word, variables, line) : (value ?? '');
     },
   );
 
-function edited(value: string, [operator = '', written = '', newText = '']: readonly (string | undefined)[]): string {
+function edited(
+  value: string,
+  [operator = '', written = '', newText = '']: readonly (string | undefined)[],
+  line: number,
+): string {
   const part = written.replaceAll(/\\(.)/g, '$1');
   if (operator.startsWith('#')) return value.startsWith(part) ? value.slice(part.length) : value;
   if (operator.startsWith('%')) return value.endsWith(part) ? value.slice(0, -part.length) : value;
   const pieces = value.split(part);
-  if (pieces.length * newText.length > EXPANSION_CHARACTERS) throw new DockerfileFault(1, TOO_LONG);
+  if (pieces.length * newText.length > EXPANSION_CHARACTERS) throw new DockerfileFault(line, TOO_LONG);
   return operator === '/' ? value.replace(part, () => newText) : pieces.join(newText);
 }
 
@@ -42,7 +46,7 @@ export function expandWords(text: string, variables: Variables, line = 1): reado
   if (added.reduce((sum, one) => sum + one, 0) > EXPANSION_CHARACTERS) throw new DockerfileFault(line, TOO_LONG);
   return (text.match(WORD) ?? []).map((word) =>
     word.replaceAll(PART, (all: string, ...[double, single, escaped]: (string | undefined)[]) => {
-      return single ?? escaped ?? expand(double?.replaceAll('\\"', '"') ?? all, variables);
+      return single ?? escaped ?? expand(double?.replaceAll('\\"', '"') ?? all, variables, line);
     }),
   );
 }

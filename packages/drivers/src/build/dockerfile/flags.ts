@@ -70,7 +70,7 @@ export function flagsOf({ keyword, flags, text, line }: Instruction, context: Fl
       if (value === 'default' || (value === 'host' && context.hasHostNetwork)) return [];
       if (value === 'host') throw new NeedsNetwork(line, 'RUN --network=host needs the network of this machine');
     }
-    const plain = expandWords(value, context.variables).join(' ');
+    const plain = expandWords(value, context.variables, line).join(' ');
     // These flags take no sub-options, so their values may also contain commas, `!` and brackets.
     if (HARMLESS[keyword]?.includes(name) === true && PLAIN.test(plain.replaceAll(/[,![\]]/g, '')))
       return `--${name}${plain && `=${plain}`}`;
@@ -82,7 +82,7 @@ function mountOf(written: string, line: number, context: FlagContext): readonly 
   const { variables, source, cacheScope } = context;
   const options = new Map([['type', 'bind']]);
   for (const [, name = '', value = ''] of written.matchAll(/([^,=]+)=?([^,]*)/g)) {
-    options.set(name, name === 'from' ? source(value) : expandWords(value, variables).join(' '));
+    options.set(name, name === 'from' ? source(value) : expandWords(value, variables, line).join(' '));
   }
   const type = options.get('type') ?? '';
   if (type === 'ssh' || (type === 'secret' && !placeSecret(options, context))) {

@@ -186,7 +186,7 @@ function scopeOf(base: FromSource, scopes: ReadonlyMap<BuildStage, Scope>, conte
 function checkPlatform({ flags, line }: Instruction, globals: Variables): void {
   const host = globals.get('BUILDPLATFORM') ?? '';
   for (const { name, value } of flags) {
-    const [platform = ''] = expandWords(value, globals);
+    const [platform = ''] = expandWords(value, globals, line);
     if (name === 'platform' && `${platform || host}/`.replace('x86_64', 'amd64').startsWith(`${host}/`)) continue;
     throw new DockerfileFault(line, `FROM --${name}=${platform}: Idunn builds only for this machine, which is ${host}`);
   }
@@ -222,7 +222,7 @@ function instructionTexts(
   if (destination === undefined) throw new DockerfileFault(line, 'copy here-documents and files in separate lines');
   return heredocs.map(({ name, body, expands }) => {
     const file = `.idunn-heredoc-${files.size}/${name}`;
-    files.set(file, expands ? expand(body, variables) : body);
+    files.set(file, expands ? expand(body, variables, line) : body);
     return `${file} ${destination}`;
   });
 }

@@ -13,10 +13,13 @@ export function isDatabase(path: string): boolean {
   try {
     if (!statSync(path).isFile()) return false;
     const file = openSync(path, 'r');
-    const head = Buffer.alloc(MAGIC.length);
-    readSync(file, head);
-    closeSync(file);
-    return head.equals(MAGIC);
+    try {
+      const head = Buffer.alloc(MAGIC.length);
+      readSync(file, head);
+      return head.equals(MAGIC);
+    } finally {
+      closeSync(file);
+    }
   } catch {
     return false;
   }
