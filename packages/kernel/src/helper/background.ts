@@ -2,6 +2,12 @@ import { AsyncLocalStorage } from 'node:async_hooks';
 import type { ChildProcess } from 'node:child_process';
 
 /**
+ * What a driver knows about a program that the kernel may have killed. With `suspected`, the program ended without an
+ * answer. With `explained`, the driver itself tells the user that memory ran out.
+ */
+export type KillNote = 'suspected' | 'explained';
+
+/**
  * Work that has a lower priority than the services, such as a build. Code that starts its programs reports them here.
  */
 export interface BackgroundWork {
@@ -20,6 +26,8 @@ export interface BackgroundWork {
   waitedMs(): number;
   /** Marks the work as waiting for its turn, until the returned function is called. */
   enterQueue(): () => void;
+  /** Records a possible kill. Work that explains no failures omits this. */
+  noteKill?(note: KillNote): void;
 }
 
 /**
@@ -27,6 +35,11 @@ export interface BackgroundWork {
  * nothing yields, and the programs may get a higher priority.
  */
 export const backgroundWork = new AsyncLocalStorage<BackgroundWork>();
+
+/** Reports a possible kill to the caller's background work, which decides whether its refusal blames memory. */
+export function noteKill(note: KillNote): void {
+  backgroundWork.getStore()?.noteKill?.(note);
+}
 
 /** Wraps a task that is put into a queue. Until the task starts, the caller's background work counts as waiting. */
 export function queued<T>(task: () => T): () => T {

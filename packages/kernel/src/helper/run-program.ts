@@ -1,9 +1,8 @@
 import { fileURLToPath } from 'node:url';
 import type { Timers } from '../clock.ts';
 import { parseJsonOrNull } from '../json.ts';
-import { MARKS } from '../messages/index.ts';
 import { runToEnd } from '../programs/run.ts';
-import { backgroundWork } from './background.ts';
+import { backgroundWork, noteKill } from './background.ts';
 import { workTimers } from './time-limit.ts';
 
 /** The default timeout. */
@@ -53,6 +52,9 @@ export async function runProgram<Answer>(program: URL, orders: object, context: 
   });
   if (exceeded === 'time') errors = `it took more than ${limitMs / 60_000} minutes`;
   if (error?.errno !== undefined) errors += error.message;
-  const because = errors.trim() || `its process exited ${MARKS.noResult}`;
-  return (parseJsonOrNull(answer) as Answer | null) ?? { kind: 'failed', because };
+  const parsed = parseJsonOrNull(answer) as Answer | null;
+  if (parsed !== null) return parsed;
+  if (errors.trim() !== '') return { kind: 'failed', because: errors.trim() };
+  noteKill('suspected');
+  return { kind: 'failed', because: 'its process exited without a result' };
 }

@@ -139,12 +139,6 @@ export const MARKS = {
   startScript: 'its start script',
   // A refusal of the API whose detail is a list.
   wholeBody: 'body',
-  // A cause that other reasons quote.
-  lackOfMemory: 'for lack of memory',
-  memoryLimit: 'memory limit',
-  noResult: 'without a result',
-  noVerdict: 'without a verdict',
-  notMounted: 'The overlay for the rehearsal was not mounted',
   // A comment in a recipe or a binding.
   carried: 'as in ',
   draft: '# A draft: idunn up has not finished asking about this project. Run it again, or delete this file.\n',

@@ -6,7 +6,7 @@ import { getPriority } from 'node:os';
 import { test } from 'node:test';
 import { setImmediate as turn } from 'node:timers/promises';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import { backgroundWork } from '@idunn/kernel/helper';
+import { backgroundWork, type KillNote, noteKill } from '@idunn/kernel/helper';
 import { FakeTime } from '@idunn/kernel/testing';
 import { createBackground } from './background.ts';
 import { canRaisePriority, PERMANENT_NICE } from './priority.ts';
@@ -118,6 +118,22 @@ test('a kill by the kernel is named only for a program that was killed', async (
   assert.match(await fail('signal SIGKILL', 1), /Memory ran out/);
   assert.doesNotMatch(await fail('signal SIGKILL', 0), /Memory/);
   assert.doesNotMatch(await fail('exit status 1', 1), /Memory/);
+});
+
+test('a driver’s note decides whether memory is blamed, also from nested work', async (t) => {
+  const { counts, inBackground } = machineWith({ memory: 600, disk: 9_000 });
+  const fail = (reason: string, notes: readonly KillNote[], kills = 1) =>
+    inBackground('verification', t.signal, async (signal) => {
+      await inBackground('rehearsal', signal, async () => {
+        counts.kills += kills;
+        for (const note of notes) noteKill(note);
+        return ok(null);
+      });
+      return refused(refusal('rehearsal-failed', reason));
+    }).then(reasonOf);
+  assert.match(await fail('It is gone.', ['suspected']), /Memory ran out/);
+  assert.equal(await fail('It is gone.', ['suspected'], 0), 'It is gone.');
+  assert.equal(await fail('It was killed.', ['explained', 'suspected']), 'It was killed.');
 });
 
 test('a child is lowered with the children that it already has', { skip: process.platform !== 'linux' }, async (t) => {

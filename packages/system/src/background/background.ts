@@ -1,6 +1,5 @@
 import { type Clock, type Outcome, type Refusal, refusal, refused, type Timers } from '@idunn/kernel';
-import { backgroundWork, sampleCpu } from '@idunn/kernel/helper';
-import { hasMark, MARKS } from '@idunn/kernel/messages';
+import { backgroundWork, type KillNote, noteKill, sampleCpu } from '@idunn/kernel/helper';
 import type { ReleaseProgress } from '@idunn/release';
 import { oomKills } from '../memory.ts';
 import { reportWaiting } from './report-waiting.ts';
@@ -26,8 +25,8 @@ const KINDS = {
 
 const STARVED = { leastMs: 10_000, share: 3 / 4 } as const;
 
-/** How a killed program shows in a refusal: by its signal, a shell's status or message, or its silence. */
-const KILLED = new RegExp(String.raw`SIGKILL|\b137\b|\b[Kk]illed\b|${MARKS.noResult}|${MARKS.noVerdict}`);
+/** How a killed program shows in a refusal: by its signal, or by a shell's status or message. */
+const KILLED = /SIGKILL|\b137\b|\b[Kk]illed\b/;
 
 export interface BackgroundOptions {
   readonly clock: Clock;
@@ -73,10 +72,12 @@ export function createBackground(options: BackgroundOptions): InBackground {
       throw error;
     });
     const shortage = watch.end();
+    // This work may be a part of other background work, whose refusal then quotes the failure.
+    if (watch.killNote !== null) noteKill(watch.killNote);
     if (outcome.ok || outer.aborted) return outcome;
     if (shortage === null) {
       const why = withWaiting(outcome.refusal, watch.waitedMs(), clock.monotonicMs() - startedMs);
-      return refused(countKills() > killsBefore ? withKill(why, otherwise) : why);
+      return refused(countKills() > killsBefore ? withKill(why, watch.killNote, otherwise) : why);
     }
     if (shortage.resource !== 'memory') await freeCaches();
     const { cause, remedy } = describeShortage(shortage, shortage.read());
@@ -94,10 +95,10 @@ function withWaiting(why: Refusal, waitedMs: number, tookMs: number): Refusal {
   return { ...why, remedy: `${why.remedy} ${busy} If it ran out of time, try again under less load.` };
 }
 
-/** Adds to a refusal that the kernel killed the work for lack of memory, unless the reason already mentions memory. */
-function withKill(why: Refusal, otherwise: string): Refusal {
-  const isExplained = hasMark(why.reason, 'memoryLimit') || hasMark(why.reason, 'lackOfMemory');
-  if (isExplained || !KILLED.test(JSON.stringify([why.reason, why.detail]))) return why;
+/** Adds to a refusal that the kernel killed the work for lack of memory, unless a driver has explained the kill. */
+function withKill(why: Refusal, kill: KillNote | null, otherwise: string): Refusal {
+  if (kill === 'explained') return why;
+  if (kill === null && !KILLED.test(JSON.stringify([why.reason, why.detail]))) return why;
   const reason = `${why.reason} Memory ran out meanwhile, and the kernel killed a process.`;
   return { ...why, reason, remedy: MORE_MEMORY + otherwise };
 }

@@ -1,6 +1,6 @@
 import { statfs } from 'node:fs/promises';
 import type { Clock, Timers } from '@idunn/kernel';
-import { type BackgroundWork, type CpuSample, CpuWaitMeter } from '@idunn/kernel/helper';
+import { type BackgroundWork, type CpuSample, CpuWaitMeter, type KillNote } from '@idunn/kernel/helper';
 import { unfitFileSystem } from '../linux/file-systems.ts';
 import { CpuFloor } from './cpu-floor.ts';
 import { canRaisePriority, ifAllowed, lowerPriority, PERMANENT_NICE, withDescendants } from './priority.ts';
@@ -40,6 +40,7 @@ export class WorkWatch implements BackgroundWork {
   #queuedMs = 0;
   #children: readonly Child[] = [];
   #shortage: GaugeReading | null = null;
+  #killNote: KillNote | null = null;
   #wasTight = false;
   #hasEnded = false;
 
@@ -85,6 +86,14 @@ export class WorkWatch implements BackgroundWork {
   enterQueue(): () => void {
     this.#queues += 1;
     return () => void (this.#queues -= 1);
+  }
+
+  noteKill(note: KillNote): void {
+    if (this.#killNote !== 'explained') this.#killNote = note;
+  }
+
+  get killNote(): KillNote | null {
+    return this.#killNote;
   }
 
   /** Returns the shortage, also one that came since the last look. */

@@ -2,7 +2,7 @@ import type { ChildProcess } from 'node:child_process';
 import { relative } from 'node:path';
 import type { BubblewrapGrant, StepLimits } from '@idunn/config';
 import { type Clock, type Outcome, ok, refusal, refused, type Timers } from '@idunn/kernel';
-import { MARKS } from '@idunn/kernel/messages';
+import { noteKill } from '@idunn/kernel/helper';
 import { covers, groupsOf, installationsOf, placeProgram, type Shown, systemView } from '@idunn/system';
 import { environmentInside, giveStage, limitsBeside } from '../runner/confined.ts';
 import { type Aftermath, type Confinement, exitOf, type StartedStep, type StepContext } from '../runner/confinement.ts';
@@ -160,9 +160,10 @@ async function clear(
   await InitProcess.forget(paths.root);
   await egress?.close();
   const began = await status.began;
+  if (memoryKills > 0) noteKill('explained');
   const note =
     memoryKills > 0
-      ? `Its ${MARKS.memoryLimit} of ${grant.limits.memoryBytes} bytes was reached.`
+      ? `Its memory limit of ${grant.limits.memoryBytes} bytes was reached.`
       : (egress?.refused() ?? null);
   return {
     contacted: egress?.contacted() ?? [],

@@ -1,7 +1,7 @@
 import { PassThrough } from 'node:stream';
 import type { ContainerGrant } from '@idunn/config';
 import { type Outcome, ok, type Timers } from '@idunn/kernel';
-import { MARKS } from '@idunn/kernel/messages';
+import { noteKill } from '@idunn/kernel/helper';
 import type { ContainerEngine } from '../../runtime/containers/index.ts';
 import type { Egress } from '../bubblewrap/egress/proxy.ts';
 import type { StartedStep } from '../runner/confinement.ts';
@@ -51,9 +51,8 @@ export async function startStep(
       const removed = await remove();
       // Guess from the exit status, because Podman does not always report a kill for lack of memory.
       const isShort = code.ok && code.value === KILLED && limits.memoryBytes !== null;
-      const memory = isShort
-        ? `It was killed, probably at its ${MARKS.memoryLimit} of ${limits.memoryBytes} bytes.`
-        : null;
+      if (isShort) noteKill('explained');
+      const memory = isShort ? `It was killed, probably at its memory limit of ${limits.memoryBytes} bytes.` : null;
       const answer = removed.ok ? code : removed;
       return {
         contacted: egress?.contacted() ?? [],

@@ -1,8 +1,7 @@
 import { PassThrough } from 'node:stream';
 import type { DockerfileGrant } from '@idunn/config';
 import { type Clock, messageOf, type Outcome, ok, refusal, refused, type Timers } from '@idunn/kernel';
-import { backgroundWork } from '@idunn/kernel/helper';
-import { MARKS } from '@idunn/kernel/messages';
+import { backgroundWork, noteKill } from '@idunn/kernel/helper';
 import { openEgress } from '../bubblewrap/egress/proxy.ts';
 import { makeRecord, removeRecord } from '../container-runner/record.ts';
 import type { StartedStep, StepContext } from '../runner/confinement.ts';
@@ -132,11 +131,12 @@ function noteOf(failure: string, grant: DockerfileGrant, builder: Builder, barre
   const { network, limits } = grant;
   const beyond = builder === 'classic' ? beyondBuildKit(grant) : null;
   const isKilled = /\b137\b|signal: killed/.test(failure) && limits.memoryBytes !== null;
+  if (isKilled) noteKill('explained');
   const isOffline = network === null && /RUN|non-zero code|did not complete|executor failed/.test(failure);
   return [
     `${failure.replace(/\.$/, '')}.`,
     ...(barred === null ? [] : [barred]),
-    ...(isKilled ? [`It was killed, probably at its ${MARKS.memoryLimit} of ${limits.memoryBytes} bytes.`] : []),
+    ...(isKilled ? [`It was killed, probably at its memory limit of ${limits.memoryBytes} bytes.`] : []),
     ...(isOffline && !isKilled ? [`The build has no network. If it needs one, ${GRANT_NETWORK}.`] : []),
     ...(beyond === null
       ? []

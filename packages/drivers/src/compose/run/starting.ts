@@ -1,7 +1,7 @@
 // What one start knows about its containers, and what it does about each.
 import { constants } from 'node:os';
 import { type Outcome, ok } from '@idunn/kernel';
-import { MARKS } from '@idunn/kernel/messages';
+import { noteKill } from '@idunn/kernel/helper';
 import type { ComposeContext } from '../context.ts';
 import type { ProjectPlacement } from '../names.ts';
 import { type ProjectContainer, passesHealthCheck, send } from './engine-api.ts';
@@ -26,7 +26,7 @@ export interface ServiceStartContext extends Pick<StartupExit, 'others' | 'wasSt
 }
 
 export function describeExit({ exitCode, wasOutOfMemory }: ProjectContainer): string {
-  if (wasOutOfMemory) return `was killed ${MARKS.lackOfMemory}`;
+  if (wasOutOfMemory) return 'was killed for lack of memory';
   const signal = Object.entries(constants.signals).find(([, number]) => number === exitCode - 128)?.[0];
   return `exited with code ${exitCode}${signal === undefined ? '' : ` (${signal})`}`;
 }
@@ -157,6 +157,7 @@ export class StartingContainer {
     }
     const { verdict, restartAtMs } = this.#exit;
     if (verdict === 'completed') return ok({ standing: 'completed', text: null });
+    if (container.wasOutOfMemory) noteKill('explained');
     const text = `${describeExit(container)}${this.#restarts > 0 ? `, after ${this.#restarts + 1} starts` : ''}`;
     if (verdict === 'failed') return ok({ standing: 'failed', text });
     if (nowMs >= restartAtMs) {

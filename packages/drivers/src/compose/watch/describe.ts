@@ -2,7 +2,6 @@
 
 import { CRASH_LOOP, calmNeededMs, pausesBetween } from '@idunn/authority';
 import type { ProjectContract } from '@idunn/config';
-import { MARKS } from '@idunn/kernel/messages';
 import type { ContainerStatus } from '@idunn/release';
 import { RUN_LABEL } from '../run/services.ts';
 import { type InspectedContainer, numberOf, serviceOf } from './engine.ts';
@@ -141,7 +140,7 @@ function isLoop(
 }
 
 const endText = (exitCode: number | null, isOutOfMemory: boolean): string =>
-  isOutOfMemory ? `was killed ${MARKS.lackOfMemory}` : `exited with code ${exitCode}`;
+  isOutOfMemory ? 'was killed for lack of memory' : `exited with code ${exitCode}`;
 
 const addressOf = (host: string, port: number | string): string => `${host.includes(':') ? `[${host}]` : host}:${port}`;
 

@@ -1,19 +1,18 @@
 import type { Outcome } from '@idunn/kernel';
-import { NOT_MOUNTED } from './overlays.ts';
 
 /**
  * Failures that an overlay may have caused. It cannot rename a directory of the live store, and it copies a database
  * that the survey missed while the incumbent writes.
  */
-const OVERLAY_TROUBLE = new RegExp(
-  `${NOT_MOUNTED}|bwrap: |nsenter: |EXDEV|cross-device|ESTALE|stale file|EOVERFLOW|too large for defined|malformed`,
-  'i',
-);
+const OVERLAY_TROUBLE =
+  /bwrap: |nsenter: |EXDEV|cross-device|ESTALE|stale file|EOVERFLOW|too large for defined|malformed/i;
 
 export interface OverlayUse {
   readonly isAllowed: boolean;
   /** Records that a copy has an overlay. */
   note(): void;
+  /** Each copy carries this function to `withOverlays`. */
+  readonly onMountFailure?: () => void;
 }
 
 /**
@@ -26,8 +25,10 @@ export async function orWithoutOverlays<T>(
 ): Promise<Outcome<T>> {
   let uses = 0;
   const note = (): void => void uses++;
-  const first = await rehearse({ isAllowed: true, note });
+  let mountFailures = 0;
+  const first = await rehearse({ isAllowed: true, note, onMountFailure: () => void mountFailures++ });
   if (first.ok || signal.aborted || uses === 0) return first;
   const { reason, detail } = first.refusal;
-  return OVERLAY_TROUBLE.test(JSON.stringify([reason, detail])) ? rehearse({ isAllowed: false, note }) : first;
+  const isOverlaySuspect = mountFailures > 0 || OVERLAY_TROUBLE.test(JSON.stringify([reason, detail]));
+  return isOverlaySuspect ? rehearse({ isAllowed: false, note }) : first;
 }

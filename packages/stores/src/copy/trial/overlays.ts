@@ -3,7 +3,6 @@ import { existsSync, readFileSync, realpathSync } from 'node:fs';
 import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
 import { type Outcome, refusal, refused } from '@idunn/kernel';
-import { MARKS } from '@idunn/kernel/messages';
 import { libc } from '@idunn/kernel/ownership';
 import { type MachineOverlayRequest, type MachineOverlays, NO_OVERLAYS } from '@idunn/system/sandbox/machine-overlays';
 import { parseMounts } from '../../sqlite-lease/mounts.ts';
@@ -15,7 +14,7 @@ const UNSHARE = '/usr/bin/unshare';
 const NSENTER = '/usr/bin/nsenter';
 const MOUNTING_MS = 30_000;
 
-export const NOT_MOUNTED = MARKS.notMounted;
+const NOT_MOUNTED = 'The overlay for the rehearsal was not mounted';
 /** `MNT_DETACH | UMOUNT_NOFOLLOW` */
 export const DETACH = 10;
 
@@ -25,6 +24,8 @@ export interface OverlaidCopy {
   /** The state root. */
   readonly live: string;
   readonly overlays: readonly Overlay[];
+  /** Called if mounting fails, so that the rehearsal can run again on a copy without overlays. */
+  readonly onMountFailure?: (() => void) | undefined;
 }
 
 /** What the mounter is to mount. */
@@ -67,7 +68,7 @@ export async function withOverlays<T>(
 ): Promise<Outcome<T>> {
   const isRequired = request.copy !== undefined && request.copy.overlays.length > 0;
   const without = async (because: string): Promise<Outcome<T>> =>
-    isRequired ? notMounted(because) : run([], NO_OVERLAYS);
+    isRequired ? notMounted(request, because) : run([], NO_OVERLAYS);
   if (!isRequired && request.machine === undefined) return run([], NO_OVERLAYS);
   if (!mayOverlay(confinement)) return without('the program would not be confined');
   const users = isRoot() ? [] : ['--user', '--map-current-user', '--keep-caps'];
@@ -85,13 +86,14 @@ export async function withOverlays<T>(
     // A slow machine is no reason for a weaker sandbox.
     if (overdue.aborted) {
       mounter.kill('SIGKILL');
+      request.copy?.onMountFailure?.();
       const reason = `${NOT_MOUNTED}: a file system did not answer in ${MOUNTING_MS / 1_000} s.`;
       const remedy = 'The app is not at fault. If df hangs too, repair or unmount that file system. Then try again.';
       return refused(refusal('sandbox-not-makeable', reason, { remedy }));
     }
     if (line === undefined) return await without('no mount namespace was made');
     const answer = JSON.parse(line) as MounterAnswer;
-    if ('error' in answer) return notMounted(answer.error);
+    if ('error' in answer) return notMounted(request, answer.error);
     const user = isRoot() ? [] : ['--user', '--preserve-credentials'];
     const enter = confinement === 'sandbox' ? [NSENTER, `--target=${mounter.pid}`, '--mount', ...user, '--'] : [];
     return await run(enter, answer.machine);
@@ -101,8 +103,10 @@ export async function withOverlays<T>(
   }
 }
 
-const notMounted = (because: string): Outcome<never> =>
-  refused(refusal('rehearsal-failed', `${NOT_MOUNTED}: ${because}.`));
+function notMounted({ copy }: OverlayRequest, because: string): Outcome<never> {
+  copy?.onMountFailure?.();
+  return refused(refusal('rehearsal-failed', `${NOT_MOUNTED}: ${because}.`));
+}
 
 /** The type of the file system at each mount point. */
 export const fileSystems = (): ReadonlyMap<string, string> =>

@@ -50,7 +50,7 @@ export async function onTrialCopy<T>(
   const copy = await makeTrialCopy(request, context);
   if (!copy.ok) return copy;
   if (copy.value.overlays.length > 0) request.overlayUse.note();
-  const outcome = await attempt(copy.value);
+  const outcome = await attempt({ ...copy.value, onMountFailure: request.overlayUse.onMountFailure });
   return outcome.ok ? outcome : refused(withWarnings(outcome.refusal, copy.value));
 }
 

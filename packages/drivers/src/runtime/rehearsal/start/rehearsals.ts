@@ -3,7 +3,7 @@ import { existsSync, realpathSync } from 'node:fs';
 import { REPLAY_MS, type RehearsalPass, type RehearsalRequest } from '@idunn/authority';
 import { longestSettleMs, type ManagerContract } from '@idunn/config';
 import { type Json, type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
-import { MARKS } from '@idunn/kernel/messages';
+import { noteKill } from '@idunn/kernel/helper';
 import type { ReleaseProgress } from '@idunn/release';
 import { type OverlayUse, onTrialCopy } from '@idunn/stores';
 import {
@@ -248,6 +248,7 @@ export class Rehearsals {
     staged: StagedRehearsal,
   ): Promise<Outcome<RehearsalPass>> {
     const result = await readResult(staged.result);
+    if (result === null) noteKill('suspected');
     const time = request.timed && result && { programMs: result.programMs };
     if (!request.replay && result?.passed === true && result.databases.length === 0)
       return ok(time ? { warnings: [], ...time } : 'passed');
@@ -308,7 +309,7 @@ function withCopyWarnings(started: Outcome<RehearsalPass>, warnings: readonly st
 }
 
 const WITHDRAWN = 'it was withdrawn';
-const NO_VERDICT = `it ended ${MARKS.noVerdict}`;
+const NO_VERDICT = 'it ended without a verdict';
 
 const failure = ({ target }: Named, because: string, detail?: Json): Refusal =>
   refusal('rehearsal-failed', `The rehearsal of ${target} failed: ${because}.`, detail === undefined ? {} : { detail });

@@ -45,6 +45,7 @@ export async function makeEmptyCopy(
     tree,
     runs: chooseUser(launch, bound, []),
     isOverlaid: overlayUse.isAllowed,
+    onMountFailure: overlayUse.onMountFailure,
   });
   if (writable.sight.twin.overlays.length > 0) overlayUse.note();
   return { deps, state: { ...bound, root: writable.root }, tree, writable };

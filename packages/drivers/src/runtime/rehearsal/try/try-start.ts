@@ -4,7 +4,7 @@ import { fileURLToPath } from 'node:url';
 import type { DatabaseAccess } from '@idunn/authority';
 import { containerOf, type Plan } from '@idunn/config';
 import { DEFAULT_HOME, type Digest, type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import { MARKS } from '@idunn/kernel/messages';
+import { noteKill } from '@idunn/kernel/helper';
 import type { TryRequest } from '@idunn/release';
 import { readSecret, type SecretValue } from '@idunn/system';
 import { readIfThere } from '@idunn/system/files';
@@ -78,9 +78,10 @@ export async function tryStart(
   const redactor = await redactorFor(place.files.keptSecrets);
   const result = ended.value?.code === 0 || container?.root ? await readIfThere(staged.value.result) : null;
   if (result === null) {
+    noteKill('suspected');
     await closeOutput(place.files, options.timers);
     const detail = { lastLines: [...(await tailOf(place.log, LAST_LINES, redactor))] };
-    const reason = `The trial of ${target} ended ${MARKS.noResult}.`;
+    const reason = `The trial of ${target} ended without a result.`;
     return refused(refusal('rehearsal-failed', reason, { detail, remedy: 'Run idunn doctor, and try again.' }));
   }
   const facts = parseResult(result, (text) => redactText(redactor, text));

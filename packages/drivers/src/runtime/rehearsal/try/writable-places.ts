@@ -22,6 +22,7 @@ interface PlacesOrder extends Pick<LaunchContract, 'writable'>, Pick<StateContra
   readonly tree: string | null;
   readonly runs: RunsAs | null;
   readonly isOverlaid: boolean;
+  readonly onMountFailure?: OverlaidCopy['onMountFailure'];
 }
 
 export interface WritablePlaces {
@@ -44,7 +45,7 @@ export interface WritablePlaces {
  * the modes of sealed files, so its upper layer begins with every directory and with the app's own files.
  */
 export async function makeWritablePlaces(directory: string, order: PlacesOrder): Promise<WritablePlaces> {
-  const { stores, tree, runs, isOverlaid, writable } = order;
+  const { stores, tree, runs, isOverlaid, writable, onMountFailure } = order;
   const state = join(directory, 'state');
   const top = join(directory, 'top');
   const path = join(directory, 'release');
@@ -76,7 +77,8 @@ export async function makeWritablePlaces(directory: string, order: PlacesOrder):
   for (const passed of [directory, dirname(directory), dirname(dirname(directory))]) await letPass(passed);
   const overlays = isOverlaid && tree !== null ? [{ store, masked: [] }] : [];
   const binds = { '/etc/resolv.conf': resolver, ...(tree !== null && { [tree]: twin }) };
-  return { state, root, resolver, sight: { root: top, binds, twin: { path, live: dirname(tree ?? ''), overlays } } };
+  const overlaid = { path, live: dirname(tree ?? ''), overlays, onMountFailure };
+  return { state, root, resolver, sight: { root: top, binds, twin: overlaid } };
 }
 
 /** Makes a directory in the twin, and replaces any link on the way, which could lead the daemon out of it (I11). */
