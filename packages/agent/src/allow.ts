@@ -25,19 +25,22 @@ export function allowOption({ targets, powers, places, grants }: Allowance): str
     ...targets.map((target) => `targets=${target}`),
     ...(powers.length === 0 ? [] : [`powers=${powers.join(',')}`]),
     ...places.map((place) => `places=${place}`),
-    ...Object.entries(grants).flatMap(([target, own]) => own.map((grant) => `grants.${target}=${grant}`)),
+    ...Object.entries(grants).flatMap(([target, targetGrants]) =>
+      targetGrants.map((grant) => `grants.${target}=${grant}`),
+    ),
   ];
   return ['--allow', ...words.map((word) => (/^[\w=:,./-]+$/.test(word) ? word : quotedPath(word)))].join(' ');
 }
 
 /** A key for `[programs]` that is not taken. */
 export function programLabel(path: string, taken: ReadonlySet<string>): string {
-  const plain = /[A-Za-z0-9][\w-]{0,40}/.exec(basename(path))?.[0] ?? 'program';
-  let name = plain;
-  for (let count = 2; taken.has(name); count++) name = `${plain}-${count}`;
+  const baseLabel = /[A-Za-z0-9][\w-]{0,40}/.exec(basename(path))?.[0] ?? 'program';
+  let name = baseLabel;
+  for (let count = 2; taken.has(name); count++) name = `${baseLabel}-${count}`;
   return name;
 }
 
+/** Returns the text of agent.toml with one `key=value` word of `--allow` added. */
 function withWord(text: string, word: string, file: string): Outcome<string> {
   const before = parseAgentFile(text, file);
   if (!before.ok) return before;
@@ -46,6 +49,7 @@ function withWord(text: string, word: string, file: string): Outcome<string> {
     const remedy = 'Write targets=NAME, powers=POWER,POWER, places=PATH, programs=PATH or grants.NAME=GRANT.';
     return refused(refusal('request-invalid', `--allow does not understand ${word}.`, { remedy }));
   }
+
   if (key === 'targets' || key === 'powers' || key === 'places') {
     const added = key === 'places' ? [value] : value.split(',');
     return ok(withTopLevel(text, key, listOf([...new Set([...before.value[key], ...added])])));
@@ -55,21 +59,22 @@ function withWord(text: string, word: string, file: string): Outcome<string> {
     if (Object.values(programs).includes(value)) return ok(text);
     return ok(withSetting(text, key, programLabel(value, new Set(Object.keys(programs))), JSON.stringify(value)));
   }
-  const had = new Map(Object.entries(before.value.grants)).get(target) ?? [];
-  return ok(withSetting(text, 'grants', target, listOf([...new Set([...had, value])])));
+  const existingGrants = new Map(Object.entries(before.value.grants)).get(target) ?? [];
+  return ok(withSetting(text, 'grants', target, listOf([...new Set([...existingGrants, value])])));
 }
 
 /** Adds all of the words to agent.toml, or none if one is invalid. Creates the file if it is missing. */
 export async function allow(file: string, words: readonly string[]): Promise<Outcome<unknown>> {
-  const real = existsSync(file) ? await realpath(file) : null;
-  let text = real === null ? NEW_FILE : (await readFile(real, 'utf8')).replaceAll(/^\ufeff|\r(?=\n)/g, '');
+  const realPath = existsSync(file) ? await realpath(file) : null;
+  let text = realPath === null ? NEW_FILE : (await readFile(realPath, 'utf8')).replaceAll(/^\ufeff|\r(?=\n)/g, '');
   for (const word of words) {
     const edited = withWord(text, word, file);
     if (!edited.ok) return edited;
     text = edited.value;
   }
+
   const after = parseAgentFile(text, file);
   if (!after.ok) return refused({ ...after.refusal, remedy: 'Correct the value after --allow. Nothing was written.' });
-  const written = await replaceFile(real ?? file, text);
+  const written = await replaceFile(realPath ?? file, text);
   return written.kind === 'failed' ? refused(refusal('files-unusable', written.because)) : ok(null);
 }

@@ -28,15 +28,16 @@ export function openConfig(file: string): Outcome<AgentConfig> {
     if (last.parsed.ok) return last.parsed;
     return refused({ ...last.parsed.refusal, remedy: 'Correct the shown line, on the agent’s machine.' });
   };
+
   const first = load();
   if (!first.ok) return first;
   let granted = first.value;
   return ok({
     file,
     read() {
-      const now = load();
-      if (now.ok) granted = now.value;
-      return { granted, fault: now.ok ? null : now.refusal };
+      const loaded = load();
+      if (loaded.ok) granted = loaded.value;
+      return { granted, fault: loaded.ok ? null : loaded.refusal };
     },
   });
 }

@@ -12,7 +12,7 @@ const CARDS_LIMIT = 32;
  * Docker's network interfaces are left out of the greeting. They change at each boot, and could push the machine's own
  * interfaces past `CARDS_LIMIT`.
  */
-const OF_DOCKER = /^(?:docker0|br-[0-9a-f]{12}|veth[0-9a-f]{7})$/;
+const DOCKER_INTERFACE = /^(?:docker0|br-[0-9a-f]{12}|veth[0-9a-f]{7})$/;
 /** A machine that has only joined runs nothing yet. Each later session reports the drivers' capabilities. */
 const NOTHING_YET = {
   reads: [],
@@ -21,8 +21,9 @@ const NOTHING_YET = {
 
 export function greetingOf(home: AgentHome, drivers: Pick<Greeting, 'reads' | 'capabilities'>): Greeting {
   const { version, system, clock } = home;
-  const own = Object.entries(networkInterfaces()).filter(([name]) => !OF_DOCKER.test(name));
-  const addresses = own.flatMap(([, all = []]) => all.map(({ mac }) => mac));
+  const interfaces = Object.entries(networkInterfaces()).filter(([name]) => !DOCKER_INTERFACE.test(name));
+  const addresses = interfaces.flatMap(([, all = []]) => all.map(({ mac }) => mac));
+  // `cards` lists the MAC addresses of the network cards, without the all-zero address.
   const cards = [...new Set(addresses)].filter((mac) => /[^0:]/.test(mac)).toSorted();
   const facts = { version, platform: system.platform, system: system.describe(), bootId: clock.bootId };
   return { ...facts, cards: cards.slice(0, CARDS_LIMIT), ...drivers };
@@ -51,12 +52,13 @@ export async function joinFleet(
 ): Promise<Outcome<AgentEnrolment>> {
   const key = await ownKey(home);
   if (!key.ok) return key;
-  const before = await readEnrolment(home);
-  if (before.ok && !again && before.value.removed !== true && urlOf(home, before.value) !== url) {
-    const { machine, fleet } = before.value;
-    const reason = `This agent is ${machine} of the fleet ${fleet} at ${urlOf(home, before.value)}.`;
+  const enrolment = await readEnrolment(home);
+  if (enrolment.ok && !again && enrolment.value.removed !== true && urlOf(home, enrolment.value) !== url) {
+    const { machine, fleet } = enrolment.value;
+    const reason = `This agent is ${machine} of the fleet ${fleet} at ${urlOf(home, enrolment.value)}.`;
     return refused(refusal('agent-already-joined', reason));
   }
+
   const greeting = greetingOf(home, NOTHING_YET);
   const joined = await joinHub({ ...home, dial: await dialerOf(home, url), code, key: key.value.signingKey, greeting });
   return joined.ok ? writeEnrolment(home, { schema: 'idunn.agent-enrolment/v1', url, ...joined.value }) : joined;

@@ -1,3 +1,5 @@
+// Serves a target's log to the daemon in numbered pages, one page for each call.
+
 import type { LogReader, TimedLine } from '@idunn/drivers';
 import { type Outcome, ok, refusal, refused, type Timers, within } from '@idunn/kernel';
 import { LOG_PAGE_BYTES, type LogPage, type LogReading, type UpkeepPort } from '@idunn/machine';
@@ -7,7 +9,8 @@ const READINGS_LIMIT = 32;
 const GATHER_MS = 20;
 /** An idle log returns an empty page after this time, so that a disconnected reader is noticed. */
 const QUIET_MS = 20_000;
-const UNASKED_MS = 120_000;
+/** A log read is closed if nobody requests a page for this long. */
+const ABANDONED_MS = 120_000;
 /** Size overhead per line, in addition to its text. */
 const LINE_BYTES = 160;
 
@@ -18,14 +21,16 @@ class Reading {
   readonly #timers: Timers;
   #next: Promise<IteratorResult<TimedLine | 'end'>> | null = null;
   #last: { readonly number: number; readonly page: Promise<LogPage> } | null = null;
+  /** Cancels the timer that closes an abandoned read. */
   withdraw = (): void => undefined;
 
-  constructor(reader: LogReader, timers: Timers, target: string, asked: LogReading) {
-    const request = { ...asked, follows: asked.follows ? () => true : null };
+  constructor(reader: LogReader, timers: Timers, target: string, options: LogReading) {
+    const request = { ...options, follows: options.follows ? () => true : null };
     this.#lines = reader.read(target, request, this.#stop.signal)[Symbol.asyncIterator]();
     this.#timers = timers;
   }
 
+  /** Returns the next page, or the last page again. Any other page number gives `null`. */
   page(number: number): Promise<LogPage> | null {
     if (number === (this.#last?.number ?? -1) + 1) this.#last = { number, page: this.#fill() };
     return number === this.#last?.number ? this.#last.page : null;
@@ -43,6 +48,7 @@ class Reading {
       const read = await within(this.#timers, lines.length === 0 ? QUIET_MS : GATHER_MS, this.#next);
       if (read === 'late' || read.done === true) return { lines, isLast: read !== 'late' };
       bytes += LINE_BYTES + (read.value === 'end' ? 0 : Buffer.byteLength(JSON.stringify(read.value.line)));
+      // The line that does not fit stays in `#next`, and begins the next page.
       if (bytes > LOG_PAGE_BYTES && lines.length > 0) return { lines, isLast: false };
       lines.push(read.value);
     }
@@ -51,31 +57,36 @@ class Reading {
 
 export function logPages(reader: LogReader, timers: Timers): UpkeepPort['logPage'] {
   const readings = new Map<string, Reading>();
-  const not = (reason: string): Outcome<never> =>
+  const logAbsent = (reason: string): Outcome<never> =>
     refused(refusal('log-absent', reason, { remedy: 'Run idunn logs again.' }));
-  return async (target, asked, number, signal) => {
-    const id = `${target} ${asked.id}`;
+  return async (target, options, number, signal) => {
+    const id = `${target} ${options.id}`;
     if (!readings.has(id) && number === 0) {
       // Evict the least recently used read. Its reader has usually gone.
       const [oldest] = readings.size < READINGS_LIMIT ? [] : readings;
       oldest?.[1].close();
       readings.delete(oldest?.[0] ?? '');
     }
-    const reading = readings.get(id) ?? (number === 0 ? new Reading(reader, timers, target, asked) : null);
+
+    const reading = readings.get(id) ?? (number === 0 ? new Reading(reader, timers, target, options) : null);
     const page = reading?.page(number) ?? null;
-    if (reading === null || page === null) return not(`The agent no longer has this reading of the logs of ${target}.`);
+    if (reading === null || page === null)
+      return logAbsent(`The agent no longer has this reading of the logs of ${target}.`);
     const close = (): void => {
       reading.close();
       readings.delete(id);
     };
+
+    // Inserting the read again moves it to the end of the map, as the most recently used.
     readings.delete(id);
     readings.set(id, reading);
     reading.withdraw();
-    reading.withdraw = timers.after(UNASKED_MS, close);
+    reading.withdraw = timers.after(ABANDONED_MS, close);
     signal.addEventListener('abort', close, { once: true });
+
     try {
       const filled = await page;
-      if (!readings.has(id)) return not(`The agent has ended this reading of the logs of ${target}.`);
+      if (!readings.has(id)) return logAbsent(`The agent has ended this reading of the logs of ${target}.`);
       // Safe to close now, because the connection keeps each reply until it is delivered.
       if (filled.isLast) close();
       return ok(filled);

@@ -22,7 +22,7 @@ export interface AgentConsole {
   readonly exit: (status: number) => void;
 }
 
-type Said = Outcome<{ readonly lines: readonly string[]; readonly json: object; readonly status?: number }>;
+type CommandOutput = Outcome<{ readonly lines: readonly string[]; readonly json: object; readonly status?: number }>;
 
 const RUN_ON = 'The programs that it started run on, and nothing restarts them.';
 
@@ -32,8 +32,8 @@ function hubUrl(text: string): string {
 }
 
 export function agentProgram(edges: AgentEdges, { folder, out, err, stopped, exit }: AgentConsole): Command {
-  const self = `node ${/^[\w./:\\-]+$/.test(folder) ? folder : `"${folder}"`}`;
-  const program = new Command(self)
+  const invocation = `node ${/^[\w./:\\-]+$/.test(folder) ? folder : `"${folder}"`}`;
+  const program = new Command(invocation)
     .description('Runs the programs of an Idunn fleet on this machine, as far as agent.toml grants.')
     .version(edges.version)
     .option('--config <file>', 'what this machine grants (default: agent.toml in the agent’s folder)')
@@ -43,7 +43,7 @@ export function agentProgram(edges: AgentEdges, { folder, out, err, stopped, exi
     .exitOverride(({ exitCode }) => exit(exitCode === 0 ? 0 : 2));
   const options = () => program.opts<{ readonly config?: string; readonly allow?: string[]; readonly json?: true }>();
 
-  function tell(why: Refusal, status: number): void {
+  function printRefusal(why: Refusal, status: number): void {
     const faults = faultsOf(why);
     const shown = faults.length > 0 ? `\n${renderFaults(faults)}\n\n` : '';
     if (options().json) out(JSON.stringify({ schema: 'idunn.refusal/v1', refusal: why }));
@@ -51,30 +51,34 @@ export function agentProgram(edges: AgentEdges, { folder, out, err, stopped, exi
     exit(status);
   }
 
-  async function act(work: (home: AgentHome) => Promise<Said>): Promise<void> {
-    const usual = resolve(folder, 'agent.toml');
-    const { config = usual, allow: words } = options();
+  async function runCommand(work: (home: AgentHome) => Promise<CommandOutput>): Promise<void> {
+    const defaultFile = resolve(folder, 'agent.toml');
+    const { config = defaultFile, allow: words } = options();
     const file = resolve(config);
-    const command = file === usual ? self : `${self} --config "${file}"`;
+    const command = file === defaultFile ? invocation : `${invocation} --config "${file}"`;
     const allowed = words === undefined ? ok(null) : await allow(file, words).catch(systemFault);
     const home = allowed.ok ? openHome(file, { ...edges, command }) : allowed;
-    const said = home.ok ? await work(home.value).catch(systemFault) : home;
-    if (!said.ok) return tell(said.refusal, /^agent-re(?:moved|placed)$/.test(said.refusal.code) ? DISMISSED : 3);
-    for (const line of options().json ? [JSON.stringify(said.value.json)] : said.value.lines) out(line);
-    exit(said.value.status ?? 0);
+    const output = home.ok ? await work(home.value).catch(systemFault) : home;
+
+    if (!output.ok)
+      return printRefusal(output.refusal, /^agent-re(?:moved|placed)$/.test(output.refusal.code) ? DISMISSED : 3);
+    for (const line of options().json ? [JSON.stringify(output.value.json)] : output.value.lines) out(line);
+    exit(output.value.status ?? 0);
   }
 
-  const lined = (done: Outcome<readonly string[]>, ...more: string[]): Said =>
-    done.ok
+  const toOutput = (outcome: Outcome<readonly string[]>, ...more: string[]): CommandOutput =>
+    outcome.ok
       ? ok({
-          lines: [...done.value, ...more],
-          json: { schema: 'idunn.agent-start/v1', said: [...done.value, ...more] },
+          lines: [...outcome.value, ...more],
+          json: { schema: 'idunn.agent-start/v1', said: [...outcome.value, ...more] },
         })
-      : done;
+      : outcome;
 
   // `--allow` works without a command. The action is added only here, so a call with neither still prints the help.
   program.on('option:allow', () => {
-    program.action(() => act(async ({ config }) => lined(ok([`Wrote ${config.file}. The agent needs no restart.`]))));
+    program.action(() =>
+      runCommand(async ({ config }) => toOutput(ok([`Wrote ${config.file}. The agent needs no restart.`]))),
+    );
   });
   program
     .command('join')
@@ -83,7 +87,7 @@ export function agentProgram(edges: AgentEdges, { folder, out, err, stopped, exi
     .requiredOption('--code <code>', 'works once')
     .option('--again', 'leave the fleet that this agent has joined before')
     .action((url: string, { code, again = false }: { code: string; again?: boolean }) =>
-      act(async (home) => {
+      runCommand(async (home) => {
         const joined = await joinFleet(home, { url, code, again });
         if (!joined.ok) return joined;
         const { fleet, machine } = joined.value;
@@ -91,8 +95,8 @@ export function agentProgram(edges: AgentEdges, { folder, out, err, stopped, exi
         const lines = [
           `Joined the fleet ${fleet} as ${machine}.`,
           `Grant targets and programs in ${home.config.file}, and start the agent:`,
-          `  ${self} install${config}    now, and with the system from now on`,
-          `  ${self} run${config}        in this terminal`,
+          `  ${invocation} install${config}    now, and with the system from now on`,
+          `  ${invocation} run${config}        in this terminal`,
         ];
         return ok({ lines, json: { schema: 'idunn.agent-joined/v1', fleet, machine, url } });
       }),
@@ -101,7 +105,7 @@ export function agentProgram(edges: AgentEdges, { folder, out, err, stopped, exi
     .command('key', { hidden: true })
     .description('print the public key by which a fleet knows this agent')
     .action(() =>
-      act(async (home) => {
+      runCommand(async (home) => {
         const key = await ownKey(home);
         if (!key.ok) return key;
         const { publicKey } = key.value.record;
@@ -112,7 +116,7 @@ export function agentProgram(edges: AgentEdges, { folder, out, err, stopped, exi
     .command('run')
     .description('serve the fleet in the foreground; it takes the place of an agent that runs')
     .action(() =>
-      act(async (home) => {
+      runCommand(async (home) => {
         const ended = await runAgent(home, stopped(), options().json ? err : out);
         if (!ended.ok) return ended;
         const end = ended.value;
@@ -128,14 +132,17 @@ export function agentProgram(edges: AgentEdges, { folder, out, err, stopped, exi
     .description('start the agent now, and at each boot (Linux) or logon (Windows)')
     .option('--system', 'on Linux, as root: use a system unit, and not one of the user’s')
     .action(({ system: isSystem = false }: { system?: boolean }) =>
-      act(async (home) => {
+      runCommand(async (home) => {
         const enrolment = await readEnrolment(home);
         if (!enrolment.ok) return enrolment;
         const argv = [process.execPath, folder, 'run', '--config', home.config.file] as const;
         const before = await askAgent(home, 'status');
         const installed = await home.system.install({ name: nameOf(enrolment.value), argv, isSystem });
         const isAttached = installed.ok && (await attachesSoon(home, before));
-        const output = lined(installed, isAttached ? 'It is attached.' : `It is not attached yet. Run ${self} doctor.`);
+        const output = toOutput(
+          installed,
+          isAttached ? 'It is attached.' : `It is not attached yet. Run ${invocation} doctor.`,
+        );
         return output.ok ? ok({ ...output.value, json: { ...output.value.json, attached: isAttached } }) : output;
       }),
     );
@@ -143,16 +150,16 @@ export function agentProgram(edges: AgentEdges, { folder, out, err, stopped, exi
     .command('uninstall')
     .description('stop the agent and undo install; programs and files stay')
     .action(() =>
-      act(async (home) => {
+      runCommand(async (home) => {
         const enrolment = await readEnrolment(home);
-        return enrolment.ok ? lined(await home.system.uninstall(nameOf(enrolment.value)), RUN_ON) : enrolment;
+        return enrolment.ok ? toOutput(await home.system.uninstall(nameOf(enrolment.value)), RUN_ON) : enrolment;
       }),
     );
   program
     .command('doctor')
     .description('check this machine, agent.toml and the connection')
     .action(() =>
-      act(async (home) => {
+      runCommand(async (home) => {
         const checks = (await examine(home)).map((check) => ({ ...check, remedy: check.remedy ?? null }));
         const lines = checks.flatMap(({ check, verdict, detail, remedy }) => [
           `${verdict.padEnd(6)}${check.padEnd(10)}${detail}`,

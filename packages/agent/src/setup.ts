@@ -17,8 +17,8 @@ type Home = Pick<AgentHome, 'config' | 'directory' | 'directories' | 'command'>;
  */
 async function missingUsers(grants: Grants, { target, users }: ServiceNeeds): Promise<ServiceNeeds['users']> {
   if (!grants.hasTarget(target)) return users;
-  const found = await Promise.all(users.map(({ name }) => accountOf(name)));
-  return users.filter((_, at) => found[at]?.kind === 'absent');
+  const accounts = await Promise.all(users.map(({ name }) => accountOf(name)));
+  return users.filter((_, index) => accounts[index]?.kind === 'absent');
 }
 
 export const setupPort = (home: Home, machine: string): AgentSetup => ({
@@ -30,22 +30,22 @@ export const setupPort = (home: Home, machine: string): AgentSetup => ({
 
   async missing(services) {
     const granted = new Grants(home);
-    const each = services.map((needs) => {
+    const missingByService = services.map((needs) => {
       const powers = needs.features.flatMap((feature) => powersOfFeature(feature as Feature));
       return {
         target: needs.target,
         ...granted.missing({ ...needs, powers, grants: needs.grants.filter(needsEntry) }),
       };
     });
-    const all = (key: 'targets' | 'powers' | 'programs' | 'paths'): string[] => [
-      ...new Set(each.flatMap((one): readonly string[] => one[key])),
+    const union = (key: 'targets' | 'powers' | 'programs' | 'paths'): string[] => [
+      ...new Set(missingByService.flatMap((service): readonly string[] => service[key])),
     ];
     return {
-      targets: all('targets'),
-      powers: all('powers'),
-      programs: all('programs'),
-      places: all('paths'),
-      grants: each.flatMap(({ target, grants }) => grants.map((grant) => ({ target, grant }))),
+      targets: union('targets'),
+      powers: union('powers'),
+      programs: union('programs'),
+      places: union('paths'),
+      grants: missingByService.flatMap(({ target, grants }) => grants.map((grant) => ({ target, grant }))),
       users: (await Promise.all(services.map((needs) => missingUsers(granted, needs)))).flat(),
     };
   },

@@ -38,31 +38,31 @@ export async function frozenSource(
     },
   });
 
-  /** Rewords the driver's refusals for the agent. They refer to a binding and to the daemon's machine. */
-  function here<T>(outcome: Outcome<T>, origin: string): Outcome<T> {
+  /** Rewords a refusal of the git driver, so that it names agent.toml and this machine instead of the binding. */
+  function rewordForAgent<T>(outcome: Outcome<T>, origin: string): Outcome<T> {
     if (outcome.ok) return outcome;
     const { code, reason, remedy } = outcome.refusal;
     const table = `[origins.${JSON.stringify(origin)}] of ${config.file} on ${machine}`;
-    const access = code.includes('host-key')
+    const accessRemedy = code.includes('host-key')
       ? remedy.replace('beside this origin in the binding', `in ${table}`)
       : `Name a file with a token or a deploy key that may read it, as credential_file in ${table}.`;
     return refused({
       ...outcome.refusal,
       reason: `On ${machine}: ${reason.replace(/^The binding( of \S+)?/, 'agent.toml')}`,
-      remedy: ACCESS_CODES.test(code) ? access : remedy,
+      remedy: ACCESS_CODES.test(code) ? accessRemedy : remedy,
     });
   }
 
   return {
-    push: (...asked) => git.push(...asked),
-    pushed: (...asked) => git.pushed(...asked),
+    push: (...request) => git.push(...request),
+    pushed: (...request) => git.pushed(...request),
     forgetPushed: (...request) => git.forgetPushed(...request),
     resolve: (request, signal) => git.resolve(request, signal),
     addHistory: async (target, facts, ...rest) =>
       (await git.addHistory?.(target, orUploaded(facts), ...rest)) ?? ok(null),
     async stage(target, facts, stage, signal, listener) {
       const { origin, commit, recipePath, gitlinks: submodules } = facts;
-      const isBound = recipePath === FALLBACK_RECIPE;
+      const usesFallbackRecipe = recipePath === FALLBACK_RECIPE;
       const frozen = {
         ...orUploaded(facts),
         target,
@@ -70,14 +70,14 @@ export async function frozenSource(
         submodules,
         collidingNames: 'keep',
       } as const;
-      const found = await git.resolve(isBound ? { ...frozen, fallbackRecipe: '' } : frozen, signal);
-      if (!found.ok) return here(found, origin);
-      if (!isBound && found.value.facts.recipeDigest !== facts.recipeDigest) {
+      const resolved = await git.resolve(usesFallbackRecipe ? { ...frozen, fallbackRecipe: '' } : frozen, signal);
+      if (!resolved.ok) return rewordForAgent(resolved, origin);
+      if (!usesFallbackRecipe && resolved.value.facts.recipeDigest !== facts.recipeDigest) {
         return refused(
           refusal('stage-mismatch', `On ${machine}, ${recipePath} of ${commit} is not the plan's recipe.`),
         );
       }
-      return here(await git.stage(target, orUploaded(facts), stage, signal, listener), origin);
+      return rewordForAgent(await git.stage(target, orUploaded(facts), stage, signal, listener), origin);
     },
   };
 }

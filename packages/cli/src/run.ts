@@ -20,22 +20,25 @@ export async function run(typed: Environment): Promise<number> {
   };
   const idunn = program(environment, finish, commandIn(environment.argv));
   idunn.hook('preAction', (_idunn, command) => {
-    const isNamed = command.registeredArguments[0]?.name().startsWith('service') && !command.args[0]?.includes(':');
-    environment.named = { service: isNamed ? command.args[0] : undefined, meant: meantByVerb(command) };
+    const namesService =
+      command.registeredArguments[0]?.name().startsWith('service') && !command.args[0]?.includes(':');
+    environment.named = { service: namesService ? command.args[0] : undefined, meant: meantByVerb(command) };
   });
   socketOption(idunn, environment, finish);
   hostOption(idunn, environment, finish);
+
   const json = environment.argv.includes('--json');
-  let wrong = '';
+  let errorOutput = '';
   // The URLs of `notify` are secrets, and an error may end up in a CI log.
   const withoutUrls = (text: string): string =>
     commandIn(environment.argv) === 'notify' ? text.replaceAll(/\S*(?:\/|\d:)[^\s']+/g, '…') : text;
   const output = {
     writeOut: (text: string) => environment.out.write(text),
-    writeErr: (text: string) => (json ? (wrong += text) : environment.err.write(text)),
+    writeErr: (text: string) => (json ? (errorOutput += text) : environment.err.write(text)),
     getOutHelpWidth: () => environment.out.columns,
     getErrHelpWidth: () => environment.err.columns,
   };
+
   const everyCommand = [idunn, ...idunn.commands, ...idunn.commands.flatMap((command) => command.commands)];
   for (const command of everyCommand) {
     const words = command === idunn ? 'idunn' : fullName(command);
@@ -43,16 +46,17 @@ export async function run(typed: Environment): Promise<number> {
     command.configureOutput({ outputError: (text, write) => write(withoutUrls(withOwnCommand(text, command))) });
     command.showHelpAfterError(`${words} --help shows the usage.`);
   }
+
   try {
     environment.argv = await withService(idunn, typed, wholeFleet(typed.argv));
     await idunn.parseAsync(wholeFleet(environment.argv), { from: 'user' });
     return code;
   } catch (error) {
-    if (error instanceof Error && 'syscall' in error) return refuse(environment, json, unusable(error));
+    if (error instanceof Error && 'syscall' in error) return refuse(environment, json, fileRefusal(error));
     if (!(error instanceof CommanderError)) throw error;
     if (error.code === ANSWERED) return code;
     if (error.exitCode === 0) return EXIT.done;
-    if (json) refuse(environment, json, wrongWords(error, wrong));
+    if (json) refuse(environment, json, usageRefusal(error, errorOutput));
     return EXIT.usage;
   } finally {
     leaveServer(environment);
@@ -64,25 +68,27 @@ const commandIn = (argv: readonly string[]): string | undefined =>
   argv.includes('--help') || argv.includes('-h') ? undefined : argv[commandAt(argv)];
 
 /** A file that the system refuses to read or write is not a bug in Idunn, so show a remedy instead of a stack trace. */
-const unusable = ({ message }: Error) => refusal('files-unusable', message);
+const fileRefusal = ({ message }: Error) => refusal('files-unusable', message);
 
 /**
  * `--fleet` normally names a directory. For a freeze, a hold, a backup or a restore, `--fleet` without a value means
  * the whole fleet.
  */
 export function wholeFleet(argv: readonly string[]): readonly string[] {
-  const isStop = argv.some((word, index) => (word === 'freeze' || word === 'hold') && VERBS.has(argv[index + 1] ?? ''));
+  const isStop = argv.some(
+    (word, index) => (word === 'freeze' || word === 'hold') && STOP_VERBS.has(argv[index + 1] ?? ''),
+  );
   const isBackup = argv.some((word) => word === 'backup' || word === 'restore') && !argv.includes('--');
   if (!isStop && !isBackup) return argv;
   return argv.map((word, index) =>
     word === '--fleet' && (argv[index + 1] ?? '-').startsWith('-') ? '--whole-fleet' : word,
   );
 }
-const VERBS: ReadonlySet<string> = new Set(['engage', 'clear', 'status']);
+const STOP_VERBS: ReadonlySet<string> = new Set(['engage', 'clear', 'status']);
 
 /** Converts Commander's usage error into a refusal for JSON output. */
-function wrongWords({ code }: CommanderError, said: string): RefusalAnswer {
-  const [line = ''] = said.split('\n');
+function usageRefusal({ code }: CommanderError, errorOutput: string): RefusalAnswer {
+  const [line = ''] = errorOutput.split('\n');
   const reason = code === 'commander.help' ? 'a command is missing' : line.replace(/^error: /, '');
   return { code: 'words-invalid', reason, remedy: 'Run idunn --help, or the command with --help, for the usage.' };
 }

@@ -23,7 +23,7 @@ export const containerPorts = ({ isWebsite, ports }: Container): string =>
 export const unprotectedText = (paths: readonly string[]): string =>
   `No backup holds ${paths.join(', ')}: host paths and external volumes are not copied.`;
 
-/** Whether a log line is from a container of a Compose project. Its `process` is then the container's service. */
+/** Whether a log line comes from a Compose container. The line's `process` then names the Compose service. */
 export const isOfContainer = ({ activation }: { readonly activation: string }): boolean =>
   activation.startsWith('container-');
 

@@ -35,10 +35,10 @@ export const SKIPPED_COMMAND =
   'The release command changed nothing on a copy, so Idunn skipped it and its backup. ' +
   'It has not seen the rows written since that copy.';
 
-const SHOWN = 4;
+const ITEMS_SHOWN = 4;
 
-const some = (items: readonly string[], separator: string): string =>
-  [...items.slice(0, SHOWN), ...(items.length > SHOWN ? ['and more'] : [])].join(separator);
+const firstFew = (items: readonly string[], separator: string): string =>
+  [...items.slice(0, ITEMS_SHOWN), ...(items.length > ITEMS_SHOWN ? ['and more'] : [])].join(separator);
 
 type Findings = NonNullable<NonNullable<TransactionAnswer['migration']>['database']>;
 
@@ -46,15 +46,15 @@ type Findings = NonNullable<NonNullable<TransactionAnswer['migration']>['databas
 function projectRows(findings: Findings, { replaced, notes, hasOldSurvived }: NonNullable<Findings['containers']>) {
   const { untried, copiedBytes, copyMs, leftOut, changesState, breaksOld } = findings;
   const rows: [string, string][] = [
-    ['containers', replaced.length === 0 ? 'none changed' : `changed: ${some(replaced, ', ')}`],
+    ['containers', replaced.length === 0 ? 'none changed' : `changed: ${firstFew(replaced, ', ')}`],
   ];
   for (const { service, from, to } of findings.containers?.upgrades ?? [])
     rows.push(['upgrade', `${service}: PostgreSQL ${from} to ${to}, ${duration(findings.migrationMs)} on the copy`]);
   if (untried !== undefined) return rows.concat([['copy', `not rehearsed: ${untried}`]]);
-  const without = leftOut.length === 0 ? [] : [`without ${some(leftOut, ', ')}`];
-  rows.push(['copy', [`${bytes(copiedBytes)} in ${duration(copyMs)}`, ...without, ...notes].join('; ')]);
+  const leftOutText = leftOut.length === 0 ? [] : [`without ${firstFew(leftOut, ', ')}`];
+  rows.push(['copy', [`${bytes(copiedBytes)} in ${duration(copyMs)}`, ...leftOutText, ...notes].join('; ')]);
   if (breaksOld.length > 0)
-    rows.push(['old version', `fails on the data that the new one leaves: ${some(breaksOld, '; ')}`]);
+    rows.push(['old version', `fails on the data that the new one leaves: ${firstFew(breaksOld, '; ')}`]);
   else if (hasOldSurvived) rows.push(['old version', 'still works on the data that the new one leaves']);
   else if (!changesState) rows.push(['data', 'the new version changed nothing on the copy']);
   return rows;
@@ -78,23 +78,25 @@ export function findingRows(migration: NonNullable<TransactionAnswer['migration'
   if (database === undefined) return [];
   if (database.containers !== undefined)
     return [...projectRows(database, database.containers), ...pauseRows(migration)];
+
   const { copiedBytes, copyMs, leftOut, migrationMs, changesState, changes, unshared } = database;
   const breaksOld = unshared === undefined ? database.breaksOld : [...database.breaksOld, unshared];
-  const stops: [string, string][] =
-    breaksOld.length > 0 ? [['old version', `must stop first: ${some(breaksOld, '; ')}`]] : [];
+  const mustStopRows: [string, string][] =
+    breaksOld.length > 0 ? [['old version', `must stop first: ${firstFew(breaksOld, '; ')}`]] : [];
   if (!changesState && database.breaksOld.length === 0)
     return [
       ['migration', `changed nothing on a copy of the database${commandSkipped ? ', and was skipped' : ''}`],
-      ...stops,
+      ...mustStopRows,
     ];
-  const without = leftOut.length === 0 ? '' : `, without the rows of ${some(leftOut, ', ')}`;
+
+  const leftOutText = leftOut.length === 0 ? '' : `, without the rows of ${firstFew(leftOut, ', ')}`;
   const rows: [string, string][] = [
-    ['copy', `${bytes(copiedBytes)} in ${duration(copyMs)}${without}`],
-    ['migration', `${duration(migrationMs)} on the copy; ${some(changes, '; ') || 'no change of the schema'}`],
+    ['copy', `${bytes(copiedBytes)} in ${duration(copyMs)}${leftOutText}`],
+    ['migration', `${duration(migrationMs)} on the copy; ${firstFew(changes, '; ') || 'no change of the schema'}`],
   ];
   return overlap
     ? [...rows, ['old version', 'may serve meanwhile: no breaking change was found']]
-    : [...rows, ...stops];
+    : [...rows, ...mustStopRows];
 }
 
 /** A migration in one line, short enough for a commit status. */
@@ -106,10 +108,10 @@ export function describeMigration({ oldVersionSurvives: survives, pauseMs }: Mig
 }
 
 /** From these phases on, the new build may have run with its network and its secrets. */
-const RUNS = /^(?:candidate-started|incumbent-fenced)$/;
+const STARTED_PHASES = /^(?:candidate-started|incumbent-fenced)$/;
 
 export const mayHaveRun = (phases: readonly { readonly phase: string }[]): boolean =>
-  phases.some(({ phase }) => RUNS.test(phase));
+  phases.some(({ phase }) => STARTED_PHASES.test(phase));
 
 /** Shown for every failure after a start, because Idunn cannot know which databases a program has reached. */
 export const UNMANAGED_DATA = 'If the new version changed a database that Idunn does not manage, those changes remain.';

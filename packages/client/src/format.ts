@@ -101,7 +101,10 @@ type Rules = StagedStatus['rules'];
 export const span = (ms: number): string =>
   ms < 60_000 ? `${Math.floor(ms / 1_000)} s` : duration(ms).replace(/ 00 s$/, '');
 
-/** The health that people are shown. The API's `health` tells only what the program and its check report. */
+/**
+ * The health that people are shown, which also counts symptoms and broken links. The API's `health` tells only what the
+ * program and its check report.
+ */
 export function shownHealth(target: Pick<TargetStatus, 'health' | 'symptom' | 'dependencies'>): TargetStatus['health'] {
   const { health, symptom } = target;
   if (symptom !== undefined && (health === 'healthy' || health === 'degraded')) return symptom.health;

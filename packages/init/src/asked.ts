@@ -27,11 +27,12 @@ import { needed } from './stacks/python/requirements.ts';
  * Names of keys that only the app itself checks, so that any random value will do. A key for an outside service, such
  * as `STRIPE_SECRET_KEY`, must not match.
  */
-const SIGNS = '(?:JWT|SESSION|COOKIE|CSRF|(?:NEXT_?|BETTER_)?AUTH|(?:JWT_)?(?:ACCESS|REFRESH)(?:_TOKEN)?|TOKEN)';
-const LINKS = '(?:RESET_PASSWORD|PASSWORD_RESET|VERIFICATION|MAGIC_LINK)(?:_TOKEN)?';
+const SIGNED_TOKENS =
+  '(?:JWT|SESSION|COOKIE|CSRF|(?:NEXT_?|BETTER_)?AUTH|(?:JWT_)?(?:ACCESS|REFRESH)(?:_TOKEN)?|TOKEN)';
+const SIGNED_LINKS = '(?:RESET_PASSWORD|PASSWORD_RESET|VERIFICATION|MAGIC_LINK)(?:_TOKEN)?';
 export const SIGNING_KEY = new RegExp(
   '^(?:SECRET(?:_KEY(?:_BASE)?)?|(?:PASSWORD_|HASH_)?SALT|(?:NICEGUI_STORAGE|PAYLOAD|APP)_SECRET|' +
-    `(?:${SIGNS}|${LINKS}|[A-Z]+_(?:SESSION|COOKIE|CSRF))_(?:SECRET(?:_KEY)?|SIGNING_KEY))$`,
+    `(?:${SIGNED_TOKENS}|${SIGNED_LINKS}|[A-Z]+_(?:SESSION|COOKIE|CSRF))_(?:SECRET(?:_KEY)?|SIGNING_KEY))$`,
 );
 const KEY_NAME = String.raw`\b(?:(?:wtf_csrf_|jwt_)?secret_key|(?:jwt|session)_?secret|secret(?=:))(?:["']\])?`;
 /** A string with spaces counts as a key only in an assignment. After a colon, it is usually a label. */
@@ -42,12 +43,12 @@ const FROM_PREFIXED = /\.from_prefixed_env\((?:\)|(?:prefix=)?["'](\w+))|from_en
 const OWN_ADDRESS =
   /^(?:(?:(?:SITE|BASE|PUBLIC|EXTERNAL|ROOT|NEXTAUTH|AUTH|BETTER_AUTH)_)?URL|SITE_ROOT|ORIGIN|(?:DEFAULT_)?DOMAIN)$/;
 /** Names of variables whose value is the path of a URL, not a path on disk. */
-const OF_A_URL =
+const URL_PATH_NAME =
   /(?:(?:API|URL|PATH|ROUTE)_?PREFIX|(?:BASE|STATIC|MEDIA|API)_?URL|(?:CONTEXT|SUB|URL)_?PATH|URL_ROOT)$/;
 export const IS_PATH = /^(?:file:|sqlite\w*:\/*)?(?:\/\w|\.(?:\/|$))|\.(?:db|sqlite3?)$/;
 const LOCAL = /^(https?:\/\/)?(?:localhost|127\.0\.0\.1|(?:\w+\.)?example\.\w+)(?::\d+)?(\/?)$/;
 /** For each way to turn development on, the opposite in the same spelling. */
-const OFF: Readonly<Record<string, string>> = {
+const PRODUCTION_VALUES: Readonly<Record<string, string>> = {
   True: 'False',
   true: 'false',
   1: '0',
@@ -61,7 +62,7 @@ const OFF: Readonly<Record<string, string>> = {
 };
 const DEBUGGER = /^[^#\n]*\.run\(.*\bdebug\s*=\s*True/m;
 
-/** A server's URL usually has a password in it. */
+/** Whether a variable holds a secret. That includes a server's URL, which usually has a password in it. */
 export const holdsSecret = (name: string): boolean =>
   purposeOf(name) === 'secret' ||
   /(?:DATABASE|DB|REDIS|MONGO\w*)_UR[LI]$|(?:STORAGE|ENCRYPTION|MASTER|APP)_KEY$/.test(name);
@@ -79,12 +80,12 @@ export const carriedVariables = (facts: Facts, stores: readonly Store[]): readon
   declaredOf(facts).variables.flatMap(({ name, value, isSecret, where }) => {
     if (value === null || isSecret || !isVariableName(name)) return [];
     // A path or a local server of the previous machine would be wrong here, so such a value is dropped.
-    const isThere =
-      (OF_A_URL.test(name) && value.startsWith('/')) ||
+    const pathStillWorks =
+      (URL_PATH_NAME.test(name) && value.startsWith('/')) ||
       isTracked(facts, posix.normalize(value)) ||
       stores.some(({ mount }) => mount && value.includes(mount));
     const isLocal = /\$|:\/\/[^.]*(?:\/|$)/.test(value) && !LOCAL.test(value);
-    return (IS_PATH.test(value) ? !isThere : isLocal) ? [] : { name, value, why: MARKS.carried + where };
+    return (IS_PATH.test(value) ? !pathStillWorks : isLocal) ? [] : { name, value, why: MARKS.carried + where };
   });
 
 /**
@@ -99,21 +100,24 @@ export function withAskedVariables(
   preset: ReadonlyMap<string, Stated<string>> = new Map(),
   keys: readonly string[] = [],
 ): Proposal {
-  const own = ownPrefix(facts);
-  const variables = new Map(proposal.variables.map((one) => [one.name, one]));
-  const asked = new Map(proposal.asked?.map((one) => [one.name, one]));
+  const appPrefix = ownPrefix(facts);
+  const variables = new Map(proposal.variables.map((variable) => [variable.name, variable]));
+  const asked = new Map(proposal.asked?.map((variable) => [variable.name, variable]));
   const guesses = [...proposal.guesses];
   // Many programs load a committed .env by themselves.
   const committed = parseEnv(textOf(facts, '.env') ?? '');
   const declared = declaredOf(facts).variables;
-  const stated = deploymentOf(facts).server?.service?.environment;
+  const serviceEnvironment = deploymentOf(facts).server?.service?.environment;
   const onlyAsks = proposal.image !== undefined || isComplete(facts);
   const questions: Doubt[] = [];
-  const question = (name: string, why: string, value: string, isUnsafe: boolean): void => {
+
+  const addQuestion = (name: string, why: string, value: string, isUnsafe: boolean): void => {
     // A Dockerfile leaves its secrets to the operator, so they are asked for here. The key of Django or Flask is the
     // exception, because a trial checks that one.
-    const isTried = name.endsWith('SECRET_KEY') && needed(facts).some((one) => one === 'django' || one === 'flask');
-    if (isUnsafe && value === '' && !stated && !preset.has(name) && !isTried)
+    const isCheckedByTrial =
+      name.endsWith('SECRET_KEY') &&
+      needed(facts).some((dependency) => dependency === 'django' || dependency === 'flask');
+    if (isUnsafe && value === '' && !serviceEnvironment && !preset.has(name) && !isCheckedByTrial)
       return void asked.set(name, { name, why, isSecret: true });
     const remedy = `If so, run idunn env set ${proposal.target} ${name}${value ? `=${value}` : ' --secret'}.`;
     questions.push({
@@ -123,36 +127,48 @@ export function withAskedVariables(
       ...(isUnsafe && { isUnsafe }),
     });
   };
+
   const fixed = fixedKeys(facts).flatMap(({ name, where }) => (name === null ? [] : { name, where }));
-  const signing = [...fixed, ...keysBesideCode(facts), ...keys.map((name) => ({ name, where: 'its framework' }))];
-  const read: readonly ReadVariable[] = [
+  const signingKeys = [...fixed, ...keysBesideCode(facts), ...keys.map((name) => ({ name, where: 'its framework' }))];
+  const readInCode: readonly ReadVariable[] = [
     ...readVariables(facts),
-    ...signing.map((one) => ({ ...one, fallback: null, purpose: 'secret' as const })),
+    ...signingKeys.map((key) => ({ ...key, fallback: null, purpose: 'secret' as const })),
   ];
-  for (const name of new Set([...declared, ...read].map((one) => one.name).concat([...preset.keys()]))) {
+
+  for (const name of new Set(
+    [...declared, ...readInCode].map((variable) => variable.name).concat([...preset.keys()]),
+  )) {
     // With a master key, Rails reads SECRET_KEY_BASE from its encrypted credentials.
-    if (name === 'SECRET_KEY_BASE' && !stated?.has(name) && stated?.has('RAILS_MASTER_KEY')) continue;
-    if (proposal.image && (variables.has(name) || asked.has(name) || stated?.has(name))) continue;
-    const [inFile, inCode] = [declared.find((one) => one.name === name), read.find((one) => one.name === name)];
-    const { value: given, isSecret: isStored = false } = variables.get(name) ?? {};
-    if (isStored || typeof given === 'object' || given?.includes('{') === true) continue;
+    if (name === 'SECRET_KEY_BASE' && !serviceEnvironment?.has(name) && serviceEnvironment?.has('RAILS_MASTER_KEY'))
+      continue;
+    if (proposal.image && (variables.has(name) || asked.has(name) || serviceEnvironment?.has(name))) continue;
+    const [inFile, inCode] = [
+      declared.find((variable) => variable.name === name),
+      readInCode.find((variable) => variable.name === name),
+    ];
+    const { value: proposedValue, isSecret: isStored = false } = variables.get(name) ?? {};
+    // A stored secret, or a value with a slot, is settled already.
+    if (isStored || typeof proposedValue === 'object' || proposedValue?.includes('{') === true) continue;
+    // Find the value that the app would get. The first source that has one wins.
     const { value, where } = [
-      { value: given, where: inFile?.where ?? 'its start command' },
+      { value: proposedValue, where: inFile?.where ?? 'its start command' },
       preset.get(name),
       { value: committed[name], where: '.env' },
       { value: inCode?.fallback, where: inCode?.where },
-    ].find((one): one is Stated<string> => typeof one?.value === 'string') ?? {
+    ].find((source): source is Stated<string> => typeof source?.value === 'string') ?? {
       value: '',
       where: (inFile ?? inCode)?.where,
     };
-    const bare = name.replace(own, '');
+
+    const unprefixed = name.replace(appPrefix, '');
     const isSecret = (inFile?.isSecret === true || purposeOf(name) === 'secret') && !isSetting(name, value);
     // If the code accepts an empty value, an address in an example file is no reason to ask for one.
-    const shown = inCode?.fallback === '' && ENV_EXAMPLES.test(inFile?.where ?? '') ? null : inFile?.written;
-    const local = OWN_ADDRESS.test(bare) ? LOCAL.exec(value || (shown ?? '')) : null;
+    const writtenValue = inCode?.fallback === '' && ENV_EXAMPLES.test(inFile?.where ?? '') ? null : inFile?.written;
+    const localAddress = OWN_ADDRESS.test(unprefixed) ? LOCAL.exec(value || (writtenValue ?? '')) : null;
     const origin = value === '' ? inFile?.where : where;
-    const set = (variable: Variable, what: string): void => {
-      if (onlyAsks) return question(name, variable.why, variable.isSecret ? '' : 'VALUE', variable.isGuess !== true);
+
+    const assign = (variable: Variable, what: string): void => {
+      if (onlyAsks) return addQuestion(name, variable.why, variable.isSecret ? '' : 'VALUE', variable.isGuess !== true);
       variables.set(name, variable);
       asked.delete(name);
       guesses.push({
@@ -161,58 +177,72 @@ export function withAskedVariables(
         ...(variable.isGuess === true && { kind: 'suspected' }),
       });
     };
-    const ask = (why: AskedVariable['why']): void => {
-      if (onlyAsks && !stated?.has(name)) return question(name, why, isSecret ? '' : 'VALUE', isSecret && value !== '');
+    const askOperator = (why: AskedVariable['why']): void => {
+      if (onlyAsks && !serviceEnvironment?.has(name))
+        return addQuestion(name, why, isSecret ? '' : 'VALUE', isSecret && value !== '');
       variables.delete(name);
       asked.set(name, { name, why, isSecret: isSecret || holdsSecret(name) });
     };
-    const part =
-      proposal.postgres && !proposal.image && (inFile?.isRequired || inFile?.value) ? loginPartOf(bare) : null;
+
+    const loginPart =
+      proposal.postgres && !proposal.image && (inFile?.isRequired || inFile?.value) ? loginPartOf(unprefixed) : null;
     // If the code has defaults for both NAME_SECRET and NAME_ID, its author ships a login for another service. A new
     // secret would not match that id, so none is asked for.
-    const id = name.replace(/_(?:SECRET|KEY)$/, '_ID');
-    const isShipped = where === inCode?.where && read.some((one) => one.name === id && id !== name && one.fallback);
-    if (part !== null && part !== 'url') {
-      variables.set(name, login(name, part, `named in ${inFile?.where}`));
-    } else if (stated?.has(name)) {
-      if (given === undefined && inFile?.isRequired === true) ask(`${inFile.where} requires it`);
+    const idName = name.replace(/_(?:SECRET|KEY)$/, '_ID');
+    const isShipped =
+      where === inCode?.where &&
+      readInCode.some((variable) => variable.name === idName && idName !== name && variable.fallback);
+    if (loginPart !== null && loginPart !== 'url') {
+      variables.set(name, login(name, loginPart, `named in ${inFile?.where}`));
+    } else if (serviceEnvironment?.has(name)) {
+      if (proposedValue === undefined && inFile?.isRequired === true) askOperator(`${inFile.where} requires it`);
     } else if (
       inFile?.isGenerated === true ||
-      signing.some((one) => one.name === name) ||
-      (SIGNING_KEY.test(bare) && !(bare.endsWith('SALT') && isSetting(name, value)))
+      signingKeys.some((key) => key.name === name) ||
+      (SIGNING_KEY.test(unprefixed) && !(unprefixed.endsWith('SALT') && isSetting(name, value)))
     ) {
-      set(generatedSecret(name, `${where} names it as a key`), `${name} gets a random value once, as a secret`);
-    } else if (selectsDevelopment(bare, value) && Object.hasOwn(OFF, value)) {
+      assign(generatedSecret(name, `${where} names it as a key`), `${name} gets a random value once, as a secret`);
+    } else if (selectsDevelopment(unprefixed, value) && Object.hasOwn(PRODUCTION_VALUES, value)) {
       // A value that the image or a deployment file declares is kept. It gets a separate question.
       if (preset.has(name) || inFile?.value === value) continue;
-      set({ name, value: OFF[value] ?? '', why: `${where} would make it ${value}` }, `${name} is set to ${OFF[value]}`);
-    } else if (local !== null && domain !== undefined) {
-      const address = `${local[1] === undefined ? '' : 'https://'}${domain}${local[2]}`;
-      set({ name, value: address, why: `${origin} has ${local[0]}`, isGuess: true }, `${name} is ${address}`);
-    } else if (local !== null) ask(`its public address; ${origin} has ${local[0]}`);
-    else if (isSecret && value !== '' && loginPartOf(bare) === null && inCode?.need !== 'conditional' && !isShipped)
-      ask(`its value in ${where} is public`);
+      assign(
+        { name, value: PRODUCTION_VALUES[value] ?? '', why: `${where} would make it ${value}` },
+        `${name} is set to ${PRODUCTION_VALUES[value]}`,
+      );
+    } else if (localAddress !== null && domain !== undefined) {
+      const address = `${localAddress[1] === undefined ? '' : 'https://'}${domain}${localAddress[2]}`;
+      assign({ name, value: address, why: `${origin} has ${localAddress[0]}`, isGuess: true }, `${name} is ${address}`);
+    } else if (localAddress !== null) askOperator(`its public address; ${origin} has ${localAddress[0]}`);
     else if (
-      given === undefined &&
-      stated === undefined &&
+      isSecret &&
+      value !== '' &&
+      loginPartOf(unprefixed) === null &&
+      inCode?.need !== 'conditional' &&
+      !isShipped
+    )
+      askOperator(`its value in ${where} is public`);
+    else if (
+      proposedValue === undefined &&
+      serviceEnvironment === undefined &&
       !preset.has(name) &&
       (inFile?.isRequired === true || (inCode?.need === 'required' && value === ''))
     )
-      ask(`${inFile?.isRequired === true ? inFile.where : inCode?.where} requires it`);
+      askOperator(`${inFile?.isRequired === true ? inFile.where : inCode?.where} requires it`);
   }
+
   const isSettled = ({ name }: { readonly name: string }): boolean => variables.has(name) || asked.has(name);
   const carried = [...variables.values()].filter(({ why }) => startsWithMark(why, 'carried'));
-  for (const [why, same] of Map.groupBy(carried, (one) => one.why))
-    guesses.push(declaredFact(`it is given ${same.map(({ name }) => name).join(', ')}`, why));
-  const unset = questions.flatMap(({ isUnsafe, about }) => (isUnsafe ? about?.variable : [])).join(', ');
+  for (const [why, group] of Map.groupBy(carried, (variable) => variable.why))
+    guesses.push(declaredFact(`it is given ${group.map(({ name }) => name).join(', ')}`, why));
+  const unsafeNames = questions.flatMap(({ isUnsafe, about }) => (isUnsafe ? about?.variable : [])).join(', ');
   return {
-    ...(unset && { untried: `no deployment file sets a safe ${unset}` }),
+    ...(unsafeNames && { untried: `no deployment file sets a safe ${unsafeNames}` }),
     ...proposal,
     variables: [...variables.values()],
     asked: [...asked.values()].filter(({ name }) => !variables.has(name)),
-    open: proposal.open.filter((one) => !isSettled(one)),
+    open: proposal.open.filter((variable) => !isSettled(variable)),
     guesses,
-    doubts: [...unsafe(facts, proposal), ...questions, ...proposal.doubts],
+    doubts: [...unsafeDoubts(facts, proposal), ...questions, ...proposal.doubts],
   };
 }
 
@@ -234,7 +264,7 @@ const keysBesideCode = (facts: Facts): readonly Pick<ReadVariable, 'name' | 'whe
 function fixedKeys(facts: Facts): readonly { readonly name: string | null; readonly where: string }[] {
   const { match } = evidence(sources(facts), FROM_PREFIXED) ?? {};
   const prefix = match && (match[1] ?? match[2] ?? 'FLASK');
-  // Django's settings are judged with the module that wraps them.
+  // Django's settings files are skipped here, because they are judged with the module that wraps them.
   const isDjango = facts.texts.some(({ text }) => /\bdjango\b|DJANGO_SETTINGS_MODULE/i.test(text));
   return sources(facts)
     .filter(({ path }) => !isDjango || !/settings.*\.py$/.test(path))
@@ -247,7 +277,7 @@ function fixedKeys(facts: Facts): readonly { readonly name: string | null; reado
 }
 
 /** Warns of unsafe things that no variable can fix: a development server, a debugger, or a key in the code. */
-function unsafe(facts: Facts, { service, args, image }: Proposal): readonly Doubt[] {
+function unsafeDoubts(facts: Facts, { service, args, image }: Proposal): readonly Doubt[] {
   const start = [service.module ?? service.path, ...(service.interpreterArgs ?? []), ...args]
     .filter((word) => typeof word === 'string')
     .join(' ');

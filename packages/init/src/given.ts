@@ -42,11 +42,13 @@ export function give(variables: readonly ReadVariable[], launch: ProposedLaunch,
   const doubts: Doubt[] = [];
   for (const variable of variables) {
     const { name, where, fallback, purpose } = variable;
-    if (purpose === 'known' || launch.variables.some((one) => one.name === name)) continue;
+    if (purpose === 'known' || launch.variables.some((other) => other.name === name)) continue;
     const isAddress = purpose === 'port' || purpose === 'host';
     // One variable is enough for the port, and one for the host. The shortest name is taken.
-    const usual = variables.filter((one) => one.purpose === purpose).toSorted((a, b) => a.name.length - b.name.length);
-    if (isAddress && usual[0] !== variable) continue;
+    const samePurpose = variables
+      .filter((other) => other.purpose === purpose)
+      .toSorted((a, b) => a.name.length - b.name.length);
+    if (isAddress && samePurpose[0] !== variable) continue;
     const value = isAddress ? { slot: `endpoint-${purpose}` } : placeOfState(variable, stores);
     const why = `read in ${where}`;
     if (value === null) {
@@ -58,8 +60,11 @@ export function give(variables: readonly ReadVariable[], launch: ProposedLaunch,
     const isGuess = name !== 'PORT';
     given.push({ name, value, why, isGuess });
     const meaning = purpose === 'port' ? 'its port' : isAddress ? 'the address to listen on' : 'the place of its data';
-    const isSaid = stores.some(({ id, guess }) => guess !== undefined && id === storeNamedBy({ name, value, why }));
-    if (isGuess && !isSaid) guesses.push({ ...suspicion(`${name} gives it ${meaning}`, why), variable: name });
+    const isReportedByStore = stores.some(
+      ({ id, guess }) => guess !== undefined && id === storeNamedBy({ name, value, why }),
+    );
+    if (isGuess && !isReportedByStore)
+      guesses.push({ ...suspicion(`${name} gives it ${meaning}`, why), variable: name });
   }
   return { variables: given, open, guesses, doubts };
 }
@@ -84,19 +89,19 @@ export function unreached(
 ): readonly Doubt[] {
   const filled = wordsGiven(launch, variables);
   const { interpreter, module, path } = launch.service.becomes ?? launch.service;
-  const own = [interpreter ?? [], module ? ['-m', module] : interpreter === 'java' ? ['-jar', path] : path].flat();
-  const pass = `pass it: idunn init -- ${own.join(' ')}`;
+  const command = [interpreter ?? [], module ? ['-m', module] : interpreter === 'java' ? ['-jar', path] : path].flat();
+  const passAdvice = `pass it: idunn init -- ${command.join(' ')}`;
   const doubts: Doubt[] = [];
   if (!filled.includes('{endpoint-port}')) {
     doubts.push({
       what: 'nothing shows that it reads PORT, and Idunn gives each build a port of its own',
-      remedy: `Let it read PORT from the environment, or ${pass} {port}.`,
+      remedy: `Let it read PORT from the environment, or ${passAdvice} {port}.`,
     });
   }
   if (stores.length > 0 && stores.every(({ mount }) => mount === undefined) && !filled.includes('{state-')) {
     doubts.push({
       what: 'nothing tells the program where its data is; a path of its own would be inside the read-only release',
-      remedy: `Let it take the path from DATABASE_PATH (or DATA_DIR), or ${pass} {state}.`,
+      remedy: `Let it take the path from DATABASE_PATH (or DATA_DIR), or ${passAdvice} {state}.`,
     });
   }
   return doubts;

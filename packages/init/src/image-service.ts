@@ -28,6 +28,7 @@ export function imageServiceOf(
   const { image, containerPort: port, volume: volumes = [], health, registryUser } = options;
   const isWeb = options.domain !== undefined || health !== undefined;
   const isTcp = options.tcp === true || (!isWeb && !speaksHttp(port ?? facts?.port ?? undefined));
+  // An image without any port, route or sign of a website is a background worker, and gets no protocol.
   const isBackground = facts?.ports.length === 0 && port === undefined && !isRouted && !isWeb;
   return {
     image,

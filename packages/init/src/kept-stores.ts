@@ -24,24 +24,26 @@ export const storesIn = (recipe: string): readonly Store[] =>
     .filter(({ path }) => typeof path === 'string');
 
 /** Keeps the existing stores if the proposal would rearrange them. Otherwise the app would start without its data. */
-export function withKeptStores(proposal: AnyProposal, kept: readonly Store[]): AnyProposal {
+export function withKeptStores(proposal: AnyProposal, existing: readonly Store[]): AnyProposal {
   if (proposal.kind === 'static') return proposal;
   const replaces = (old: Store, store: Store): boolean =>
     old.id === store.id
       ? old.path !== store.path || old.mount !== store.mount
       : isWithin(old.mount ?? '', store.mount) || isWithin(store.mount ?? '', old.mount);
-  if (!kept.some((old) => proposal.stores.some((store) => replaces(old, store)))) {
-    const dropped = kept.filter((old) => proposal.image && proposal.stores.every(({ id }) => id !== old.id));
+  if (!existing.some((old) => proposal.stores.some((store) => replaces(old, store)))) {
+    // Nothing is rearranged. An image still keeps the old stores that the new proposal lacks.
+    const dropped = existing.filter((old) => proposal.image && proposal.stores.every(({ id }) => id !== old.id));
     return dropped.length === 0 ? proposal : { ...proposal, stores: [...dropped, ...proposal.stores] };
   }
+
   const places = proposal.stores.map(({ path, mount = path }) => mount);
-  const others = proposal.guesses.filter(({ keptPath }) => !places.some((one) => keptPath?.startsWith(one)));
+  const otherGuesses = proposal.guesses.filter(({ keptPath }) => !places.some((place) => keptPath?.startsWith(place)));
   return {
     ...proposal,
-    stores: kept,
+    stores: existing,
     // The new paths are dropped, because the existing binding already points to the kept stores.
     variables: proposal.variables.filter(({ value }) => !JSON.stringify(value).includes('state-path:')),
-    guesses: [...others, declaredFact('its stores stay as they are', 'they hold data')],
+    guesses: [...otherGuesses, declaredFact('its stores stay as they are', 'they hold data')],
   };
 }
 
@@ -50,11 +52,13 @@ export function withKeptSettings(proposal: AnyProposal, recipe: string, binding:
   if (proposal.kind !== 'dockerfile') return proposal;
   const wasImage = valueIn(sectionsIn(recipe), 'service', 'image') !== undefined;
   const args = valueIn(sectionsIn(recipe), 'release_command', 'args');
-  const migrates = wasImage && Array.isArray(args) && proposal.doubts.some(({ about }) => about?.isOfMigration);
+  const keepsReleaseCommand =
+    wasImage && Array.isArray(args) && proposal.doubts.some(({ about }) => about?.isOfMigration);
+
   const sections = sectionsIn(binding);
   const ids = [...proposal.stores, proposal.postgres ?? []].flat().map(({ id }) => id);
   const why = 'the earlier binding has it';
-  const kept = (sections.find(({ name }) => name === 'environment')?.entries ?? [])
+  const keptVariables = (sections.find(({ name }) => name === 'environment')?.entries ?? [])
     .filter(({ key }) => proposal.variables.every(({ name }) => name !== key))
     .flatMap(({ key: name, value: written, lead }): Variable | [] => {
       if (valueIn(sections, `secret.${name}`, 'generate') === true) return generatedSecret(name, why);
@@ -64,12 +68,15 @@ export function withKeptSettings(proposal: AnyProposal, recipe: string, binding:
       const value = typeof written === 'string' ? written : `{${String(valueAt(written, ['slot']))}}`;
       return value.includes('{state-') && ids.some((id) => value.includes(`:${id}}`)) ? { name, value, why } : [];
     });
-  const isOpen = (name?: string): boolean => kept.every((one) => one.name !== name);
-  const { migrations: _, ...released } = proposal;
+
+  const isUnsettled = (name?: string): boolean => keptVariables.every((variable) => variable.name !== name);
+  const { migrations: _, ...withoutMigrations } = proposal;
   return {
-    ...(migrates ? { ...released, releaseCommand: { program: IN_IMAGE, args } } : proposal),
-    variables: [...proposal.variables, ...kept],
-    asked: (proposal.asked ?? []).filter(({ name }) => isOpen(name)),
-    doubts: proposal.doubts.filter(({ about }) => isOpen(about?.variable) && !(migrates && about?.isOfMigration)),
+    ...(keepsReleaseCommand ? { ...withoutMigrations, releaseCommand: { program: IN_IMAGE, args } } : proposal),
+    variables: [...proposal.variables, ...keptVariables],
+    asked: (proposal.asked ?? []).filter(({ name }) => isUnsettled(name)),
+    doubts: proposal.doubts.filter(
+      ({ about }) => isUnsettled(about?.variable) && !(keepsReleaseCommand && about?.isOfMigration),
+    ),
   };
 }

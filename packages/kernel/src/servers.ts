@@ -35,10 +35,13 @@ export function partBackups(
   exists: (file: string) => boolean,
 ): readonly PartBackup[] {
   const { backups, partsWithData = backups[0]?.parts?.map((part) => part.target) ?? [] } = listed;
-  const own = backups.find((one) => one.file === file)?.parts;
+  const listedParts = backups.find((backup) => backup.file === file)?.parts;
   return partsWithData.map((target) => {
     const beside = snapshotBeside(file, target);
-    return { target, file: own?.find((one) => one.target === target)?.file ?? (exists(beside) ? beside : null) };
+    return {
+      target,
+      file: listedParts?.find((part) => part.target === target)?.file ?? (exists(beside) ? beside : null),
+    };
   });
 }
 
@@ -53,7 +56,7 @@ export interface NamedServer {
 /** Reads `redis` or `postgres:17`. Returns `null` for any other text. */
 export function parseServer(text: string | undefined): NamedServer | null {
   const [, name, version] = /^([a-z]+)(?::(\d{1,4}(?:\.\d{1,4}){0,2}))?$/.exec(text ?? '') ?? [];
-  const kind = SERVER_KINDS.find((one) => one === name);
+  const kind = SERVER_KINDS.find((candidate) => candidate === name);
   return kind === undefined ? null : { kind, version };
 }
 

@@ -52,24 +52,26 @@ export class Fortune {
     return this.#meeting('effect-', this.#fated(name, prospects));
   }
 
-  #meeting<F extends string>(what: string, fate: F): F {
-    if (fate !== 'go') this.met.push(`${what}${fate}`);
+  /** Returns the fate, and records it in `met` if it is a fault. */
+  #meeting<F extends string>(prefix: string, fate: F): F {
+    if (fate !== 'go') this.met.push(`${prefix}${fate}`);
     return fate;
   }
 
   #fated(name: string, prospects: Prospects): Fate {
     if (this.#dies(`before ${name}`)) return 'die-before';
     const { lostChance, lateChance = 0, doubledChance = 0 } = this.#scenario;
-    const next = this.next === null ? undefined : FATES[this.next];
-    if (next !== undefined && fits(next, prospects)) {
+    const queuedFate = this.next === null ? undefined : FATES[this.next];
+    if (queuedFate !== undefined && fits(queuedFate, prospects)) {
       this.next = null;
-      return next;
+      return queuedFate;
     }
+
     if (lostChance > 0 && this.#dice.hits(lostChance)) return 'lost';
     if (lateChance > 0 && this.#dice.hits(lateChance)) return 'late';
     if (doubledChance > 0 && this.#dice.hits(doubledChance)) return 'doubled';
-    const odd = this.#odd(prospects);
-    if (odd !== null) return odd;
+    const rareFate = this.#odd(prospects);
+    if (rareFate !== null) return rareFate;
     this.points += 1;
     return this.#befalls() || this.points === this.#scenario.crashAt ? 'die-after' : 'go';
   }
@@ -91,6 +93,7 @@ export class Fortune {
     return null;
   }
 
+  /** Passes one crash point. Returns whether the engine dies there. */
   #dies(at: string): boolean {
     this.points += 1;
     if (this.#befalls()) return true;

@@ -38,27 +38,31 @@ async function main(): Promise<void> {
       trace: { type: 'boolean', default: false },
     },
   });
+
   const [seeds, from, workers] = [Number(values.seeds), Number(values.from), Number(values.workers)];
-  const whole = [seeds, from, workers].every(Number.isSafeInteger);
-  if (!whole || seeds < 1 || seeds > SEEDS_LIMIT || from < 0 || workers < 1 || workers > WORKERS_LIMIT) {
+  const areIntegers = [seeds, from, workers].every(Number.isSafeInteger);
+  if (!areIntegers || seeds < 1 || seeds > SEEDS_LIMIT || from < 0 || workers < 1 || workers > WORKERS_LIMIT) {
     console.error(
       'usage: npm run simulate -- --seeds N --from S [--workers W] [--table] [--explore], with whole numbers; or --mutants',
     );
     process.exit(2);
   }
+  // A region takes neither several workers nor `--table`, and only a region takes `--trace`.
   if (values.region ? workers > 1 || values.table : values.trace) {
     console.error('usage: npm run simulate -- --region [--seeds N] [--from S] [--trace]; or --explore, or --mutants');
     process.exit(2);
   }
+
   const commit = commitHere();
   if (values.region) {
     process.exitCode = (await simulateRegion({ ...values, seeds, from, commit })) ? 0 : 1;
     return;
   }
   if (values.mutants) return runMutants(commit);
+
   const { tally, failing, isStopped, cpuSeconds } = await allSeeds({ from, seeds }, workers, commit);
-  const isTableWhole = !values.table || (await table());
-  const isExplored = !values.explore || (await everyWay());
+  const isTableWhole = !values.table || (await runTable());
+  const isExplored = !values.explore || (await exploreAll());
   const transactions = total(tally.transactions);
   console.log(
     JSON.stringify({
@@ -78,37 +82,39 @@ async function main(): Promise<void> {
   process.exitCode = failing.count > 0 || !isTableWhole || !isExplored ? 1 : 0;
 }
 
-interface Ran {
+interface SeedResults {
   readonly tally: SeedTally;
   readonly failing: { readonly count: number; readonly named: readonly number[] };
   readonly isStopped: boolean;
   readonly cpuSeconds: number;
 }
 
-async function allSeeds(range: Range, workers: number, commit: string): Promise<Ran> {
-  const begun = process.cpuUsage();
+async function allSeeds(range: Range, workers: number, commit: string): Promise<SeedResults> {
+  const cpuAtStart = process.cpuUsage();
   let tally = NOTHING;
   let isStopped = false;
-  let toldAtS = process.uptime();
+  let progressPrintedAtS = process.uptime();
   const failing = { count: 0, named: [] as number[] };
-  const spent = (): number => {
-    const { user, system } = process.cpuUsage(begun);
+  const cpuSecondsSpent = (): number => {
+    const { user, system } = process.cpuUsage(cpuAtStart);
     return (user + system) / 1_000_000;
   };
-  const running = runSeeds(range, workers, (told) => {
-    if ('failing' in told) {
+
+  const running = runSeeds(range, workers, (message) => {
+    if ('failing' in message) {
       failing.count += 1;
-      if (failing.named.length < NAMED_LIMIT) failing.named.push(told.failing.seed);
-      return tell(told.failing, commit);
+      if (failing.named.length < NAMED_LIMIT) failing.named.push(message.failing.seed);
+      return printFailure(message.failing, commit);
     }
-    tally = together(tally, told.tally);
-    if (process.uptime() - toldAtS < PROGRESS_EVERY_S) return;
-    toldAtS = process.uptime();
-    const perSecond = Math.round(total(tally.transactions) / spent());
+    tally = together(tally, message.tally);
+    if (process.uptime() - progressPrintedAtS < PROGRESS_EVERY_S) return;
+    progressPrintedAtS = process.uptime();
+    const perSecond = Math.round(total(tally.transactions) / cpuSecondsSpent());
     console.error(
       `${tally.seeds} of ${range.seeds} seeds, ${perSecond} transactions per CPU second, ${failing.count} failing`,
     );
   });
+
   const stop = (): void => {
     isStopped = true;
     running.stop();
@@ -121,17 +127,17 @@ async function allSeeds(range: Range, workers: number, commit: string): Promise<
     failing.count += 1;
     running.stop();
   }
-  return { tally, failing, isStopped, cpuSeconds: spent() };
+  return { tally, failing, isStopped, cpuSeconds: cpuSecondsSpent() };
 }
 
-function tell({ seed, told }: Failing, commit: string): void {
-  for (const violation of told) {
+function printFailure({ seed, told: violations }: Failing, commit: string): void {
+  for (const violation of violations) {
     const replay = `npm run simulate -- --seeds 1 --from ${seed}`;
     console.error(`seed ${seed} at commit ${commit}: ${violation}; again with: ${replay}`);
   }
 }
 
-async function table(): Promise<boolean> {
+async function runTable(): Promise<boolean> {
   const cells = [];
   for (const strike of STRIKES) cells.push(await cellOf(strike));
   console.log(printed(cells));
@@ -139,34 +145,34 @@ async function table(): Promise<boolean> {
 }
 
 /** Explores every small world in turn, and prints each finding with the steps that led to it. */
-async function everyWay(): Promise<boolean> {
-  let isWell = true;
+async function exploreAll(): Promise<boolean> {
+  let isClean = true;
   for (const small of EXPLORATIONS) {
-    const { findings, ...told } = await explore(small);
-    console.log(JSON.stringify({ ...told, findings: findings.length }));
+    const { findings, ...summary } = await explore(small);
+    console.log(JSON.stringify({ ...summary, findings: findings.length }));
     for (const { of, detail, course } of findings) console.error(`${of}: ${detail}\n  ${course.join('\n  ')}`);
-    isWell &&= told.whole && findings.length === 0;
+    isClean &&= summary.whole && findings.length === 0;
   }
-  return isWell;
+  return isClean;
 }
 
 /** Runs every broken variant, and prints which checker caught it. */
 async function runMutants(commit: string): Promise<void> {
   const results = [];
   for (const mutant of MUTANTS) {
-    const one = await runMutant(mutant);
-    results.push(one);
-    const { name, invariant, caughtBy, scenario, survived } = one;
-    const how = survived ? 'SURVIVED' : 'caught';
-    console.log(`${how} ${invariant.padEnd(5)} ${name}: seen by ${caughtBy.join(' ') || 'nobody'}; ${scenario}`);
+    const result = await runMutant(mutant);
+    results.push(result);
+    const { name, invariant, caughtBy, scenario, survived } = result;
+    const verdict = survived ? 'SURVIVED' : 'caught';
+    console.log(`${verdict} ${invariant.padEnd(5)} ${name}: seen by ${caughtBy.join(' ') || 'nobody'}; ${scenario}`);
   }
-  const survived = results.filter((one) => one.survived).length;
+  const survived = results.filter((result) => result.survived).length;
   console.log(JSON.stringify({ proof: 'simulate', commit, mutants: results.length, survived }));
   process.exitCode = survived > 0 ? 1 : 0;
 }
 
 /** The current commit. It is printed with a failing seed, so that a person can replay the seed on the same code. */
 function commitHere(): string {
-  const asked = spawnSync('git', ['rev-parse', '--short=12', 'HEAD'], { encoding: 'utf8' });
-  return asked.status === 0 ? asked.stdout.trim() : 'unknown';
+  const git = spawnSync('git', ['rev-parse', '--short=12', 'HEAD'], { encoding: 'utf8' });
+  return git.status === 0 ? git.stdout.trim() : 'unknown';
 }

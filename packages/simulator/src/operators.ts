@@ -7,7 +7,7 @@ import type { Strike } from './strikes.ts';
 import type { VirtualTime } from './virtual-time.ts';
 import { commitOf, OTHER_KIND, refOf } from './world/sources.ts';
 
-type Taken = Awaited<ReturnType<EngineApi['submit']>>;
+type SubmitReply = Awaited<ReturnType<EngineApi['submit']>>;
 
 /** How long operators wait for a reply before they retry. */
 const AGAIN_MS = 40;
@@ -27,9 +27,9 @@ const isVerb = (kind: string): kind is RolloutVerb =>
   ['pause', 'resume', 'advance', 'advance-all', 'abort'].includes(kind);
 
 /** Returns `null` if the store could not be written. The outcome is unknown, so the caller retries. */
-async function unlessFaulty<T>(asked: Promise<T>): Promise<T | null> {
+async function nullOnStoreFault<T>(call: Promise<T>): Promise<T | null> {
   try {
-    return await asked;
+    return await call;
   } catch (fault) {
     if (fault instanceof StoreFault) return null;
     throw fault;
@@ -41,8 +41,11 @@ export class Operators {
   readonly #scenario: Scenario;
   readonly #time: VirtualTime;
   readonly #engine: () => EngineApi | null;
+  /** The indexes of the orders that have got a reply. */
   readonly #ordered = new Set<number>();
+  /** The transaction that each cancel or expiry named first, so that a retry names the same one. */
   readonly #orderedAbout = new Map<number, string>();
+  /** The preconditions that the operator read for each order, and when. */
   readonly #seen = new Map<number, { readonly expect: Preconditions; readonly atMs: number }>();
   /** Transactions that orders started. They must end too. */
   readonly #alsoAwaited = new Map<string, TransactionResult | null>();
@@ -74,8 +77,8 @@ export class Operators {
   }
 
   /** The kind of every requested deployment, and of every other transaction that reported a phase. */
-  kinds(told: readonly { readonly transaction: string }[]): readonly Strike['kind'][] {
-    const others = [...new Set(told.map(({ transaction }) => transaction))].map((id) => this.kindOf(id));
+  kinds(phaseEvents: readonly { readonly transaction: string }[]): readonly Strike['kind'][] {
+    const others = [...new Set(phaseEvents.map(({ transaction }) => transaction))].map((id) => this.kindOf(id));
     return [...this.#receipts.map(() => 'deploy' as const), ...others.filter((kind) => kind !== 'deploy')];
   }
 
@@ -88,7 +91,7 @@ export class Operators {
     if (engine === null) return;
     const { target, behaviour, revision, newSchema, otherKind } = deploy;
     const ref = `${refOf(behaviour, revision)}${newSchema === true ? '!' : ''}${otherKind === true ? OTHER_KIND : ''}`;
-    const taken = await this.#asked(engine, {
+    const reply = await this.#asked(engine, {
       ...(deploy.rollback === true ? { kind: 'rollback', to: commitOf(target, ref) } : { kind: 'up', ref }),
       ...(deploy.allows && { allowBreaking: pairBetween(deploy.allows) }),
       target,
@@ -96,9 +99,9 @@ export class Operators {
       actor: 'ada',
       tenant: 'local',
     });
-    if (taken?.ok === true) this.#receipts[index] = taken.value.transaction;
+    if (reply?.ok === true) this.#receipts[index] = reply.value.transaction;
     // This refusal ends the deployment here, because a real operator would go to the machine that it names.
-    else if (taken?.refusal.code === 'service-elsewhere') this.results[index] ??= rejected(taken.refusal);
+    else if (reply?.refusal.code === 'service-elsewhere') this.results[index] ??= rejected(reply.refusal);
     await this.refresh();
   }
 
@@ -108,24 +111,27 @@ export class Operators {
     this.#time.after(AGAIN_MS, () => void this.order(order, index));
     const engine = this.#engine();
     if (engine === null) return;
-    const seen = this.#seen.get(index);
+
+    // With `thinksMs`, the operator reads the preconditions first, and sends the order that much later.
+    const reading = this.#seen.get(index);
     if (order.thinksMs !== undefined) {
-      if (seen === undefined) return this.#look(engine, order.target, index);
-      if (this.#time.nowMs < seen.atMs + order.thinksMs) return;
+      if (reading === undefined) return this.#look(engine, order.target, index);
+      if (this.#time.nowMs < reading.atMs + order.thinksMs) return;
     }
-    const conditions = seen && { expect: seen.expect };
-    const about = { operationId: `order-${index}`, actor: 'ops', tenant: 'local', ...conditions };
+
+    const conditions = reading && { expect: reading.expect };
+    const common = { operationId: `order-${index}`, actor: 'ops', tenant: 'local', ...conditions };
     if (order.kind === 'cancel' || order.kind === 'expire') {
       const view = await engine.target(order.target);
       const transaction = this.#orderedAbout.get(index) ?? view?.transaction?.id ?? 'none';
       this.#orderedAbout.set(index, transaction);
-      if ((await this.#asked(engine, { ...about, kind: order.kind, transaction })) === null) return;
+      if ((await this.#asked(engine, { ...common, kind: order.kind, transaction })) === null) return;
     } else if (isVerb(order.kind)) {
       const verb = order.kind === 'advance-all' ? 'advance' : order.kind;
-      const steering = { ...about, target: order.target, verb, all: order.kind === 'advance-all' } as const;
-      const taken = await unlessFaulty(engine.rollouts.steer(steering));
-      if (taken === null || (!taken.ok && taken.refusal.code === 'intake-uncertain')) return;
-      this.steered.set(index, taken.ok ? null : taken.refusal.code);
+      const steering = { ...common, target: order.target, verb, all: order.kind === 'advance-all' } as const;
+      const reply = await nullOnStoreFault(engine.rollouts.steer(steering));
+      if (reply === null || (!reply.ok && reply.refusal.code === 'intake-uncertain')) return;
+      this.steered.set(index, reply.ok ? null : reply.refusal.code);
     } else {
       const requests = {
         restart: { kind: 'restart' },
@@ -138,9 +144,9 @@ export class Operators {
         down: { kind: 'down' },
         remove: { kind: 'remove', deleteState: false },
       } as const;
-      const taken = await this.#asked(engine, { ...about, ...requests[order.kind], target: order.target });
-      if (taken === null) return;
-      if (taken.ok) this.#alsoAwaited.set(taken.value.transaction, null);
+      const reply = await this.#asked(engine, { ...common, ...requests[order.kind], target: order.target });
+      if (reply === null) return;
+      if (reply.ok) this.#alsoAwaited.set(reply.value.transaction, null);
     }
     this.#ordered.add(index);
   }
@@ -151,8 +157,8 @@ export class Operators {
     if (!this.#seen.has(index)) this.#seen.set(index, { expect: { generation, stateVersion }, atMs: this.#time.nowMs });
   }
 
-  #asked(engine: EngineApi, command: Parameters<EngineApi['submit']>[0]): Promise<Taken | null> {
-    return unlessFaulty(engine.submit(command));
+  #asked(engine: EngineApi, command: Parameters<EngineApi['submit']>[0]): Promise<SubmitReply | null> {
+    return nullOnStoreFault(engine.submit(command));
   }
 
   /** Repeats the orders that restored records do not know. */

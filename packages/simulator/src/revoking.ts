@@ -6,14 +6,14 @@ import { commitOf } from './world/sources.ts';
 import type { World } from './world/world.ts';
 
 const WAITS_MS = 30_000;
-const AGAIN_MS = 40;
+const RETRY_MS = 40;
 const BY = { actor: 'security', tenant: 'local', reason: 'a CVE' } as const;
 
 export const buildOf = (target: string, ref: string): Digest => digestJson({ build: commitOf(target, ref) });
 
 /**
- * One operator who gives the orders in turn, each after the reply to the previous one. If the engine dies, the operator
- * asks the next engine.
+ * An operator who revokes, retires and admits builds. Each order waits for the reply to the previous one. If the engine
+ * dies, the operator asks the next engine.
  */
 export class Revoker {
   readonly #world: World;
@@ -37,7 +37,7 @@ export class Revoker {
   #look(): void {
     const [order] = this.#due;
     if (order === undefined) return;
-    this.#world.time.after(AGAIN_MS, () => this.#look());
+    this.#world.time.after(RETRY_MS, () => this.#look());
     const engine = this.#engine();
     if (engine === null || engine === this.#asking) return;
     void this.#ask(engine, order);
@@ -78,9 +78,16 @@ async function ask({ releases }: EngineApi, order: LifeOrder, build: Digest): Pr
   const { kind, waitsMs = WAITS_MS } = order;
   if (kind === 'retire') return releases.change({ ...BY, build, verb: 'retire' });
   if (kind === 'admit') {
-    const seen = await releases.show(build);
-    return seen.ok ? releases.change({ ...BY, build, verb: 'admit', generation: seen.value.generation }) : seen;
+    const current = await releases.show(build);
+    return current.ok
+      ? releases.change({ ...BY, build, verb: 'admit', generation: current.value.generation })
+      : current;
   }
-  const taken = await releases.change({ ...BY, build, verb: 'revoke', inUse: kind === 'revoke' ? undefined : kind });
-  return taken.ok ? releases.show(build, waitsMs) : taken;
+  const revocation = await releases.change({
+    ...BY,
+    build,
+    verb: 'revoke',
+    inUse: kind === 'revoke' ? undefined : kind,
+  });
+  return revocation.ok ? releases.show(build, waitsMs) : revocation;
 }

@@ -29,12 +29,12 @@ export class Scaling {
   }
 
   /** Submits a command, again if the engine dies meanwhile, and returns its transaction. */
-  async give(asked: ScalingCommand): Promise<string> {
+  async give(request: ScalingCommand): Promise<string> {
     const operationId = `op-${String((this.#commands += 1)).padStart(4, '0')}`;
-    const command = { ...asked, operationId, target: TARGET, actor: 'ada', tenant: 'local' };
+    const command = { ...request, operationId, target: TARGET, actor: 'ada', tenant: 'local' };
     return this.until(async () => {
-      const taken = await this.simulation.engine?.submit(command);
-      return taken?.ok === true ? taken.value.transaction : null;
+      const reply = await this.simulation.engine?.submit(command);
+      return reply?.ok === true ? reply.value.transaction : null;
     });
   }
 
@@ -43,20 +43,23 @@ export class Scaling {
   }
 
   /** Runs a command to its end, and checks the world against its guarantees. */
-  async run(asked: ScalingCommand, atLeast: number, refs: Promised['refs']): Promise<TransactionResult> {
+  async run(request: ScalingCommand, atLeast: number, refs: Promised['refs']): Promise<TransactionResult> {
     const { simulation } = this;
     const { world } = simulation;
     const promised = { from: world.ledger.entries.length, atLeast, refs };
-    const result = await this.resultOf(await this.give(asked));
-    const kept = { ...promised, refs: result.refusal === null ? refs : null };
-    const isQuiet = (): boolean => converged(world, TARGET, kept).length === 0;
-    for (let waitedMs = 0; waitedMs < SETTLE_MS && !isQuiet(); waitedMs += 100) await simulation.pass(100);
-    this.violations.push(...keptServing(world, kept), ...converged(world, TARGET, kept));
+    const result = await this.resultOf(await this.give(request));
+    const guarantee = { ...promised, refs: result.refusal === null ? refs : null };
+    const hasConverged = (): boolean => converged(world, TARGET, guarantee).length === 0;
+    for (let waitedMs = 0; waitedMs < SETTLE_MS && !hasConverged(); waitedMs += 100) await simulation.pass(100);
+    this.violations.push(...keptServing(world, guarantee), ...converged(world, TARGET, guarantee));
     this.violations.push(...ownFaults({ world, faults: simulation.faults.splice(0) }));
     return result;
   }
 
-  /** An engine that dies during a call never answers it, so the call is repeated. */
+  /**
+   * Repeats a call until it returns something other than `null`. No call is awaited, because an engine that dies during
+   * a call never answers it.
+   */
   async until<T>(ask: () => Promise<T | null>): Promise<T> {
     const answers: T[] = [];
     for (let waitedMs = 0; waitedMs < COMMAND_LIMIT_MS; waitedMs += LOOK_MS) {

@@ -5,7 +5,7 @@ import { refOf } from './world/sources.ts';
 import type { Answering } from './world/traffic.ts';
 
 /** Stages use a separate random stream, so that most seeds keep their scenario. */
-const APART = 0x57a6;
+const STREAM_SALT = 0x57a6;
 
 /** Two short stages, for scenarios that run many times. */
 export const BRIEF: RolloutPolicy = {
@@ -34,10 +34,11 @@ export const lateOperator = (target: string, deployments: number, fromMs = 30_00
  * who steer the rollout.
  */
 export function withStages(scenario: Scenario, chance = 0.15): Scenario {
-  const roll = dice(scenario.seed ^ APART);
+  const roll = dice(scenario.seed ^ STREAM_SALT);
   const { app } = scenario.shapes;
   const canShare = app?.routed === true && app.alone !== true && (app.stores === 0 || app.attended !== true);
   if (!roll.hits(chance) || !canShare || scenario.rival !== undefined) return scenario;
+
   const target = 'app';
   const further = [
     { target, atMs: 5, behaviour: 'good', revision: 4 },
@@ -45,27 +46,28 @@ export function withStages(scenario: Scenario, chance = 0.15): Scenario {
   ] as const;
   // Clear `otherKind`, because a build that knows nothing of Idunn cannot serve reads before its grant.
   const deploys = [
-    ...scenario.deploys.map((one) => (one.target === target ? { ...one, otherKind: false } : one)),
+    ...scenario.deploys.map((deploy) => (deploy.target === target ? { ...deploy, otherKind: false } : deploy)),
     ...further,
   ];
-  const own = deploys.filter((one) => one.target === target);
-  const soon = (): number => roll.pick(own).atMs + roll.between(50, 900);
+
+  const appDeploys = deploys.filter((deploy) => deploy.target === target);
+  const soonAfterDeploy = (): number => roll.pick(appDeploys).atMs + roll.between(50, 900);
   const several = <T>(make: () => T): T[] => Array.from({ length: roll.hits(0.5) ? roll.between(1, 3) : 0 }, make);
   const rollout = roll.hits(0.15) ? { ...BRIEF, pass: null } : BRIEF;
-  const bad = own.filter(() => roll.hits(0.25));
+  const badDeploys = appDeploys.filter(() => roll.hits(0.25));
   return {
     ...scenario,
     shapes: { ...scenario.shapes, app: { ...app, rollout, ...(app.stores > 0 ? { reads: true } : {}) } },
     deploys,
     answering: Object.fromEntries(
-      bad.map(({ behaviour, revision }) => [refOf(behaviour, revision), roll.pick(ANSWERS)]),
+      badDeploys.map(({ behaviour, revision }) => [refOf(behaviour, revision), roll.pick(ANSWERS)]),
     ),
-    kills: [...scenario.kills, ...several(() => ({ target, atMs: soon() })).slice(1)],
-    proxyRestarts: several(() => ({ atMs: soon() })),
+    kills: [...scenario.kills, ...several(() => ({ target, atMs: soonAfterDeploy() })).slice(1)],
+    proxyRestarts: several(() => ({ atMs: soonAfterDeploy() })),
     orders: [
       ...scenario.orders,
-      ...several(() => ({ atMs: soon(), kind: roll.pick(VERBS), target })),
-      ...lateOperator(target, own.length),
+      ...several(() => ({ atMs: soonAfterDeploy(), kind: roll.pick(VERBS), target })),
+      ...lateOperator(target, appDeploys.length),
     ],
   };
 }

@@ -24,15 +24,15 @@ export interface Sweep {
  * Runs a scenario once for each crash point, or for every `stride`th. The engine dies there, and a new one continues.
  */
 export async function sweep(scenario: Scenario, broken?: Broken, stride = 1): Promise<Sweep> {
-  const calm = await run({ ...scenario, crashAt: null }, broken);
+  const baseline = await run({ ...scenario, crashAt: null }, broken);
   const outcomes = new Set<string>();
   const failing: { crashAt: number; report: Report }[] = [];
-  for (const crashAt of pointsTried(1, calm.points, stride)) {
+  for (const crashAt of pointsTried(1, baseline.points, stride)) {
     const report = await run({ ...scenario, crashAt }, broken);
     outcomes.add(report.results.at(-1)?.outcome ?? 'open');
     if (report.violations.length > 0 || report.crashes !== 1) failing.push({ crashAt, report });
   }
-  return { points: calm.points, outcomes, failing };
+  return { points: baseline.points, outcomes, failing };
 }
 
 /** The result of one misfortune: the phase in which it struck, and how the last command ended. */
@@ -46,9 +46,9 @@ export interface StrikeResult {
 
 /** Runs a scenario once for each crash point of its last command, or every so many, with the same misfortune there. */
 export async function misfortunes(scenario: Scenario, what: Misfortune, every = 1): Promise<readonly StrikeResult[]> {
-  const calm = await run(scenario);
+  const baseline = await run(scenario);
   const struck: StrikeResult[] = [];
-  for (let at = (calm.begun.at(-1) ?? 0) + 1; at <= calm.points; at += every) {
+  for (let at = (baseline.begun.at(-1) ?? 0) + 1; at <= baseline.points; at += every) {
     const { struckIn, results, violations } = await run({ ...scenario, misfortune: { at, what } });
     const result = results.at(-1);
     struck.push({
@@ -70,12 +70,13 @@ export interface Met {
 }
 
 /**
- * Runs a scenario once for each crash point, or for every nth. The next operation that the fault can apply to meets it.
+ * Runs a scenario once for each crash point, or for every nth. The fault strikes the first operation after that point
+ * to which it can apply.
  */
 export async function meeting(scenario: Scenario, fault: FaultName, every = 1): Promise<readonly Met[]> {
-  const calm = await run(scenario);
+  const baseline = await run(scenario);
   const met: Met[] = [];
-  for (let at = 1; at <= calm.points; at += every) {
+  for (let at = 1; at <= baseline.points; at += every) {
     const { results, violations } = await run({ ...scenario, meets: { at, fault } });
     met.push({ at, outcome: results.at(-1)?.outcome ?? 'open', violations });
   }

@@ -29,21 +29,21 @@ export const STRIKES: readonly Strike[] = KINDS.flatMap((kind) =>
  * The smallest run in which a transaction of this kind enters the phase, where the fault strikes. A restart aborts if
  * its launch dies or it is cancelled before its fence. It rolls back if its launch never becomes ready.
  */
-function struck(strike: Strike, seed = 1): Scenario {
+function scenarioFor(strike: Strike, seed = 1): Scenario {
   const { kind, phase } = strike;
-  const doomed = phase === 'returning';
-  const second = phase === 'aborting' ? 'never-warms' : doomed ? 'never-active' : 'good';
-  const behaviour = kind === 'restart' && doomed ? 'lies-when-relaunched' : 'good';
+  const rollsBack = phase === 'returning';
+  const secondBehaviour = phase === 'aborting' ? 'never-warms' : rollsBack ? 'never-active' : 'good';
+  const behaviour = kind === 'restart' && rollsBack ? 'lies-when-relaunched' : 'good';
   const first = { target: 'app', atMs: 10, behaviour, revision: 1 } as const;
-  const cause: Strike =
+  const abortCause: Strike =
     kind === 'restart'
       ? { kind, phase: 'candidate-started', fault: 'cancelled' }
       : { kind, phase: 'activation-observed', fault: 'candidate-killed' };
-  const strikes = phase === 'aborting' && kind !== 'deploy' ? [cause, strike] : [strike];
+  const strikes = phase === 'aborting' && kind !== 'deploy' ? [abortCause, strike] : [strike];
   const calm = { ...CALM, seed, shapes: { app: { stores: 1, routed: true } }, strikes };
   switch (kind) {
     case 'deploy':
-      return { ...calm, deploys: [first, { target: 'app', atMs: 900, behaviour: second, revision: 2 }] };
+      return { ...calm, deploys: [first, { target: 'app', atMs: 900, behaviour: secondBehaviour, revision: 2 }] };
     case 'continuity':
       return { ...calm, deploys: [first], kills: [{ target: 'app', atMs: 900 }] };
     case 'restart':
@@ -54,7 +54,7 @@ function struck(strike: Strike, seed = 1): Scenario {
 /** Runs one cell. An impossible cell is run too, to show that the run does not reach it. */
 export async function cellOf(strike: Strike): Promise<Cell> {
   const because = impossible(strike);
-  const simulation = new Simulation(struck(strike));
+  const simulation = new Simulation(scenarioFor(strike));
   const { violations, results } = await simulation.run();
   if (!simulation.struck.has(strike)) return { ...strike, reached: false, because };
   return { ...strike, reached: true, because, outcome: results.at(-1)?.outcome ?? 'open', violations };
@@ -62,8 +62,8 @@ export async function cellOf(strike: Strike): Promise<Cell> {
 
 /** The table as text: `+` ran clean, `!` broke a guarantee, `-` is impossible, and a blank was not reached. */
 export function printed(cells: readonly Cell[]): string {
-  const at = (kind: StrikeKindName, phase: Strike['phase'], fault: FaultName): string => {
-    const cell = cells.find((one) => one.kind === kind && one.phase === phase && one.fault === fault);
+  const symbolAt = (kind: StrikeKindName, phase: Strike['phase'], fault: FaultName): string => {
+    const cell = cells.find((entry) => entry.kind === kind && entry.phase === phase && entry.fault === fault);
     if (cell === undefined) return ' ';
     if (!cell.reached) return cell.because === null ? ' ' : '-';
     return cell.violations.length === 0 ? '+' : '!';
@@ -72,7 +72,9 @@ export function printed(cells: readonly Cell[]): string {
   const head = FAULTS.map((_, index) => String.fromCharCode(97 + index)).join(' ');
   const rows = KINDS.flatMap((kind) => [
     `${kind.padEnd(22)} ${head}`,
-    ...STRUCK_PHASES.map((phase) => `  ${phase.padEnd(20)} ${FAULTS.map((fault) => at(kind, phase, fault)).join(' ')}`),
+    ...STRUCK_PHASES.map(
+      (phase) => `  ${phase.padEnd(20)} ${FAULTS.map((fault) => symbolAt(kind, phase, fault)).join(' ')}`,
+    ),
   ]);
   const reasons = [...new Set(cells.flatMap((cell) => (cell.reached || cell.because === null ? [] : [cell.because])))];
   return [legend, ...rows, ...reasons.map((reason) => `-: ${reason}`)].join('\n');

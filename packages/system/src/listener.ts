@@ -1,7 +1,7 @@
 import { readdir, readFile, readlink } from 'node:fs/promises';
 import { sharedRead } from '@idunn/kernel/ownership';
 
-/** Who listens on a path: nobody, this very process, or another one. */
+/** Who listens on a path: nobody, the process in question, or another process. */
 export type ListenerOwner = 'nobody' | 'own' | 'foreign';
 
 /** `__SO_ACCEPTCON` of /proc/net/unix: the socket listens. */
@@ -36,14 +36,14 @@ export async function boundPaths(): Promise<readonly string[]> {
 }
 
 /**
- * Whether the process owns every listener on a socket path; an unlinked and replaced one still shows. Another user can
- * force the result `foreign`, so try `peerOf` first.
+ * Whether the process owns every listener on a socket path. A listener still counts after its file was unlinked and
+ * replaced. Another user can force the result `foreign`, so try `peerOf` first.
  */
 export async function listenerOwner(pid: number, path: string): Promise<ListenerOwner> {
   const inodes = (await listeners()).get(path) ?? [];
   if (inodes.length === 0) return 'nobody';
-  const own = new Set(await socketsOf(pid));
-  return inodes.every((inode) => own.has(inode)) ? 'own' : 'foreign';
+  const processSockets = new Set(await socketsOf(pid));
+  return inodes.every((inode) => processSockets.has(inode)) ? 'own' : 'foreign';
 }
 
 /** Inodes of the sockets that a process has open; none when it is gone. */

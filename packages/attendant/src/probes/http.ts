@@ -12,33 +12,37 @@ type HttpProbe = Extract<AttendedProbe, { kind: 'http' }>;
  * at a time. A redirect counts as an ordinary response: it is not followed, and its location is shown (F5).
  */
 export function probeHttp(probe: HttpProbe, at: Address, timeoutMs: number, machine: Machine): Promise<ProbeResult> {
-  const asked = `${probe.method} ${probe.path}`;
+  const requestLine = `${probe.method} ${probe.path}`;
   return new Promise((resolve, reject) => {
-    let seen: { readonly status: number; readonly location: string } | null = null;
+    let response: { readonly status: number; readonly location: string } | null = null;
     let body = '';
     const socket = connectTo(at);
-    const withdraw = machine.after(timeoutMs, () => finish(`${asked} did not answer within ${timeoutMs} ms`));
-    const finish = (without: string): void => {
-      withdraw();
+    const cancelTimeout = machine.after(timeoutMs, () =>
+      finish(`${requestLine} did not answer within ${timeoutMs} ms`),
+    );
+    const finish = (reasonIfNoResponse: string): void => {
+      cancelTimeout();
       socket.destroy();
       resolve(
-        seen === null ? bad(without) : judged(probe, `${asked} answered ${seen.status}${seen.location}`, seen, body),
+        response === null
+          ? bad(reasonIfNoResponse)
+          : judged(probe, `${requestLine} answered ${response.status}${response.location}`, response, body),
       );
     };
-    const failed = (error: Error): void => finish(`${asked}: ${socketFailureOf(error, at) ?? reasonOf(error)}`);
+    const failed = (error: Error): void => finish(`${requestLine}: ${socketFailureOf(error, at) ?? reasonOf(error)}`);
     const read = (answer: IncomingMessage): void => {
       const { location } = answer.headers;
-      seen = {
+      response = {
         status: answer.statusCode ?? 0,
         location: location === undefined ? '' : ` to ${location}, not followed`,
       };
       answer.setEncoding('utf8');
       answer.on('data', (text: string) => {
         body += text;
-        if (body.length >= LIMITS.bodyBytes) finish(asked);
+        if (body.length >= LIMITS.bodyBytes) finish(requestLine);
       });
       answer.on('error', () => undefined); // Its close follows.
-      answer.on('close', () => finish(asked));
+      answer.on('close', () => finish(requestLine));
     };
     // The request is created only after the connection succeeds. That halves the cost of each of the many probes that a
     // starting program refuses.
@@ -47,7 +51,7 @@ export function probeHttp(probe: HttpProbe, at: Address, timeoutMs: number, mach
         requestOn(socket, probe, at).on('error', failed).on('response', read).end();
       } catch (error) {
         reject(error);
-        finish(asked);
+        finish(requestLine);
       }
     });
   });
@@ -72,20 +76,20 @@ const requestOn = (socket: Socket, { method, path, headers }: HttpProbe, { host,
  * The advice for a redirect. A redirect to a startup page ends by itself, but one for a wrong path or an unknown host
  * persists.
  */
-const NAME_ANOTHER =
+const REDIRECT_ADVICE =
   'if this persists, name a path in [health] that answers by itself, or the host that it is asked under';
 
 export function judged(
   probe: HttpProbe,
-  said: string,
+  summary: string,
   { status }: { readonly status: number },
   body: string,
 ): ProbeResult {
   if (!probe.statuses.includes(status)) {
-    return bad(status >= 300 && status < 400 ? `${said}; ${NAME_ANOTHER}` : said, { status, body });
+    return bad(status >= 300 && status < 400 ? `${summary}; ${REDIRECT_ADVICE}` : summary, { status, body });
   }
-  if (probe.body === null || body.includes(probe.body)) return good(said, { status, body });
-  return bad(`${said} without the text ${JSON.stringify(probe.body)}`, { status, body });
+  if (probe.body === null || body.includes(probe.body)) return good(summary, { status, body });
+  return bad(`${summary} without the text ${JSON.stringify(probe.body)}`, { status, body });
 }
 
 function reasonOf(error: NodeJS.ErrnoException): string {

@@ -125,7 +125,7 @@ export function createEngine(
       request: ports.ids.fresh('req'),
     }),
     emit: (event) => {
-      for (const one of replicas.publicEvents(event)) for (const listener of listeners) listener(one);
+      for (const publicEvent of replicas.publicEvents(event)) for (const listener of listeners) listener(publicEvent);
       if (event.event === 'outcome') batches.changed(event.target);
       rollouts.tellQueued(event);
     },
@@ -204,17 +204,17 @@ export function createEngine(
 
   const isInCluster = (target: string): boolean => isCluster(machineFor(ports, target));
 
-  function machineChanged(machine: string, there: readonly { target: string }[], anew: boolean): void {
-    for (const { target } of there) wakeActor(core, actorOf(target), anew);
+  function machineChanged(machine: string, hosted: readonly { target: string }[], anew: boolean): void {
+    for (const { target } of hosted) wakeActor(core, actorOf(target), anew);
     verdicts.look();
-    for (const { target } of anew ? there : []) routes.lookAt(actors.get(target));
+    for (const { target } of anew ? hosted : []) routes.lookAt(actors.get(target));
     if (anew) ejection.resend();
     if (anew) unrecorded.heard(machine).catch((fault: unknown) => core.fault(fault, WHOLE_FLEET));
   }
 
   function actorOf(target: string): TargetActor {
-    const known = actors.get(target);
-    if (known !== undefined) return known;
+    const existing = actors.get(target);
+    if (existing !== undefined) return existing;
     const actor = new TargetActor(replicas.coreOf(target), target);
     actors.set(target, actor);
     subscriptions.follow(targetOf(target));
@@ -222,11 +222,11 @@ export function createEngine(
   }
 
   async function viewOf(target: string, survey?: StopReader): Promise<TargetView> {
-    const one = (name: string): Promise<TargetView> =>
+    const replicaView = (name: string): Promise<TargetView> =>
       targetView(replicas.coreOf(name), actors.get(name) ?? null, name, survey);
-    const first = { ...(await one(target)), ...(await rollouts.atWork(target)) };
+    const first = { ...(await replicaView(target)), ...(await rollouts.atWork(target)) };
     const scale = scaleOf(actors.get(target)?.record?.value);
-    const view = isInCluster(target) ? first : await withReplicas(first, scale, one);
+    const view = isInCluster(target) ? first : await withReplicas(first, scale, replicaView);
     const scheduled = await jobs.views(actors.get(target));
     return scheduled.length === 0 ? view : { ...view, jobs: scheduled };
   }
@@ -241,27 +241,28 @@ export function createEngine(
     async start(): Promise<void> {
       await Promise.all([core.incidents.load(), jobs.load(), releases.registry.load()]);
       await batches.load();
-      const [targets, kept] = await Promise.all([journal.all('target'), journal.all('continuity')]);
-      const continuity = new Map(kept.map((held) => [held.value.target, held]));
-      const found = targets.map((target) => ({
+      const [targets, continuityRecords] = await Promise.all([journal.all('target'), journal.all('continuity')]);
+      const continuity = new Map(continuityRecords.map((stored) => [stored.value.target, stored]));
+      const loaded = targets.map((target) => ({
         actor: actorOf(target.value.target),
         target,
         continuity: continuity.get(target.value.target) ?? null,
       }));
-      await takeUp(core, found);
+      await takeUp(core, loaded);
+
       releases.start();
       trust.start(actors.keys());
       stops.start();
       routes.start();
-      for (const { actor } of found) sites.lookAt(actor);
-      for (const { actor } of found) void stateWatch.lookAt(actor);
+      for (const { actor } of loaded) sites.lookAt(actor);
+      for (const { actor } of loaded) void stateWatch.lookAt(actor);
       const observer = targets.find(({ value }) => value.target === options.observerTarget)?.value.admitted ?? null;
       links.start(observer !== null && observer.runningSince.bootId !== moment(ports.clock).bootId);
       core.disks?.start();
       verdicts.start();
       batches.start();
-      for (const one of ports.otherMachines?.() ?? [])
-        machineChanged(one, [], machines.named(one)?.isResponsive ?? false);
+      for (const machine of ports.otherMachines?.() ?? [])
+        machineChanged(machine, [], machines.named(machine)?.isResponsive ?? false);
       void unrecorded.start().catch((fault: unknown) => core.fault(fault, WHOLE_FLEET));
     },
 
@@ -272,8 +273,8 @@ export function createEngine(
     stateVersion: () => journal.stateVersion(),
 
     async target(target) {
-      const known = (isRecorded(target) && !isFurther(target)) || options.targets().includes(target);
-      return known ? viewOf(target) : null;
+      const isKnown = (isRecorded(target) && !isFurther(target)) || options.targets().includes(target);
+      return isKnown ? viewOf(target) : null;
     },
 
     async targets() {
@@ -286,18 +287,18 @@ export function createEngine(
     },
 
     async transaction(id) {
-      const held = await findTransaction(journal, id);
-      if (held === null) return null;
-      const run = actors.get(held.value.target)?.runs.get(held.value.id);
+      const stored = await findTransaction(journal, id);
+      if (stored === null) return null;
+      const run = actors.get(stored.value.target)?.runs.get(stored.value.id);
       const behind =
-        held.value.state.phase === 'queued' && !held.value.ended ? rollouts.behind(held.value.target) : null;
-      const view = transactionView(held.value, run?.waiting ?? behind, moment(ports.clock));
+        stored.value.state.phase === 'queued' && !stored.value.ended ? rollouts.behind(stored.value.target) : null;
+      const view = transactionView(stored.value, run?.waiting ?? behind, moment(ports.clock));
       return view.kind === 'restore' ? withFollowUp(journal, view) : view;
     },
 
     jobs: (target) => jobs.views(actors.get(target)),
 
-    runJob: (asked) => jobs.run(actors.get(asked.target), asked),
+    runJob: (request) => jobs.run(actors.get(request.target), request),
 
     incidents: () => core.incidents.all().map(underTarget),
 

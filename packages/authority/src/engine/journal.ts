@@ -51,12 +51,12 @@ export class Journal {
   /** Every record of a kind, read in pages. */
   async all<K extends KindName>(kind: K): Promise<readonly Versioned<RecordOf<K>>[]> {
     const { space } = keyOf(kind, '');
-    const found: Versioned<RecordOf<K>>[] = [];
+    const records: Versioned<RecordOf<K>>[] = [];
     for (let after: string | undefined; ; ) {
       const page = await this.#store.list(space, kind, after === undefined ? { limit: PAGE } : { limit: PAGE, after });
-      found.push(...page.map(({ value, generation }) => ({ value: value as unknown as RecordOf<K>, generation })));
+      records.push(...page.map(({ value, generation }) => ({ value: value as unknown as RecordOf<K>, generation })));
       const last = page.at(-1);
-      if (last === undefined || page.length < PAGE) return found;
+      if (last === undefined || page.length < PAGE) return records;
       after = last.key.id;
     }
   }

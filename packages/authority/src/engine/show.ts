@@ -40,14 +40,14 @@ export function phaseEvents(
 ): readonly PhaseEvent[] {
   if (entered.length === 0) return [];
   const events: PhaseEvent[] = [];
-  const fresh = after.log.slice(-entered.length);
+  const newLines = after.log.slice(-entered.length);
   const previous = after.log.at(-entered.length - 1);
   if (previous !== undefined && before.log.length > 0) events.push(ended(previous));
   const announced = before.pause === undefined && after.pause !== undefined ? { pause: after.pause } : {};
-  fresh.forEach((line, index) => {
+  newLines.forEach((line, index) => {
     if (!shown.includes(line.phase))
       events.push({ event: 'phase', phase: line.phase as Phase, tookMs: null, note: line.note, ...announced });
-    if (index < fresh.length - 1) events.push(ended(line));
+    if (index < newLines.length - 1) events.push(ended(line));
   });
   return events;
 }

@@ -6,7 +6,7 @@ import type { Expected } from '@idunn/readiness';
 import { z } from 'zod';
 import { digestSchema, incarnationSchema, momentSchema, nameSchema } from './fields.ts';
 
-const named = <T extends { readonly schema: string }>(schema: T['schema']) =>
+const withSchema = <T extends { readonly schema: string }>(schema: T['schema']) =>
   z.custom<T>((value) => typeof value === 'object' && value !== null && 'schema' in value && value.schema === schema);
 
 /** A plan stored under its digest. The digest verifies the content, so only the release package defines its shape. */
@@ -15,7 +15,7 @@ export const planRecordSchema = z
     schema: z.literal('idunn.plan-record/v1'),
     digest: digestSchema,
     target: nameSchema,
-    plan: z.union([named<Plan>('idunn.plan/v1'), named<StaticPlan>('idunn.static-plan/v1')]),
+    plan: z.union([withSchema<Plan>('idunn.plan/v1'), withSchema<StaticPlan>('idunn.static-plan/v1')]),
   })
   .refine(({ digest, plan }) => digestJson(plan) === digest, 'the plan is not the one that its digest names');
 
@@ -26,8 +26,8 @@ export const incarnationRecordSchema = z
     incarnation: incarnationSchema,
     target: nameSchema,
     plan: digestSchema,
-    expected: named<Expected>('idunn.expected/v1'),
-    release: named<SealedRelease>('idunn.sealed-release/v1'),
+    expected: withSchema<Expected>('idunn.expected/v1'),
+    release: withSchema<SealedRelease>('idunn.sealed-release/v1'),
     transaction: nameSchema,
     sealedAt: momentSchema,
   })

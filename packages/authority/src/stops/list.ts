@@ -23,20 +23,21 @@ export function standingStops(places: StandingPlaces): Required<Pick<FreezePort,
   const { state, uid, owner, targets, stewards } = places;
 
   /**
-   * An unlistable directory hides its files. The fleet-wide stop is always read, and its reading reports the reason.
+   * Names the stops that have a file. A directory that cannot be listed hides its files, so the fleet-wide stop is
+   * always included: reading it reports the reason.
    */
-  async function listed(kind: StopKind): Promise<readonly StopName[]> {
+  async function listStopNames(kind: StopKind): Promise<readonly StopName[]> {
     const files = new Set(await readdir(join(state, `${kind}s`)).catch(() => []));
-    const named = targets().filter((target) => files.has(`${target}.json`));
-    return [...named, WHOLE_FLEET].map((target) => ({ kind, target, steward: null }));
+    const withFile = targets().filter((target) => files.has(`${target}.json`));
+    return [...withFile, WHOLE_FLEET].map((target) => ({ kind, target, steward: null }));
   }
 
-  async function own({ kind, target }: StopName): Promise<StandingStop> {
+  async function readFleetStop({ kind, target }: StopName): Promise<StandingStop> {
     const stop = await readStop({ file: stopFile(state, kind, target), kind, target, ownerUid: uid });
     return { kind, target, steward: null, holder: owner, stop, clearedBy: clearedBy(kind, target) };
   }
 
-  async function ofSteward(target: string, { user, store }: Steward): Promise<StandingStop> {
+  async function readStewardStop(target: string, { user, store }: Steward): Promise<StandingStop> {
     const account = await places.uidOf(user);
     const stop: Evidence<Stop> =
       account.kind === 'seen' && account.value !== 0
@@ -46,27 +47,30 @@ export function standingStops(places: StandingPlaces): Required<Pick<FreezePort,
     return { kind: 'freeze', target, steward: user, holder: user, stop, clearedBy: clear };
   }
 
-  let changed: (() => void) | null = null;
+  let onChange: (() => void) | null = null;
   const watching = watchDirectories(
     () => [...KINDS.map((kind) => join(state, `${kind}s`)), ...stewards().map(({ steward }) => dirname(steward.store))],
-    () => changed?.(),
+    () => onChange?.(),
   );
 
   return {
     async standing(known) {
       // Refresh the watches before reading, so that no change is missed in between.
-      if (changed !== null) await watching.refresh();
-      const found = [...(await Promise.all(KINDS.map(listed))).flat(), ...known.filter((one) => one.steward === null)];
-      const names = new Map(found.map((name) => [`${name.kind} ${name.target}`, name]));
+      if (onChange !== null) await watching.refresh();
+      const toRead = [
+        ...(await Promise.all(KINDS.map(listStopNames))).flat(),
+        ...known.filter((name) => name.steward === null),
+      ];
+      const names = new Map(toRead.map((name) => [`${name.kind} ${name.target}`, name]));
       return Promise.all([
-        ...[...names.values()].map(own),
-        ...stewards().map(({ target, steward }) => ofSteward(target, steward)),
+        ...[...names.values()].map(readFleetStop),
+        ...stewards().map(({ target, steward }) => readStewardStop(target, steward)),
       ]);
     },
-    watch(tell) {
-      changed = tell;
+    watch(listener) {
+      onChange = listener;
       return () => {
-        changed = null;
+        onChange = null;
         watching.close();
       };
     },

@@ -14,8 +14,12 @@ export const stopFile = (state: string, kind: StopKind, target: string): string 
  * The copy of a steward's freeze from another member of the region. It is named after the steward's own record on this
  * machine, so the steward's next change here replaces it.
  */
-export const stewardCopyFile = (state: string, target: string, own: Evidence<Stop>): string =>
-  stopFile(state, 'freeze', `${target}.steward-${own.kind === 'seen' ? own.value.digest.slice(-32) : 'none'}`);
+export const stewardCopyFile = (state: string, target: string, localRecord: Evidence<Stop>): string =>
+  stopFile(
+    state,
+    'freeze',
+    `${target}.steward-${localRecord.kind === 'seen' ? localRecord.value.digest.slice(-32) : 'none'}`,
+  );
 
 /** The command that clears a freeze or hold. */
 export const clearedBy = (kind: StopKind, target: string, steward: Steward | null = null): string => {
@@ -39,25 +43,29 @@ type OwnStops = (target: string) => Promise<readonly Evidence<Freeze>[]>;
 
 /** Reads a target's freezes and holds on every call: its own, the whole fleet's and its steward's. */
 export function createStops({ state, uid, uidOf }: StopPlaces): FreezePort {
-  const own = (kind: StopKind, target: string): StopFile => ({
+  const fleetStopFile = (kind: StopKind, target: string): StopFile => ({
     file: stopFile(state, kind, target),
     kind,
     target,
     ownerUid: uid,
   });
   const readOwn = async (kind: StopKind, target: string): Promise<Evidence<Freeze>> =>
-    gate(await readStop(own(kind, target)), clearedBy(kind, target), null);
-  const anew = (kind: StopKind) => (target: string) => Promise.all([readOwn(kind, target), readOwn(kind, WHOLE_FLEET)]);
+    toFreeze(await readStop(fleetStopFile(kind, target)), clearedBy(kind, target), null);
+  const freshReader = (kind: StopKind) => (target: string) =>
+    Promise.all([readOwn(kind, target), readOwn(kind, WHOLE_FLEET)]);
   return {
-    ...readerOf(anew('freeze'), anew('hold')),
-    survey: async () => readerOf(...(await Promise.all([listed('freeze'), listed('hold')]))),
+    ...readerOf(freshReader('freeze'), freshReader('hold')),
+    survey: async () => readerOf(...(await Promise.all([listingReader('freeze'), listingReader('hold')]))),
   };
 
   function readerOf(freezes: OwnStops, holds: OwnStops): StopReader {
     return {
       read: async (target, steward) =>
-        together([...(await freezes(target)), ...(steward === null ? [] : await stewards(target, steward))]),
-      readHold: async (target) => together(await holds(target)),
+        combineStops([
+          ...(await freezes(target)),
+          ...(steward === null ? [] : await readStewardStops(target, steward)),
+        ]),
+      readHold: async (target) => combineStops(await holds(target)),
     };
   }
 
@@ -65,32 +73,35 @@ export function createStops({ state, uid, uidOf }: StopPlaces): FreezePort {
    * Lists the directory once, so that only existing files need a read. If the directory cannot be listed or entered, no
    * file is known to be absent, so every file is read (I10).
    */
-  async function listed(kind: StopKind): Promise<OwnStops> {
+  async function listingReader(kind: StopKind): Promise<OwnStops> {
     const [names, ofFleet] = await Promise.all([
       readdir(join(state, `${kind}s`)).catch(() => null),
       readOwn(kind, WHOLE_FLEET),
     ]);
-    if (names === null || ofFleet.kind === 'unknown') return anew(kind);
+    if (names === null || ofFleet.kind === 'unknown') return freshReader(kind);
     const files = new Set(names);
     return async (target) => (files.has(`${target}.json`) ? [await readOwn(kind, target), ofFleet] : [ofFleet]);
   }
 
-  /** The file's owner identifies the steward. The record's content identifies no one. */
-  async function stewards(target: string, { user, store }: Steward): Promise<readonly Evidence<Freeze>[]> {
+  /**
+   * Reads a steward's freeze, and its copy from the region. The file's owner identifies the steward; the record's
+   * content identifies no one.
+   */
+  async function readStewardStops(target: string, { user, store }: Steward): Promise<readonly Evidence<Freeze>[]> {
     const account = await uidOf(user);
     if (account.kind !== 'seen' || account.value === 0) {
       const why = account.kind === 'seen' ? 'is root' : account.kind === 'unknown' ? account.because : 'does not exist';
       return [unknown(`the steward ${user} of ${store} ${why}`)];
     }
     const clear = clearedBy('freeze', target, { user, store });
-    const here = await readStop({ file: store, kind: 'freeze', target, ownerUid: account.value });
-    const copy = await readStop({ ...own('freeze', target), file: stewardCopyFile(state, target, here) });
-    return [here, copy].map((stop) => gate(stop, clear, `its steward ${user}`));
+    const local = await readStop({ file: store, kind: 'freeze', target, ownerUid: account.value });
+    const copy = await readStop({ ...fleetStopFile('freeze', target), file: stewardCopyFile(state, target, local) });
+    return [local, copy].map((stop) => toFreeze(stop, clear, `its steward ${user}`));
   }
 }
 
 /** Interprets a deployment's freeze or a restart's hold. A cleared one is returned as absent. */
-function gate(stop: Evidence<Stop>, clear: string, holder: string | null): Evidence<Freeze> {
+function toFreeze(stop: Evidence<Stop>, clear: string, holder: string | null): Evidence<Freeze> {
   if (stop.kind === 'absent') return absent;
   if (stop.kind === 'unknown') return unknown(unreadableStop(stop.because, clear));
   const { record, digest } = stop.value;
@@ -100,7 +111,7 @@ function gate(stop: Evidence<Stop>, clear: string, holder: string | null): Evide
 }
 
 /** Any engaged or unreadable stop blocks. The first engaged stop is returned, and lists all the others. */
-function together(stops: readonly Evidence<Freeze>[]): Evidence<Freeze> {
+function combineStops(stops: readonly Evidence<Freeze>[]): Evidence<Freeze> {
   const engaged = stops.flatMap((stop) => (stop.kind === 'seen' ? [stop.value] : []));
   const unreadable = stops.flatMap((stop) => (stop.kind === 'unknown' ? [stop.because] : []));
   const [first, ...others] = engaged;

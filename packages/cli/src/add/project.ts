@@ -4,7 +4,10 @@ import { bindingFileOf } from '../init/drafts.ts';
 import { printJson, printLines } from '../render/print.ts';
 import { signsOf } from '../render/style.ts';
 
-/** Reports what a lone Dockerfile got, or the lines that a compose file needs. `idunn` begins each command. */
+/**
+ * Prints the result of `idunn add` for a project: the container that a lone Dockerfile got, or the lines to merge into
+ * a compose file. The parameter `idunn` is the prefix of each suggested command.
+ */
 export function reportForProject(
   { environment, located, json, style }: Context,
   { target, idunn }: { readonly target: string; readonly idunn: string },
@@ -12,15 +15,15 @@ export function reportForProject(
   { lines, passwordVariable }: NonNullable<ServerAdded['project']>,
 ): void {
   const written = changed.map((name) => bindingFileOf(located.directory, name));
-  const isLone = lines.length === 0;
-  const notes = isLone && isNew ? ['The next deployment starts it, empty.'] : [];
+  const isLoneDockerfile = lines.length === 0;
+  const notes = isLoneDockerfile && isNew ? ['The next deployment starts it, empty.'] : [];
   const commit = [
     ...(passwordVariable === null ? [] : [`${idunn} env set ${target} ${passwordVariable}=$(openssl rand -hex 24)`]),
     `git commit -am "Add ${server}"`,
   ];
-  const next = [...(isLone ? [] : commit), `${idunn} up ${target}`];
+  const next = [...(isLoneDockerfile ? [] : commit), `${idunn} up ${target}`];
   const yes = style.good(signsOf(style).yes);
-  const result = isLone
+  const result = isLoneDockerfile
     ? [
         ...written.map((path) => `${yes} wrote ${path}`),
         `${yes} ${target} has the container ${server}, and finds it in ${variables.join(', ')}`,

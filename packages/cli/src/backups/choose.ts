@@ -39,6 +39,7 @@ export async function latestBackup(context: Context, service: string): Promise<A
     const reason = `Each backup of ${service} was uploaded, or was made by a restore, or by another fleet.`;
     return declined('backup-unreadable', reason, 'Leave out --latest to choose one.');
   }
+
   const { takenAt, kind, revision, file } = newest;
   const commit = short(revision) + versionNote(newest);
   const when = `${dateTimeOf(takenAt)}, ${ago(takenAt, environment.nowMs())}`;
@@ -79,22 +80,24 @@ export async function checkLiveFits(
 ): Promise<Answer<ChosenBackup>> {
   const { client, environment, json } = context;
   const status = await client.status(target);
-  const admitted = status.ok ? status.value.targets.find((one) => one.target === target)?.admitted : undefined;
+  const admitted = status.ok ? status.value.targets.find((view) => view.target === target)?.admitted : undefined;
   const live = admitted ? codeVersionOf(admitted) : undefined;
   if (live === undefined || live === backup.revision) return answered(backup);
+
   const say = (text: string): void => void (json || printLines(environment.err, [text]));
   say(`Commit ${short(live)} serves now. Running a test restore with it…`);
-  const tried = await client.tryBackup({ target, file: backup.path });
-  const own =
+  const testRestore = await client.tryBackup({ target, file: backup.path });
+  const backupCode =
     commitOfVersion(backup.revision) === admitted?.revision
       ? 'the backup’s images'
       : `commit ${short(backup.revision)}`;
-  const remedy = `Add --with-code, which also deploys ${own}.`;
-  if (!tried.ok || (tried.value.outcome !== 'failed' && tried.value.commit === live)) {
-    say(`The restored data lacks any later migration. --with-code would deploy ${own} too.`);
+  const remedy = `Add --with-code, which also deploys ${backupCode}.`;
+  // Refuse only if the test restore failed, or ran with a version other than the live one.
+  if (!testRestore.ok || (testRestore.value.outcome !== 'failed' && testRestore.value.commit === live)) {
+    say(`The restored data lacks any later migration. --with-code would deploy ${backupCode} too.`);
     return answered(backup);
   }
-  const { outcome, reason, commit } = tried.value;
+  const { outcome, reason, commit } = testRestore.value;
   const because = outcome === 'failed' && commit === live ? ` ${reason}` : '';
   return declined(
     'backup-not-accepted',
@@ -133,15 +136,15 @@ async function listBackups({ client, environment }: Context, service: string): P
 
 function renderOffer({ environment, style }: Context, all: Backups, offered: Backups['backups']): string[] {
   const isMixed = offered.some(({ fleet }) => fleet !== offered[0]?.fleet);
-  const rows = offered.map((one, at) =>
+  const rows = offered.map((backup, index) =>
     [
-      String(at + 1),
-      dateTimeOf(one.takenAt),
-      ago(one.takenAt, environment.nowMs()),
-      KINDS[one.kind] + (isMixed ? `, in fleet ${one.fleet}` : ''),
-      short(one.revision) + versionNote(one),
-      bytes(one.bytes),
-      one.kind === 'manual' ? (one.reason ?? '') : '',
+      String(index + 1),
+      dateTimeOf(backup.takenAt),
+      ago(backup.takenAt, environment.nowMs()),
+      KINDS[backup.kind] + (isMixed ? `, in fleet ${backup.fleet}` : ''),
+      short(backup.revision) + versionNote(backup),
+      bytes(backup.bytes),
+      backup.kind === 'manual' ? (backup.reason ?? '') : '',
     ].map(printable),
   );
   const head = ['', 'taken', '', 'kind', 'commit', 'size', ''].map((word) => style.dim(word));

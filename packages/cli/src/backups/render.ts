@@ -32,21 +32,21 @@ export function renderBackups(listed: Backups, style: Style): string[] {
   const { target, directory, schedule, backups, unreadable, unprotected } = listed;
   const showsOffsite = backups.some(({ offsite }) => offsite !== undefined);
   const parts = backups[0]?.parts?.map((part) => part.target) ?? [];
-  const rows = backups.map((one) =>
+  const rows = backups.map((backup) =>
     [
-      dateTimeOf(one.takenAt),
-      one.kind,
-      bytes(one.bytes),
-      one.stateSchema,
-      one.actor,
-      short(one.revision) + versionNote(one),
-      ...(showsOffsite ? [one.offsite === true ? 'yes' : 'no'] : []),
-      ...parts.map((name) => (one.parts?.find((part) => part.target === name)?.file ? 'yes' : 'no')),
-      one.reason === null ? one.file : `${one.file}  (${one.reason})`,
+      dateTimeOf(backup.takenAt),
+      backup.kind,
+      bytes(backup.bytes),
+      backup.stateSchema,
+      backup.actor,
+      short(backup.revision) + versionNote(backup),
+      ...(showsOffsite ? [backup.offsite === true ? 'yes' : 'no'] : []),
+      ...parts.map((name) => (backup.parts?.find((part) => part.target === name)?.file ? 'yes' : 'no')),
+      backup.reason === null ? backup.file : `${backup.file}  (${backup.reason})`,
     ].map(printable),
   );
-  const more = [...(showsOffsite ? ['off-site'] : []), ...parts.map((name) => `with ${name}`)];
-  const head = ['taken', 'kind', 'size', 'schema', 'by', 'data of commit', ...more, 'file'].map((word) =>
+  const extraColumns = [...(showsOffsite ? ['off-site'] : []), ...parts.map((name) => `with ${name}`)];
+  const head = ['taken', 'kind', 'size', 'schema', 'by', 'data of commit', ...extraColumns, 'file'].map((word) =>
     style.dim(word),
   );
   const none = `${target} has no backup in ${printable(directory)}; idunn backup ${target} takes one.`;
@@ -62,11 +62,11 @@ export function renderBackups(listed: Backups, style: Style): string[] {
     ...unreadable.map(({ file, because }) => `${style.bad('unreadable:')} ${printable(`${file}: ${because}`)}`),
     schedule === null
       ? 'No backups are scheduled; state.backup_schedule in the binding does that.'
-      : scheduled(schedule),
+      : describeSchedule(schedule),
   ];
 }
 
-function scheduled({ cron, timeZone, keep, nextAt }: NonNullable<Backups['schedule']>): string {
+function describeSchedule({ cron, timeZone, keep, nextAt }: NonNullable<Backups['schedule']>): string {
   const next = nextAt === null ? '' : ` The next is at ${dateTimeOf(nextAt)}.`;
   return `Scheduled at "${cron}" (${timeZone}), keeping ${plural(keep, 'scheduled backup')}.${next}`;
 }

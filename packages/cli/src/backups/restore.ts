@@ -43,6 +43,7 @@ export async function restore(environment: Environment, target: string, options:
   const { withCode, withParts: _, ...plain } = options;
   const holder = withCode ? target : await holderOfData(context, target);
   if (holder !== target) return restore(environment, holder, plain);
+
   const file = await findBackup(context, target, options);
   if (!file.ok) return giveUp(file.refusal);
   const parts = await chooseParts(context, target, file.value, options);
@@ -50,6 +51,7 @@ export async function restore(environment: Environment, target: string, options:
     await file.value.discard?.();
     return giveUp(parts.refusal);
   }
+
   const operationId = options.operationId ?? environment.freshId('op');
   const request = {
     kind: 'restore',
@@ -61,14 +63,15 @@ export async function restore(environment: Environment, target: string, options:
     ...(parts.value.withParts && { withParts: true as const }),
   } as const;
   const outcomes: OutcomeEvent[] = [];
-  const replaced = await run(context, request, { ...options, onOutcome: (outcome) => void outcomes.push(outcome) });
+  const restoreExit = await run(context, request, { ...options, onOutcome: (outcome) => void outcomes.push(outcome) });
   // Keep the file while the restore is still running, because the daemon may not have read it yet.
-  if (replaced !== EXIT.going && options.detach !== true) await file.value.discard?.();
+  if (restoreExit !== EXIT.going && options.detach !== true) await file.value.discard?.();
+
   const [restored] = outcomes;
-  if (replaced !== EXIT.done || restored === undefined) return replaced;
-  const ofParts = await reportParts(context, restored, parts.value, options);
-  const ofApp = await awaitStart(context, restored, options);
-  return ofParts === EXIT.done ? ofApp : ofParts;
+  if (restoreExit !== EXIT.done || restored === undefined) return restoreExit;
+  const partsExit = await reportParts(context, restored, parts.value, options);
+  const appExit = await awaitStart(context, restored, options);
+  return partsExit === EXIT.done ? appExit : partsExit;
 }
 
 /** Waits for what starts on the restored data: the live build, or the backup's commit. */
@@ -101,15 +104,15 @@ async function fetchMoment(
 ): Promise<Answer<DaemonFile>> {
   const at = new Date(pastInstantMs(options.at, environment.nowMs())).toISOString();
   if (!json) environment.err.write(`Fetching ${service} as of ${at} from the bucket…\n`);
-  const made = await client.askRegion({ action: 'back-up', service, at, ...reasonIn(options) });
-  if (!made.ok) return made;
-  const { file, stores } = made.value;
+  const backup = await client.askRegion({ action: 'back-up', service, at, ...reasonIn(options) });
+  if (!backup.ok) return backup;
+  const { file, stores } = backup.value;
   const lines = [...stores.map(({ id, storedAt }) => `  ${id}: copied at ${storedAt}`), `It is kept in ${file}`];
   if (!json) printLines(environment.err, lines);
   return answered({ path: file });
 }
 
-/** The restart is a separate continuity transaction, so this polls the status. */
+/** Waits until the service serves again. Its restart is a separate transaction, so this polls the status. */
 async function awaitReturn(
   { environment, client, json, style }: Context,
   target: string,
@@ -122,7 +125,7 @@ async function awaitReturn(
   };
   while (environment.nowMs() < untilMs) {
     const status = await client.status(target);
-    const view = status.ok ? status.value.targets.find((one) => one.target === target) : undefined;
+    const view = status.ok ? status.value.targets.find((entry) => entry.target === target) : undefined;
     if (view?.admitted === null) return EXIT.done;
     if (view !== undefined && serves(view)) {
       if (!json) environment.out.write(`${style.good(signsOf(style).yes)} ${style.bold(target)} serves again.\n`);
@@ -136,7 +139,8 @@ async function awaitReturn(
 }
 
 /**
- * An admission alone proves nothing: the stopped process stays admitted until a restart has the lease and the route.
+ * True if the service runs and no transaction is in progress. An admission alone proves nothing: the stopped process
+ * stays admitted until a restart has the lease and the route.
  */
 const serves = ({ transaction, admitted }: TargetStatus): boolean =>
   transaction === null && admitted !== null && (admitted.processes.length > 0 || admitted.instance !== undefined);

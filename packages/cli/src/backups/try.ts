@@ -17,12 +17,12 @@ export async function tryBackup(context: Context, target: string, given: string 
   const file = given === true ? undefined : resolve(environment.directory, given);
   const readable = file === undefined ? null : await forDaemon(context, target, file);
   if (readable?.ok === false) return refuse(environment, json, readable.refusal);
-  const tried = await client.tryBackup({ target, ...(readable && { file: readable.value.path }) });
+  const testRestore = await client.tryBackup({ target, ...(readable && { file: readable.value.path }) });
   await readable?.value.discard?.();
-  const shown = tried.ok ? answered({ ...tried.value, ...(file && { file }) }) : tried;
+  const shown = testRestore.ok ? answered({ ...testRestore.value, ...(file && { file }) }) : testRestore;
   const code = await show(context, Promise.resolve(shown), (trial) => renderTrial(trial, style));
-  if (!tried.ok) return code;
-  const { outcome, offsite } = tried.value;
+  if (!testRestore.ok) return code;
+  const { outcome, offsite } = testRestore.value;
   if (outcome === 'failed' || offsite?.outcome === 'failed') return EXIT.failed;
   return outcome === 'verified' ? EXIT.done : EXIT.refused;
 }
@@ -38,7 +38,7 @@ export function renderTrial(trial: BackupTrial, style: Style): string[] {
   const rows = counts?.tables ? [`${plural(counts.rows, 'row')} in ${plural(counts.tables, 'table')}`] : [];
   const files = counts?.files || rows.length === 0 ? [plural(counts?.files ?? 0, 'file')] : [];
   const unchecked = style.note(style.isBrief ? 'could not be checked: ' : 'not tried: ');
-  const copy = offsite && { identical: '', failed: style.bad('failed: '), 'not-tried': unchecked };
+  const offsitePrefixes = offsite && { identical: '', failed: style.bad('failed: '), 'not-tried': unchecked };
   return [
     `${head} the backup of ${style.bold(printable(target))}${takenAt === null ? '' : ` as of ${dateTimeOf(takenAt)}`}`,
     ...table([
@@ -47,11 +47,11 @@ export function renderTrial(trial: BackupTrial, style: Style): string[] {
       reason === null
         ? ['  started', `commit ${short(commit)} passed its health check on this data`]
         : ['  why', printable(reason)],
-      ...(offsite && copy
+      ...(offsite && offsitePrefixes
         ? [
             [
               '  off-site',
-              `${copy[offsite.outcome]}${printable(offsite.reason ?? 'fetched, decrypted, and identical')}`,
+              `${offsitePrefixes[offsite.outcome]}${printable(offsite.reason ?? 'fetched, decrypted, and identical')}`,
             ],
           ]
         : []),
@@ -82,10 +82,10 @@ export async function openBackup(context: Context, target: string, given: string
       const where = `This shell is in a copy of ${target} as of ${dateTimeOf(takenAt)}${psql}${mysql}.`;
       printLines(environment.err, [...notes.map(printable), `${where} Leaving the shell deletes the copy.`]);
     }
-    const gone = (): void => {
+    const reportGone = (): void => {
       if (!closed.signal.aborted) environment.err.write('\nThe copy is gone: room ran short, or the daemon stopped.\n');
     };
-    void lines.next().then(gone, gone);
+    void lines.next().then(reportGone, reportGone);
     return await runShell(environment, directory, variables);
   } finally {
     closed.abort();

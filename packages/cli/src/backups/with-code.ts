@@ -13,21 +13,22 @@ export async function followCode(
   options: FollowOptions,
 ): Promise<number> {
   const say = (text: string): void => printLines(context.environment.err, [text]);
-  const read = await context.client.transaction(restore);
-  if (!read.ok || read.value.followedBy === undefined) {
+  const restoreView = await context.client.transaction(restore);
+  if (!restoreView.ok || restoreView.value.followedBy === undefined) {
     say(`The daemon does not answer. The deployment is recorded, and idunn status ${target} --watch shows it.`);
     return EXIT.going;
   }
-  const transaction = read.value.followedBy;
+  const transaction = restoreView.value.followedBy;
   const request = { kind: 'up', operationId: transaction, target, ref } as const;
   const code = exitOfOutcome(await followTransaction(context, { request, target, transaction }, options));
   if (code === EXIT.done || code === EXIT.going) return code;
   say(`${target} has the restored data, but is down. Remove the cause and run idunn up ${target} --ref ${ref}`);
   // The undo of a failed deployment may have kept a newer backup, so this looks for the restore's own.
   const listed = await context.client.backups(target);
-  const before = listed.ok ? listed.value.backups.find(({ reason }) => reason?.includes(restore)) : undefined;
-  const parts = read.value.parts && before?.parts?.some(({ file }) => file !== null) ? ' --with-parts' : '';
-  if (before && !before.afterFailure)
-    say(`To go back, run idunn restore ${target} --from ${shellQuoted(before.file)} --with-code${parts}`);
+  const backupBefore = listed.ok ? listed.value.backups.find(({ reason }) => reason?.includes(restore)) : undefined;
+  const parts =
+    restoreView.value.parts && backupBefore?.parts?.some(({ file }) => file !== null) ? ' --with-parts' : '';
+  if (backupBefore && !backupBefore.afterFailure)
+    say(`To go back, run idunn restore ${target} --from ${shellQuoted(backupBefore.file)} --with-code${parts}`);
   return EXIT.failed;
 }

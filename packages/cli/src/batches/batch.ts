@@ -59,7 +59,8 @@ export async function batchCommand(
   const context = opened.value;
   const noDaemon = kind === 'up' ? await offerDaemon(context, options) : null;
   if (noDaemon !== null) return refuse(environment, context.json, noDaemon);
-  const names = await targetsOf(context.client, subjects);
+
+  const names = await expandProfiles(context.client, subjects);
   if (!names.ok) return refuse(environment, context.json, names.refusal);
   if (options.ifState !== undefined && names.value.length > 1) {
     const reason = '--if-generation and --if-state are for one service, not for several';
@@ -68,6 +69,7 @@ export async function batchCommand(
   }
   const granted = kind === 'up' ? await grantForDeployment(context, names.value, options) : null;
   if (granted?.ok === false) return refuse(environment, context.json, granted.refusal);
+
   const { asked, parts } =
     kind === 'up'
       ? await toDeploy(context, subjects, names.value, options)
@@ -94,26 +96,36 @@ async function runByHome(
   const isSpread = new Set(targets.map(({ target }) => homeOf(target))).size > 1;
   const waits: Waits = isSpread ? await waitsOf(context.client, kind, targets) : new Map();
   const batches = batchesOf(targets, homeOf, waits);
-  const not = (code: string, reason: string, remedy: string): number => reject(context, null, { code, reason, remedy });
-  if (batches === 'cycle') return not('dependency-cycle', 'these services wait for each other', 'See idunn graph.');
-  const waiting = [...waits].find(([target, first]) => first.some((one) => homeOf(one) !== homeOf(target)))?.[0];
+
+  const rejectWith = (code: string, reason: string, remedy: string): number =>
+    reject(context, null, { code, reason, remedy });
+  if (batches === 'cycle')
+    return rejectWith('dependency-cycle', 'these services wait for each other', 'See idunn graph.');
+  const waiting = [...waits].find(([target, prerequisites]) =>
+    prerequisites.some((other) => homeOf(other) !== homeOf(target)),
+  )?.[0];
   if (waiting !== undefined && (options.at !== undefined || options.detach === true)) {
     const reason = `${waiting} must wait for a service on another machine, which needs this command to keep running`;
-    return not('service-elsewhere', reason, 'Leave out --at and --detach, or run one command for each service.');
+    return rejectWith('service-elsewhere', reason, 'Leave out --at and --detach, or run one command for each service.');
   }
+
   const [exits, failed, ranOn] = [[] as number[], new Set<string>(), new Set<string | null>()];
   for (const [index, batch] of batches.entries()) {
     const names = batch.map(({ target }) => target);
-    const first = names.flatMap((target) => waits.get(target) ?? []).find((one) => failed.has(one));
+    const failedPrerequisite = names.flatMap((target) => waits.get(target) ?? []).find((other) => failed.has(other));
     const home = homeOf(names[0] ?? '');
     // The region strips this suffix, so it still recognizes a command that is repeated after a move (I12).
     const suffix = [home ?? [], ranOn.has(home) ? `idunn-${index}` : []].flat();
     const id = options.operationId !== undefined && { operationId: [options.operationId, ...suffix].join(':') };
     ranOn.add(home);
     const exit =
-      first === undefined
+      failedPrerequisite === undefined
         ? await runBatch(context, { ...request, targets: [...batch] }, { ...options, ...id })
-        : not('batch-skipped', `skipped ${names.join(', ')}: the batch of ${first} failed`, 'Repeat the command.');
+        : rejectWith(
+            'batch-skipped',
+            `skipped ${names.join(', ')}: the batch of ${failedPrerequisite} failed`,
+            'Repeat the command.',
+          );
     if (exit !== EXIT.done) for (const target of names) failed.add(target);
     exits.push(exit);
   }
@@ -140,15 +152,15 @@ export async function runBatch(
   { kind, title, targets }: Pick<BatchRequest, 'kind' | 'title' | 'targets'>,
   options: BatchOptions,
   /** The refusal to show to a key that may deploy only one target. */
-  alone?: RefusalAnswer,
+  singleTargetRefusal?: RefusalAnswer,
 ): Promise<number> {
   const { environment, client, json, style, server } = context;
   const { operationId = environment.freshId('op'), reason, at: time } = options;
   // A script that detaches gets each target's transaction id, so no target may wait for a free slot.
   const isAtOnce = json && options.detach === true && time === undefined;
   const parallel = options.parallel ?? (isAtOnce ? PARALLEL_LIMIT : undefined);
-  const doubt = time === undefined ? null : zoneWarning(options.timeZone ?? '');
-  if (doubt !== null) printLines(environment.err, [`warning: ${doubt}`]);
+  const warning = time === undefined ? null : zoneWarning(options.timeZone ?? '');
+  if (warning !== null) printLines(environment.err, [`warning: ${warning}`]);
   const request: BatchRequest = {
     operationId,
     kind,
@@ -160,26 +172,36 @@ export async function runBatch(
     ...(options.cache === false && { noCache: true }),
     ...(time !== undefined && { at: { time, timeZone: options.timeZone ?? ownTimeZone(environment) } }),
   };
-  const taken = await askUntilAnswered(context, operationId, () => client.submitBatch(request));
-  if (!taken.ok && lacksBatches(taken.refusal) && time === undefined) return oneByOne(context, request, options);
-  const guessed = !taken.ok && taken.refusal.code === 'guess-unconfirmed' ? Object(taken.refusal.detail).target : null;
+
+  const submitted = await askUntilAnswered(context, operationId, () => client.submitBatch(request));
+  if (!submitted.ok && lacksBatches(submitted.refusal) && time === undefined)
+    return oneByOne(context, request, options);
+  const guessed =
+    !submitted.ok && submitted.refusal.code === 'guess-unconfirmed' ? Object(submitted.refusal.detail).target : null;
   const untried = targets.find(({ target, triedCommit }) => target === guessed && triedCommit === undefined);
-  if (!taken.ok && untried !== undefined) {
+  if (!submitted.ok && untried !== undefined) {
     const { confirmGuesses } = await import('../try/first-up.ts');
-    const tried = await confirmGuesses(context, untried, taken.refusal, options);
+    const tried = await confirmGuesses(context, untried, submitted.refusal, options);
     const goOn = (rest: BatchRequest['targets']): Promise<number> =>
-      runBatch(context, { kind, title, targets: rest }, { ...options, operationId, onUntriedEnd: undefined }, alone);
-    if (tried.ok) return goOn(targets.map((one) => (one === untried ? { ...one, ...tried.value } : one)));
+      runBatch(
+        context,
+        { kind, title, targets: rest },
+        { ...options, operationId, onUntriedEnd: undefined },
+        singleTargetRefusal,
+      );
+    if (tried.ok) return goOn(targets.map((entry) => (entry === untried ? { ...entry, ...tried.value } : entry)));
     const exit = rejectTried(context, untried.target, tried.refusal);
     // One failed build does not stop the other services.
-    const others = exit === EXIT.aborted ? targets.filter((one) => one !== untried) : [];
+    const others = exit === EXIT.aborted ? targets.filter((entry) => entry !== untried) : [];
     return others.length === 0 ? exit : worstExit([exit, await goOn(others)]);
   }
-  if (!taken.ok) {
-    const isDenied = ['access-denied', 'operator-only'].includes(taken.refusal.code);
-    const why = isDenied ? (alone ?? taken.refusal) : ofOlderDaemon(taken.refusal);
+
+  if (!submitted.ok) {
+    const isDenied = ['access-denied', 'operator-only'].includes(submitted.refusal.code);
+    const why = isDenied ? (singleTargetRefusal ?? submitted.refusal) : explainOlderDaemon(submitted.refusal);
     return reject(context, targets.length === 1 ? (targets[0]?.target ?? null) : null, why);
   }
+
   const newest = targets.flatMap(({ target, ref }) => (kind === 'up' && ref === null ? target : []));
   environment.err.write(await leftOut(context, newest));
   const { parts = [] } = options;
@@ -188,11 +210,12 @@ export async function runBatch(
     const staying = parts.filter(staysAsItIs).map(({ target }) => target);
     if (parts.length > 0 && !json) printLines(environment.out, [movedLine(batch.targets, staying)]);
   };
-  if (taken.value.state !== 'scheduled') return followBatch(context, taken.value, options, onEnd);
+  if (submitted.value.state !== 'scheduled') return followBatch(context, submitted.value, options, onEnd);
   // The four fields that every line of `up --json` has.
-  const line = { event: 'batch', at: taken.value.acceptedAt, target: null, transaction: null };
-  if (json) printJson(environment, { ...line, ...taken.value });
-  else printLines(environment.out, renderScheduled(taken.value, environment.nowMs(), server?.idunn ?? 'idunn', style));
+  const line = { event: 'batch', at: submitted.value.acceptedAt, target: null, transaction: null };
+  if (json) printJson(environment, { ...line, ...submitted.value });
+  else
+    printLines(environment.out, renderScheduled(submitted.value, environment.nowMs(), server?.idunn ?? 'idunn', style));
   return EXIT.done;
 }
 
@@ -217,22 +240,23 @@ async function oneByOne(context: Context, batch: BatchRequest, options: FollowOp
 
 const lacksBatches = (why: RefusalAnswer): boolean => subcodeOf(why) === 'unknown-route';
 
-const ofOlderDaemon = (why: RefusalAnswer): RefusalAnswer =>
+const explainOlderDaemon = (why: RefusalAnswer): RefusalAnswer =>
   lacksBatches(why)
     ? { ...why, reason: 'the daemon is of a version without batches', remedy: 'Run idunn upgrade on its machine.' }
     : why;
 
 /**
- * Node treats a TZ that it cannot parse, such as CET-1CEST, as UTC. Pass it on so that the daemon refuses it instead.
+ * This computer's time zone. Node treats a TZ that it cannot parse, such as CET-1CEST, as UTC. So the variable's text
+ * is passed on, and the daemon refuses it instead.
  */
 function ownTimeZone(environment: Environment): string {
-  const named = environment
+  const tzVariable = environment
     .variable('TZ')
     ?.replace(/^:/, '')
     .replace(/^UTC0$|^$/, 'UTC');
-  return named?.startsWith('/') === false
-    ? named
-    : Intl.DateTimeFormat().resolvedOptions().timeZone || (named ?? 'UTC');
+  return tzVariable?.startsWith('/') === false
+    ? tzVariable
+    : Intl.DateTimeFormat().resolvedOptions().timeZone || (tzVariable ?? 'UTC');
 }
 
 /** `idunn plan profile:NAME` and `idunn plan A B`: shows the order and each target's commit. */
@@ -244,7 +268,7 @@ export async function planBatch(
   const opened = await openContext(environment, options);
   if (!opened.ok) return refuse(environment, options.json ?? false, opened.refusal);
   const context = opened.value;
-  const names = await targetsOf(context.client, subjects);
+  const names = await expandProfiles(context.client, subjects);
   if (!names.ok) return refuse(environment, context.json, names.refusal);
   const targets: BatchRequest['targets'] = [];
   const { asked } = await toDeploy(context, subjects, names.value, { ...options, preview: true });
@@ -253,8 +277,8 @@ export async function planBatch(
     targets.push({ target, ref: ref.value });
   }
   const plan = await context.client.planBatch({ targets });
-  if (!plan.ok) return refuse(environment, context.json, ofOlderDaemon(plan.refusal));
-  return show(context, Promise.resolve(plan), (found) => renderBatchPlan(found, context.style));
+  if (!plan.ok) return refuse(environment, context.json, explainOlderDaemon(plan.refusal));
+  return show(context, Promise.resolve(plan), (batchPlan) => renderBatchPlan(batchPlan, context.style));
 }
 
 /** `idunn status BATCH`, which `--watch` follows to its end, and `idunn cancel BATCH`. */
@@ -269,15 +293,15 @@ export async function aboutBatch(
   const { client, style, json } = opened.value;
   const render = (batch: BatchAnswer): string[] => renderBatch(batch, environment.nowMs(), style);
   if (verb === 'show') return show(opened.value, client.batch(id), render);
-  const found = await (verb === 'cancel' ? client.cancelBatch(id, options.reason) : client.batch(id));
-  if (!found.ok) return refuse(environment, json, found.refusal);
-  const { state, targets } = found.value;
+  const answer = await (verb === 'cancel' ? client.cancelBatch(id, options.reason) : client.batch(id));
+  if (!answer.ok) return refuse(environment, json, answer.refusal);
+  const { state, targets } = answer.value;
   const wasOver = state === 'ended' && targets.every(({ refusal }) => refusal?.code !== 'cancelled-by-operator');
-  if (verb === 'watch' || !wasOver) return followBatch(opened.value, found.value, options);
-  return show(opened.value, Promise.resolve(found), () => [`${id} had ended already. Its incidents close.`]);
+  if (verb === 'watch' || !wasOver) return followBatch(opened.value, answer.value, options);
+  return show(opened.value, Promise.resolve(answer), () => [`${id} had ended already. Its incidents close.`]);
 }
 
-type Asked = { readonly target: string; readonly ref: Answer<string | null> }[];
+type TargetRefs = { readonly target: string; readonly ref: Answer<string | null> }[];
 
 /** The named services and their parts, each with its ref. `profile:APP` gives the same result as `APP`. */
 async function toDeploy(
@@ -285,9 +309,9 @@ async function toDeploy(
   subjects: readonly string[],
   names: readonly string[],
   options: Partial<PushOptions>,
-): Promise<{ readonly asked: Asked; readonly parts: readonly AppPart[] }> {
+): Promise<{ readonly asked: TargetRefs; readonly parts: readonly AppPart[] }> {
   const parts = (await readParts(context, names)).filter(({ target }) => !subjects.includes(target));
-  const asked: Asked = [];
+  const asked: TargetRefs = [];
   for (const target of names.filter((name) => parts.every((part) => part.target !== name))) {
     asked.push({ target, ref: await refToDeploy(context, target, options) });
   }
@@ -299,20 +323,20 @@ async function partsWithRefs(
   context: Context,
   parts: readonly AppPart[],
   options: Partial<PushOptions>,
-): Promise<Asked> {
+): Promise<TargetRefs> {
   const { ref: _ref, from: _from, ...others } = options;
-  const asked: Asked = [];
+  const refs: TargetRefs = [];
   for (const { target, sharesSource } of parts.filter((part) => !staysAsItIs(part))) {
-    asked.push({ target, ref: await refToDeploy(context, target, sharesSource ? options : others) });
+    refs.push({ target, ref: await refToDeploy(context, target, sharesSource ? options : others) });
   }
-  return asked;
+  return refs;
 }
 
 /** Each target once, in the order of the arguments. */
-async function targetsOf(client: Client, subjects: readonly string[]): Promise<Answer<readonly string[]>> {
+async function expandProfiles(client: Client, subjects: readonly string[]): Promise<Answer<readonly string[]>> {
   const fleet = await client.fleet();
   if (!fleet.ok) return fleet;
-  const profiles = new Map(Object.entries(fleet.value.profiles).map(([name, of]) => [PROFILE + name, of]));
+  const profiles = new Map(Object.entries(fleet.value.profiles).map(([name, members]) => [PROFILE + name, members]));
   const unknown = subjects.find((word) => word.startsWith(PROFILE) && !profiles.has(word))?.slice(PROFILE.length);
   if (unknown === undefined) return answered([...new Set(subjects.flatMap((word) => profiles.get(word) ?? word))]);
   const names = Object.keys(fleet.value.profiles);

@@ -21,7 +21,7 @@ function exitOf({ outcome, transaction, refusal }: BatchTarget): number {
 
 /** True if a target that waits for no other target is about to get its transaction. */
 function beginsMore({ state, targets, parallel }: BatchAnswer): boolean {
-  const open = targets.filter((one) => one.state !== 'ended');
+  const open = targets.filter((entry) => entry.state !== 'ended');
   const free = open.filter(({ transaction, after }) => transaction === null && after.length === 0);
   const atWork = open.filter(({ transaction }) => transaction !== null);
   return state === 'running' && free.length > 0 && atWork.length < parallel;
@@ -43,7 +43,7 @@ export async function followBatch(
   const leaveFor = (because: Leaving) => (): void => stop.abort(because);
   const kind = reportKindOf(context, options, first.targets[0]?.kind ?? '');
   const reporter = batchReporter(kind, environment, first);
-  const forget = environment.onInterrupt(leaveFor('interrupted'));
+  const stopListening = environment.onInterrupt(leaveFor('interrupted'));
   const endTimeout =
     options.timeout === undefined ? null : environment.after(options.timeout * 1_000, leaveFor('timeout'));
   const isDetached = options.detach === true;
@@ -52,6 +52,7 @@ export async function followBatch(
     if (isDetached && (!json || !beginsMore(next))) stop.abort('detached');
     return follow(next);
   };
+
   let batch = first;
   let endGiveUp: (() => void) | null = null;
   try {
@@ -73,16 +74,17 @@ export async function followBatch(
     }
   } finally {
     stop.abort('interrupted');
-    for (const end of [forget, endTimeout, endGiveUp]) end?.();
+    for (const end of [stopListening, endTimeout, endGiveUp]) end?.();
     reporter.end();
   }
+
   const exits = batch.targets.map(exitOf);
   if (batch.state === 'ended') {
     onEnd?.(batch);
-    for (const one of batch.targets.filter((target) => target.kind === 'up' && exitOf(target) === EXIT.done)) {
-      exits.push(await awaitCertificates(context, one.target, untilMs));
+    for (const deployed of batch.targets.filter((target) => target.kind === 'up' && exitOf(target) === EXIT.done)) {
+      exits.push(await awaitCertificates(context, deployed.target, untilMs));
     }
-    const serving = batch.targets.filter((one) => exitOf(one) === EXIT.done).map(({ target }) => target);
+    const serving = batch.targets.filter((entry) => exitOf(entry) === EXIT.done).map(({ target }) => target);
     if (kind === 'stages') await printUrls(context, serving, { isNamed: true });
   } else if (json) {
     for (const { target, transaction } of batch.targets.filter(({ state }) => state !== 'ended')) {
@@ -113,13 +115,13 @@ function follower({ client }: Context, reporter: BatchReporter, signal: AbortSig
   };
   return async (batch: BatchAnswer): Promise<void> => {
     reporter.show(batch);
-    for (const one of batch.targets) {
-      if (one.transaction !== null && !following.has(one.target))
-        following.set(one.target, follow(one.target, one.transaction));
-      if (one.state !== 'ended') continue;
-      ended.add(one.target);
-      await following.get(one.target);
-      reporter.ended(one);
+    for (const entry of batch.targets) {
+      if (entry.transaction !== null && !following.has(entry.target))
+        following.set(entry.target, follow(entry.target, entry.transaction));
+      if (entry.state !== 'ended') continue;
+      ended.add(entry.target);
+      await following.get(entry.target);
+      reporter.ended(entry);
     }
   };
 }

@@ -38,6 +38,7 @@ export async function certificateRenew(
     const note = `Removed ${name} and its credentials. Each name that uses it orders its own certificate in time.`;
     return show(context, context.client.removeWildcard(name), () => [note]);
   }
+
   const begun = await (dns === undefined
     ? context.client.renewCertificate(name)
     : saveWildcard(context, name, dns, agreeToTerms));
@@ -68,7 +69,7 @@ export async function awaitCertificates(context: Context, target: string, untilM
   const { directory, certificates } = listed.value;
   const authority = printable(directory ?? 'the authority');
   let exit: number = EXIT.done;
-  for (const lacking of certificates.filter((one) => lackOf(one, directory) !== null)) {
+  for (const lacking of certificates.filter((certificate) => certificateProblem(certificate, directory) !== null)) {
     if (lacking.ordering) out.write(`Waiting for a certificate for ${lacking.name} from ${authority}…\n`);
     const ended = await afterOrder(context, lacking, target, untilMs);
     if (!ended.ok || ended.value.ordering) {
@@ -76,12 +77,12 @@ export async function awaitCertificates(context: Context, target: string, untilM
       return exit === EXIT.done ? EXIT.going : exit;
     }
     const { name, failure, nextOrderAt } = ended.value;
-    const lack = lackOf(ended.value, directory);
-    if (lack === null) printLines(out, [issuedLine(ended.value, styleOf(environment, out))]);
+    const problem = certificateProblem(ended.value, directory);
+    if (problem === null) printLines(out, [issuedLine(ended.value, styleOf(environment, out))]);
     else {
       const again = nextOrderAt === null ? '' : ` The next order is at ${dateTimeOf(nextOrderAt)}.`;
       const why = failure === null ? [] : renderRefusal(failure, styleOf(environment, environment.err));
-      printLines(environment.err, [`${target} is deployed, but ${name} ${lack}.${again}`, ...why]);
+      printLines(environment.err, [`${target} is deployed, but ${name} ${problem}.${again}`, ...why]);
       exit = EXIT.failed;
     }
   }
@@ -92,7 +93,10 @@ export async function awaitCertificates(context: Context, target: string, untilM
  * What is wrong with a name's certificate, or `null`. A certificate from a former authority counts as wrong while its
  * replacement is pending or has failed, because it may be a test certificate that no client trusts.
  */
-function lackOf({ valid, issued, ordering, failure }: CertificateAnswer, directory: string | null): string | null {
+function certificateProblem(
+  { valid, issued, ordering, failure }: CertificateAnswer,
+  directory: string | null,
+): string | null {
   if (!valid) return 'has no valid certificate';
   const from = issued?.directory ?? null;
   const isReplaced = from !== null && directory !== null && from !== directory && (ordering || failure !== null);
@@ -106,20 +110,20 @@ export async function afterOrder(
   target: string | undefined,
   untilMs: number,
 ): Promise<Answer<CertificateAnswer>> {
-  let now = first;
-  while (now.ordering && environment.nowMs() < untilMs) {
+  let certificate = first;
+  while (certificate.ordering && environment.nowMs() < untilMs) {
     await pause(environment, LOOK_MS);
     const listed = await client.certificates(target);
     if (!listed.ok) return listed;
-    const found = listed.value.certificates.find(({ name }) => name === first.name);
-    if (found === undefined) {
+    const latest = listed.value.certificates.find(({ name }) => name === first.name);
+    if (latest === undefined) {
       return declined(
         'certificate-unknown',
         `No running service asks for ${first.name} any more.`,
         'Run idunn status.',
       );
     }
-    now = found;
+    certificate = latest;
   }
-  return answered(now);
+  return answered(certificate);
 }

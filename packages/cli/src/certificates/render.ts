@@ -16,7 +16,7 @@ export function renderCertificates({ certificates }: CertificateList, style: Sty
     return [style.bold(name), targets.join(', '), valid ? expires : style.bad(expires), challenge, next];
   });
   const failed = certificates.flatMap(({ name, failures, failure, wildcard }) =>
-    failure === null || certificates.some((one) => one.name === wildcard)
+    failure === null || certificates.some((other) => other.name === wildcard)
       ? []
       : [
           '',

@@ -14,7 +14,8 @@ export function artifactWords(text: string, before: readonly ArtifactWord[] = []
   if (id === undefined || from === undefined) {
     throw new InvalidArgumentError('Give ID=FILE, ID=DIRECTORY or ID=URL#sha256=DIGEST, with an id of the recipe.');
   }
-  if (before.some((one) => one.id === id)) throw new InvalidArgumentError(`The artifact ${id} is given twice.`);
+  if (before.some((artifact) => artifact.id === id))
+    throw new InvalidArgumentError(`The artifact ${id} is given twice.`);
   if (/^sha256:[0-9a-f]{64}$/.test(from)) return [...before, { id, sha256: `sha256:${from.slice(-64)}`, url: null }];
   if (!/^[a-z][a-z0-9+.-]*:\/\//i.test(from)) return [...before, { id, path: from }];
   const [, url, digits] = /^(https:\/\/[^#\s]{1,2000})#sha256=(?:sha256:)?([0-9a-f]{64})$/i.exec(from) ?? [];

@@ -54,15 +54,16 @@ export async function giveValues(
   options: Partial<Pick<UpImageOptions, 'env' | 'secret' | 'registryUser' | 'image'>>,
 ): Promise<Answer<unknown>> {
   const { env = [], secret = [], registryUser, image = '' } = options;
-  const known = secret.length > 0 || registryUser ? await context.client.secrets(target) : answered({ secrets: [] });
-  if (!known.ok) return known;
+  const listed = secret.length > 0 || registryUser ? await context.client.secrets(target) : answered({ secrets: [] });
+  if (!listed.ok) return listed;
   const isUnset = (name: string): boolean =>
-    !known.value.secrets.some((one) => one.name === name && one.version !== null);
+    !listed.value.secrets.some((entry) => entry.name === name && entry.version !== null);
   const token = registrySecretOf(image);
   if (registryUser !== undefined && isUnset(token)) {
     const stored = await storeSecret(context, { target, name: token, existing: false }, {});
     if (!stored.ok) return stored;
   }
+
   const plain = env.map((word) => ({
     name: word.slice(0, word.indexOf('=')),
     value: word.slice(word.indexOf('=') + 1),

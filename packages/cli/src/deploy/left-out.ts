@@ -11,7 +11,7 @@ export async function leftOut(context: Context, targets: readonly string[]): Pro
   if (context.json || targets.length === 0) return '';
   const trees = [...(await origins(context, targets)), ...(await ownTree(context, targets))];
   const files: string[] = [];
-  for (const tree of new Map(trees.map((one) => [JSON.stringify(one), one])).values()) {
+  for (const tree of new Map(trees.map((source) => [JSON.stringify(source), source])).values()) {
     files.push(...(await uncommitted(tree)));
   }
   return files.length === 0

@@ -45,17 +45,18 @@ export async function push(
       'Run git pull, or ask who deployed it. To deploy this clone’s HEAD all the same, add: --from .',
     );
   }
-  const known = await client.pushes(target);
-  if (!known.ok) return known;
+
+  const pushes = await client.pushes(target);
+  if (!pushes.ok) return pushes;
   if (untracked.length > 0 && !mayHaveChanges)
     say(`Not tracked, so no part of this build: ${printable(someFiles(untracked))}.`);
-  say(`Pushing ${short(commit)} to ${target}${known.value.commits.length === 0 ? ', with its whole history' : ''}.`);
+  say(`Pushing ${short(commit)} to ${target}${pushes.value.commits.length === 0 ? ', with its whole history' : ''}.`);
   // Only a Compose project needs the tags, because no other build sees the Git history.
-  const tags = known.value.project === undefined ? [] : await clone.value.tags();
+  const tags = pushes.value.project === undefined ? [] : await clone.value.tags();
   const pushed = await client.push(
     target,
     { commit, ...(preview && { preview }), ...(tags.length > 0 && { tags: tags.join(',') }) },
-    clone.value.pack(known.value.commits),
+    clone.value.pack(pushes.value.commits),
   );
   if (!pushed.ok) return pushed;
   say(`Pushed ${bytes(pushed.value.bytes)}.`);

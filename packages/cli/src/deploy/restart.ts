@@ -24,13 +24,13 @@ export async function restart(environment: Environment, target: string, options:
 export async function withdraw(
   environment: Environment,
   kind: 'cancel' | 'expire',
-  named: string,
+  idOrService: string,
   options: OperationOptions,
 ): Promise<number> {
   const opened = await openContext(environment, options);
   if (!opened.ok) return refuse(environment, options.json ?? false, opened.refusal);
   const operationId = options.operationId ?? environment.freshId('op');
-  const transaction = await transactionNamed(opened.value, named);
+  const transaction = await transactionNamed(opened.value, idOrService);
   return run(opened.value, { kind, operationId, transaction }, options);
 }
 

@@ -30,7 +30,9 @@ export async function printUrls(
   if (!status.ok) return;
   printLines(
     environment.out,
-    status.value.targets.flatMap((one) => (hasWarned || !targets.includes(one.target) ? [] : writeLines(one, style))),
+    status.value.targets.flatMap((view) =>
+      hasWarned || !targets.includes(view.target) ? [] : writeLines(view, style),
+    ),
   );
   const rows = status.value.targets.flatMap(({ target, url, maintenance, pods }) => {
     if (url === undefined || !targets.includes(target)) return [];

@@ -30,13 +30,14 @@ export async function setupChecks({ environment, located }: Context): Promise<re
 }
 
 export function judgeSetup(facts: SetupFacts): readonly DoctorCheck[] {
-  const own = facts.unit.manager === 'system' ? [accounts(facts)] : [linger(facts), ports(facts)];
+  const managerChecks = facts.unit.manager === 'system' ? [accounts(facts)] : [linger(facts), ports(facts)];
   const { state, unit } = facts;
-  if (state === null) return [bad('unit', `the systemd of ${facts.user.name} does not answer`, SETUP), ...own];
+  if (state === null)
+    return [bad('unit', `the systemd of ${facts.user.name} does not answer`, SETUP), ...managerChecks];
   const enabled = state.enabled
     ? good('start at boot', `${unit.name} is enabled`)
     : bad('start at boot', `${unit.name} is not enabled`, SETUP);
-  return [unitFile(facts), enabled, active(facts), ...own];
+  return [unitFile(facts), enabled, active(facts), ...managerChecks];
 }
 
 function unitFile(facts: SetupFacts): DoctorCheck {

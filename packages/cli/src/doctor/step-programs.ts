@@ -7,24 +7,29 @@ import { note } from './check.ts';
 export async function stepPrograms(fleet: string, targets: readonly string[]): Promise<readonly DoctorCheck[]> {
   const checks = targets.map(async (target) => {
     const bound = await boundInterpreters(fleet, target);
-    return (await Promise.all(bound.map((one) => otherThan(target, one)))).flat();
+    return (await Promise.all(bound.map((interpreter) => checkInterpreter(target, interpreter)))).flat();
   });
   return (await Promise.all(checks)).flat();
 }
 
-async function otherThan(target: string, { name, path, steps }: BoundInterpreter): Promise<readonly DoctorCheck[]> {
-  const own = await realpath(path).catch(() => null);
-  const found = Object.entries(steps).map(async ([profile, { file, directories }]): Promise<readonly DoctorCheck[]> => {
-    const places = [...(file === null ? [] : [file]), ...directories.map((directory) => join(directory, name))];
-    const started = await firstExecutable(places);
-    if (own === null || started === null || (await realpath(started)) === own) return [];
-    const what = `steps of ${target} run under ${started}, and the program under ${path}: native packages may not fit`;
-    const where = `under [runner.${profile}] of its binding`;
-    return [
-      note('step programs', what, `Put ${dirname(path)} first in the PATH ${where}, and name the same file there.`),
-    ];
-  });
-  return (await Promise.all(found)).flat();
+async function checkInterpreter(
+  target: string,
+  { name, path, steps }: BoundInterpreter,
+): Promise<readonly DoctorCheck[]> {
+  const programFile = await realpath(path).catch(() => null);
+  const checks = Object.entries(steps).map(
+    async ([profile, { file, directories }]): Promise<readonly DoctorCheck[]> => {
+      const places = [...(file === null ? [] : [file]), ...directories.map((directory) => join(directory, name))];
+      const started = await firstExecutable(places);
+      if (programFile === null || started === null || (await realpath(started)) === programFile) return [];
+      const what = `steps of ${target} run under ${started}, and the program under ${path}: native packages may not fit`;
+      const where = `under [runner.${profile}] of its binding`;
+      return [
+        note('step programs', what, `Put ${dirname(path)} first in the PATH ${where}, and name the same file there.`),
+      ];
+    },
+  );
+  return (await Promise.all(checks)).flat();
 }
 
 async function firstExecutable(files: readonly string[]): Promise<string | null> {

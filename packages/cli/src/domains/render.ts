@@ -25,10 +25,10 @@ export const renderDomains = ({ target, domains, password, warnings }: DomainLis
   ...warnings,
 ];
 
-export const renderDns = ({ dns }: RouteChange, style: Style): string[] => dns.map((one) => dnsLine(one, style));
+export const renderDns = ({ dns }: RouteChange, style: Style): string[] => dns.map((check) => dnsLine(check, style));
 
 export const renderRouteChange = ({ target, notes, dns, deployment }: RouteChange, style: Style): string[] => [
   ...notes.map(printable),
-  ...dns.map((one) => dnsLine(one, style)),
+  ...dns.map((check) => dnsLine(check, style)),
   ...(deployment === null ? [`Nothing was deployed. idunn up ${target} applies what is saved.`] : []),
 ];

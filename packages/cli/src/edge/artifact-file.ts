@@ -14,9 +14,9 @@ export interface LocalArtifact {
 
 /** Returns a file as it is, or a directory as a tar archive. Throws if the path does not exist. */
 export async function artifactFile(path: string): Promise<LocalArtifact> {
-  const found = await stat(path);
-  if (found.isDirectory()) return { bytes: null, content: () => packed(path) };
-  return { bytes: found.isFile() ? found.size : null, content: () => createReadStream(path) };
+  const stats = await stat(path);
+  if (stats.isDirectory()) return { bytes: null, content: () => packed(path) };
+  return { bytes: stats.isFile() ? stats.size : null, content: () => createReadStream(path) };
 }
 
 /** Omits times, owners and directory order, so that the same files always have the same digest. */
@@ -31,13 +31,13 @@ function packed(directory: string): AsyncIterable<Buffer> {
 
 async function add(tar: Pack, top: string, name: string): Promise<void> {
   const path = join(top, name);
-  const found = await (name === '.' ? stat : lstat)(path);
-  const header = { name, mtime: new Date(0), mode: (found.mode & 0o100) === 0 ? 0o644 : 0o755 };
-  if (found.isFile()) return pipeline(createReadStream(path), tar.entry({ ...header, size: found.size }));
-  if (found.isSymbolicLink()) return void tar.entry({ ...header, type: 'symlink', linkname: await readlink(path) });
-  if (!found.isDirectory()) throw new Error(`${path} is neither a file, a directory nor a link`);
+  const stats = await (name === '.' ? stat : lstat)(path);
+  const header = { name, mtime: new Date(0), mode: (stats.mode & 0o100) === 0 ? 0o644 : 0o755 };
+  if (stats.isFile()) return pipeline(createReadStream(path), tar.entry({ ...header, size: stats.size }));
+  if (stats.isSymbolicLink()) return void tar.entry({ ...header, type: 'symlink', linkname: await readlink(path) });
+  if (!stats.isDirectory()) throw new Error(`${path} is neither a file, a directory nor a link`);
   tar.entry({ ...header, type: 'directory' });
-  // A work tree's history may hold the credentials of a CI job.
-  const names = (await readdir(path)).filter((one) => one !== '.git');
+  // Leave out `.git`, because a work tree's history may hold the credentials of a CI job.
+  const names = (await readdir(path)).filter((entry) => entry !== '.git');
   for (const below of names.toSorted()) await add(tar, top, `${name}/${below}`);
 }

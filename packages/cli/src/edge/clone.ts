@@ -30,10 +30,13 @@ export interface Clone {
 }
 
 export async function openClone(directory: string, ref: string): Promise<Answer<Clone>> {
-  // A replace ref would make the pack differ from the commit's id.
-  const own = ['--no-optional-locks', '--no-replace-objects', '-c', 'core.fsmonitor=', '-C', directory];
+  // Ignore replace refs, because they would make the pack differ from the commit's id.
+  const gitOptions = ['--no-optional-locks', '--no-replace-objects', '-c', 'core.fsmonitor=', '-C', directory];
   const git = async (words: readonly string[], input = '') => {
-    const { error, stdout, stderr } = await runToEnd('git', [...own, ...words], { input, limitBytes: OUTPUT_BYTES });
+    const { error, stdout, stderr } = await runToEnd('git', [...gitOptions, ...words], {
+      input,
+      limitBytes: OUTPUT_BYTES,
+    });
     return { out: stdout, failure: error === null ? null : stderr.trim() || error.message };
   };
   const commitOf = async (name: string): Promise<string> =>
@@ -49,7 +52,8 @@ export async function openClone(directory: string, ref: string): Promise<Answer<
   if (!/^[0-9a-f]+$/.test(commit)) {
     return unusable(`${directory} has no commit ${ref}`, 'Commit first, or name a branch, tag or commit with --ref.');
   }
-  const looks = commit === head && tree.out.trim() === 'true';
+
+  const isCheckedOut = commit === head && tree.out.trim() === 'true';
   const words = [
     'status',
     '--porcelain',
@@ -58,7 +62,7 @@ export async function openClone(directory: string, ref: string): Promise<Answer<
     '--no-renames',
     '--ignore-submodules=untracked',
   ];
-  const status = looks ? await git(words) : { out: '', failure: null };
+  const status = isCheckedOut ? await git(words) : { out: '', failure: null };
   if (status.failure !== null)
     return unusable(`${directory}: ${status.failure}`, 'Fix the clone until git status works.');
   const entries = status.out.split('\0').filter((entry) => entry !== '');
@@ -90,13 +94,13 @@ export async function openClone(directory: string, ref: string): Promise<Answer<
 
   async function* pack(known: readonly string[]): AsyncGenerator<Buffer> {
     // Git refuses to exclude commits that it does not have.
-    const found = await git(
+    const revList = await git(
       ['rev-list', '--no-walk', '--ignore-missing', '--stdin'],
       known.map((id) => `${id}\n`).join(''),
     );
-    const shared = found.out.match(/^[0-9a-f]+$/gm) ?? [];
+    const shared = revList.out.match(/^[0-9a-f]+$/gm) ?? [];
     const child = spawn('git', [
-      ...own,
+      ...gitOptions,
       'pack-objects',
       '--quiet',
       '--revs',

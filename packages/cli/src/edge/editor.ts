@@ -54,8 +54,8 @@ export async function openEditorFile(environment: Environment, name: string): Pr
 /** Opens the file in the user's editor. Returns what went wrong, or `null`. */
 function runEditor(environment: Environment, file: string): Promise<string | null> {
   const isWindows = process.platform === 'win32';
-  const usual = isWindows ? 'notepad' : existsSync('/usr/bin/nano') ? 'nano' : 'vi';
-  const editor = environment.variable('VISUAL')?.trim() || environment.variable('EDITOR')?.trim() || usual;
+  const defaultEditor = isWindows ? 'notepad' : existsSync('/usr/bin/nano') ? 'nano' : 'vi';
+  const editor = environment.variable('VISUAL')?.trim() || environment.variable('EDITOR')?.trim() || defaultEditor;
   const words = existsSync(editor) ? [editor] : splitWords(editor);
   // On Windows, `code` is a batch file, which only cmd.exe starts.
   const [program = '', ...rest] = isWindows ? ['cmd.exe', '/d', '/c', 'call', ...words] : words;

@@ -6,7 +6,7 @@ import { isTargetName } from '../program/arguments.ts';
 
 const RECIPES = 'deployment/idunn';
 /** Matches the recipes that `init` writes for an app's parts. A command on the app already includes those parts. */
-const OF_PART = /\/part-[^/]+$/;
+const PART_RECIPE = /\/part-[^/]+$/;
 /** The search for recipes goes deep enough for a path such as `services/shop/apps/web`. */
 const DEPTH_LIMIT = 4;
 const DIRECTORIES_LIMIT = 5_000;
@@ -36,10 +36,14 @@ export async function recipesHere(
     repository = dirname(repository);
     upwards.push(repository);
   }
-  const searches = [...upwards.map((one) => () => filesIn(one)), () => below(directory), () => below(repository)];
+  const searches = [
+    ...upwards.map((ancestor) => () => filesIn(ancestor)),
+    () => recipesBelow(directory),
+    () => recipesBelow(repository),
+  ];
   for (const search of which === 'all' ? searches.slice(-1) : searches) {
-    const found = await targetsIn((await search()).filter((file) => which === 'all' || !OF_PART.test(file)));
-    if (found.targets.length + found.unreadable.length > 0) return { repository, ...found };
+    const recipes = await targetsIn((await search()).filter((file) => which === 'all' || !PART_RECIPE.test(file)));
+    if (recipes.targets.length + recipes.unreadable.length > 0) return { repository, ...recipes };
   }
   return { repository, targets: [], unreadable: [] };
 }
@@ -49,7 +53,7 @@ async function filesIn(directory: string): Promise<string[]> {
   return names.filter((name) => name.endsWith('.toml')).map((name) => join(directory, RECIPES, name));
 }
 
-async function below(top: string): Promise<string[]> {
+async function recipesBelow(top: string): Promise<string[]> {
   const files: string[] = [];
   const queue = [{ directory: top, depth: 0 }];
   for (const { directory, depth } of queue) {

@@ -30,16 +30,17 @@ export async function readRepository(
   compose?: ComposeRequest,
 ): Promise<Answer<RepositoryFacts>> {
   // Turn off fsmonitor, because the repository's settings could use it to run another user's program.
-  const own = ['-c', 'core.fsmonitor=', '-C', directory];
-  const as = owner === undefined ? {} : { ...owner, cwd: '/', env: { PATH: variable('PATH') } };
+  const gitOptions = ['-c', 'core.fsmonitor=', '-C', directory];
+  const runAs = owner === undefined ? {} : { ...owner, cwd: '/', env: { PATH: variable('PATH') } };
   const git = (...words: string[]): Promise<string> =>
-    outputOf('git', [...own, ...words], { ...as, limitMs: ANSWER_MS, limitBytes: OUTPUT_BYTES });
-  const line = async (...words: string[]): Promise<string | null> =>
+    outputOf('git', [...gitOptions, ...words], { ...runAs, limitMs: ANSWER_MS, limitBytes: OUTPUT_BYTES });
+  const gitLine = async (...words: string[]): Promise<string | null> =>
     (await git(...words).catch(() => '')).trim() || null;
-  const repository = await line('rev-parse', '--show-toplevel');
-  const commit = await line('rev-parse', '--verify', 'HEAD');
+
+  const repository = await gitLine('rev-parse', '--show-toplevel');
+  const commit = await gitLine('rev-parse', '--verify', 'HEAD');
   // Ready-made images need no branch, so allow a detached HEAD here. The proposal refuses it for anything else.
-  const ref = (await line('symbolic-ref', '--quiet', 'HEAD')) ?? (compose ? '' : null);
+  const ref = (await gitLine('symbolic-ref', '--quiet', 'HEAD')) ?? (compose ? '' : null);
   if (repository === null || commit === null || ref === null) {
     const folder = repository === null || commit === null ? compose && (await readFolder(directory, compose)) : null;
     if (folder) return answered(folder);
@@ -55,15 +56,16 @@ export async function readRepository(
       'Run git init, commit the program on a branch, and run idunn init again.',
     );
   }
-  const listed = async (...words: string[]): Promise<string[]> =>
+
+  const listFiles = async (...words: string[]): Promise<string[]> =>
     (await git('ls-files', '-z', ...words).catch(() => '')).split('\0').filter((file) => file !== '');
-  const tracked = await listed();
-  const executable = (await listed('--stage')).flatMap((entry) => /^100755 .*\t([^]*)$/.exec(entry)?.[1] ?? []);
-  const remote = await line('remote', 'get-url', 'origin');
-  const prefix = ((await line('rev-parse', '--show-prefix')) ?? '').replace(/\/$/, '');
-  const everything = () => listed('--full-name', '--', ':/');
+  const tracked = await listFiles();
+  const executable = (await listFiles('--stage')).flatMap((entry) => /^100755 .*\t([^]*)$/.exec(entry)?.[1] ?? []);
+  const remote = await gitLine('remote', 'get-url', 'origin');
+  const prefix = ((await gitLine('rev-parse', '--show-prefix')) ?? '').replace(/\/$/, '');
+  const everything = () => listFiles('--full-name', '--', ':/');
   // Ask without --verbose first, because with it Git also reports a rule that un-ignores the file.
-  const rule = (await line('check-ignore', RECIPE)) && (await line('check-ignore', '--verbose', RECIPE));
+  const rule = (await gitLine('check-ignore', RECIPE)) && (await gitLine('check-ignore', '--verbose', RECIPE));
   return answered({
     ...(rule && { recipeIgnoredBy: rule.slice(0, rule.lastIndexOf('\t')) }),
     repository,
@@ -72,8 +74,8 @@ export async function readRepository(
     ref,
     remote: remote === null ? null : withoutPassword(remote),
     tracked,
-    changed: await listed('--modified'),
-    untracked: await listed('--others', '--exclude=node_modules', '--', ...DATABASES),
+    changed: await listFiles('--modified'),
+    untracked: await listFiles('--others', '--exclude=node_modules', '--', ...DATABASES),
     ...(await readSources({ prefix, tracked, executable, everything, read: readerIn(repository), compose })),
   });
 }
@@ -95,11 +97,14 @@ export const readerIn =
   async (file: string, limitBytes: number): Promise<Buffer | null> => {
     const real = await realpath(join(top, file)).catch(() => null);
     if (real === null || /^\.\.(?:\/|$)|(?:^|\/)\.git\//.test(relative(await realpath(top), real))) return null;
-    const found = await stat(real);
-    return found.isFile() && found.size <= limitBytes ? readFile(real).catch(() => null) : null;
+    const stats = await stat(real);
+    return stats.isFile() && stats.size <= limitBytes ? readFile(real).catch(() => null) : null;
   };
 
-/** A token in the URL must not end up in any of the fleet's files. */
+/**
+ * Removes the login from an HTTPS remote, because a token must not end up in any of the fleet's files. Any other remote
+ * is kept only if it is an SSH address without a password.
+ */
 function withoutPassword(remote: string): string | null {
   if (remote.startsWith('https://')) return remote.replace(/^https:\/\/.*@/, 'https://');
   return /^(?:ssh:\/\/(?:[\w.+-]+@)?[^@]+|[\w.+-]+@[\w.-]+:[^@]+)$/.test(remote) ? remote : null;

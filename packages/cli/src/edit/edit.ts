@@ -61,14 +61,15 @@ async function editUntilSaved(
     if (text === base.text) return null;
     const round = await reviewAndSave(context, base, text, options);
     if ('saved' in round) return round;
+
     const again = await environment.ask('Edit it again? [Y/n] ');
     if (again === null || /^n/i.test(again.trim())) return round;
     let { refusal } = round;
     if (refusal?.code === 'state-changed') {
-      const now = await client.binding(base.target);
-      const merged = now.ok ? await file.merge(text, base.text, now.value.text) : null;
-      if (!now.ok || merged === null) return round;
-      [base, text] = [now.value, merged];
+      const latest = await client.binding(base.target);
+      const merged = latest.ok ? await file.merge(text, base.text, latest.value.text) : null;
+      if (!latest.ok || merged === null) return round;
+      [base, text] = [latest.value, merged];
       refusal = { ...refusal, remedy: 'This text has both changes. Check it, and resolve any lines with <<<<<<<.' };
     }
     shown = refusal ? annotated(text, base.file, refusal) : text;
@@ -91,6 +92,7 @@ async function reviewAndSave(
   if (obstacle && yes && restart) return failed(obstacle);
   // The text may be meant for the next commit, so the user may save it even if the live commit cannot run with it.
   if (obstacle) printLines(environment.err, ['', 'It cannot be deployed now.', ...renderRefusal(obstacle, style)]);
+
   const deploys = restart && difference !== undefined;
   const question = deploys ? `Save this, and deploy ${target} with it?` : 'Save this, without a restart?';
   if (!yes && !(await agrees(environment, question))) {

@@ -7,7 +7,7 @@ export interface ExecWords {
 
 async function projectOf({ client }: Pick<Context, 'client'>, target: string) {
   const status = await client.status(target);
-  return status.ok ? status.value.targets.find((one) => one.target === target)?.project : undefined;
+  return status.ok ? status.value.targets.find((view) => view.target === target)?.project : undefined;
 }
 
 export const isProject = async (context: Pick<Context, 'client'>, target: string): Promise<boolean> =>

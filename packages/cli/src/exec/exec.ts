@@ -49,12 +49,14 @@ export async function execute(
     ...(options.dump && { dump: true }),
     ...(reason === undefined ? {} : { reason }),
   });
+
   if (!events.ok) {
     const service = events.refusal.code === 'target-unknown' && (await inferService?.());
     if (service) return execute(environment, service, [target, ...words], options);
     const code = refuse(environment, json, withSuggestion(events.refusal));
     return events.refusal.code === 'exec-command-missing' ? NOT_FOUND : code;
   }
+
   if (terminal !== null && command.length === 0) {
     const state = withLease ? 'it may write the state' : 'the state is read-only';
     const access = withLease
@@ -65,6 +67,7 @@ export async function execute(
       : `A shell beside ${target}; ${state}. It ends when that process does.\n`;
     environment.err.write(shell ? `The database of ${target}, ${access}.\n` : beside);
   }
+
   const ended = await relay(opened.value, events.value, terminal !== null);
   if (ended === null) {
     const down = opened.value.server?.whyDown();
@@ -85,12 +88,12 @@ async function relay(
   events: AsyncIterable<ExecEvent>,
   wantsTerminal: boolean,
 ): Promise<Ended | null> {
-  let takeBack = (): void => {};
+  let releaseStreams = (): void => {};
   try {
     for await (const event of events) {
       if (event.event === 'started') {
         if (wantsTerminal && !event.terminal) environment.err.write(NO_TERMINAL);
-        takeBack = lendStreams(event.terminal, async (input: ExecInput) => {
+        releaseStreams = lendStreams(event.terminal, async (input: ExecInput) => {
           const answer = await client.execInput(event.run, input);
           return answer.ok && answer.value.taken;
         });
@@ -101,7 +104,7 @@ async function relay(
     }
     return null;
   } finally {
-    takeBack();
+    releaseStreams();
   }
 }
 

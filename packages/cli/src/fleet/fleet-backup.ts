@@ -21,9 +21,9 @@ export async function backUpFleet(environment: Environment, options: BackupOptio
   const { located, client, style } = opened.value;
   if (verify !== undefined) return verifyFile(environment, located.directory, verify, json);
   const place = to === undefined ? null : `${resolve(environment.directory, to)}${to.endsWith('/') ? '/' : ''}`;
-  const taken = await maintain(located.directory, 'backup', { to: place, reason: reason ?? null });
-  if (taken.ok) {
-    const { file, bytes, digest } = taken.value;
+  const backup = await maintain(located.directory, 'backup', { to: place, reason: reason ?? null });
+  if (backup.ok) {
+    const { file, bytes, digest } = backup.value;
     await client.recordMaintenance({
       kind: 'backup.taken',
       file,
@@ -32,7 +32,7 @@ export async function backUpFleet(environment: Environment, options: BackupOptio
       ...(reason === undefined ? {} : { reason }),
     });
   }
-  return show(opened.value, Promise.resolve(taken), (value) => renderFleetBackup('backed up', value, style));
+  return show(opened.value, Promise.resolve(backup), (value) => renderFleetBackup('backed up', value, style));
 }
 
 /** Temporarily unpacks the file in `directory`. */
@@ -75,11 +75,11 @@ export async function restoreFleet(environment: Environment, options: RestoreFle
 export async function fleetDirectory(environment: Environment, option: string | undefined): Promise<Answer<string>> {
   const { directory, home, root } = environment;
   const variable = (name: string): string | undefined => environment.variable(name);
-  const found = await locateFleet({ option, directory, home, variable });
-  if (found.ok) return answered(found.value.directory);
-  if (found.refusal.code !== 'fleet-not-found') return found;
-  const usual = root ? '/etc/idunn' : join(variable('XDG_CONFIG_HOME') ?? join(home, '.config'), 'idunn');
-  const place = resolve(directory, option ?? (variable('IDUNN_FLEET') || usual));
+  const located = await locateFleet({ option, directory, home, variable });
+  if (located.ok) return answered(located.value.directory);
+  if (located.refusal.code !== 'fleet-not-found') return located;
+  const defaultDirectory = root ? '/etc/idunn' : join(variable('XDG_CONFIG_HOME') ?? join(home, '.config'), 'idunn');
+  const place = resolve(directory, option ?? (variable('IDUNN_FLEET') || defaultDirectory));
   const trusted = await checkFleetTrusted(place);
   if (!trusted.ok) return trusted;
   // The mode lets services with their own users traverse the directory, which may contain their data.

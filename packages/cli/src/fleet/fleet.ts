@@ -33,14 +33,17 @@ export async function endFleet(
   const status = await client.status();
   if (status.ok) return end(context, status.value, options);
   if (status.refusal.code !== 'daemon-unreachable') return refuse(environment, json, status.refusal);
+
   // Only a daemon can stop the services and record that. Do not start one for an unconfirmed removal.
   const confirm = (await fleetIdIn(located.directory)) ?? '';
   const unconfirmed = verb === 'remove' ? await confirmRemoval(context, confirm, [], options) : null;
   if (unconfirmed !== null) return unconfirmed;
   environment.err.write('No daemon runs; starting one to end the fleet.\n');
   const started = await startDaemon(context);
-  const now = started.ok ? await client.status() : started;
-  return now.ok ? end(context, now.value, { ...options, confirm }) : refuse(environment, json, now.refusal);
+  const newStatus = started.ok ? await client.status() : started;
+  return newStatus.ok
+    ? end(context, newStatus.value, { ...options, confirm })
+    : refuse(environment, json, newStatus.refusal);
 }
 
 function confirmRemoval(
@@ -61,15 +64,19 @@ function confirmRemoval(
 async function fleetDown(context: Context, status: Status, options: EndFleetOptions): Promise<number> {
   const { environment, json } = context;
   const { machine, services = [] } = status.region ?? {};
-  const isAway = (target: string): boolean => services.some((one) => one.service === target && one.home !== machine);
+  const isAway = (target: string): boolean =>
+    services.some((entry) => entry.service === target && entry.home !== machine);
   const running = status.targets.filter(
     ({ target, health }) => target !== OBSERVER && health !== 'never-run' && !isAway(target),
   );
-  const own = services.filter(({ home, wanted }) => home === machine && wanted !== 'down').map((one) => one.service);
-  if (own.length > 0) {
+  const homedHere = services
+    .filter(({ home, wanted }) => home === machine && wanted !== 'down')
+    .map((entry) => entry.service);
+  if (homedHere.length > 0) {
     const instead = `idunn drain ${machine} beforehand would have moved them`;
-    environment.err.write(`No other machine of the region starts ${own.join(', ')} once down; ${instead}.\n`);
+    environment.err.write(`No other machine of the region starts ${homedHere.join(', ')} once down; ${instead}.\n`);
   }
+
   await cancelDeployments(context, status, 'down');
   const code = await endTargets(context, 'down', running, options);
   if (code !== EXIT.done) return code;
@@ -91,42 +98,48 @@ async function fleetRemove(context: Context, status: Status, options: EndFleetOp
       remedy: `Run idunn drain ${machine}, or remove its services, and then idunn region leave.`,
     });
   }
+
   const targets = status.targets.filter(({ target, previewOf }) => target !== OBSERVER && !previewOf);
   const databases: string[][] = [];
-  const kept: Leftover[] = [{ what: 'fleet-files', path: located.directory }];
+  const leftovers: Leftover[] = [{ what: 'fleet-files', path: located.directory }];
   const preview = async ({ target }: TargetStatus) => {
     const removal = await client.removal(target, { deleteState: false });
     if (!removal.ok) return removal.refusal;
     databases.push(...keptOnServer(removal.value));
-    kept.push(...removal.value.leaves.filter(({ what }) => OUTLASTING.has(what)));
+    leftovers.push(...removal.value.leaves.filter(({ what }) => OUTLASTING.has(what)));
     return null;
   };
   // A server that holds a database can be previewed and removed only after the service that owns it.
   const servers: TargetStatus[] = [];
-  for (const one of targets) {
-    const why = await preview(one);
-    if (why?.code === 'provider-in-use') servers.push(one);
+  for (const service of targets) {
+    const why = await preview(service);
+    if (why?.code === 'provider-in-use') servers.push(service);
     else if (why !== null) return refuse(environment, json, why);
   }
+
   const names = targets.map(({ target }) => target).join(', ');
-  const details = [`Targets: ${names || 'none'}`, ...renderLeftovers('It leaves:', kept, databases)];
+  const details = [`Targets: ${names || 'none'}`, ...renderLeftovers('It leaves:', leftovers, databases)];
   if (status.targets.some(({ previewOf }) => previewOf)) details.unshift('Previews are deleted with their data.');
   const unconfirmed = await confirmRemoval(context, status.fleet, details, options);
   if (unconfirmed !== null) return unconfirmed;
+
   const previews = await (await import('../previews/preview.ts')).removePreviews(context, status);
   if (previews !== EXIT.done) return previews;
   await cancelDeployments(context, status, 'remove');
-  const others = targets.filter((one) => !servers.includes(one));
+  const others = targets.filter((service) => !servers.includes(service));
   // Optional dependencies give no removal order, and may form a cycle. Their credentials stay in use while the
   // dependents run, so take the services down before removing any.
-  const isTangled = others.some(({ dependencies = [] }) => dependencies.some(({ kind }) => kind === 'optional'));
-  const running = others.filter(({ admitted }) => isTangled && admitted);
+  const hasOptionalDependencies = others.some(({ dependencies = [] }) =>
+    dependencies.some(({ kind }) => kind === 'optional'),
+  );
+  const running = others.filter(({ admitted }) => hasOptionalDependencies && admitted);
   let code = await endTargets(context, 'down', running, options);
   if (code === EXIT.done) code = await endTargets(context, 'remove', others, options);
   if (code !== EXIT.done) return code;
-  for (const one of servers) await preview(one);
+  for (const server of servers) await preview(server);
   code = await endTargets(context, 'remove', servers, options);
   if (code !== EXIT.done) return code;
+
   const ended = await stopPrograms(context, true, options);
   if (typeof ended === 'number') return ended;
   // Remove the systemd unit, because it starts a copy of Idunn that is deleted next.
@@ -137,8 +150,11 @@ async function fleetRemove(context: Context, status: Status, options: EndFleetOp
     if (!removed.ok) return refuse(environment, json, removed.refusal);
     environment.err.write(`Deleted ${unit.file}; idunn setup --remove undoes the rest of the setup.\n`);
   }
-  const rest = (await removeFleetFiles(directories)).filter((path) => !kept.some((one) => one.path === path));
-  const leaves = [...kept, ...rest.map((path) => leftoverAt(context, path))];
+
+  const rest = (await removeFleetFiles(directories)).filter(
+    (path) => !leftovers.some((leftover) => leftover.path === path),
+  );
+  const leaves = [...leftovers, ...rest.map((path) => leftoverAt(context, path))];
   const head = `The fleet ${ended.fleet} is removed: ${exited(ended)}. Left on this machine:`;
   if (json) printJson(environment, { ...ended, schema: 'idunn.fleet-ended/v1', leaves });
   else printLines(environment.out, renderLeftovers(head, leaves, databases));
@@ -147,7 +163,7 @@ async function fleetRemove(context: Context, status: Status, options: EndFleetOp
 
 /** Cancels the batches that deploy. They would start targets again, now or under the next daemon. */
 async function cancelDeployments(context: Context, { batches = [] }: Status, kind: 'down' | 'remove'): Promise<void> {
-  for (const { id, title } of batches.filter(({ targets }) => targets.some((one) => one.kind === 'up'))) {
+  for (const { id, title } of batches.filter(({ targets }) => targets.some((entry) => entry.kind === 'up'))) {
     const cancelled = await context.client.cancelBatch(id, `fleet ${kind}`);
     if (cancelled.ok) printLines(context.environment.err, [`Cancelled ${id}: ${title}.`]);
   }
@@ -185,10 +201,10 @@ async function stopPrograms(
     refuse(environment, json, ending.refusal);
     return EXIT.failed;
   }
-  let looks = EXIT_LIMIT_MS / LOOK_MS;
+  let pollsLeft = EXIT_LIMIT_MS / LOOK_MS;
   for (const [name, pid] of Object.entries(ending.value.processes)) {
-    for (; await isRunning(pid); looks -= 1) {
-      if (looks === 0) {
+    for (; await isRunning(pid); pollsLeft -= 1) {
+      if (pollsLeft === 0) {
         const why = `the ${name} was asked to exit, and still runs as process ${pid}`;
         refuse(environment, json, {
           code: 'fleet-not-down',

@@ -18,15 +18,16 @@ export async function offerDaemon(context: Context, { plain }: { plain?: boolean
   if (subcodeOf(refusal) !== 'daemon-missing') return refusal;
   // Offer nothing for another user's fleet. That user's daemon has its socket elsewhere, and may be running.
   if ((await stat(join(located.directory, FLEET_FILE))).uid !== environment.user.uid) return refusal;
+
   const { whyNotStarted } = await import('../edge/daemon-away.ts');
-  const before = await whyNotStarted(context);
-  if (before !== null) return { ...refusal, remedy: before };
+  const obstacle = await whyNotStarted(context);
+  if (obstacle !== null) return { ...refusal, remedy: obstacle };
   const answer = await environment.ask(`The daemon of ${located.directory} is not running. Start it? [Y/n] `);
   if (answer === null || !/^(?:y|yes|)$/i.test(answer.trim())) return refusal;
   // Check again, because the prompt may have waited for a long time.
   if ((await client.version()).ok) return null;
-  const meanwhile = await whyNotStarted(context);
-  if (meanwhile !== null) return { ...refusal, remedy: meanwhile };
+  const newObstacle = await whyNotStarted(context);
+  if (newObstacle !== null) return { ...refusal, remedy: newObstacle };
   const started = await (await import('../edge/start-daemon.ts')).startDaemon(context);
   if (!started.ok) return started.refusal;
   environment.err.write('The daemon runs in the background; idunn setup has it started after a reboot too.\n');

@@ -65,11 +65,12 @@ export async function followTransaction(
     because = reason;
     stop.abort();
   };
-  const forget = environment.onInterrupt(() => leaveFor('interrupted'));
+  const stopListening = environment.onInterrupt(() => leaveFor('interrupted'));
   const endTimeout =
     options.timeout === undefined
       ? () => undefined
       : environment.after(options.timeout * 1_000, () => leaveFor('timeout'));
+
   const { kind } = taken.request;
   const reporter = reporterFor(reportKindOf(context, options, kind), environment, target, transaction, kind);
   const endRollout = followRollout(context, reporter);
@@ -91,7 +92,7 @@ export async function followTransaction(
   } finally {
     endRollout();
     reporter.end();
-    forget();
+    stopListening();
     endTimeout();
     endGiveUp?.();
   }
@@ -112,8 +113,8 @@ function leave(
   const idunn =
     server?.idunn ?? (located.by === '--socket' ? `idunn --socket ${shellQuoted(located.directory)}` : 'idunn');
   const { expect } = request;
-  const seen = expect === undefined ? '' : ` --if-generation ${expect.generation} --if-state ${expect.stateVersion}`;
-  const again = `${request.kind} ${about}${choiceOf(request)}${seen} --operation-id ${request.operationId}`;
+  const guards = expect === undefined ? '' : ` --if-generation ${expect.generation} --if-state ${expect.stateVersion}`;
+  const again = `${request.kind} ${about}${repeatFlags(request)}${guards} --operation-id ${request.operationId}`;
   if (json) printJson(environment, stillGoing(target, transaction, environment.nowMs()));
   else {
     environment.err.write(
@@ -128,7 +129,7 @@ function leave(
 }
 
 /** The options that reproduce the request, because a repeat must be identical. */
-function choiceOf(request: CommandRequest): string {
+function repeatFlags(request: CommandRequest): string {
   const allowed = 'allowBreaking' in request ? ` --allow-breaking ${request.allowBreaking}` : '';
   if (request.kind === 'up') {
     const { ref, artifacts = [], noCache, newState, withoutUndo } = request;

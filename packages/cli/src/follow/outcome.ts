@@ -19,10 +19,10 @@ export function renderOutcome(
     ...warningLines(event, style),
     ...(event.refusal === null ? [] : renderRefusal(event.refusal, style, event.target)),
   ];
-  const ofReplicas = replicasHeadline(event, style, request);
-  if (ofReplicas !== null) return [ofReplicas, ...reason];
-  const ofSite = siteHeadline(event, style, request);
-  if (ofSite !== null) return [ofSite, ...reason];
+  const replicasLine = replicasHeadline(event, style, request);
+  if (replicasLine !== null) return [replicasLine, ...reason];
+  const siteLine = siteHeadline(event, style, request);
+  if (siteLine !== null) return [siteLine, ...reason];
   if (request === 'restore') return [restoreHeadline(event, style) ?? headline(event, style), ...reason];
   const first = endHeadline(event, style, request) ?? headline(event, style);
   return [first, ...failedRequestLines(event), ...migrationOutcome(event, hasRun), ...reason];
@@ -78,11 +78,11 @@ function headline(event: OutcomeEvent, style: Style): string {
   const bad = style.bad(`${signs.no} ${event.outcome}:`);
   switch (event.outcome) {
     case 'admitted':
-      return `${good} ${target}${build} serves${named(event)} after ${took} (${measures(event)}).`;
+      return `${good} ${target}${build} serves${asIncarnation(event)} after ${took} (${measures(event)}).`;
     case 'restored':
-      return `${good} ${target}${build} serves again${named(event)} after ${took}.`;
+      return `${good} ${target}${build} serves again${asIncarnation(event)} after ${took}.`;
     case 'unchanged':
-      return `${good} ${target}${build} was live already${named(event)}; nothing was done.`;
+      return `${good} ${target}${build} was live already${asIncarnation(event)}; nothing was done.`;
     case 'done':
       return (
         `${good} the state of ${target} is taken over; a waiting deployment or idunn up ${event.target} can now ` +
@@ -107,7 +107,8 @@ function headline(event: OutcomeEvent, style: Style): string {
   }
 }
 
-const named = ({ incarnation }: OutcomeEvent): string => (incarnation === null ? '' : ` as ${short(incarnation)}`);
+const asIncarnation = ({ incarnation }: OutcomeEvent): string =>
+  incarnation === null ? '' : ` as ${short(incarnation)}`;
 
 /** Shows only the figures that were measured. */
 function measures(event: OutcomeEvent): string {

@@ -53,8 +53,8 @@ export function waitText(wait: WaitNoteAnswer): string {
   const { what, since, until, remedy } = wait;
   const { code, endsAlone } = waitFacts(wait);
   // Omit `until` for a rehearsal. It is the build's deadline, and the wait's text names the much shorter real limit.
-  const isOwn = code === 'rehearsal';
-  const limit = until === null ? ', without a limit' : isOwn ? '' : `, until ${timeOf(until)} at most`;
+  const isRehearsal = code === 'rehearsal';
+  const limit = until === null ? ', without a limit' : isRehearsal ? '' : `, until ${timeOf(until)} at most`;
   const ending = endsAlone ? remedy : `what to do: ${remedy}`;
   return printable(`on ${withoutStop(what)}, since ${timeOf(since)}${limit}; ${withoutStop(ending)}`);
 }

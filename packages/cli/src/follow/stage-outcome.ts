@@ -22,20 +22,24 @@ export function noteLines({ phases }: TransactionProgress, style: Style, only?: 
   });
 }
 
-/** The end of `up`, `rollback` or `restart`: what serves now, and after a failure its stage, cause and remedy. */
+/**
+ * Renders the last lines of `up`, `rollback` or `restart`. They say what serves now. After a failure, they also give
+ * the failed stage, the cause and the remedy.
+ */
 export function stageOutcome(progress: TransactionProgress, style: Style): string[] {
   const { outcome: event, request = 'up' } = progress;
   if (event === null) return [];
   const { refusal, target } = event;
   const head = replicasHeadline(event, style, request) ?? headline(progress, event, style);
-  const data = migrationOutcome(event, mayHaveRun(progress.phases));
-  const lines = [head, ...requestLines(event, style), ...data, ...warningLines(event, style)];
+  const migrationLines = migrationOutcome(event, mayHaveRun(progress.phases));
+  const lines = [head, ...requestLines(event, style), ...migrationLines, ...warningLines(event, style)];
   if (refusal === null) return lines;
-  const then = refusal.remedy.includes('idunn ') ? [] : [`${style.bold('then:')} idunn ${request} ${target}`];
-  return [...lines, ...renderRefusal(refusal, style, event.target), ...then];
+  // Suggest repeating the command only if the remedy names no command of its own.
+  const retryHint = refusal.remedy.includes('idunn ') ? [] : [`${style.bold('then:')} idunn ${request} ${target}`];
+  return [...lines, ...renderRefusal(refusal, style, event.target), ...retryHint];
 }
 
-const DONE: Readonly<Record<string, string>> = { rollback: 'rolled back', restart: 'restarted' };
+const PAST_TENSE: Readonly<Record<string, string>> = { rollback: 'rolled back', restart: 'restarted' };
 
 function headline({ stageHistory, request = 'up' }: TransactionProgress, event: OutcomeEvent, style: Style): string {
   const signs = signsOf(style);
@@ -43,16 +47,17 @@ function headline({ stageHistory, request = 'up' }: TransactionProgress, event: 
   const commit = event.revision === null ? '' : ` at ${shortCommit(event.revision)}`;
   const stage = `“${stageHistory.failed?.stage ?? 'plan'}”`;
   const quoted = style.unicode ? stage : stage.replaceAll(/[“”]/g, '"');
-  const notDone = `${style.bad(signs.no)} ${target} was not ${DONE[request] ?? 'deployed'}`;
+  const notDone = `${style.bad(signs.no)} ${target} was not ${PAST_TENSE[request] ?? 'deployed'}`;
   const hasEarlier = event.incarnation !== null || event.static !== undefined;
-  const kept = hasEarlier ? ' The version before stays in place.' : '';
-  const serving = hasEarlier ? 'The version before serves again.' : 'Nothing serves.';
+  const earlierStaysText = hasEarlier ? ' The version before stays in place.' : '';
+  const servingText = hasEarlier ? 'The version before serves again.' : 'Nothing serves.';
+
   switch (event.outcome) {
     case 'admitted':
     case 'restored':
     case 'done': {
       const sign = event.requests.failed > 0 ? style.note('!') : style.good(signs.yes);
-      const done = DONE[request] === undefined ? '' : `${DONE[request]} and `;
+      const done = PAST_TENSE[request] === undefined ? '' : `${PAST_TENSE[request]} and `;
       return `${sign} ${target} is ${done}live${commit} after ${seconds(event.durationMs)}.`;
     }
     case 'unchanged':
@@ -60,12 +65,12 @@ function headline({ stageHistory, request = 'up' }: TransactionProgress, event: 
     case 'rejected':
       return `${notDone}: it was refused at ${quoted}. Nothing changed.`;
     case 'aborted':
-      return `${notDone}: it failed at ${quoted}.${kept}`;
+      return `${notDone}: it failed at ${quoted}.${earlierStaysText}`;
     case 'cancelled':
     case 'expired':
-      return `${notDone}: it was ${event.outcome} at ${quoted}.${kept}`;
+      return `${notDone}: it was ${event.outcome} at ${quoted}.${earlierStaysText}`;
     case 'rolled-back':
-      return `${notDone}: it failed at ${quoted}. ${serving}`;
+      return `${notDone}: it failed at ${quoted}. ${servingText}`;
     case 'operator-required':
       return `${style.bad(signs.no)} ${target} failed at ${quoted}, and can neither finish nor roll back.`;
     case 'waiting':

@@ -34,6 +34,7 @@ export function stageReporter(environment: Environment, start: TransactionProgre
     draw();
   });
   draw([`${DOING[start.request ?? ''] ?? 'Deploying'} ${style.bold(start.target)}`]);
+
   return {
     get progress() {
       return progress;
@@ -42,19 +43,21 @@ export function stageReporter(environment: Environment, start: TransactionProgre
       const before = progress;
       progress = fold(progress, followed);
       if (before.outcome !== null) return;
-      const passed = passedStages(progress.stageHistory, progress.outcome).slice(
+
+      const newlyPassed = passedStages(progress.stageHistory, progress.outcome).slice(
         passedStages(before.stageHistory, null).length,
       );
-      const noted = noteLines(before, style);
-      const shown = passed.filter((stage) => isNotable(stage, progress.phases));
-      const lasting = [
-        ...shown.map((stage) => passedLine(stage, style)),
-        ...noteLines(progress, style).filter((line) => !noted.includes(line)),
+      const printedNotes = noteLines(before, style);
+      const notableStages = newlyPassed.filter((stage) => isNotable(stage, progress.phases));
+      const permanentLines = [
+        ...notableStages.map((stage) => passedLine(stage, style)),
+        ...noteLines(progress, style).filter((line) => !printedNotes.includes(line)),
         ...remarkLines(followed, style),
         ...stageOutcome(progress, style),
       ];
-      // A build may print thousands of lines a second, so leave those to the next frame, which shows the last one.
-      if (lasting.length > 0) draw(lasting);
+      // Redraw at once only for lines that stay on the screen. A build may print thousands of lines a second, so its
+      // output waits for the next frame, which shows the latest line.
+      if (permanentLines.length > 0) draw(permanentLines);
     },
     end: stopFrames,
   };
@@ -66,9 +69,9 @@ function passedLine({ name, tookMs, hasFailed }: PassedStage, style: Style): str
 }
 
 /** A cache or rollout message is replaced immediately and would never be seen in place, so print it permanently. */
-function remarkLines(told: Reported, style: Style): string[] {
-  if (told.kind !== 'event' || told.event.event !== 'progress') return [];
-  const { step, text } = told.event;
+function remarkLines(reported: Reported, style: Style): string[] {
+  if (reported.kind !== 'event' || reported.event.event !== 'progress') return [];
+  const { step, text } = reported.event;
   const isRemark = ['busy', 'cache', 'rollout'].includes(step) || isCachedStep(text);
   return isRemark ? [style.dim(`    ${step}: ${printable(text)}`)] : [];
 }
@@ -78,19 +81,20 @@ function currentLines(progress: TransactionProgress, nowMs: number, frame: numbe
   const { stageHistory, ahead, rollout, wait, lost } = progress;
   const { spinner } = signsOf(style);
   const stage = stageHistory.stages.at(-1);
-  const isClearing = stageHistory.failed !== undefined && stage?.name !== 'roll back';
+  const isCleaningUp = stageHistory.failed !== undefined && stage?.name !== 'roll back';
   const queued = ahead > 0 ? `queued behind ${plural(ahead, 'command')}` : 'queued';
-  const name = isClearing ? 'clean up' : (stage?.name ?? queued);
-  const sinceMs = (isClearing ? stageHistory.failed?.atMs : stage?.atMs) ?? nowMs;
+  const name = isCleaningUp ? 'clean up' : (stage?.name ?? queued);
+  const sinceMs = (isCleaningUp ? stageHistory.failed?.atMs : stage?.atMs) ?? nowMs;
   const time = nowMs - sinceMs < 1_000 ? '' : span(nowMs - sinceMs);
   const head = `  ${style.bold(`${spinner[frame % spinner.length]} ${pad(name, STAGE_WIDTH)}`)}  ${time}`.trimEnd();
-  const step = isClearing || rollout !== undefined ? undefined : stage?.step;
+
+  const step = isCleaningUp || rollout !== undefined ? undefined : stage?.step;
   const stepLines = step === undefined ? [] : [`    ${style.dim(stepText(step))}`];
   // Omit the wait during a project's rehearsal, which reports its own steps and may not migrate anything.
-  const isTold = stageHistory.trial !== undefined && stage?.name === 'rehearsal';
+  const isProjectRehearsal = stageHistory.trial !== undefined && stage?.name === 'rehearsal';
   const below = [
     ...(rollout === undefined ? [] : [stageText(rollout), ...stageLines(rollout, style)]),
-    ...(isWindowWait(wait) || isTold || lost !== null ? [] : waitLines(wait, nowMs, style)),
+    ...(isWindowWait(wait) || isProjectRehearsal || lost !== null ? [] : waitLines(wait, nowMs, style)),
     ...renderWait({ wait: null, lost }, style).map((line) => line.trimStart()),
   ];
   return [...[head, ...stepLines].map((line) => fit(line, columns - 1)), ...below.map((line) => `    ${line}`)];

@@ -11,11 +11,14 @@ export function ordinaryText(wait: WaitNoteAnswer): string | null {
   return text && printable(text);
 }
 
-/** Most waits with a deadline end within this time. */
+/** Most waits with a deadline end within this time, so younger ones are not reported as a problem. */
 const NOTICED_AFTER_MS = 2_000;
 const LONG_MS = 10_000;
 
-/** A human-readable wait: one dim line if it is ordinary, otherwise its cause and remedy (F2). */
+/**
+ * Describes what a transaction waits for. An ordinary wait gets at most one dim line. Any other wait is shown with its
+ * cause and remedy (F2).
+ */
 export function waitLines(wait: WaitNoteAnswer | null, nowMs: number, style: Style): string[] {
   if (wait === null) return [];
   const lastedMs = nowMs - Date.parse(wait.since);
@@ -23,11 +26,12 @@ export function waitLines(wait: WaitNoteAnswer | null, nowMs: number, style: Sty
   const ordinary = ordinaryText(wait);
   if (ordinary !== null) {
     const { code } = waitFacts(wait);
-    const isWorthIt = ordinary !== '' && lastedMs >= NOTICED_AFTER_MS / 2;
+    const isWorthShowing = ordinary !== '' && lastedMs >= NOTICED_AFTER_MS / 2;
     // Show no limit for a rehearsal. Its wait carries the build's deadline, but its own timeout ends it much sooner.
     const showsLimit = lastedMs >= LONG_MS && code !== 'rehearsal' && code !== 'migration-rehearsal';
-    return isWorthIt ? [style.dim(ordinary + (showsLimit ? limit : ''))] : [];
+    return isWorthShowing ? [style.dim(ordinary + (showsLimit ? limit : ''))] : [];
   }
+
   if (wait.until !== null && lastedMs < NOTICED_AFTER_MS) return [];
   return [
     `${style.note('waiting')} for ${printable(withoutLaunchIds(wait.what).replace(/\.$/, ''))}${limit}`,

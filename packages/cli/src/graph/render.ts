@@ -11,8 +11,8 @@ const needText = ({ capability, schema }: Need): string =>
 const addressText = ({ address }: Need): string | null => (address ? `${address.host}:${address.port}` : null);
 
 function edgeText(need: Need, arrow: string): string {
-  const whom = [need.provider, addressText(need)].filter((part) => part !== null).join(' at ');
-  return `${needText(need)}, ${need.kind} ${arrow} ${whom || 'nobody'}`;
+  const providerText = [need.provider, addressText(need)].filter((part) => part !== null).join(' at ');
+  return `${needText(need)}, ${need.kind} ${arrow} ${providerText || 'nobody'}`;
 }
 
 export function dependencyLine(need: DependencyStatus, style: Style): string {
@@ -27,13 +27,13 @@ const relations = ({ after, before, conflicts }: Pick<Target, 'after' | 'before'
     targets.length === 0 ? [] : [[name, targets.join(', ')]],
   );
 
-/** The rows of a plan. */
+/** The rows that show a plan's dependencies, ordering and conflicts. */
 export const graphRows = ({ graph }: PlanAnswer): [string, string][] =>
   graph === undefined
     ? []
     : [...graph.dependencies.map((need): [string, string] => ['needs', edgeText(need, 'from')]), ...relations(graph)];
 
-const truthsOf = ({ desired, expected, ready, phase }: Target): string[] => [
+const stateLabels = ({ desired, expected, ready, phase }: Target): string[] => [
   `desired ${desired}`,
   expected === null ? 'not Expected' : `Expected ${short(expected)}`,
   ready ? 'Ready' : 'not Ready',
@@ -43,48 +43,52 @@ const truthsOf = ({ desired, expected, ready, phase }: Target): string[] => [
 export function renderGraph({ targets, refusal }: GraphAnswer, style: Style): string[] {
   if (targets.length === 0) return ['No service yet: add a file under bindings in the fleet’s directory.'];
   const signs = signsOf(style);
-  const refused = ({ code, reason, remedy }: RefusalAnswer): string =>
+  const refusalText = ({ code, reason, remedy }: RefusalAnswer): string =>
     `${style.bad(code)}  ${printable(reason)} ${printable(remedy)}`;
-  const blocked = Map.groupBy(
+  const blockedByBlocker = Map.groupBy(
     targets.flatMap(({ target, blockedBy }) => blockedBy.map((by) => ({ target, by }))),
     ({ by }) => by,
   );
-  const lines = targets.flatMap((one) => {
-    const blocks = blocked.get(one.target)?.map(({ target }) => target);
+
+  const lines = targets.flatMap((node) => {
+    const blocks = blockedByBlocker.get(node.target)?.map(({ target }) => target);
     const branches = [
-      ...one.capabilities.map(
+      ...node.capabilities.map(
         ({ name, schema, compatible }) => `offers  ${name}: ${[schema, ...compatible].join(', ')}`,
       ),
-      ...one.dependencies.map((need) => dependencyLine(need, style)),
-      ...relations(one).map(([name, text]) => `${name.padEnd(7)} ${text}`),
-      ...(one.blockedBy.length === 0 ? [] : [`${style.bad('blocked')} by ${one.blockedBy.join(', ')}`]),
+      ...node.dependencies.map((need) => dependencyLine(need, style)),
+      ...relations(node).map(([name, text]) => `${name.padEnd(7)} ${text}`),
+      ...(node.blockedBy.length === 0 ? [] : [`${style.bad('blocked')} by ${node.blockedBy.join(', ')}`]),
       ...(blocks === undefined ? [] : [`${style.bad('blocks')}  ${blocks.join(', ')}`]),
-      ...(one.refusal === null ? [] : [refused(one.refusal)]),
+      ...(node.refusal === null ? [] : [refusalText(node.refusal)]),
     ];
     return [
-      `${style.bold(one.target)}  ${style.isBrief ? (one.ready ? 'ready' : 'not ready') : truthsOf(one).join(', ')}`,
+      `${style.bold(node.target)}  ${style.isBrief ? (node.ready ? 'ready' : 'not ready') : stateLabels(node).join(', ')}`,
       ...branches.map((line, index) => `  ${index === branches.length - 1 ? signs.last : signs.branch} ${line}`),
     ];
   });
-  return refusal === null ? lines : [...lines, '', `idunn up would refuse: ${refused(refusal)}`];
+  return refusal === null ? lines : [...lines, '', `idunn up would refuse: ${refusalText(refusal)}`];
 }
 
-/** Arrows point to providers. Red: not Ready. Dashed: optional. Dotted: ordering and conflicts. */
+/**
+ * Renders the graph in Graphviz's DOT format. Arrows point to providers. Red marks what is not Ready, dashed lines are
+ * optional dependencies, and dotted lines are ordering rules and conflicts.
+ */
 export function renderDot({ fleet, targets }: GraphAnswer): string[] {
   const quoted = JSON.stringify;
-  const edge = (from: string, to: string, label: string, more = ''): string =>
-    `  ${quoted(from)} -> ${quoted(to)} [label=${quoted(label)}${more}];`;
+  const edge = (from: string, to: string, label: string, attributes = ''): string =>
+    `  ${quoted(from)} -> ${quoted(to)} [label=${quoted(label)}${attributes}];`;
   const red = (isReady: boolean): string => (isReady ? '' : ', color=red');
-  const lines = targets.flatMap((one) => [
-    `  ${quoted(one.target)} [label=${quoted([one.target, ...truthsOf(one)].join('\n'))}, shape=box${red(one.ready)}];`,
-    ...one.dependencies.map((need) => {
+  const lines = targets.flatMap((node) => [
+    `  ${quoted(node.target)} [label=${quoted([node.target, ...stateLabels(node)].join('\n'))}, shape=box${red(node.ready)}];`,
+    ...node.dependencies.map((need) => {
       const to = need.provider ?? addressText(need) ?? `no provider of ${need.capability}`;
       const style = need.kind === 'optional' ? ', style=dashed' : '';
-      return edge(one.target, to, `${needText(need)}\n${need.kind}`, style + red(need.ready));
+      return edge(node.target, to, `${needText(need)}\n${need.kind}`, style + red(need.ready));
     }),
-    ...one.after.map((other) => edge(one.target, other, 'after', ', style=dotted')),
-    ...one.before.map((other) => edge(other, one.target, 'after', ', style=dotted')),
-    ...one.conflicts.map((other) => edge(one.target, other, 'conflicts', ', style=dotted, dir=none')),
+    ...node.after.map((other) => edge(node.target, other, 'after', ', style=dotted')),
+    ...node.before.map((other) => edge(other, node.target, 'after', ', style=dotted')),
+    ...node.conflicts.map((other) => edge(node.target, other, 'conflicts', ', style=dotted, dir=none')),
   ]);
   return [`digraph ${quoted(fleet)} {`, ...lines, '}'];
 }

@@ -8,7 +8,7 @@ import { credentialOf, secretOf } from '../secrets/render.ts';
 
 export type SectionRow = readonly [name: string, text: string];
 
-/** Shows what was sealed, from the commit to the process, in chronological order. Digests are shown in full. */
+/** Renders a release's dossier: its source, build, seal, launch and running process. Digests are shown in full. */
 export function renderDossier(dossier: DossierAnswer, style: Style): string[] {
   const { plan, release } = dossier;
   return [
@@ -52,9 +52,12 @@ function buildRows({ inputs, steps }: PlanAnswer, { artifacts, longLists, build 
       ],
     ),
     ...artifacts.map(({ id, kind, digest, files }): SectionRow => {
-      const long = longLists?.find((list) => list.id === id);
-      const size = long?.bytes ?? files.reduce((sum, file) => sum + file.bytes, 0);
-      return ['artifact', `${id}  ${digest}  ${kind}, ${plural(long?.files ?? files.length, 'file')}, ${bytes(size)}`];
+      const longList = longLists?.find((list) => list.id === id);
+      const size = longList?.bytes ?? files.reduce((sum, file) => sum + file.bytes, 0);
+      return [
+        'artifact',
+        `${id}  ${digest}  ${kind}, ${plural(longList?.files ?? files.length, 'file')}, ${bytes(size)}`,
+      ];
     }),
     ['build', `${build}, the same in every fleet`],
   ];
@@ -118,11 +121,11 @@ function processRows({ process, release }: DossierAnswer, style: Style): Section
   if (process === null) return [];
   const signs = signsOf(style);
   const { observed, because, pid, startTime, controlGroup, endpoint } = process;
-  const against = (name: string, found: string | null, sealed: string | null): SectionRow[] => {
-    if (found === null) return [];
-    const same = found === sealed;
+  const digestRows = (name: string, actual: string | null, sealed: string | null): SectionRow[] => {
+    if (actual === null) return [];
+    const same = actual === sealed;
     const mark = same ? style.good(`${signs.yes} as sealed`) : style.bad(`${signs.no} sealed was ${sealed ?? 'none'}`);
-    return [[name, `${found}  ${mark}`]];
+    return [[name, `${actual}  ${mark}`]];
   };
   const state =
     observed === 'seen'
@@ -132,8 +135,8 @@ function processRows({ process, release }: DossierAnswer, style: Style): Section
         : style.note(`${signs.doubt} pid ${pid}: ${because ?? 'unknown'}`);
   return [
     ['observed', state],
-    ...against('executable', process.executable, release.executableDigest),
-    ...against('entry', process.entry, release.entry?.digest ?? null),
+    ...digestRows('executable', process.executable, release.executableDigest),
+    ...digestRows('entry', process.entry, release.entry?.digest ?? null),
     ...(process.argv === null ? [] : [['argv', process.argv] as const]),
     ...(controlGroup === null ? [] : [['group', controlGroup] as const]),
     ...(endpoint === null ? [] : [['endpoint', `${endpoint.host}:${endpoint.port}`] as const]),

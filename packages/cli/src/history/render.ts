@@ -12,7 +12,7 @@ const BODY_CHARACTERS = 160;
 /** A longer command is truncated. --full shows more of it. */
 const WHAT_COLUMNS = 48;
 
-/** One line for each thing that happened, oldest first. A script gets the outcomes and actors as JSON names them. */
+/** Renders one line for each event, oldest first. Outcomes and actors keep their names from the JSON, for scripts. */
 export function renderHappenings(happenings: readonly Happening[], style: Style): string[] {
   if (happenings.length === 0) return ['Nothing has happened yet.'];
   const rows = happenings.map(({ at, subject, what, who, outcome, why, transaction }) => [
@@ -69,26 +69,29 @@ export const renderHistory = ({ entries }: History, style: Style): string[] =>
         entry.at,
         entry.subject,
         style.bold(entry.kind),
-        `${entry.actor}  ${bodyOf(entry)}`,
+        `${entry.actor}  ${bodyText(entry)}`,
       ]),
   );
 
-/** The most useful fields come first. The id that repeats on every line of a transaction comes last. */
+/**
+ * The sort order of an entry's fields. The most useful ones come first. The transaction id repeats on many lines, so it
+ * comes last.
+ */
 const RANKS: Readonly<Record<string, number>> = { outcome: -3, phase: -2, refusal: -1, note: -1, transaction: 1 };
 const rankOf = ([key]: readonly [string, unknown]): number => RANKS[key] ?? 0;
 
-function bodyOf({ subject, body }: HistoryEntryAnswer): string {
+function bodyText({ subject, body }: HistoryEntryAnswer): string {
   if (body === null || typeof body !== 'object') return printable(String(body));
   const words = Object.entries(body)
     .filter(([key, value]) => value !== null && !(key === 'target' && value === subject))
     .toSorted((a, b) => rankOf(a) - rankOf(b))
-    .map(([key, value]) => `${key}=${wordOf(value)}`);
+    .map(([key, value]) => `${key}=${valueText(value)}`);
   const text = printable(words.join(' '));
   return text.length > BODY_CHARACTERS ? `${text.slice(0, BODY_CHARACTERS)}…` : text;
 }
 
 /** Shows a refusal by its code, and every other value unchanged. */
-function wordOf(value: unknown): string {
+function valueText(value: unknown): string {
   if (typeof value !== 'object' || value === null) return String(value);
   return 'code' in value && typeof value.code === 'string' ? value.code : JSON.stringify(value);
 }

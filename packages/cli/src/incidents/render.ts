@@ -4,7 +4,7 @@ import { abridged, dateTimeOf, incidentTitle, span } from '../render/format.ts';
 import { printable } from '../render/print.ts';
 import { type Style, signsOf } from '../render/style.ts';
 
-/** One line for each closed incident, then each open incident with its remedy. A single line if there are none. */
+/** Renders the incidents, and the remedy for each one that is still open. */
 export function renderIncidents({ incidents }: Incidents, style: Style): string[] {
   const signs = signsOf(style);
   if (incidents.length === 0) return [style.good(`${signs.yes} no incident is open`)];

@@ -32,12 +32,12 @@ const withoutPasswords = (line: string): string =>
     .replace(/^(\w*PASS(?:WORD|WD)?\s*=\s*(?:\{\s*text\s*=\s*)?)(["'])(?!\{state-).*\2/, '$1"***"');
 
 export function changedLines(before: string, after: string): readonly string[] {
-  const all = diff(before.trimEnd().split('\n'), after.trimEnd().split('\n'));
-  const isShown = (at: number): boolean =>
-    all.slice(Math.max(0, at - CONTEXT_LINES), at + CONTEXT_LINES + 1).some(([change]) => change !== 0);
-  const lines = all.flatMap(([change, line], at) => {
-    if (isShown(at)) return [`${SIGNS[change]} ${withoutPasswords(line)}`];
-    return at > 0 && isShown(at - 1) ? ['…'] : [];
+  const diffLines = diff(before.trimEnd().split('\n'), after.trimEnd().split('\n'));
+  const isShown = (index: number): boolean =>
+    diffLines.slice(Math.max(0, index - CONTEXT_LINES), index + CONTEXT_LINES + 1).some(([change]) => change !== 0);
+  const lines = diffLines.flatMap(([change, line], index) => {
+    if (isShown(index)) return [`${SIGNS[change]} ${withoutPasswords(line)}`];
+    return index > 0 && isShown(index - 1) ? ['…'] : [];
   });
   return lines.at(-1) === '…' ? lines.slice(0, -1) : lines;
 }
@@ -49,43 +49,47 @@ export const differencesOf = (
     .map(({ path, text, before }) => ({ path, lines: before === null ? [] : changedLines(before, text) }))
     .filter(({ lines }) => lines.length > 0);
 
-const tableOf = (text: string, name: string): string =>
+const tableSource = (text: string, name: string): string =>
   text.split(/^(?=\[)/m).find((table) => table.startsWith(`[${name}]`)) ?? '';
 
-const textsOf = (table: string, key: string): readonly string[] => {
+/** Reads the string, or the array of strings, that a TOML text assigns to `key`. */
+const stringValues = (table: string, key: string): readonly string[] => {
   const value = new RegExp(`^${key}\\s*=\\s*(\\[[^\\]]*\\]|"[^"]*"|'[^']*')`, 'm').exec(table)?.[1] ?? '';
   return [...value.matchAll(/"([^"\\]*)"|'([^']*)'/g)].map(([, double, single]) => double ?? single ?? '');
 };
 
 export const targetIn = (recipe: string | null): string | null =>
-  textsOf(recipe ?? '', 'target').find((name) => /^[a-z0-9][a-z0-9-]{0,62}$/.test(name)) ?? null;
+  stringValues(recipe ?? '', 'target').find((name) => /^[a-z0-9][a-z0-9-]{0,62}$/.test(name)) ?? null;
 
 /** The origin and the ref that a binding admits, as one string for comparison. */
 export const admittedIn = (binding: string): string =>
-  ['origin', 'ref'].flatMap((key) => textsOf(tableOf(binding, 'source'), key)).join(' ');
+  ['origin', 'ref'].flatMap((key) => stringValues(tableSource(binding, 'source'), key)).join(' ');
 
 /**
- * The decisions in a binding that the repository cannot show: address, users, state location and oldest commit. A
- * second run keeps them. Empty without a binding, or for another repository's binding.
+ * Reads the choices in a binding that `init` cannot derive from the repository, such as the address, users, state
+ * location and oldest commit. A second run keeps them. The result is empty if there is no binding, or if the binding
+ * belongs to another repository.
  */
 export function decidedIn(
   binding: string | null,
   repository: string,
 ): Partial<BindingResources> & { readonly commit?: string; readonly postgres?: boolean } {
   const [source = '', route = '', workload = '', state = ''] = ['source', 'route', 'workload', 'state'].map((name) =>
-    tableOf(binding ?? '', name),
+    tableSource(binding ?? '', name),
   );
   const push = /^push\s*=\s*true/m.test(source);
   const hasNoRepository = /^(?:image|server)\s*=/m.test(source);
   if (!push && !hasNoRepository && !source.includes(`\norigin = ${quoted(repository)}`)) return {};
+
   const listen = /^listen\s*=.*/m.exec(route)?.[0] ?? '';
   const port = /\bport\s*=\s*([\d_]+)/.exec(listen)?.[1];
   const host = /\bhost\s*=\s*"([^"]+)"/.exec(listen)?.[1];
-  const [commit] = textsOf(source, 'minimum_revision');
-  const [stateRoot] = textsOf(state, 'root');
-  const users = [...textsOf(workload, 'user'), ...textsOf(workload, 'alternate_user')];
-  const domain = /^acme\s*=\s*true/m.test(tableOf(binding ?? '', 'route.tls')) ? textsOf(route, 'names') : [];
-  const prefix = textsOf(route, 'prefixes');
+  const [commit] = stringValues(source, 'minimum_revision');
+  const [stateRoot] = stringValues(state, 'root');
+  const users = [...stringValues(workload, 'user'), ...stringValues(workload, 'alternate_user')];
+  const domain = /^acme\s*=\s*true/m.test(tableSource(binding ?? '', 'route.tls')) ? stringValues(route, 'names') : [];
+  const prefix = stringValues(route, 'prefixes');
+
   return {
     ...(push && { push }),
     // Keep this choice even if it is `false`, so that a service does not get a new, empty database unasked.
@@ -100,16 +104,16 @@ export function decidedIn(
   };
 }
 
-/** What a second run keeps of a binding whose `node` is a cluster. */
+/** Reads the choices that a second `init` keeps from a binding whose `node` is a cluster. */
 export const clusterChoicesIn = (
   binding: string,
 ): { readonly replicas: number; readonly names: readonly string[] } => ({
   replicas: Number(/^replicas\s*=\s*(\d+)/m.exec(binding)?.[1] ?? 1),
-  names: textsOf(tableOf(binding, 'route'), 'names'),
+  names: stringValues(tableSource(binding, 'route'), 'names'),
 });
 
 /** The host names that a binding serves entirely. Empty if it serves only some path prefixes. */
 export function wholeNamesIn(binding: string): readonly string[] {
-  const route = tableOf(binding, 'route');
-  return textsOf(route, 'prefixes').length > 0 ? [] : textsOf(route, 'names');
+  const route = tableSource(binding, 'route');
+  return stringValues(route, 'prefixes').length > 0 ? [] : stringValues(route, 'names');
 }

@@ -10,9 +10,9 @@ import type { Environment } from '../edge/environment.ts';
 import { agrees } from '../render/confirm.ts';
 import { textAt, wholeNamesIn } from './again.ts';
 
-const TABLE = `${tableText('acme', LETS_ENCRYPT.settings)}# contact = "you@example.org"\n`;
+const ACME_TABLE = `${tableText('acme', LETS_ENCRYPT.settings)}# contact = "you@example.org"\n`;
 
-/** Whether fleet.toml has `[acme]`. A text that is not TOML may have it, so it counts too and is never edited. */
+/** Whether fleet.toml has `[acme]`. Also true for invalid TOML, which may contain the table and must not be edited. */
 export const namesAuthority = (fleet: string): boolean =>
   !isToml(fleet) || 'acme' in tomlOrEmpty(fleet.replace(/^\uFEFF/, ''));
 
@@ -28,22 +28,24 @@ export async function withAuthority(
   const file = join(directory, 'fleet.toml');
   const before = text ?? (await readFile(file, 'utf8'));
   if (namesAuthority(before)) return text;
+
   const mayAsk = (asks ?? environment.caller !== undefined) && !print && !json;
   const question = `Get certificates from Let’s Encrypt? You then agree to its terms: ${LETS_ENCRYPT.terms}`;
   if (!agreeToTerms && !(mayAsk && (await agrees(environment, question)))) return text;
-  if (text !== null) return text + TABLE;
-  if (!print) await replaceFile(file, before + TABLE, false);
+
+  if (text !== null) return text + ACME_TABLE;
+  if (!print) await replaceFile(file, before + ACME_TABLE, false);
   return null;
 }
 
 /** Refuses a host name that another service has. Both bindings would be refused, which would block the live service. */
 export async function checkNamesFree(fleet: string, target: string, names: readonly string[]): Promise<Answer<null>> {
-  for (const other of ((await boundTargets(fleet)) ?? []).filter((one) => one !== target)) {
+  for (const other of ((await boundTargets(fleet)) ?? []).filter((bound) => bound !== target)) {
     const file = join(fleet, 'bindings', `${other}.toml`);
-    const taken = wholeNamesIn((await textAt(file)) ?? '').find((name) => names.includes(name.toLowerCase()));
-    if (taken === undefined) continue;
+    const takenName = wholeNamesIn((await textAt(file)) ?? '').find((name) => names.includes(name.toLowerCase()));
+    if (takenName === undefined) continue;
     const remedy = `Choose another name, share this one with --prefix, or take it out of ${file}.`;
-    return declined('init-exists', `${other} already serves ${taken}; nothing was written`, remedy);
+    return declined('init-exists', `${other} already serves ${takenName}; nothing was written`, remedy);
   }
   return answered(null);
 }
@@ -61,12 +63,12 @@ export const movedDoubt = (published: number, port: number): Doubt => ({
   remedy: 'Correct the variables that hold its address, or run idunn domain add NAME.',
 });
 
-/** What a certificate needs besides the binding. Only a person can agree to an authority's terms. */
+/** Lists what the user must still do to get a certificate. Only a person can agree to an authority's terms. */
 export function domainDoubts(domains: readonly string[], lacksAuthority: boolean, fleet: string): readonly Doubt[] {
   if (domains.length === 0) return [];
   const authority = {
     what: `${join(fleet, 'fleet.toml')} names no certificate authority yet`,
-    remedy: `If you agree to ${LETS_ENCRYPT.terms}, repeat init with --agree-to-terms, or add this:${TABLE.trimEnd()}`,
+    remedy: `If you agree to ${LETS_ENCRYPT.terms}, repeat init with --agree-to-terms, or add this:${ACME_TABLE.trimEnd()}`,
   };
   const records = {
     what: `the authority must reach the server as ${domains.join(' and ')}`,

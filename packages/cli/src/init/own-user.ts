@@ -5,7 +5,7 @@ interface Findings {
   readonly doubts: readonly Doubt[];
 }
 
-/** The findings of `init` about a program's own user, and about each path that this user cannot reach. */
+/** Reports which user a program will run as, and warns of each needed path that this user cannot reach. */
 export async function ownUserFindings(
   users: readonly string[],
   proposal: AnyProposal,
@@ -20,19 +20,26 @@ export async function ownUserFindings(
       because: 'the daemon runs as root, and no service should',
     },
   ];
-  const runs = proposal.service.becomes?.interpreter ?? proposal.service.interpreter ?? '';
-  const name = proposal.tools?.[toolOf(runs) ?? ''] === undefined ? runs : '';
-  const [interpreter = null, passedOver] = [programs[name], closedPrograms[name]];
-  if (passedOver !== undefined) {
-    guesses.push({ kind: 'declared', what: `${name} is ${interpreter}`, because: `only root can reach ${passedOver}` });
+
+  const interpreterName = proposal.service.becomes?.interpreter ?? proposal.service.interpreter ?? '';
+  // If Idunn installs the interpreter as a tool, the machine's own copy is irrelevant. The empty name matches none.
+  const name = proposal.tools?.[toolOf(interpreterName) ?? ''] === undefined ? interpreterName : '';
+  const [interpreter = null, rootOnlyPath] = [programs[name], closedPrograms[name]];
+  if (rootOnlyPath !== undefined) {
+    guesses.push({
+      kind: 'declared',
+      what: `${name} is ${interpreter}`,
+      because: `only root can reach ${rootOnlyPath}`,
+    });
   }
+
   const doubts = new Map<string, Doubt>();
   for (const path of [...directories, ...(interpreter === null ? [] : [interpreter])]) {
-    const closed = await closedDirectory(path);
-    if (closed === null) continue;
-    doubts.set(closed, {
+    const blockingDirectory = await closedDirectory(path);
+    if (blockingDirectory === null) continue;
+    doubts.set(blockingDirectory, {
       what: `${users[0]} cannot reach ${path}, so the program will not start`,
-      remedy: `Move it out of ${closed}, or run chmod o+x ${closed}.`,
+      remedy: `Move it out of ${blockingDirectory}, or run chmod o+x ${blockingDirectory}.`,
     });
   }
   return { guesses, doubts: [...doubts.values()] };

@@ -39,6 +39,7 @@ export async function writeProposal(
   if (!drafted.ok) return drafted;
   const drafts = drafted.value;
   const [app, ...parts] = drafts;
+
   const admitted = admittedIn(app.binding.before ?? app.binding.text);
   if (!print && admitted !== admittedIn(app.proposed.binding)) {
     return declined(
@@ -48,20 +49,26 @@ export async function writeProposal(
         'repository and on its branch, or edit the files by hand; --print shows the proposal.',
     );
   }
+
   const fleetFile = join(fleet.directory, 'fleet.toml');
-  const compared = [
+  const proposedFiles = [
     ...(fleet.text === null ? [] : [{ path: fleetFile, text: fleet.text, before: await textAt(fleetFile) }]),
     ...drafts.flatMap(({ recipe, binding }) => [recipe ?? [], binding].flat()),
   ];
-  const differences = differencesOf(compared);
+  const differences = differencesOf(proposedFiles);
   if (differences[0] !== undefined && !print && place.again !== 'overwrite') {
     const lines = renderDifferences(withoutPrivate(differences, drafts), styleOf(environment, environment.out));
     if (place.again === 'show') printLines(environment.out, [...lines.slice(1), '']);
-    return declined('init-exists', `${differences[0].path} already exists; nothing was written`, ifExists(place));
+    return declined(
+      'init-exists',
+      `${differences[0].path} already exists; nothing was written`,
+      remedyForExisting(place),
+    );
   }
-  const existing = compared.flatMap(({ path, before }) => (before === null ? [] : [path]));
+
+  const existing = proposedFiles.flatMap(({ path, before }) => (before === null ? [] : [path]));
   const unchanged = existing.filter((path) => differences.every((one) => one.path !== path));
-  const changed = compared.filter(({ path }) => !unchanged.includes(path));
+  const changed = proposedFiles.filter(({ path }) => !unchanged.includes(path));
   const written = print ? answered(false) : await write(changed, drafts, place);
   if (!written.ok) return written;
   for (const draft of written.value ? drafts : []) {
@@ -70,39 +77,41 @@ export async function writeProposal(
     const created = createsUsers ? await createUsers(environment, fleet.directory, draft.proposal.target) : written;
     if (!created.ok) return created;
   }
-  const ofSecrets = written.value ? await storeSecrets(environment, drafts, fleet.directory) : [];
-  const lacksSecrets = ofSecrets.some(({ isBlocking }) => isBlocking);
+  const secretDoubts = written.value ? await storeSecrets(environment, drafts, fleet.directory) : [];
+  const lacksSecrets = secretDoubts.some(({ isBlocking }) => isBlocking);
+
   const checks = [];
   for (const draft of drafts) checks.push(await checkDraft(draft, place, written.value));
   const { start = null, lacksAuthority } = checks[0] ?? {};
-  const lacking = app.missing.map((name) => ({
+  const missingProgramDoubts = app.missing.map((name) => ({
     what: `${name} is not on the path`,
     remedy: `Install it, or correct its file in ${app.binding.path}.`,
   }));
-  const ofUser = await ownUserFindings(app.users, proposal, facts, fleet.served);
+  const userFindings = await ownUserFindings(app.users, proposal, facts, fleet.served);
   const paths = drafts.flatMap((one) => one.stores.map(({ path }) => join(one.fleet.stateRoot, path)));
   const servers = serversToAdd(proposal, facts, app.binding.text, hasLocalServer());
+
   const report: InitReport = {
     target: proposal.target,
     kind: proposal.kind,
     start,
     written: written.value,
-    files: compared.map(({ path, text }) => ({ path, text })),
+    files: proposedFiles.map(({ path, text }) => ({ path, text })),
     ...(parts.length > 0 && { parts: parts.map((one) => one.proposal.target) }),
     ...(differences.length > 0 && { differences }),
     ...(unchanged.length > 0 && { unchanged }),
     doubts: [
-      ...ofSecrets,
+      ...secretDoubts,
       ...drafts.flatMap((one) => one.doubts),
       ...proposal.doubts.filter((one) => !isSettled(one, drafts)).map(({ about: _about, ...shown }) => shown),
-      ...lacking,
+      ...missingProgramDoubts,
       ...(app.recipe === null || facts.recipeIgnoredBy === undefined ? [] : [ignoredDoubt(facts.recipeIgnoredBy)]),
-      ...ofUser.doubts,
+      ...userFindings.doubts,
       ...domainDoubts(fleet.domain ?? [], lacksAuthority === true, fleet.directory),
     ].toSorted((one: Doubt, other: Doubt) => Number(other.isBlocking ?? false) - Number(one.isBlocking ?? false)),
     guesses: [
       ...proposal.guesses.map(({ step: _step, keptPath: _keptPath, variable: _variable, ...shown }) => shown),
-      ...ofUser.guesses,
+      ...userFindings.guesses,
     ],
     asked: drafts.flatMap(askedOf),
     faults: checks.flatMap((one) => one?.faults ?? []),
@@ -128,26 +137,26 @@ async function checkDraft(draft: PartDraft, { facts, fleet }: ProposalPlace, isW
   const { proposal, recipe, binding, users, wiring: { links = {}, servers = [] } = {} } = draft;
   if (recipe === null || (!isWritten && (Object.keys(links)[0] ?? servers[0] ?? draft.wiring?.partOf))) return null;
   // Users that are only proposed do not exist yet, so they cannot be looked up.
-  const checked = isWritten ? binding.text : filesOf(proposal, facts, draft.fleet).binding;
+  const bindingText = isWritten ? binding.text : filesOf(proposal, facts, draft.fleet).binding;
   // Without those users, check the recipe without its migrations, which would be refused for running as root.
   const hasUsers = isWritten || users.length === 0;
-  const complete = withoutAsked(recipe.text, checked);
+  const recipeText = withoutAsked(recipe.text, bindingText);
   const answer = await checkFiles({
     fleet: { directory: fleet.directory, text: isWritten ? null : fleet.text },
-    recipe: { file: recipe.path, text: hasUsers ? complete : withoutMigrations(complete) },
-    binding: { file: binding.path, text: checked },
+    recipe: { file: recipe.path, text: hasUsers ? recipeText : withoutMigrations(recipeText) },
+    binding: { file: binding.path, text: bindingText },
   });
   return { ...answer, faults: answer.faults.filter(({ code }) => hasUsers || code !== 'container-needs-user') };
 }
 
-const ifExists = ({ again, fleet }: ProposalPlace): string =>
+const remedyForExisting = ({ again, fleet }: ProposalPlace): string =>
   again === undefined
     ? 'Edit the file, or move it away and run the command again; --print shows the proposal.'
     : (fleet.domain?.length ? 'To add only a domain, run idunn domain add NAME. ' : '') +
       'Edit the file, or take the proposal with --overwrite. Repeat any --state, --health or start command of the ' +
       'first run; --print shows the whole proposal.';
 
-/** Replaces existing files. The binding's previous text is kept next to it. */
+/** Writes the files and creates the state directories. An overwritten binding's previous text is kept next to it. */
 async function write(
   files: InitReport['files'],
   drafts: readonly PartDraft[],
@@ -155,13 +164,14 @@ async function write(
 ): Promise<Answer<boolean>> {
   // Check first, because a recipe written without its binding would make the next attempt fail.
   const bindings = join(fleet, 'bindings');
-  if (await isClosed(bindings)) {
+  if (await isWriteDenied(bindings)) {
     return declined(
       'init-not-written',
       `you may not write to ${bindings}; nothing was written`,
       'Run idunn init as the user whose fleet it is; for root, with sudo.',
     );
   }
+
   try {
     for (const { path, text } of files) {
       const owner = drafts.find(({ recipe }) => recipe?.path === path);
@@ -169,12 +179,13 @@ async function write(
       else if (again === 'overwrite' && (await exists(path))) await replaceFile(path, text, true);
       else await writeOnce(path, text);
     }
-    for (const { stores, fleet: own } of drafts.filter(({ hasState }) => hasState)) {
-      await makeOwnDirectory(own.stateRoot);
+
+    for (const { stores, fleet: resources } of drafts.filter(({ hasState }) => hasState)) {
+      await makeOwnDirectory(resources.stateRoot);
       // A program expects its data directory to exist. Skip mounted stores: the deployment creates those with their
       // files.
       const directories = isAdopted === true ? [] : stores.filter(({ kind, mount }) => kind === 'files' && !mount);
-      for (const { path } of directories) await makeOwnDirectory(join(own.stateRoot, path));
+      for (const { path } of directories) await makeOwnDirectory(join(resources.stateRoot, path));
     }
     return answered(true);
   } catch (error) {
@@ -186,7 +197,7 @@ async function write(
   }
 }
 
-const isClosed = (directory: string): Promise<boolean> =>
+const isWriteDenied = (directory: string): Promise<boolean> =>
   access(directory, constants.W_OK).then(
     () => false,
     ({ code }: NodeJS.ErrnoException) => code === 'EACCES',

@@ -46,16 +46,23 @@ export async function jobRun(
   const opened = await openContext(environment, options);
   if (!opened.ok) return refuse(environment, options.json ?? false, opened.refusal);
   const { client, json } = opened.value;
-  const asked = await client.runJob({ target, job, ...(reason === undefined ? {} : { reason }) });
-  if (!asked.ok) {
-    const remedy = asked.refusal.code === 'job-unknown' ? await adviceForProject(opened.value, target) : null;
-    return refuse(environment, json, remedy === null ? withSuggestion(asked.refusal) : { ...asked.refusal, remedy });
+
+  const submitted = await client.runJob({ target, job, ...(reason === undefined ? {} : { reason }) });
+  if (!submitted.ok) {
+    const remedy = submitted.refusal.code === 'job-unknown' ? await adviceForProject(opened.value, target) : null;
+    return refuse(
+      environment,
+      json,
+      remedy === null ? withSuggestion(submitted.refusal) : { ...submitted.refusal, remedy },
+    );
   }
+
   const say = (text: string): void => printLines(environment.out, json ? [] : [text]);
-  say(`${job} is recorded as ${asked.value.run}; idunn logs ${target} --process ${job} -f shows its output.`);
+  say(`${job} is recorded as ${submitted.value.run}; idunn logs ${target} --process ${job} -f shows its output.`);
   const untilMs = environment.nowMs() + (timeout ?? Number.POSITIVE_INFINITY) * 1_000;
-  const followed = detach ? asked : await follow(opened.value, asked.value, untilMs, say);
+  const followed = detach ? submitted : await follow(opened.value, submitted.value, untilMs, say);
   if (!followed.ok) return refuse(environment, json, followed.refusal);
+
   const { result } = followed.value;
   if (json) printJson(environment, followed.value);
   if (result !== null) say(`${job} ${endedText(result)}.`);
@@ -64,26 +71,29 @@ export async function jobRun(
   return result.outcome === 'succeeded' ? EXIT.done : EXIT.failed;
 }
 
+/** Polls until the run has ended. After a timeout, or if the target is down, returns the run without a result. */
 async function follow(
   { client, environment }: Context,
-  asked: JobRun,
+  submitted: JobRun,
   untilMs: number,
   say: (text: string) => void,
 ): Promise<Answer<JobRun>> {
   for (let attempt = 1; ; ) {
-    const listed = await client.jobs(asked.target);
+    const listed = await client.jobs(submitted.target);
     if (!listed.ok) return listed;
-    const job = listed.value.jobs.find((one) => one.job === asked.job);
-    const last = job?.recent.find(({ run }) => run === asked.run);
-    if (job?.current?.run !== asked.run) {
-      if (last !== undefined) return { ok: true, value: { ...asked, result: last } };
-      const reason = `${asked.target} no longer lists the run ${asked.run}`;
-      return declined('job-unknown', reason, `idunn history ${asked.target} shows what came of it.`);
+    const job = listed.value.jobs.find((entry) => entry.job === submitted.job);
+    const lastResult = job?.recent.find(({ run }) => run === submitted.run);
+    if (job?.current?.run !== submitted.run) {
+      if (lastResult !== undefined) return { ok: true, value: { ...submitted, result: lastResult } };
+      const reason = `${submitted.target} no longer lists the run ${submitted.run}`;
+      return declined('job-unknown', reason, `idunn history ${submitted.target} shows what came of it.`);
     }
-    if (last !== undefined && job.current.attempt > attempt) say(`${asked.job} ${endedText(last)}; it is made up.`);
+
+    if (lastResult !== undefined && job.current.attempt > attempt)
+      say(`${submitted.job} ${endedText(lastResult)}; it is made up.`);
     attempt = job.current.attempt;
     // Stop waiting if the target is down, because no job runs until it is up again.
-    if (job.nextAt === null || environment.nowMs() >= untilMs) return { ok: true, value: asked };
+    if (job.nextAt === null || environment.nowMs() >= untilMs) return { ok: true, value: submitted };
     await pause(environment, POLL_MS);
   }
 }

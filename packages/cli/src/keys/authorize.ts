@@ -43,33 +43,35 @@ export interface AuthorizeOptions extends CommonOptions {
 /** `idunn authorize TARGET`: signs an authorization to deploy a commit, and stores it in the daemon. */
 export async function authorize(environment: Environment, target: string, options: AuthorizeOptions): Promise<number> {
   const json = options.json ?? false;
-  const wrong = wrongWords(options);
-  if (wrong !== null) {
-    refuse(environment, json, wrong);
+  const usageError = checkOptions(options);
+  if (usageError !== null) {
+    refuse(environment, json, usageError);
     return EXIT.usage;
   }
   if (options.for !== undefined) return signFor(environment, target, options.for, options);
+
   const opened = await openContext(environment, options);
   if (!opened.ok) return refuse(environment, json, opened.refusal);
   const context = opened.value;
   if (options.list === true) return show(context, context.client.authorizations(target), authorizationTable);
   if (options.envelope !== undefined) {
-    const envelope = await envelopeOf(options.envelope);
+    const envelope = await readEnvelope(options.envelope);
     return envelope.ok ? submit(context, target, envelope.value) : refuse(environment, json, envelope.refusal);
   }
-  const known = await context.client.authorizations(target);
-  if (!known.ok) return refuse(environment, json, known.refusal);
+
+  const existing = await context.client.authorizations(target);
+  if (!existing.ok) return refuse(environment, json, existing.refusal);
   const key = await signingKey(environment, options);
   if (!key.ok) return refuse(environment, json, key.refusal);
-  const before = known.value.authorizations.find(({ keyId }) => keyId === key.value.keyId);
-  const sequence = options.sequence ?? (before?.sequence ?? 0) + 1;
-  return submit(context, target, signed(environment, key.value, known.value.fleet, target, sequence, options));
+  const lastByKey = existing.value.authorizations.find(({ keyId }) => keyId === key.value.keyId);
+  const sequence = options.sequence ?? (lastByKey?.sequence ?? 0) + 1;
+  return submit(context, target, signEnvelope(environment, key.value, existing.value.fleet, target, sequence, options));
 }
 
-function wrongWords({ commit, envelope, list, sequence, for: fleet }: AuthorizeOptions): RefusalAnswer | null {
-  const asked = [commit, envelope, list].filter((word) => word !== undefined).length;
+function checkOptions({ commit, envelope, list, sequence, for: fleet }: AuthorizeOptions): RefusalAnswer | null {
+  const modeCount = [commit, envelope, list].filter((word) => word !== undefined).length;
   const reason =
-    asked !== 1
+    modeCount !== 1
       ? 'give one of --commit, --envelope and --list'
       : fleet !== undefined && (commit === undefined || sequence === undefined)
         ? '--for signs without a daemon, so it needs --commit and --sequence'
@@ -85,11 +87,11 @@ async function signFor(
 ): Promise<number> {
   const key = await signingKey(environment, options);
   if (!key.ok) return refuse(environment, options.json ?? false, key.refusal);
-  printJson(environment, signed(environment, key.value, fleet, target, options.sequence ?? 0, options));
+  printJson(environment, signEnvelope(environment, key.value, fleet, target, options.sequence ?? 0, options));
   return EXIT.done;
 }
 
-function signed(
+function signEnvelope(
   environment: Environment,
   key: SigningKey,
   fleet: string,
@@ -103,7 +105,7 @@ function signed(
       fleet,
       target,
       commit,
-      build: buildOf(build),
+      build: parseDigest(build),
       notBeforeMs: from === undefined ? now : instantMs(from, now),
       notAfterMs: instantMs(until, now),
       sequence,
@@ -114,7 +116,7 @@ function signed(
   return { ...envelope, signatures: envelope.signatures.map((signature) => ({ ...signature })) };
 }
 
-const buildOf = (text: string | undefined): Digest | null => (text !== undefined && isDigest(text) ? text : null);
+const parseDigest = (text: string | undefined): Digest | null => (text !== undefined && isDigest(text) ? text : null);
 
 /** The default key file, in this user's Idunn configuration directory. */
 export const defaultKeyFile = (environment: Environment, name = 'authorizer'): string =>
@@ -131,7 +133,7 @@ export const plain = ({ code, reason, remedy }: Refusal): RefusalAnswer => ({ co
 
 type SentEnvelope = AuthorizationRequest['envelope'];
 
-async function envelopeOf(file: string): Promise<Answer<SentEnvelope>> {
+async function readEnvelope(file: string): Promise<Answer<SentEnvelope>> {
   const unusable = (reason: string): Answer<never> =>
     declined('envelope-malformed', reason, 'Name the file that idunn authorize --for wrote.');
   try {
@@ -150,12 +152,12 @@ const submit = (context: Context, target: string, envelope: SentEnvelope): Promi
 const authorizationTable = ({ authorizers, authorizations, current, refusal, target }: Authorizations): string[] => [
   ...table([
     ['', 'commit', 'until', 'sequence', 'key id'],
-    ...authorizations.map((one) => [
-      one.digest === current ? '→' : '',
-      one.commit,
-      one.notAfter,
-      `${one.sequence}`,
-      one.keyId,
+    ...authorizations.map((authorization) => [
+      authorization.digest === current ? '→' : '',
+      authorization.commit,
+      authorization.notAfter,
+      `${authorization.sequence}`,
+      authorization.keyId,
     ]),
   ]),
   ...(refusal === null ? [] : [`nothing can be deployed by them: ${refusal.reason}`, refusal.remedy]),

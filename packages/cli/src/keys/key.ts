@@ -31,14 +31,15 @@ export async function showKey(environment: Environment, name: string, options: C
   if (!opened.ok) return refuse(environment, options.json ?? false, opened.refusal);
   const answer = await opened.value.client.keys();
   if (!answer.ok) return refuse(environment, options.json ?? false, answer.refusal);
-  const key = answer.value.keys.find((one) => one.name === name);
-  const unreadable = answer.value.unreadable.find((one) => one.name === name)?.refusal;
+
+  const key = answer.value.keys.find((entry) => entry.name === name);
+  const unreadable = answer.value.unreadable.find((entry) => entry.name === name)?.refusal;
   const missing = { code: 'key-unknown', reason: `the fleet has no key ${name}`, remedy: 'Run idunn key list.' };
-  const found =
+  const keyAnswer =
     key === undefined
       ? { ok: false as const, refusal: unreadable ?? missing }
       : { ok: true as const, value: { schema: 'idunn.key/v1', ...key } };
-  return show(opened.value, Promise.resolve(found), keyLines);
+  return show(opened.value, Promise.resolve(keyAnswer), keyLines);
 }
 
 /** `idunn key create TARGET`: creates a target's service signer before its first `up`. */
@@ -60,10 +61,10 @@ async function showKeyFile(environment: Environment, file: string, options: Comm
 export async function createPersonalKey(
   environment: Environment,
   role: 'authorizer' | 'publisher',
-  named: string | undefined,
+  givenFile: string | undefined,
   options: CommonOptions & { readonly until: string },
 ): Promise<number> {
-  const file = named ?? defaultKeyFile(environment, role);
+  const file = givenFile ?? defaultKeyFile(environment, role);
   const notBeforeMs = environment.nowMs();
   const notAfterMs = instantMs(options.until, notBeforeMs);
   if (notAfterMs <= notBeforeMs) {
@@ -71,12 +72,13 @@ export async function createPersonalKey(
     refuse(environment, options.json ?? false, { code: 'words-invalid', reason, remedy: 'Give a later time.' });
     return EXIT.usage;
   }
+
   const purpose = role === 'publisher' ? role : 'release-authorization';
-  const made = await createKeyFile(file, { purpose, notBeforeMs, notAfterMs });
-  if (!made.ok) return refuse(environment, options.json ?? false, plain(made.refusal));
-  const code = printKey(environment, file, made.value.record, options);
+  const created = await createKeyFile(file, { purpose, notBeforeMs, notAfterMs });
+  if (!created.ok) return refuse(environment, options.json ?? false, plain(created.refusal));
+  const code = printKey(environment, file, created.value.record, options);
   if (options.json !== true && role === 'authorizer') {
-    printLines(environment.out, ['', `In the binding: authorizers = ["${made.value.record.publicKey}"]`]);
+    printLines(environment.out, ['', `In the binding: authorizers = ["${created.value.record.publicKey}"]`]);
   }
   return code;
 }
@@ -111,12 +113,13 @@ export async function rotateKey(environment: Environment, target: string, option
   const opened = await openContext(environment, options);
   if (!opened.ok) return refuse(environment, options.json ?? false, opened.refusal);
   const { client, json } = opened.value;
-  const made = await client.rotateKey(target, options.reason);
-  const status = made.ok ? await client.status(target) : made;
-  if (!made.ok || !status.ok) return show(opened.value, Promise.resolve(made.ok ? status : made), () => []);
-  if (json) printJson(environment, { schema: 'idunn.key/v1', ...made.value });
-  else printLines(environment.out, keyLines(made.value));
-  const admitted = status.value.targets.find((one) => one.target === target)?.admitted ?? null;
+  const created = await client.rotateKey(target, options.reason);
+  const status = created.ok ? await client.status(target) : created;
+  if (!created.ok || !status.ok) return show(opened.value, Promise.resolve(created.ok ? status : created), () => []);
+  if (json) printJson(environment, { schema: 'idunn.key/v1', ...created.value });
+  else printLines(environment.out, keyLines(created.value));
+
+  const admitted = status.value.targets.find((entry) => entry.target === target)?.admitted ?? null;
   if (admitted === null) return EXIT.done;
   const operationId = options.operationId ?? environment.freshId('op');
   return run(opened.value, { kind: 'up', operationId, target, ref: admitted.revision }, options);

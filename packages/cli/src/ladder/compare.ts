@@ -7,51 +7,58 @@ import { type LadderOptions, withLadder } from './context.ts';
 import { discardSentence } from './discard.ts';
 
 /**
- * `idunn ladder compare FROM TO`: shows what runs in both slots, their charts, and what copying the data down would
- * lose.
+ * `idunn ladder compare FROM TO`: shows the workloads and charts of both slots, and what TO would lose if it got a copy
+ * of FROM's data.
  */
 export const compare = (environment: Environment, from: string, to: string, options: LadderOptions): Promise<number> =>
   withLadder(environment, options, async (context) => {
     const { guard, open } = context;
-    const [one, other] = [guard.look({ slot: from }), guard.look({ slot: to })];
-    if (!one.ok) return one;
-    if (!other.ok) return other;
-    const running = async (slot: Slot) => {
+    const [fromSlot, toSlot] = [guard.look({ slot: from }), guard.look({ slot: to })];
+    if (!fromSlot.ok) return fromSlot;
+    if (!toSlot.ok) return toSlot;
+
+    const readWorkloads = async (slot: Slot) => {
       const operations = await context.operations(slot);
       return operations.ok ? operations.value.workloads({ namespace: slot.namespace }) : operations;
     };
-    const charted = async (slot: Slot): Promise<Outcome<readonly InstalledChart[]>> => {
+    const readCharts = async (slot: Slot): Promise<Outcome<readonly InstalledChart[]>> => {
       const operations = await context.operations(slot);
       if (!operations.ok || operations.value.charts === undefined) return ok([]);
       return operations.value.charts({ namespace: slot.namespace });
     };
-    const marked = async (slot: Slot) => {
+    const readWatermark = async (slot: Slot) => {
       const data = await open.data(slot);
       if (data.ok) return data.value.watermark(slot);
       return { kind: 'unknown', because: data.refusal.reason } as const;
     };
-    const [runs, ran] = [await running(one.value), await running(other.value)];
-    const charts = await driftOf(await charted(one.value), await charted(other.value));
-    const [mark, marks] = [await marked(one.value), await marked(other.value)];
+
+    const [fromWorkloads, toWorkloads] = [await readWorkloads(fromSlot.value), await readWorkloads(toSlot.value)];
+    const charts = await compareCharts(await readCharts(fromSlot.value), await readCharts(toSlot.value));
+    const [fromMark, toMark] = [await readWatermark(fromSlot.value), await readWatermark(toSlot.value)];
     const discard =
-      mark.kind === 'seen'
-        ? wouldDiscard(mark.value, marks)
-        : ({ kind: 'unknown', because: mark.kind === 'unknown' ? mark.because : `${from} holds no data` } as const);
-    const releases = (read: typeof runs) =>
+      fromMark.kind === 'seen'
+        ? wouldDiscard(fromMark.value, toMark)
+        : ({
+            kind: 'unknown',
+            because: fromMark.kind === 'unknown' ? fromMark.because : `${from} holds no data`,
+          } as const);
+
+    const releasesText = (read: typeof fromWorkloads) =>
       read.ok
         ? read.value.map(({ name, release }) => `${name} ${release}`).join(', ') || 'nothing'
         : read.refusal.reason;
     const rows = [
       ['', from, to],
-      ['runs', releases(runs), releases(ran)],
+      ['runs', releasesText(fromWorkloads), releasesText(toWorkloads)],
       ...charts.rows,
-      ['data', markText(mark), markText(marks)],
+      ['data', markText(fromMark), markText(toMark)],
     ];
-    const side = (read: typeof runs, watermark: typeof mark) => ({
+
+    const side = (read: typeof fromWorkloads, watermark: typeof fromMark) => ({
       workloads: read.ok ? read.value : null,
       watermark: watermark.kind === 'seen' ? watermark.value : null,
     });
-    const sides = { from: side(runs, mark), to: side(ran, marks) };
+    const sides = { from: side(fromWorkloads, fromMark), to: side(toWorkloads, toMark) };
     const value = { schema: 'idunn.ladder-compare/v1', ...sides, charts: charts.value, discard };
     return ok({ lines: [...table(rows), '', ...charts.lines, discardSentence(discard, to)], value });
   });
@@ -71,7 +78,7 @@ type Charts = Outcome<readonly InstalledChart[]>;
  * Compares charts, as table rows and as sentences. Values may be secret, so only the paths at which they differ are
  * shown.
  */
-async function driftOf(
+async function compareCharts(
   from: Charts,
   to: Charts,
 ): Promise<{
@@ -80,14 +87,14 @@ async function driftOf(
   readonly value: readonly ChartDrift[] | null;
 }> {
   if (!from.ok || !to.ok) {
-    const said = (charts: Charts): string => (charts.ok ? `${charts.value.length} charts` : charts.refusal.reason);
-    return { rows: [['charts', said(from), said(to)]], lines: [], value: null };
+    const summarize = (charts: Charts): string => (charts.ok ? `${charts.value.length} charts` : charts.refusal.reason);
+    return { rows: [['charts', summarize(from), summarize(to)]], lines: [], value: null };
   }
   if (from.value.length + to.value.length === 0) return { rows: [], lines: [], value: [] };
   const { chartDrift } = await import('@idunn/ladder/kubernetes');
   const value = chartDrift(from.value, to.value);
   return {
-    rows: value.map((one) => [`chart ${one.chart}`, one.from ?? 'none', one.to ?? 'none']),
+    rows: value.map((drift) => [`chart ${drift.chart}`, drift.from ?? 'none', drift.to ?? 'none']),
     lines: value.flatMap(({ chart, values }) =>
       values.length === 0 ? [] : [`The values of ${chart} differ at ${values.join(', ')}.`],
     ),

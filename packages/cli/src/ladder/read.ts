@@ -63,7 +63,8 @@ export const graph = (environment: Environment, options: GraphOptions): Promise<
     for (const slot of registry.ladder.slots) {
       const operations = options.observe === true ? await context.operations(slot) : null;
       if (operations === null) observations.set(slot.name, observation.unknown('not-looked-at'));
-      else if (operations.ok) observations.set(slot.name, await observed(operations.value, slot, environment.nowMs()));
+      else if (operations.ok)
+        observations.set(slot.name, await observeSlot(operations.value, slot, environment.nowMs()));
       else {
         const { code, reason, remedy } = operations.refusal;
         observations.set(slot.name, observation.unknown(code, { detail: `${reason} ${remedy}` }));
@@ -74,15 +75,16 @@ export const graph = (environment: Environment, options: GraphOptions): Promise<
   });
 
 /** A slot is green when all of its workloads are rolled out. An empty slot does not count as healthy (I10). */
-async function observed(operations: ReleaseOperations, slot: Slot, observedAtMs: number): Promise<Observation> {
+async function observeSlot(operations: ReleaseOperations, slot: Slot, observedAtMs: number): Promise<Observation> {
   const workloads = await operations.workloads({ namespace: slot.namespace });
   if (!workloads.ok)
     return observation.unknown(workloads.refusal.code, { observedAtMs, detail: workloads.refusal.reason });
   if (workloads.value.length === 0) return observation.neverRun;
+
   const revision = [...new Set(workloads.value.map(({ release }) => release))].join(', ');
   for (const { name } of workloads.value) {
-    const at = { namespace: slot.namespace, workload: name, deadlineMs: LOOK_MS };
-    const end = await operations.awaitRollout(at, () => {});
+    const query = { namespace: slot.namespace, workload: name, deadlineMs: OBSERVE_MS };
+    const end = await operations.awaitRollout(query, () => {});
     if (end.kind === 'failed')
       return observation.failed('rollout-failed', { observedAtMs, revision, detail: end.because });
     if (end.kind === 'ready') continue;
@@ -93,7 +95,7 @@ async function observed(operations: ReleaseOperations, slot: Slot, observedAtMs:
 }
 
 /** How long to observe one workload. */
-const LOOK_MS = 2_000;
+const OBSERVE_MS = 2_000;
 
 /** `idunn ladder generations SLOT`: lists its namespaces, newest first, and where its hosts point. */
 export const generations = (environment: Environment, name: string, options: LadderOptions): Promise<number> =>
@@ -104,11 +106,12 @@ export const generations = (environment: Environment, name: string, options: Lad
     if (!operations.ok) return operations;
     const namespaces = await operations.value.namespaces();
     if (!namespaces.ok) return namespaces;
-    const found = generationsOf(slot.value, namespaces.value);
+
+    const slotGenerations = generationsOf(slot.value, namespaces.value);
     const hosts = await Promise.all(
       slot.value.hosts.map(async (host) => ({ host, leadsTo: await operations.value.hostOwner(host) })),
     );
-    const rows = found.map(({ namespace, madeAtMs }) => [
+    const rows = slotGenerations.map(({ namespace, madeAtMs }) => [
       namespace,
       new Date(madeAtMs).toISOString(),
       hosts
@@ -116,6 +119,9 @@ export const generations = (environment: Environment, name: string, options: Lad
         .join(' ') || '-',
     ]);
     const lines =
-      found.length === 0 ? [`${name} has no generations.`] : table([['namespace', 'made', 'hosts'], ...rows]);
-    return ok({ lines, value: { schema: 'idunn.ladder-generations/v1', slot: name, generations: found, hosts } });
+      slotGenerations.length === 0 ? [`${name} has no generations.`] : table([['namespace', 'made', 'hosts'], ...rows]);
+    return ok({
+      lines,
+      value: { schema: 'idunn.ladder-generations/v1', slot: name, generations: slotGenerations, hosts },
+    });
   });

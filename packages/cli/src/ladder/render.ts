@@ -19,9 +19,9 @@ export function graphLines({ nodes, notes }: Topology, style: Style): readonly s
         'never-run': style.dim(`${signs.never} never run`),
       }[seen.state];
       const why = seen.state === 'green' || seen.state === 'never-run' ? '' : seen.code;
-      const leads = promotes_to.length === 0 ? '' : `${signs.arrow} ${promotes_to.join(', ')}`;
-      const runs = 'revision' in seen ? (seen.revision ?? '') : '';
-      return [mark, `${name}${guarded ? ' (guarded)' : ''}`, leads, runs, why];
+      const promotionText = promotes_to.length === 0 ? '' : `${signs.arrow} ${promotes_to.join(', ')}`;
+      const revisionText = 'revision' in seen ? (seen.revision ?? '') : '';
+      return [mark, `${name}${guarded ? ' (guarded)' : ''}`, promotionText, revisionText, why];
     });
   return [...table(rows), ...notes.map((note) => style.bad(note))];
 }

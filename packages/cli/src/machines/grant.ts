@@ -19,12 +19,13 @@ async function grantMissing(
     const granted = await (environment.caller?.grant?.(machine) ?? askAndGrant(environment, machine, options));
     if (!granted.ok) return granted;
   }
+
   // Now that the grants are given, the same call creates the data directories.
   const after = await client.prepareMachines(request);
   if (!after.ok) return after;
-  const [left] = after.value.machines;
-  if (left === undefined) return answered(null);
-  const reason = `${left.name} still refuses ${left.missing.places.join(', ') || 'a part of that'}.`;
+  const [stillUnprepared] = after.value.machines;
+  if (stillUnprepared === undefined) return answered(null);
+  const reason = `${stillUnprepared.name} still refuses ${stillUnprepared.missing.places.join(', ') || 'a part of that'}.`;
   return declined('agent-not-granted', reason, 'In the binding, name only paths outside the agent’s own directories.');
 }
 
@@ -40,8 +41,8 @@ export async function grantOnMachine(
   purpose: Pick<PrepareMachinesRequest, 'forMove'> = {},
 ): Promise<Answer<null>> {
   const request = { machine, services: [...services], ...purpose };
-  const found = await context.client.prepareMachines(request);
-  return found.ok ? grantMissing(context, request, found.value, options) : found;
+  const preparation = await context.client.prepareMachines(request);
+  return preparation.ok ? grantMissing(context, request, preparation.value, options) : preparation;
 }
 
 /**
@@ -55,9 +56,9 @@ export async function grantForDeployment(
   machine?: string,
 ): Promise<Answer<null>> {
   const request = { services: [...services], ...(machine !== undefined && { machine }) };
-  const found = await context.client.prepareMachines(request);
+  const preparation = await context.client.prepareMachines(request);
   // This call fails for an older daemon, a tenant or a restricted key. Go on: planning refuses what is not granted.
-  if (!found.ok) return answered(null);
-  const machines = found.value.machines.filter(({ ssh }) => ssh !== null);
-  return grantMissing(context, request, { ...found.value, machines }, options);
+  if (!preparation.ok) return answered(null);
+  const machines = preparation.value.machines.filter(({ ssh }) => ssh !== null);
+  return grantMissing(context, request, { ...preparation.value, machines }, options);
 }

@@ -38,7 +38,7 @@ export async function machineRemove(environment: Environment, name: string, opti
     if (!listed.ok) return refuse(environment, json, listed.refusal);
     // The daemon refuses an unknown name, so that needs no confirmation.
     const machine =
-      listed.value.machines.find((one) => one.name === name) ?? (await removedCluster(opened.value, name));
+      listed.value.machines.find((entry) => entry.name === name) ?? (await removedCluster(opened.value, name));
     if (machine !== undefined) {
       const warning = destroyedWarning(machine, environment.nowMs());
       const question = { name, command: `idunn machine remove ${name} --destroyed`, warning };
@@ -52,7 +52,9 @@ export async function machineRemove(environment: Environment, name: string, opti
 /** Finds a cluster that was removed from fleet.toml. Only the status of its targets still mentions it. */
 async function removedCluster({ client }: Context, name: string): Promise<LostMachine | undefined> {
   const status = await client.status();
-  const there = status.ok ? status.value.targets.filter(({ machine }) => machine?.name === name) : [];
-  const machine = there[0]?.machine;
-  return machine?.state === 'removed' ? { ...machine, targets: there.map(({ target }) => target) } : undefined;
+  const targetsOnCluster = status.ok ? status.value.targets.filter(({ machine }) => machine?.name === name) : [];
+  const machine = targetsOnCluster[0]?.machine;
+  return machine?.state === 'removed'
+    ? { ...machine, targets: targetsOnCluster.map(({ target }) => target) }
+    : undefined;
 }

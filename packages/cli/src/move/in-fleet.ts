@@ -19,8 +19,8 @@ export interface FleetMoveOptions extends FollowOptions {
 type Move = DeepReadonly<ServiceMove>;
 type Request = Pick<ServiceMoveRequest, 'machine' | 'backups'> & Readonly<{ service: string }>;
 
-const LOOK_MS = 250;
-/** A step's progress is printed once the output has been still for this long. */
+const POLL_MS = 250;
+/** A step's progress is printed only after nothing was printed for this long. */
 const DETAIL_MS = 5_000;
 /** How long to retry an unreachable daemon. */
 const GIVE_UP_MS = 60_000;
@@ -64,6 +64,7 @@ async function begin(
   // Naming the app's current machine cancels a move that has not yet stopped the app.
   if (planned.ok && planned.value.state === 'unchanged') return client.moveService(service, request);
   if (!planned.ok || planned.value.state !== 'planned') return planned;
+
   const { from, to, services } = planned.value;
   // A recovery needs no confirmation here, because its caller has already asked.
   const isRecovery = request.backups !== undefined;
@@ -71,6 +72,7 @@ async function begin(
     say(context, planLines(planned.value));
     if (options.yes !== true && !(await confirmOnce(context, planned.value))) return notConfirmed();
   }
+
   const listed = await client.machines();
   if (!listed.ok) return listed;
   // The old machine needs a grant too, to send the data.
@@ -82,10 +84,13 @@ async function begin(
   return client.moveService(service, { ...request, ...reasonIn(options) });
 }
 
-/** If the new machine lacks a grant, the question about that also confirms the move. */
+/**
+ * Asks the user to confirm the move. If a question about a missing grant will follow, returns `true` without asking,
+ * because that question also confirms the move.
+ */
 async function confirmOnce(context: Context, { service, services, to }: Move): Promise<boolean> {
-  const found = await context.client.prepareMachines({ machine: to, services: [...services], forMove: true });
-  const asksForGrant = found.ok && found.value.machines.some(({ ssh }) => ssh !== null);
+  const preparation = await context.client.prepareMachines({ machine: to, services: [...services], forMove: true });
+  const asksForGrant = preparation.ok && preparation.value.machines.some(({ ssh }) => ssh !== null);
   if (asksForGrant) say(context, ['The move begins as soon as you allow the following.']);
   return asksForGrant || agrees(context.environment, `Move ${service} to ${to}?`);
 }
@@ -94,33 +99,35 @@ async function follow(context: Context, begun: Move, { timeout = Infinity }: Fle
   const { environment, client } = context;
   let move = begun;
   let untilMs = environment.nowMs() + timeout * 1_000;
-  let answeredMs = environment.nowMs();
-  let shown = { detail: move.detail, atMs: answeredMs };
-  const forget = environment.onInterrupt(() => {
+  let lastAnswerMs = environment.nowMs();
+  let lastShown = { detail: move.detail, atMs: lastAnswerMs };
+  const stopListening = environment.onInterrupt(() => {
     untilMs = 0;
   });
   say(context, move.steps.slice(-1));
+
   try {
     while (EXIT_CODES[move.state] === EXIT.going && environment.nowMs() < untilMs) {
-      await pause(environment, LOOK_MS);
+      await pause(environment, POLL_MS);
       const next = await client.latestMove(move.service);
       const nowMs = environment.nowMs();
       if (!next.ok) {
-        if (exitOfRefusal(next.refusal) === EXIT.refused || nowMs - answeredMs > GIVE_UP_MS) return next;
+        if (exitOfRefusal(next.refusal) === EXIT.refused || nowMs - lastAnswerMs > GIVE_UP_MS) return next;
         continue;
       }
+
       const { state, steps, detail, from } = next.value;
       if (state === 'returning' && move.state === 'moving') say(context, [`The move failed. Going back to ${from}.`]);
       say(context, steps.slice(move.steps.length));
-      if (steps.length > move.steps.length) shown = { detail: null, atMs: nowMs };
-      if (detail !== null && detail !== shown.detail && nowMs - shown.atMs >= DETAIL_MS) {
+      if (steps.length > move.steps.length) lastShown = { detail: null, atMs: nowMs };
+      if (detail !== null && detail !== lastShown.detail && nowMs - lastShown.atMs >= DETAIL_MS) {
         say(context, [`  ${detail}`]);
-        shown = { detail, atMs: nowMs };
+        lastShown = { detail, atMs: nowMs };
       }
-      [move, answeredMs] = [next.value, nowMs];
+      [move, lastAnswerMs] = [next.value, nowMs];
     }
     return answered(move);
   } finally {
-    forget();
+    stopListening();
   }
 }

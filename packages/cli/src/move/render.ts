@@ -5,11 +5,11 @@ import type { Style } from '../render/style.ts';
 type Move = DeepReadonly<ServiceMove>;
 
 export function planLines({ service, services, from, to, visitors, notes }: Move): string[] {
-  const parts = services.filter((one) => one !== service);
-  const errors = `Requests get 503 in that time. ${from} does not forward them, so they fail there afterwards.`;
+  const parts = services.filter((name) => name !== service);
+  const downtimeWarning = `Requests get 503 in that time. ${from} does not forward them, so they fail there afterwards.`;
   const lines = [
     `It serves on while it is built on ${to}. Then it is down until its data is copied and it has started there.`,
-    ...(visitors.length === 0 ? [] : [errors, ...visitors]),
+    ...(visitors.length === 0 ? [] : [downtimeWarning, ...visitors]),
     ...(notes.length === 0 ? [] : ['Only the data that a backup holds moves.', ...notes]),
   ];
   const withParts = parts.length === 0 ? '' : `, with ${parts.join(', ')}`;

@@ -1,4 +1,5 @@
-// The targets of a restored fleet: each gets its repository, then its data, and only then a deployment.
+// Brings the targets of a restored fleet back into service. Each target gets its repository first, then its data, and
+// only then a deployment.
 import { type Answer, answered, type OffsiteRestore, type StoredBackup, type TargetRecovery } from '@idunn/client';
 import { exists, makeOwnDirectory } from '@idunn/install/system';
 import { type Context, refuse } from '../context.ts';
@@ -36,31 +37,35 @@ async function bringBackTogether(
     results.set(target, { target, outcome: 'failed', dataAsOf: results.get(target)?.dataAsOf ?? null, note });
   let waiting: TargetRecovery[] = [];
   const unrestored = new Set<string>();
-  for (const one of targets) {
-    const { isReady, lacksBackup, ...result } = await prepare(context, one, targets, steps);
-    results.set(one.target, { target: one.target, ...result });
-    if (isReady) waiting.push(one);
-    if (lacksBackup || result.outcome === 'failed') unrestored.add(one.target);
+  for (const recovery of targets) {
+    const { isReady, lacksBackup, ...result } = await prepare(context, recovery, targets, steps);
+    results.set(recovery.target, { target: recovery.target, ...result });
+    if (isReady) waiting.push(recovery);
+    if (lacksBackup || result.outcome === 'failed') unrestored.add(recovery.target);
   }
+
   // Do not start a target that needs unrestored data. A later restore would erase what it wrote to the empty server.
   waiting = waiting.filter(({ target, needsDataOf }) => {
-    const lacking = needsDataOf?.find((other) => unrestored.has(other));
-    if (lacking) fail(target, `It waits for the data of ${lacking}. Restore that, then run this command again.`);
-    return lacking === undefined;
+    const missingProvider = needsDataOf?.find((other) => unrestored.has(other));
+    if (missingProvider)
+      fail(target, `It waits for the data of ${missingProvider}. Restore that, then run this command again.`);
+    return missingProvider === undefined;
   });
+
   // An ordinary `up` would also start a provider, even one whose data is not restored yet. So a target that lacks a
   // provider is postponed to the next round, until a round makes no progress.
-  for (let before = Number.POSITIVE_INFINITY; waiting.length < before; ) {
-    before = waiting.length;
-    const later: TargetRecovery[] = [];
-    for (const one of waiting) {
-      const outcome = await deploy(context, one);
-      if (outcome === 'later') later.push(one);
-      const { dataAsOf = null, note = null } = results.get(one.target) ?? {};
-      if (outcome !== 'later') results.set(one.target, { target: one.target, outcome, dataAsOf, note });
+  for (let previousCount = Number.POSITIVE_INFINITY; waiting.length < previousCount; ) {
+    previousCount = waiting.length;
+    const postponed: TargetRecovery[] = [];
+    for (const recovery of waiting) {
+      const outcome = await deploy(context, recovery);
+      if (outcome === 'later') postponed.push(recovery);
+      const { dataAsOf = null, note = null } = results.get(recovery.target) ?? {};
+      if (outcome !== 'later') results.set(recovery.target, { target: recovery.target, outcome, dataAsOf, note });
     }
-    waiting = later;
+    waiting = postponed;
   }
+
   for (const { target } of waiting) fail(target, 'A service that it needs does not serve.');
   return [...results.values()];
 }
@@ -69,13 +74,14 @@ const KEPT_DATABASE = 'If its PostgreSQL server survived, the database keeps its
 
 type Prepared = Omit<Result, 'target'> & { readonly isReady: boolean; readonly lacksBackup?: true };
 
-const left = (outcome: Result['outcome'], note: string | null): Prepared => ({
+const notReady = (outcome: Result['outcome'], note: string | null): Prepared => ({
   outcome,
   note,
   dataAsOf: null,
   isReady: false,
 });
 
+/** Restores a target's repository and data. `isReady` in the result says whether the target is to be deployed next. */
 async function prepare(
   context: Context,
   recovery: TargetRecovery,
@@ -86,40 +92,46 @@ async function prepare(
   const { target, fault, wasUp, machine, isInRegion, state, repository } = recovery;
   const failed = (answer: Extract<Answer<never>, { ok: false }>): Prepared => {
     refuse(environment, json, answer.refusal);
-    return left('failed', answer.refusal.reason);
+    return notReady('failed', answer.refusal.reason);
   };
-  if (fault !== null) return left('failed', `Its binding has a fault, so its data is not restored. ${fault}.`);
+
+  if (fault !== null) return notReady('failed', `Its binding has a fault, so its data is not restored. ${fault}.`);
   const status = await client.status();
   if (!status.ok) return failed(status);
-  const view = status.value.targets.find((one) => one.target === target);
-  if (view?.away && !isInRegion) return left('not-started', view.away.reason);
-  if (view?.health === 'healthy') return left('serving', 'It served already, and was left alone.');
-  if (view?.admitted || view?.down) return left('not-started', 'It was deployed here already, and was left alone.');
+  const targetStatus = status.value.targets.find((other) => other.target === target);
+  if (targetStatus?.away && !isInRegion) return notReady('not-started', targetStatus.away.reason);
+  if (targetStatus?.health === 'healthy') return notReady('serving', 'It served already, and was left alone.');
+  if (targetStatus?.admitted || targetStatus?.down)
+    return notReady('not-started', 'It was deployed here already, and was left alone.');
+
   if (repository !== null && !(await exists(repository.path))) {
-    const bundles = all.flatMap((one) => (one.repository?.path === repository.path ? one.repository : []));
+    const bundles = all.flatMap((other) => (other.repository?.path === repository.path ? other.repository : []));
     const cloned = await repositoryFromBundles(repository.path, bundles);
     if (!cloned.ok) return failed(cloned);
   }
-  if (isInRegion) return left('not-started', 'Its region decides where it runs, and has newer data.');
+
+  if (isInRegion) return notReady('not-started', 'Its region decides where it runs, and has newer data.');
   if (machine !== null) {
-    return left('not-started', `It may still run on ${machine}: idunn down ${target}, then idunn up ${target}.`);
+    return notReady('not-started', `It may still run on ${machine}: idunn down ${target}, then idunn up ${target}.`);
   }
   const ready = {
-    ...left('not-started', wasUp ? null : `It did not run; idunn up ${target} starts it.`),
+    ...notReady('not-started', wasUp ? null : `It did not run; idunn up ${target} starts it.`),
     isReady: wasUp,
   };
   if (state === null) return ready;
+
   const { databaseIn } = recovery;
-  if (databaseIn !== undefined && !status.value.targets.find((one) => one.target === databaseIn)?.admitted) {
-    return left('failed', `Its data is not restored, because its server ${databaseIn} does not run.`);
+  if (databaseIn !== undefined && !status.value.targets.find((other) => other.target === databaseIn)?.admitted) {
+    return notReady('failed', `Its data is not restored, because its server ${databaseIn} does not run.`);
   }
   if (startsEmpty(recovery)) {
-    const made = await makeStateRoot(state.root);
+    const rootCreated = await makeStateRoot(state.root);
     const why = recovery.server === 'store' ? 'its databases come from the backups of its apps' : 'it has no backup';
     // A database server starts even if it was down, because the backups of stopped apps are loaded into it too.
     const isReady = wasUp || recovery.server === 'store';
-    return made.ok ? { ...left('not-started', `It is made anew: ${why}.`), isReady } : failed(made);
+    return rootCreated.ok ? { ...notReady('not-started', `It is made anew: ${why}.`), isReady } : failed(rootCreated);
   }
+
   const server = recovery.hasDatabase && !databaseIn ? await steps.prepareServer(target) : null;
   if (server?.ok === false) return failed(server);
   // Keep data that is already there, because a disk that survived the machine is newer than any backup. An old snapshot
@@ -129,22 +141,23 @@ async function prepare(
     const notes = [`It keeps the data that was in ${state.root}.`, skipped, ready.note ?? []];
     return { ...ready, note: notes.flat().join(' ') };
   }
+
   if (state.backup === null)
-    return { ...left('not-started', 'The bucket holds no backup of its data.'), lacksBackup: true };
-  const made = await makeStateRoot(state.root);
-  const file = made.ok ? await steps.fetch(state.backup) : made;
+    return { ...notReady('not-started', 'The bucket holds no backup of its data.'), lacksBackup: true };
+  const rootCreated = await makeStateRoot(state.root);
+  const file = rootCreated.ok ? await steps.fetch(state.backup) : rootCreated;
   if (!file.ok) return failed(file);
   // Keep a database that survived the machine, because it has writes that the backup lacks (P6).
-  const keeping = recovery.hasDatabase && ({ keepsDatabase: true } as const);
-  const note = keeping && !databaseIn ? `${KEPT_DATABASE} ${ready.note ?? ''}`.trim() : ready.note;
+  const keepDatabase = recovery.hasDatabase && ({ keepsDatabase: true } as const);
+  const note = keepDatabase && !databaseIn ? `${KEPT_DATABASE} ${ready.note ?? ''}`.trim() : ready.note;
   const code = await run(
     context,
-    { kind: 'restore', operationId: operation(environment), target, file: file.value, ...keeping },
+    { kind: 'restore', operationId: newOperationId(environment), target, file: file.value, ...keepDatabase },
     {},
   );
   return code === EXIT.done
     ? { ...ready, note, dataAsOf: state.backup.uploadedAt ?? state.backup.takenAt }
-    : left('failed', `Its data is not restored; see above. --skip ${state.backup.name} tries the backup before.`);
+    : notReady('failed', `Its data is not restored; see above. --skip ${state.backup.name} tries the backup before.`);
 }
 
 const startsEmpty = ({ server, state }: TargetRecovery): boolean =>
@@ -167,16 +180,23 @@ const makeStateRoot = (root: string): Promise<Answer<unknown>> =>
 async function deploy(context: Context, recovery: TargetRecovery): Promise<'serving' | 'failed' | 'later'> {
   const { target, commit } = recovery;
   let outcome: 'failed' | 'later' = 'failed';
-  const later = (): Promise<number> => {
+  const postpone = (): Promise<number> => {
     outcome = 'later';
     return Promise.resolve(EXIT.failed);
   };
-  const anew = startsEmpty(recovery) && ({ newState: true } as const);
-  const request = { kind: 'up', operationId: operation(context.environment), target, ref: commit, ...anew } as const;
-  // That commit was live before, so its guesses need no trial.
-  const asTried = () => run(context, { ...request, triedCommit: commit ?? '' }, {}, { 'providers-needed': later });
-  const code = await run(context, request, {}, { 'providers-needed': later, 'guess-unconfirmed': asTried });
+  const newStateOption = startsEmpty(recovery) && ({ newState: true } as const);
+  const request = {
+    kind: 'up',
+    operationId: newOperationId(context.environment),
+    target,
+    ref: commit,
+    ...newStateOption,
+  } as const;
+  // The commit was live before, so its unconfirmed guesses need no trial.
+  const retryAsTried = () =>
+    run(context, { ...request, triedCommit: commit ?? '' }, {}, { 'providers-needed': postpone });
+  const code = await run(context, request, {}, { 'providers-needed': postpone, 'guess-unconfirmed': retryAsTried });
   return code === EXIT.done ? 'serving' : outcome;
 }
 
-const operation = (environment: Environment): string => environment.freshId('op');
+const newOperationId = (environment: Environment): string => environment.freshId('op');

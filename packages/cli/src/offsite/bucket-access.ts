@@ -1,4 +1,4 @@
-// Options shared by the commands that take a bucket.
+// Helpers for the commands that take a bucket: they start the daemon and get the bucket's credentials.
 import { resolve } from 'node:path';
 import { type Answer, answered, type OffsiteInitRequest } from '@idunn/client';
 import { decline } from '@idunn/install/system';
@@ -13,7 +13,7 @@ export interface CredentialOptions {
 
 const INPUT_LIMIT_BYTES = 16_000;
 
-/** The daemon does the work, so this starts one if none is running. */
+/** Opens the context for a command whose work the daemon does. Starts a local daemon if none is running. */
 export async function withDaemon(environment: Environment, options: CommonOptions): Promise<Answer<Context>> {
   const opened = await openContext(environment, options);
   if (!opened.ok) return opened;
@@ -25,7 +25,10 @@ export async function withDaemon(environment: Environment, options: CommonOption
   return started.ok ? opened : started;
 }
 
-/** `hasKey`: the fleet already has a key for the bucket, which is kept if none is given. */
+/**
+ * Gets the bucket's credentials from the options, a prompt or standard input. `hasKey` says that the fleet already has
+ * a key for the bucket. An empty input then keeps that key.
+ */
 export async function credentialsOf(
   environment: Environment,
   options: CredentialOptions,
@@ -37,14 +40,16 @@ export async function credentialsOf(
   }
   const id = await environment.ask(`The bucket’s access key id${hasKey ? ' (Enter keeps the present key)' : ''}: `);
   // Without a terminal there is no prompt, and standard input is a credentials file.
-  const given = id === null ? await hidden(environment, '') : id.trim();
-  if (given === '') {
+  const idOrFileText = id === null ? await hidden(environment, '') : id.trim();
+  if (idOrFileText === '') {
     const remedy = 'Run it on a terminal, or add --credentials-file FILE or --instance-role.';
     return hasKey ? answered({}) : decline('bucket-credentials-unusable', 'No key was given.', { remedy });
   }
-  if (id === null) return answered({ credentials: { text: given } });
+  if (id === null) return answered({ credentials: { text: idOrFileText } });
   const secret = await hidden(environment, 'Its secret access key (hidden): ');
-  return answered({ credentials: { text: `AWS_ACCESS_KEY_ID="${given}"\nAWS_SECRET_ACCESS_KEY="${secret}"\n` } });
+  return answered({
+    credentials: { text: `AWS_ACCESS_KEY_ID="${idOrFileText}"\nAWS_SECRET_ACCESS_KEY="${secret}"\n` },
+  });
 }
 
 export async function hidden(environment: Environment, text: string): Promise<string> {

@@ -24,16 +24,19 @@ export async function offsiteInit(
   if (!opened.ok) return refuse(environment, options.json ?? false, opened.refusal);
   const context = opened.value;
   const { client, json, style } = context;
-  const present = await client.offsite();
-  const isNew = !present.ok && present.refusal.code === 'offsite-not-configured';
+
+  const current = await client.offsite();
+  const isNew = !current.ok && current.refusal.code === 'offsite-not-configured';
   const credentials = await credentialsOf(environment, options, !isNew);
   if (!credentials.ok) return refuse(environment, json, credentials.refusal);
+
   const { caFile, key, recipient = [] } = options;
   const request = {
     bucket,
     ...credentials.value,
     ...(caFile === undefined ? {} : { caFile: resolve(environment.directory, caFile) }),
   };
+  // Without --key, only a first setup that names no recipient gets a key file. `null` means that none is needed.
   const keyFile =
     key === undefined
       ? isNew && recipient.length === 0
@@ -41,22 +44,26 @@ export async function offsiteInit(
         : null
       : resolve(environment.directory, key);
 
-  async function ask(): Promise<Answer<Offsite>> {
+  async function configure(): Promise<Answer<Offsite>> {
     if (keyFile === null)
       return client.initOffsite({ ...request, ...(recipient.length > 0 && { recipients: [...recipient] }) });
-    const backedUp = context.server === undefined ? [context.located.directory, context.directories.state] : [];
-    const placed = await checkKeyPlace(keyFile, backedUp);
+    const backedUpDirectories =
+      context.server === undefined ? [context.located.directory, context.directories.state] : [];
+    const placed = await checkKeyPlace(keyFile, backedUpDirectories);
     if (!placed.ok) return placed;
     // Test the bucket first, so that no key is created for a broken one. Then write the key file before the key is
     // used, so that nothing is encrypted to a key that is not on disk.
     const tested = await client.initOffsite(request);
     if (!tested.ok && tested.refusal.code !== 'offsite-key-needed') return tested;
-    const made = await makeKeyFile(keyFile, bucket.trim());
-    return made.ok ? client.initOffsite({ ...request, recipients: [...made.value.recipients, ...recipient] }) : made;
+    const createdKey = await makeKeyFile(keyFile, bucket.trim());
+    return createdKey.ok
+      ? client.initOffsite({ ...request, recipients: [...createdKey.value.recipients, ...recipient] })
+      : createdKey;
   }
+
   if (!json) environment.err.write('Testing the bucket…\n');
   const changesKey = !isNew && (keyFile !== null || recipient.length > 0);
-  return show(context, ask(), (value) => renderInit(value, { keyFile, isNew, changesKey }, style));
+  return show(context, configure(), (value) => renderInit(value, { keyFile, isNew, changesKey }, style));
 }
 
 export async function offsiteList(environment: Environment, options: CommonOptions): Promise<number> {
@@ -85,8 +92,8 @@ export async function offsiteFetch(
   const opened = await openContext(environment, options);
   if (!opened.ok) return refuse(environment, options.json ?? false, opened.refusal);
   const { located, json, style } = opened.value;
-  const read = await readKeyFile(resolve(environment.directory, options.key));
-  if (!read.ok) return refuse(environment, json, read.refusal);
-  const ask = { name, keys: read.value.keys, directory: resolve(environment.directory, options.to ?? '.') };
-  return show(opened.value, maintain(located.directory, 'fetch', ask), (value) => renderFetched(value, style));
+  const keyFile = await readKeyFile(resolve(environment.directory, options.key));
+  if (!keyFile.ok) return refuse(environment, json, keyFile.refusal);
+  const request = { name, keys: keyFile.value.keys, directory: resolve(environment.directory, options.to ?? '.') };
+  return show(opened.value, maintain(located.directory, 'fetch', request), (value) => renderFetched(value, style));
 }

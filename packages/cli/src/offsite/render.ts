@@ -8,15 +8,15 @@ import { printable, printJson, printLines } from '../render/print.ts';
 import { type Style, signsOf } from '../render/style.ts';
 import { table } from '../render/table.ts';
 
-const done = (what: string, style: Style): string => style.good(`${signsOf(style).yes} ${what}:`);
+const successLabel = (what: string, style: Style): string => style.good(`${signsOf(style).yes} ${what}:`);
 
-function scheduled({ schedule: { cron, timeZone, keepDays, nextAt } }: Offsite): string {
+function scheduleText({ schedule: { cron, timeZone, keepDays, nextAt } }: Offsite): string {
   const next = nextAt === null ? '' : ` The next is at ${dateTimeOf(nextAt)}.`;
   return `Scheduled at "${cron}" (${timeZone}), keeping the backups of ${plural(keepDays, 'day')}.${next}`;
 }
 
-const lacking = ({ lacks }: Offsite, style: Style): string[] =>
-  lacks.map((one) => `${style.note('not in the bucket:')} ${printable(one)}`);
+const lackLines = ({ lacks }: Offsite, style: Style): string[] =>
+  lacks.map((lack) => `${style.note('not in the bucket:')} ${printable(lack)}`);
 
 export function renderInit(
   offsite: Offsite,
@@ -28,10 +28,10 @@ export function renderInit(
   style: Style,
 ): string[] {
   return [
-    `${done('tested', style)} backups go to ${printable(offsite.bucket)}, as [offsite] of fleet.toml says`,
-    scheduled(offsite),
+    `${successLabel('tested', style)} backups go to ${printable(offsite.bucket)}, as [offsite] of fleet.toml says`,
+    scheduleText(offsite),
     `${isNew ? 'What serves is backed up now; ' : ''}idunn offsite list shows what has arrived.`,
-    ...lacking(offsite, style),
+    ...lackLines(offsite, style),
     ...(changesKey
       ? [
           `${style.bold('A new key opens no backup yet.')} Run idunn offsite backup now.`,
@@ -51,34 +51,39 @@ export function renderInit(
 export function renderOffsite(offsite: Offsite, style: Style): string[] {
   const { bucket, backups, source, waiting } = offsite;
   const head = ['taken', 'size', 'from', 'backup'].map((word) => style.dim(word));
-  const rows = backups.map((one) =>
-    [dateTimeOf(one.takenAt), bytes(one.bytes), one.source === source ? 'this machine' : one.source, one.name].map(
-      printable,
-    ),
+  const rows = backups.map((backup) =>
+    [
+      dateTimeOf(backup.takenAt),
+      bytes(backup.bytes),
+      backup.source === source ? 'this machine' : backup.source,
+      backup.name,
+    ].map(printable),
   );
   return [
     ...(rows.length === 0 ? [`${printable(bucket)} holds no backup of this fleet yet.`] : table([head, ...rows])),
     ...waiting.map((file) => `${style.note('waits for its upload:')} ${printable(file)}`),
-    ...lacking(offsite, style),
-    scheduled(offsite),
+    ...lackLines(offsite, style),
+    scheduleText(offsite),
   ];
 }
 
 export function renderUploaded(offsite: Offsite, style: Style): string[] {
-  const own = offsite.backups.filter(({ source }) => source === offsite.source);
-  if (own.length === 0) return ['Nothing was uploaded: no service has served on this machine yet.'];
-  const newest = [...Map.groupBy(own, ({ subject }) => subject).values()].flatMap((all) => all.slice(0, 1));
+  const fromThisMachine = offsite.backups.filter(({ source }) => source === offsite.source);
+  if (fromThisMachine.length === 0) return ['Nothing was uploaded: no service has served on this machine yet.'];
+  const newest = [...Map.groupBy(fromThisMachine, ({ subject }) => subject).values()].flatMap((group) =>
+    group.slice(0, 1),
+  );
   return [
-    `${done('uploaded', style)} to ${printable(offsite.bucket)}`,
-    ...table(newest.map((one) => [`  ${one.subject}`, dateTimeOf(one.takenAt), bytes(one.bytes)])),
-    ...lacking(offsite, style),
+    `${successLabel('uploaded', style)} to ${printable(offsite.bucket)}`,
+    ...table(newest.map((backup) => [`  ${backup.subject}`, dateTimeOf(backup.takenAt), bytes(backup.bytes)])),
+    ...lackLines(offsite, style),
   ];
 }
 
 export function renderFetched({ backup, file, parts = [] }: OffsiteFetched, style: Style): string[] {
   const what = backup.subject.endsWith('.fleet') ? '--fleet' : backup.subject;
   return [
-    `${done('fetched', style)} ${style.bold(backup.subject)} as of ${dateTimeOf(backup.uploadedAt ?? backup.takenAt)}`,
+    `${successLabel('fetched', style)} ${style.bold(backup.subject)} as of ${dateTimeOf(backup.uploadedAt ?? backup.takenAt)}`,
     printable(`To restore it: ${shellLine(['idunn', 'restore', what, '--from', file])}`),
     ...parts.map((part) =>
       part.file === null
@@ -91,7 +96,7 @@ export function renderFetched({ backup, file, parts = [] }: OffsiteFetched, styl
 export function renderRecovered({ restored, source }: FleetRecovery, style: Style): string[] {
   const { backup, directory, kept } = restored;
   return [
-    `${done('restored', style)} fleet ${style.bold(printable(backup.fleet))} as of ${dateTimeOf(backup.takenAt)}`,
+    `${successLabel('restored', style)} fleet ${style.bold(printable(backup.fleet))} as of ${dateTimeOf(backup.takenAt)}`,
     ...table([
       ['  from', printable(source)],
       ['  in', printable(directory)],
@@ -102,15 +107,16 @@ export function renderRecovered({ restored, source }: FleetRecovery, style: Styl
 }
 
 /**
- * Warns of what a restore loses. It takes the newest backup of the app and of each part, and names the oldest of those.
- * A part's name begins with the app's name. `backups` is ordered newest first.
+ * Warns of what a restore loses. The restore uses the newest backup of the app and of each part, and the warning dates
+ * the oldest of those. Parts are recognized by the app's name as a prefix. `backups` is ordered newest first.
  */
 export function lossWarning(service: string, backups: readonly StoredBackup[], nowMs: number): string {
-  const own = backups.filter(({ subject }) => `${subject}-`.startsWith(`${service}-`));
-  const newest = [...Map.groupBy(own, ({ subject }) => subject).values()].flatMap((all) => all.slice(0, 1));
-  const [at] = newest.map(({ uploadedAt, takenAt }) => uploadedAt ?? takenAt).toSorted();
-  const which = at === undefined ? 'its last backup' : `its backup of ${dateTimeOf(at)} (${ago(at, nowMs)})`;
-  return `This starts ${service} from ${which}, without what was written later.`;
+  const appBackups = backups.filter(({ subject }) => `${subject}-`.startsWith(`${service}-`));
+  const newest = [...Map.groupBy(appBackups, ({ subject }) => subject).values()].flatMap((group) => group.slice(0, 1));
+  const [oldestAt] = newest.map(({ uploadedAt, takenAt }) => uploadedAt ?? takenAt).toSorted();
+  const backupText =
+    oldestAt === undefined ? 'its last backup' : `its backup of ${dateTimeOf(oldestAt)} (${ago(oldestAt, nowMs)})`;
+  return `This starts ${service} from ${backupText}, without what was written later.`;
 }
 
 /** Prints the last answer of a restore, and returns its exit code. */

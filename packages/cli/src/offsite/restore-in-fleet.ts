@@ -28,7 +28,7 @@ export async function restoreInFleet(
   const { service, fleet } = options;
   const status = await client.status();
   if (!status.ok) return status;
-  const ends = endsOf(status.value, options);
+  const ends = findMoveEnds(status.value, options);
   if (!ends.ok) return ends;
   const { app, from, to } = ends.value;
   if (from === null && hasServed(app)) {
@@ -40,6 +40,7 @@ export async function restoreInFleet(
     const remedy = 'Give the URL as idunn offsite init had it. idunn offsite list shows what the bucket holds.';
     return declined('offsite-backup-missing', `the bucket holds no backup of ${lacking.join(' or ')}`, remedy);
   }
+
   const warning = lossWarning(service, backups, environment.nowMs());
   const removal =
     from === null ? '' : ` ${from} leaves the fleet, and its other services stay down until you restore them.`;
@@ -58,16 +59,18 @@ export async function restoreInFleet(
     if (!file.ok) return file;
     files[backup.subject] = file.value;
   }
+
   const removed = from === null ? null : await giveUpMachine(context, from, `idunn move ${service} ${to}`);
   if (removed?.ok === false) return removed;
   const code = await moveInFleet(context, { service, machine: to, backups: files }, options);
   if (code !== EXIT.done) return answered(code);
-  const after = await client.status();
-  if (!after.ok) return after;
+
+  const statusAfter = await client.status();
+  if (!statusAfter.ok) return statusAfter;
   const results = targets.map((target) => {
     const backup = backups.find(({ subject }) => subject === target);
     const dataAsOf = backup?.uploadedAt ?? backup?.takenAt ?? null;
-    const isDown = after.value.targets.some((one) => one.target === target && one.down !== undefined);
+    const isDown = statusAfter.value.targets.some((entry) => entry.target === target && entry.down !== undefined);
     const note = isDown ? `It had been taken down. To start it: idunn up ${target}` : null;
     return { target, outcome: isDown ? 'not-started' : 'serving', dataAsOf, note } as const;
   });
@@ -77,9 +80,12 @@ export async function restoreInFleet(
 /** Whether the service has served on its present machine. Its record forgets the last release when it moves. */
 const hasServed = ({ admitted, down }: TargetStatus): boolean => Boolean(admitted ?? down?.revision);
 
-/** The two ends of the move. `from` is the lost machine, or `null` if an earlier run took the service from there. */
-function endsOf(
-  { targets, machines = [], machine: own }: Status,
+/**
+ * Finds the machines to move from and to. `from` is the lost machine, or `null` if an earlier run has already moved the
+ * service off that machine.
+ */
+function findMoveEnds(
+  { targets, machines = [], machine: daemonMachine }: Status,
   { service, machine }: Options,
 ): Answer<{ readonly app: TargetStatus; readonly from: string | null; readonly to: string }> {
   const app = targets.find(({ target }) => target === service);
@@ -87,28 +93,35 @@ function endsOf(
     const remedy = `Name its app with --service ${app?.partOf ?? 'APP'}, which brings its parts along.`;
     return declined('words-invalid', `${service} is no app`, remedy);
   }
+
   const agents = machines.filter(({ state }) => state === 'attached').map(({ name }) => name);
-  const to = agents.find((name) => name === machine) ?? (isOwnMachine(machine ?? own) ? own : null);
+  const to = agents.find((name) => name === machine) ?? (isOwnMachine(machine ?? daemonMachine) ? daemonMachine : null);
   if (to === null) {
     const remedy = `Name one of ${[hostname(), ...agents].join(', ')} with --on, or run idunn machine add USER@SERVER.`;
     return declined('machine-name-unknown', `no machine ${machine} of this fleet answers`, remedy);
   }
-  const at = app.machine?.name ?? own;
-  if (at === to || (!hasServed(app) && [own, ...agents].includes(at))) return answered({ app, from: null, to });
-  if (at !== own) return answered({ app, from: at, to });
+
+  const currentMachine = app.machine?.name ?? daemonMachine;
+  if (currentMachine === to || (!hasServed(app) && [daemonMachine, ...agents].includes(currentMachine)))
+    return answered({ app, from: null, to });
+  if (currentMachine !== daemonMachine) return answered({ app, from: currentMachine, to });
   return notLost(hostname(), `idunn move ${service} ${to}`);
 }
 
-const notLost = (machine: string, move: string): Answer<never> =>
-  declined('machine-attached', `${machine} answers, so it is not lost`, `Run ${move}, which loses no data.`);
+const notLost = (machine: string, moveCommand: string): Answer<never> =>
+  declined('machine-attached', `${machine} answers, so it is not lost`, `Run ${moveCommand}, which loses no data.`);
 
 /** Removes the lost machine. The daemon then refuses its agent, which starts nothing by itself. */
-async function giveUpMachine({ client, environment }: Context, name: string, move: string): Promise<Answer<unknown>> {
+async function giveUpMachine(
+  { client, environment }: Context,
+  name: string,
+  moveCommand: string,
+): Promise<Answer<unknown>> {
   for (let attempt = 0; attempt < SILENCE.times; attempt++) {
     const removed = await client.removeMachine(name, { destroyed: true, reason: 'lost; idunn offsite restore' });
     if (removed.ok || removed.refusal.code !== 'machine-attached') return removed;
     if (attempt === 0) environment.err.write(`${name} was still connected a moment ago; waiting for its silence…\n`);
     await pause(environment, SILENCE.everyMs);
   }
-  return notLost(name, move);
+  return notLost(name, moveCommand);
 }

@@ -1,4 +1,4 @@
-// What every form of `idunn offsite restore` is given: its options, the secret key, and the way into the bucket.
+// Reads the input that all forms of `idunn offsite restore` share: options, secret key and bucket credentials.
 import { readFile } from 'node:fs/promises';
 import { resolve } from 'node:path';
 import { type Answer, answered, type NamedBucket } from '@idunn/client';
@@ -39,8 +39,8 @@ export async function readAccess(
   url: string,
   options: OffsiteRestoreOptions,
 ): Promise<Answer<RestoreAccess>> {
-  const sent = environment.caller?.secrets;
-  if (sent !== undefined) return answered(JSON.parse(sent) as RestoreAccess);
+  const sentByLaptop = environment.caller?.secrets;
+  if (sentByLaptop !== undefined) return answered(JSON.parse(sentByLaptop) as RestoreAccess);
   const keys = await readKeyFile(resolve(environment.directory, options.key));
   if (!keys.ok) return keys;
   const bucket = await namedBucket(environment, url, options);
@@ -73,13 +73,13 @@ async function namedBucket(
   const given = await credentialsOf(environment, options, false);
   if (!given.ok) return given;
   const { credentials = { text: '' } } = given.value;
-  const named = {
+  const location = {
     url,
     ...(options.caFile === undefined ? {} : { caFile: resolve(environment.directory, options.caFile) }),
   };
-  if (credentials === 'instance-role' || 'text' in credentials) return answered({ ...named, credentials });
+  if (credentials === 'instance-role' || 'text' in credentials) return answered({ ...location, credentials });
   return readFile(credentials.file, 'utf8').then(
-    (text) => answered({ ...named, credentials: { text } }),
+    (text) => answered({ ...location, credentials: { text } }),
     (error: NodeJS.ErrnoException) =>
       decline('bucket-credentials-unusable', `${credentials.file} cannot be read: ${error.code}.`),
   );
@@ -94,9 +94,9 @@ export async function resumeUploads(
   { bucket, recipients }: RestoreAccess,
 ): Promise<void> {
   const request = { bucket: bucket.url, credentials: bucket.credentials, caFile: bucket.caFile ?? null };
-  const first = await client.initOffsite(request);
-  const needsKey = !first.ok && first.refusal.code === 'offsite-key-needed';
-  const resumed = needsKey ? await client.initOffsite({ ...request, recipients: [...recipients] }) : first;
+  const firstAttempt = await client.initOffsite(request);
+  const needsKey = !firstAttempt.ok && firstAttempt.refusal.code === 'offsite-key-needed';
+  const resumed = needsKey ? await client.initOffsite({ ...request, recipients: [...recipients] }) : firstAttempt;
   if (resumed.ok) return;
   const why = printable(resumed.refusal.reason);
   environment.err.write(`New backups may not reach the bucket. ${why} Run idunn offsite init afterwards.\n`);

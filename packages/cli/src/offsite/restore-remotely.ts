@@ -13,7 +13,7 @@ import { printLines } from '../render/print.ts';
 import { destinationAt, installOnServer } from '../server/further.ts';
 import type { OffsiteRestoreOptions, RestoreAccess } from './restore-input.ts';
 
-const ANSWER_MS = 8_000;
+const STATUS_TIMEOUT_MS = 8_000;
 
 /** Installs Idunn on a server that lacks it, restores there, and points the service's clone at that server. */
 export async function restoreOnServer(
@@ -22,8 +22,9 @@ export async function restoreOnServer(
   access: RestoreAccess,
   { service, yes, json, fleet }: OffsiteRestoreOptions,
 ): Promise<Answer<number>> {
-  const lives = service === undefined ? null : await whyOwnDaemonLives(environment, host, service);
-  if (lives !== null) return lives;
+  const refusal = service === undefined ? null : await refuseIfOldDaemonAnswers(environment, host, service);
+  if (refusal !== null) return refusal;
+
   // Skip the installation if a fleet is named: that server has Idunn already, and the fleet may need no root.
   const installed =
     fleet === undefined
@@ -37,12 +38,13 @@ export async function restoreOnServer(
     { secrets: JSON.stringify(access) },
   );
   if (!code.ok || code.value !== EXIT.done) return code;
+
   const { url } = destination.host;
   const here = await cloneHere(environment);
-  const isOwn =
+  const isServicesClone =
     service !== undefined && here !== null && [...here.targets, await here.clone.service()].includes(service);
   const line =
-    isOwn && (await rememberServer(environment.directory, { host: url, fleet: destination.fleet }))
+    isServicesClone && (await rememberServer(environment.directory, { host: url, fleet: destination.fleet }))
       ? `Commands in this repository now go to ${url}. In other clones, run git config ${HOST_SETTING} ${url}`
       : `Reach it with ${commandFor(destination)}, or run in each clone: git config ${HOST_SETTING} ${url}`;
   printLines(environment.err, [line]);
@@ -50,7 +52,7 @@ export async function restoreOnServer(
 }
 
 /** Refuses if the repository's server answers and has the service, because the service would then be in two fleets. */
-async function whyOwnDaemonLives(
+async function refuseIfOldDaemonAnswers(
   environment: Environment,
   to: SshHost,
   service: string,
@@ -60,23 +62,24 @@ async function whyOwnDaemonLives(
   if (remembered === null || host === null || (host.name === to.name && host.port === to.port)) return null;
   printLines(environment.err, [`Checking whether ${host.name} still answers…`]);
   const server = new SshTunnel(environment, { ...destinationAt(environment, host), fleet: remembered.fleet });
-  const status = await within(environment, ANSWER_MS, createClient(server).status(service)).finally(() =>
+  const status = await within(environment, STATUS_TIMEOUT_MS, createClient(server).status(service)).finally(() =>
     server.close(),
   );
+
   const app =
     status !== 'late' && status.ok ? status.value.targets.find(({ target }) => target === service) : undefined;
   if (app === undefined || app.away !== undefined || (app.machine ?? app.admitted) === null) return null;
-  const add = `Run idunn machine add ${to.url} unless it is a machine of the fleet`;
+  const addAdvice = `Run idunn machine add ${to.url} unless it is a machine of the fleet`;
   return app.machine === undefined
     ? declined(
         'machine-attached',
         `${host.name} answers and has ${service}`,
-        `${add}, then idunn move ${service} MACHINE. Or switch ${host.name} off.`,
+        `${addAdvice}, then idunn move ${service} MACHINE. Or switch ${host.name} off.`,
       )
     : declined(
         'machine-attached',
         `the daemon of ${service} answers on ${host.name}`,
-        `${add}, then use --on MACHINE.`,
+        `${addAdvice}, then use --on MACHINE.`,
       );
 }
 

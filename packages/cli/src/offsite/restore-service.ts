@@ -18,7 +18,10 @@ import { confirmOff, type OffsiteRestoreOptions, type RestoreAccess, resumeUploa
 
 type Options = OffsiteRestoreOptions & { readonly service: string; readonly fleet: string };
 
-/** A repeat continues where the last run stopped, and leaves a service alone once it has served. */
+/**
+ * Restores one service. A repeated run continues where the last one stopped, and leaves the service alone once it has
+ * served.
+ */
 export async function restoreService(
   environment: Environment,
   access: RestoreAccess,
@@ -29,10 +32,12 @@ export async function restoreService(
     const code = await setup(environment, { fleet, json, yes: true, docker: false });
     if (code !== EXIT.done) return code;
   }
+
   const opened = await withDaemon(environment, { fleet, json });
   if (!opened.ok) return refuse(environment, json, opened.refusal);
   const found = await maintain(fleet, 'findService', { bucket: access.bucket, service, source, skip });
   if (!found.ok) return refuse(environment, json, found.refusal);
+
   // Ctrl-C ends the whole command, not only the transaction that is shown.
   using interrupts = new DisposableStack();
   interrupts.defer(environment.onInterrupt(() => environment.endInterrupted()));
@@ -41,6 +46,7 @@ export async function restoreService(
     found.value.kind === 'own'
       ? await restoreInFleet(opened.value, found.value, access, { ...options, machine })
       : await fromOtherFleet(opened.value, found.value, access, { ...options, machine });
+
   // Keep the fetched files during a move, because the daemon still needs them after this command has ended.
   const status = await opened.value.client.status();
   const mayBeMoving = !status.ok || status.value.targets.some(({ target, move }) => target === service && move);
@@ -62,6 +68,7 @@ async function fromOtherFleet(
     const remedy = `For a server, write --on USER@${machine}. For an agent, leave out --on, then use idunn move.`;
     return declined('machine-name-unknown', `this fleet has no service ${service} to restore on ${machine}`, remedy);
   }
+
   const warning = lossWarning(service, backups, environment.nowMs());
   const question = `${warning}\nHas ${hosts.join(' and ')} stopped for good, and any agent that ran ${service}?`;
   const unconfirmed = await confirmOff(environment, options, question);
@@ -76,13 +83,15 @@ async function fromOtherFleet(
   if (!planned.ok) return planned;
   const prepared = await prepareMachine(environment, imported.value, options);
   if (!prepared.ok || prepared.value !== EXIT.done) return prepared;
+
   // Write the marker first. Nothing may start here before the old machine can learn of the restore (I1).
   const targets = planned.value.map(({ target }) => target);
   const marked = await maintain(fleet, 'markRestored', { bucket, source, targets, isWholeFleet: false });
   if (!marked.ok) return marked;
-  // A fleet that has a bucket keeps it. This call also makes the daemon read its markers again.
-  const present = await client.offsite();
-  if (!present.ok && present.refusal.code === 'offsite-not-configured') await resumeUploads(context, access);
+  // Set up uploads only if the fleet has no bucket yet. The `offsite` call also makes the daemon reread its markers.
+  const offsite = await client.offsite();
+  if (!offsite.ok && offsite.refusal.code === 'offsite-not-configured') await resumeUploads(context, access);
+
   const results = await bringBack(context, planned.value, {
     fetch: (backup) => maintain(fleet, 'fetchForRecovery', { bucket, keys, service, backup }),
     prepareServer: (target) => setUpAgain(context, target, socketDirectory === undefined ? {} : { socketDirectory }),
@@ -102,6 +111,6 @@ async function prepareMachine(
     const created = await createUsers(environment, fleet, target);
     if (!created.ok) return created;
   }
-  const installs = needsDocker && maySetUp && (await setUpFleet(environment, { fleet })) !== null;
-  return answered(installs ? await setup(environment, { fleet, json, yes: true, docker: true }) : EXIT.done);
+  const shouldInstallDocker = needsDocker && maySetUp && (await setUpFleet(environment, { fleet })) !== null;
+  return answered(shouldInstallDocker ? await setup(environment, { fleet, json, yes: true, docker: true }) : EXIT.done);
 }

@@ -13,7 +13,7 @@ const FOR_A_SERVER = 'For the dashboard of a server, run idunn open --host USER@
 /** The context of `idunn open`. On the local machine it creates a user's first fleet and starts a missing daemon. */
 export async function openStarted(environment: Environment, options: CommonOptions): Promise<Answer<Context>> {
   let opened = await openContext(environment, options);
-  // A named fleet that does not exist is a mistake, not a request for a new one.
+  // Create a fleet only if the user named none. A named fleet that does not exist is a mistake.
   if (!opened.ok && subcodeOf(opened.refusal) === 'no-fleet-named') {
     if (environment.root) {
       const remedy = `${FOR_A_SERVER} To make this machine a server, run idunn setup and then idunn open.`;
@@ -27,6 +27,7 @@ export async function openStarted(environment: Environment, options: CommonOptio
     printLines(environment.err, [`Made your fleet in ${fleet}.`, FOR_A_SERVER]);
     opened = await openContext(environment, options);
   }
+
   if (!opened.ok || opened.value.server !== undefined) return opened;
   const running = await opened.value.client.version();
   if (running.ok || running.refusal.code !== 'daemon-unreachable') return opened;

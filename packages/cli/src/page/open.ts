@@ -31,14 +31,17 @@ export async function open(environment: Environment, target: string | undefined,
     const remedy = isOlder ? 'The daemon is older than the page: run idunn upgrade.' : page.refusal.remedy;
     return refuse(environment, json, { ...page.refusal, remedy });
   }
+
   const { origin, problem } = page.value;
   if (problem !== null) printLines(environment.err, [`${problem.code}: ${problem.reason} A relay takes its place.`]);
-  // A remote server's loopback address is not reachable from here.
+  // Use the page's own address, without a relay, only if it is reachable. For a remote server that takes HTTPS, because
+  // the server's loopback address cannot be reached from here.
   const isDirect = options.port === undefined && origin?.startsWith(server === undefined ? 'http' : 'https') === true;
   const ports = options.port === undefined ? portsFor(located.directory) : [options.port];
   const relay = isDirect ? null : await startRelay(client, ports);
   if (relay?.ok === false) return refuse(environment, json, relay.refusal);
   if (relay !== null) relay.value.sshHost = server?.name;
+
   const stop = new AbortController();
   const stopListening = environment.onInterrupt(() => stop.abort());
   try {
@@ -58,10 +61,13 @@ export async function open(environment: Environment, target: string | undefined,
       printLines(environment.out, [link.value.url]);
       printLines(environment.err, adviceOn(link.value, opened.value, relay !== null));
     }
+
     // Do not use up a link that is meant for another person.
     const browser = json || options.print || options.for !== undefined ? null : browserOf(environment);
-    const came = browser === null || (await sendBrowser(environment, browser, link.value.url, stop.signal));
-    if (!came && !stop.signal.aborted) printLines(environment.err, [`${browser} opened no browser: use the link.`]);
+    const browserOpened = browser === null || (await sendBrowser(environment, browser, link.value.url, stop.signal));
+    if (!browserOpened && !stop.signal.aborted)
+      printLines(environment.err, [`${browser} opened no browser: use the link.`]);
+
     if (relay === null) return EXIT.done;
     if (!stop.signal.aborted) await once(stop.signal, 'abort');
     stopListening();
@@ -85,24 +91,25 @@ export function adviceOn(
   const { protocol, host, port } = new URL(link.url);
   const until = `${minuteOf(link.expiresAt).slice(11)} UTC`;
   const lines = [`The link logs in once, until ${until}, as ${link.actor} with the role ${link.roles.join(', ')}.`];
+
   const [, , address, sshPort = '22'] = environment.variable('SSH_CONNECTION')?.split(' ') ?? [];
-  // sudo drops SSH_CONNECTION.
-  const caller = environment.root ? environment.variable('SUDO_USER') : undefined;
-  if (protocol === 'http:' && server === undefined && (address ?? caller) !== undefined) {
-    const user = caller ?? environment.user.name;
+  // sudo drops SSH_CONNECTION, so a command under sudo may also come from an ssh session.
+  const sudoUser = environment.root ? environment.variable('SUDO_USER') : undefined;
+  if (protocol === 'http:' && server === undefined && (address ?? sudoUser) !== undefined) {
+    const user = sudoUser ?? environment.user.name;
     const name = address?.includes(':') ? `[${address}]` : (address ?? 'SERVER');
     const [flag, suffix] = sshPort === '22' ? ['', ''] : [` -p ${sshPort}`, `:${sshPort}`];
     lines.push(
       'If your browser is on another computer, run this there first:',
       `  ssh -N -L ${port}:${host}${flag} ${user}@${address ?? name}`,
       'Where Idunn is installed there, one command does it all:',
-      `  idunn --host ssh${caller === undefined ? '' : '+sudo'}://${user}@${name}${suffix} open`,
+      `  idunn --host ssh${sudoUser === undefined ? '' : '+sudo'}://${user}@${name}${suffix} open`,
     );
   }
   return isRelayed ? [...lines, 'The page and its session last while this command runs; Ctrl-C ends them.'] : lines;
 }
 
-function renderSessions({ sessions }: Sessions, none: string): string[] {
+function renderSessions({ sessions }: Sessions, emptyText: string): string[] {
   const rows = sessions.map(({ id, state, actor, roles, origin, expiresAt }) => [
     id,
     state === 'link' ? 'unused link' : 'logged in',
@@ -111,7 +118,7 @@ function renderSessions({ sessions }: Sessions, none: string): string[] {
     origin,
     minuteOf(expiresAt),
   ]);
-  return rows.length === 0 ? [none] : table([['id', 'state', 'who', 'roles', 'at', 'expires (UTC)'], ...rows]);
+  return rows.length === 0 ? [emptyText] : table([['id', 'state', 'who', 'roles', 'at', 'expires (UTC)'], ...rows]);
 }
 
 /** `idunn session list`. */
@@ -130,6 +137,8 @@ export async function endSessions(environment: Environment, id: string | null, o
     ...(options.reason !== undefined && { reason: options.reason }),
   });
   return show(opened.value, ended, ({ sessions }) =>
-    sessions.length === 0 ? ['Nobody was logged in.'] : sessions.map((one) => `ended ${one.id} of ${one.actor}`),
+    sessions.length === 0
+      ? ['Nobody was logged in.']
+      : sessions.map((session) => `ended ${session.id} of ${session.actor}`),
   );
 }

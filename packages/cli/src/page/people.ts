@@ -46,15 +46,24 @@ export async function managePeople(
       printLines(environment.err, [`Send this link to ${link.name} alone. It works once, until ${until}.`]);
       return [link.url];
     });
+
   if (verb === 'list') return show(context, client.people(), renderPeople);
   if (verb === 'link') return showLink(client.linkPerson({ ...who, lost }));
   if (verb === 'remove') return show(context, client.removePerson(who), () => [`${name} is removed and logged out.`]);
   if (verb === 'invite') {
     return showLink(client.invitePerson({ ...who, role: role ?? 'viewer', services: service ?? null }));
   }
+
+  // The remaining verb is `change`. Read the person first, to keep the settings that the options do not give.
   const listed = await client.people();
   if (!listed.ok) return refuse(environment, context.json, listed.refusal);
-  const before = listed.value.people.find((one) => one.name.toLowerCase() === name.trim().normalize().toLowerCase());
-  const services = service ?? (allServices || role === 'admin' ? null : (before?.services ?? null));
-  return show(context, client.changePerson({ ...who, role: role ?? before?.role ?? 'viewer', services }), renderPeople);
+  const current = listed.value.people.find(
+    (person) => person.name.toLowerCase() === name.trim().normalize().toLowerCase(),
+  );
+  const services = service ?? (allServices || role === 'admin' ? null : (current?.services ?? null));
+  return show(
+    context,
+    client.changePerson({ ...who, role: role ?? current?.role ?? 'viewer', services }),
+    renderPeople,
+  );
 }

@@ -33,16 +33,18 @@ export const changePreview = (
       ...(options.reason && { reason: options.reason }),
     });
     if (!changed.ok) return refuse(environment, json, changed.refusal);
+
     const name = changed.value.preview;
     const stop = new AbortController();
-    const forget = environment.onInterrupt(() => stop.abort());
+    const stopListening = environment.onInterrupt(() => stop.abort());
     const followed = options.detach ? client.previews(service) : follow(context, service, name, options, stop.signal);
-    const listed = await followed.finally(forget);
+    const listed = await followed.finally(stopListening);
     if (stop.signal.aborted) {
       printLines(environment.err, [`${sentenceOf('interrupted')} Look again: idunn preview list --service ${service}`]);
       return EXIT.going;
     }
     if (!listed.ok) return refuse(environment, json, listed.refusal);
+
     const preview = listed.value.previews.find(({ target }) => target === name);
     if (json) printJson(environment, { ...listed.value, previews: preview ? [preview] : [] });
     else printLines(environment.out, preview ? renderPreview(preview, listed.value, style) : [`Removed ${name}.`]);
@@ -50,15 +52,17 @@ export const changePreview = (
     return preview.failure ? EXIT.failed : /^(?:deploying|removing)$/.test(preview.state) ? EXIT.going : EXIT.done;
   });
 
-/** For `idunn fleet remove`. Unlike a service, a preview keeps neither its binding nor its data. */
+/** Removes all previews, for `idunn fleet remove`. Unlike a service, a preview loses its binding and its data. */
 export async function removePreviews(context: Context, { targets }: Status): Promise<number> {
   for (const { target, previewOf: service, partOf } of targets) {
     if (service === undefined || partOf !== undefined) continue;
-    const asked = await context.client.changePreview(service, { action: 'down', branch: target });
-    const listed = asked.ok ? await follow({ ...context, json: true }, service, target, {}) : asked;
-    const why = listed.ok ? listed.value.previews.find((one) => one.target === target)?.failure : listed.refusal;
+    const requested = await context.client.changePreview(service, { action: 'down', branch: target });
+    const listed = requested.ok ? await follow({ ...context, json: true }, service, target, {}) : requested;
+    const failure = listed.ok
+      ? listed.value.previews.find((preview) => preview.target === target)?.failure
+      : listed.refusal;
     // An unknown preview is no error, because an earlier removal may have ended since the status was read.
-    if (why && why.code !== 'preview-unknown') return refuse(context.environment, context.json, why);
+    if (failure && failure.code !== 'preview-unknown') return refuse(context.environment, context.json, failure);
   }
   return EXIT.done;
 }
@@ -67,24 +71,26 @@ export async function removePreviews(context: Context, { targets }: Status): Pro
 async function follow(context: Context, service: string, name: string, options: FollowOptions, signal?: AbortSignal) {
   const { client, environment, json, style } = context;
   const shown = new Set<string>();
-  let [after, heardMs]: [string | undefined, number] = [undefined, environment.nowMs()];
+  let [lastVersion, lastAnswerMs]: [string | undefined, number] = [undefined, environment.nowMs()];
   for (;;) {
-    const listed: Answer<PreviewList> = await client.previews(service, after, signal);
+    const listed: Answer<PreviewList> = await client.previews(service, lastVersion, signal);
     if (signal?.aborted) return listed;
     // Retry, because the daemon may be restarting, and the next daemon continues the work.
-    if (!listed.ok && listed.refusal.code.startsWith('daemon-') && environment.nowMs() - heardMs < GIVE_UP_MS) {
+    if (!listed.ok && listed.refusal.code.startsWith('daemon-') && environment.nowMs() - lastAnswerMs < GIVE_UP_MS) {
       await new Promise<void>((resolve) => environment.after(RETRY_MS, resolve));
       continue;
     }
+
     const preview = listed.ok ? listed.value.previews.find(({ target }) => target === name) : undefined;
     if (!listed.ok || preview === undefined) return listed;
     const { step, deployment, state } = preview;
     const isBusy = state === 'deploying' || state === 'removing';
     // Do not follow the deployment in the first answer, because it may belong to an earlier push.
-    if (after === undefined && deployment !== null) shown.add(deployment.transaction);
-    [after, heardMs] = [listed.value.version, environment.nowMs()];
+    if (lastVersion === undefined && deployment !== null) shown.add(deployment.transaction);
+    [lastVersion, lastAnswerMs] = [listed.value.version, environment.nowMs()];
     if (step !== null && !json && !shown.has(step)) printLines(environment.out, [style.bold(printable(step))]);
     shown.add(step ?? '');
+
     if (deployment !== null && !json && !shown.has(deployment.transaction) && (isBusy || state === 'failed')) {
       shown.add(deployment.transaction);
       const up = { kind: 'up', target: deployment.target, ref: null, operationId: '' } as const;

@@ -3,9 +3,10 @@ import { describeMigration, describePreviewData, previewTitle } from '@idunn/cli
 import { printable } from '../render/print.ts';
 import type { Style } from '../render/style.ts';
 
-function linesOf(preview: Preview, style: Style): string[] {
+function previewLines(preview: Preview, style: Style): string[] {
   const { url, state, commit, liveCommit, step, migration, failure, target, expiresAt } = preview;
-  const serves = liveCommit === null || liveCommit === commit ? '' : `; ${liveCommit.slice(0, 7)} still serves`;
+  const stillServesText =
+    liveCommit === null || liveCommit === commit ? '' : `; ${liveCommit.slice(0, 7)} still serves`;
   const details = [
     step,
     ...(failure ? [...failure.reason.split('\n'), failure.remedy] : []),
@@ -14,9 +15,9 @@ function linesOf(preview: Preview, style: Style): string[] {
     state !== 'removing' && `Without a push, it is removed on ${expiresAt.slice(0, 10)}.`,
     liveCommit && `Its logs: idunn logs ${target}`,
   ];
-  const shown = state === 'failed' || state === 'unhealthy' ? style.bad(state) : state;
+  const stateText = state === 'failed' || state === 'unhealthy' ? style.bad(state) : state;
   return [
-    `${style.bold(printable(previewTitle(preview)))}  ${url}  ${commit.slice(0, 7)} ${shown}${serves}`,
+    `${style.bold(printable(previewTitle(preview)))}  ${url}  ${commit.slice(0, 7)} ${stateText}${stillServesText}`,
     ...details.flatMap((line) => (line ? `  ${printable(line)}` : [])),
   ];
 }
@@ -25,7 +26,7 @@ const loginLines = ({ login }: PreviewList): string[] =>
   login === null ? [] : [`Log in as ${login.user}, with the password ${printable(login.password)}`];
 
 export const renderPreview = (preview: Preview, list: PreviewList, style: Style): string[] => [
-  ...linesOf(preview, style),
+  ...previewLines(preview, style),
   ...preview.notes.map((note) => `  ${printable(note)}`),
   ...(preview.liveCommit === null && preview.failure ? [] : loginLines(list)),
 ];
@@ -34,7 +35,7 @@ export const renderPreviews = (list: PreviewList, style: Style): string[] => [
   ...(list.previews.length === 0 && list.max !== null
     ? [`${list.target} has no preview. Make one: idunn preview up BRANCH`]
     : []),
-  ...list.previews.flatMap((preview) => linesOf(preview, style)),
+  ...list.previews.flatMap((preview) => previewLines(preview, style)),
   ...new Set(list.previews.flatMap(({ notes }) => notes.map(printable))),
   ...loginLines(list),
   ...list.warnings.map(printable),

@@ -25,8 +25,8 @@ export const targetHere = async (environment: Environment, command: Command, fro
   (await serviceHere(environment, command, from, flag)).name;
 
 /**
- * Like `targetHere`. For `up`, a compose file or Dockerfile that no service runs yet gives the folder's name, with
- * `isFolders` set.
+ * Like `targetHere`, but also handles a first `up`. If no service runs the folder's compose file or Dockerfile yet,
+ * returns a name taken from the folder, and sets `isFolders`.
  */
 export async function serviceHere(
   environment: Environment,
@@ -37,26 +37,29 @@ export async function serviceHere(
   const directory = resolve(environment.directory, from);
   const { recipesHere } = await import('../edge/recipes.ts');
   // For a laptop's command, ignore the working directory, because it is a directory on the server.
-  const found = environment.caller ? null : await recipesHere(directory);
-  const { targets = [], unreadable = [] } = found ?? {};
-  const [only, ...others] = targets;
-  if (only !== undefined && others.length === 0 && unreadable.length === 0) return { name: only };
+  const recipes = environment.caller ? null : await recipesHere(directory);
+  const { targets = [], unreadable = [] } = recipes ?? {};
+  const [firstTarget, ...others] = targets;
+  if (firstTarget !== undefined && others.length === 0 && unreadable.length === 0) return { name: firstTarget };
+
   const isUp = fullName(command) === 'idunn up';
-  if (!environment.caller && only === undefined && unreadable.length === 0) {
+  // Without any recipe, the directory may still belong to a Compose project.
+  if (!environment.caller && firstTarget === undefined && unreadable.length === 0) {
     const clone =
-      found === null
+      recipes === null
         ? (await import('../edge/project-folder.ts')).projectFolder(directory)
-        : (await import('../edge/project-clone.ts')).projectClone(found.repository, directory);
+        : (await import('../edge/project-clone.ts')).projectClone(recipes.repository, directory);
     const remembered = await clone.service();
     if (remembered !== null && isTargetName(remembered)) return { name: remembered };
     const name = isUp ? await (await import('../project/name.ts')).nameAfterFolder(clone) : null;
     if (name !== null) return { name, isFolders: true };
   }
-  const example = `${fullName(command)} ${flag}${only ?? 'SERVICE'}`;
+
+  const example = `${fullName(command)} ${flag}${firstTarget ?? 'SERVICE'}`;
   const why =
     unreadable[0] !== undefined
       ? `${unreadable[0]}. Correct it, or name the service: ${example}`
-      : only === undefined
+      : firstTarget === undefined
         ? `no recipe is in a Git repository here. Run idunn init in one, or name the service: ${example}`
         : `this repository has recipes for ${targets.join(', ')}. Name one: ${example}`;
   const { printable } = await import('../render/print.ts');

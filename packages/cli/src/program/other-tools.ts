@@ -5,7 +5,7 @@ import { fullName } from './here.ts';
 type Equivalent = readonly [words: RegExp, own: string];
 
 /** Commands and options of Kamal, Dokku, Heroku and Docker, with their Idunn equivalents. */
-const OWN: readonly Equivalent[] = [
+const EQUIVALENTS: readonly Equivalent[] = [
   [/^(?:deploy|redeploy|start|ps:start|ps:rebuild)$/, 'idunn up'],
   [/^(?:stop|ps:stop)$/, 'idunn down SERVICE'],
   [/^ps:restart$/, 'idunn restart'],
@@ -36,11 +36,11 @@ const OWN: readonly Equivalent[] = [
 
 /** Adds the Idunn equivalent to the error for another tool's command or option. It replaces any spelling suggestion. */
 export function withOwnCommand(error: string, command?: Command): string {
-  const meant = command && error.startsWith('error: too many arguments') && meantByVerb(command);
-  if (meant) return `${error}(${meant})\n`;
+  const suggestion = command && error.startsWith('error: too many arguments') && meantByVerb(command);
+  if (suggestion) return `${error}(${suggestion})\n`;
   const [line, word = ''] = /^error: unknown (?:command|option) '([^']+)'/.exec(error) ?? [];
-  const own = OWN.find(([words]) => words.test(word))?.[1];
-  return own === undefined ? error : `${line}\n(Did you mean ${own}?)\n`;
+  const equivalent = EQUIVALENTS.find(([words]) => words.test(word))?.[1];
+  return equivalent === undefined ? error : `${line}\n(Did you mean ${equivalent}?)\n`;
 }
 
 const OPTION_FOR: Readonly<Record<string, string>> = { ls: 'list', tail: 'follow', test: 'try' };
@@ -49,14 +49,14 @@ const OPTION_FOR: Readonly<Record<string, string>> = { ls: 'list', tail: 'follow
 export function meantByVerb(command: Command): string | undefined {
   const [word = '', ...rest] = command.args;
   const flag = `--${OPTION_FOR[word] ?? word}`;
-  const ask = (...words: string[]): string => `Did you mean ${words.join(' ')}?`;
+  const didYouMean = (...words: string[]): string => `Did you mean ${words.join(' ')}?`;
   const [name, option] = [fullName(command), command.options.find(({ long }) => long === flag)];
-  if (option?.required) return ask(name, flag, rest[0] ?? option.flags.replace(/.* /, ''));
-  if (option || word === 'help') return ask(name, ...rest, flag);
-  if (flag === '--list' && name === 'idunn restore') return ask('idunn backup', ...rest, flag);
+  if (option?.required) return didYouMean(name, flag, rest[0] ?? option.flags.replace(/.* /, ''));
+  if (option || word === 'help') return didYouMean(name, ...rest, flag);
+  if (flag === '--list' && name === 'idunn restore') return didYouMean('idunn backup', ...rest, flag);
   // A verb such as `list` must never lead to the suggestion of a command that changes something.
   const verbs = / (?:status|logs|history|incidents)$/.test(name)
     ? /^(?:list|ls|show|all)$/
     : /^(?:create|new|now|run)$/;
-  return verbs.test(word) ? ask(name, ...rest) : undefined;
+  return verbs.test(word) ? didYouMean(name, ...rest) : undefined;
 }

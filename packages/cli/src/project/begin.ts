@@ -18,19 +18,19 @@ export async function beginProject(
   { clone, why }: Extract<NameMeaning, { kind: 'new' }>,
   options: ProjectOptions,
 ): Promise<Answer<string>> {
-  const unknown = (more: string): Answer<never> => ({
+  const refuseUnknown = (betterRemedy: string): Answer<never> => ({
     ok: false,
-    refusal: { ...why, remedy: more || why.remedy },
+    refusal: { ...why, remedy: betterRemedy || why.remedy },
   });
-  if (context.isTenant) return unknown('');
+  if (context.isTenant) return refuseUnknown('');
   if (options.compose === undefined && !(await hasProjectFiles(clone))) {
-    return unknown(
+    return refuseUnknown(
       'This repository has no compose file or Dockerfile. Run idunn init first. idunn status lists the services.',
     );
   }
   const dialogue = dialogueOf(context.environment, options);
   if (dialogue === null)
-    return unknown(
+    return refuseUnknown(
       `To add this ${clone.isFolder ? 'project' : 'repository'} as that service, use a terminal, or add --yes. ` +
         'idunn status lists the services.',
     );
@@ -44,6 +44,7 @@ export async function makeFleet(environment: Environment, options: ProjectOption
   const here = await filesHere(environment, options);
   if (here === null || here.hasRecipe || !(options.compose ?? (await hasProjectFiles(here.clone))))
     return answered(false);
+
   const placed = await placeInFleet(environment, { ...options, port: 0 }, 'any');
   if (!placed.ok) {
     const { code, reason, remedy } = placed.refusal;
@@ -55,6 +56,7 @@ export async function makeFleet(environment: Environment, options: ProjectOption
     const remedy = 'Run the command with sudo, or on a server that idunn setup has set up.';
     return declined('driver-unavailable', 'a Compose project needs a daemon that runs as root', remedy);
   }
+
   await writeOnce(join(directory, FLEET_FILE), text);
   await makeOwnDirectory(join(directory, 'bindings'), 0o755);
   dialogue.say(`Wrote ${join(directory, FLEET_FILE)}.`);

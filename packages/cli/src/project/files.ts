@@ -14,7 +14,7 @@ const notCommitted = (paths: readonly string[]): Answer<never> =>
     'Commit your work with git add and git commit, and run the command again.',
   );
 
-/** The files of `--compose`, which are typed relative to `directory`. */
+/** Checks the files that `--compose` names. The user gives their paths relative to `directory`. */
 export async function namedFiles(
   clone: ProjectClone,
   directory: string,
@@ -33,6 +33,7 @@ export async function namedFiles(
     const reason = `the commit has no file ${missing.join(' or ')}`;
     return declined('init-repository-unusable', reason, 'Give --compose the path of a committed file.');
   }
+
   const dockerfile = files.find(isDockerfile);
   if (dockerfile === undefined) return answered({ files });
   if (files.length === 1) return answered({ files: [], dockerfile });
@@ -51,21 +52,30 @@ export async function chooseFiles(clone: ProjectClone, dialogue: Dialogue): Prom
   const [first, second] = choices;
   const [main = ''] = onDisk === undefined ? [] : pathsOf(onDisk);
   if (first === undefined || !committed.includes(main)) return notCommitted([main]);
-  const left = (onDisk?.files ?? []).filter((file) => !committed.includes(file));
-  if (left.length > 0) dialogue.say(`${left.join(', ')} is not committed, so it is left out.`);
+  const leftOut = (onDisk?.files ?? []).filter((file) => !committed.includes(file));
+  if (leftOut.length > 0) dialogue.say(`${leftOut.join(', ')} is not committed, so it is left out.`);
   if (hasDefault && second === undefined) return answered(first);
-  const flagsOf = (one: FoundProjectFiles) =>
-    pathsOf(one).flatMap((path) => ['--compose', relative(resolve(clone.top, clone.prefix), resolve(clone.top, path))]);
+
+  const composeFlags = (choice: FoundProjectFiles) =>
+    pathsOf(choice).flatMap((path) => [
+      '--compose',
+      relative(resolve(clone.top, clone.prefix), resolve(clone.top, path)),
+    ]);
   if (dialogue.isScript && !hasDefault) {
-    const all = choices.map(namesOf).join(', ');
-    const reason = `this directory has no compose file or Dockerfile, but the repository has ${all}`;
-    return declined('init-unrecognised', reason, `Name the one to run: ${dialogue.commandWith(...flagsOf(first))}`);
+    const choiceNames = choices.map(namesOf).join(', ');
+    const reason = `this directory has no compose file or Dockerfile, but the repository has ${choiceNames}`;
+    return declined(
+      'init-unrecognised',
+      reason,
+      `Name the one to run: ${dialogue.commandWith(...composeFlags(first))}`,
+    );
   }
   if (dialogue.isScript && second !== undefined) {
     dialogue.say(
-      `Taking ${namesOf(first)}. If ${namesOf(second)} is meant for a server, add: ${flagsOf(second).join(' ')}`,
+      `Taking ${namesOf(first)}. If ${namesOf(second)} is meant for a server, add: ${composeFlags(second).join(' ')}`,
     );
   }
+
   const chosen = await dialogue.choose('Which files describe the project on a server?', choices.map(namesOf));
   return chosen.ok ? answered(choices[chosen.value] ?? first) : chosen;
 }

@@ -19,20 +19,24 @@ export async function askForMore(
 ): Promise<Answer<boolean>> {
   const dialogue = dialogueOf(context.environment, options);
   // This call fails for a tenant or a restricted key. The deployment's own refusal then stands.
-  const first = dialogue && (await context.client.surveyProject(target, { ref }));
-  if (dialogue === null || first?.ok !== true) return answered(false);
-  const { neededGrants, missingFiles, unsetVariables } = first.value;
-  const lacksValues = unsetVariables.some((one) => one.required) || missingFiles.some(({ use }) => use !== 'env_file');
+  const firstSurvey = dialogue && (await context.client.surveyProject(target, { ref }));
+  if (dialogue === null || firstSurvey?.ok !== true) return answered(false);
+
+  const { neededGrants, missingFiles, unsetVariables } = firstSurvey.value;
+  const lacksValues =
+    unsetVariables.some((variable) => variable.required) || missingFiles.some(({ use }) => use !== 'env_file');
   if (!lacksValues && neededGrants.length === 0) return answered(false);
+
   const clone = meaning.kind === 'own' ? meaning.clone : null;
   // The env files were settled at the first `up`. Storing one again would undo each `idunn env set` since.
-  const settled = new Map(
+  const skippedEnvFiles = new Map(
     missingFiles.flatMap(({ path, use }) => (use === 'env_file' ? [[path, false] as const] : [])),
   );
   const survey = lacksValues
-    ? await surveyWithValues({ context, target, dialogue, clone }, ref, new Map(), settled)
-    : first;
+    ? await surveyWithValues({ context, target, dialogue, clone }, ref, new Map(), skippedEnvFiles)
+    : firstSurvey;
   if (!survey.ok || survey.value.neededGrants.length === 0) return survey.ok ? answered(true) : survey;
+
   const grants = await askGrants(dialogue, survey.value, { question: 'Allow that, and deploy?', isFirst: false });
   const changed = grants.ok ? await context.client.changeProject(target, { grants: [...grants.value] }) : grants;
   const granted = changed.ok ? await grantForDeployment(context, [target], options) : changed;

@@ -2,7 +2,7 @@ import type { DeepReadonly, ProjectSettings } from '@idunn/client';
 import { table } from '../render/table.ts';
 import type { SurveyAnswer } from './values.ts';
 
-/** What Compose read: a line for each container, and what the user should know. */
+/** Renders the project as Compose read it: a line for each container, then notes and warnings. */
 export function renderSurvey({ services, volumes, otherProfiles, warnings, template }: SurveyAnswer): string[] {
   const rows = services.map(({ name, image, ports, isOneOff }) => [
     `  ${name}`,
@@ -31,10 +31,10 @@ export function renderWebsite(
   if (website === null || listen === null) return ['It has no website.'];
   if (domains.length > 0) return [`The website is ${website}, at https://${domains.join(' and https://')}.`];
   const isLocal = /^(?:127\.|::1$)/.test(listen.host);
-  const why = (wantedPort ?? listen.port) === listen.port ? '' : `, because ${wantedPort} is taken`;
+  const portTakenText = (wantedPort ?? listen.port) === listen.port ? '' : `, because ${wantedPort} is taken`;
   const where = isLocal ? `at ${listen.host}:${listen.port}` : `on port ${listen.port}, open to the internet`;
   return [
-    `The website is ${website}, ${where}${why}.`,
+    `The website is ${website}, ${where}${portTakenText}.`,
     ...(isLocal ? [`Only the server itself reaches that. For visitors: idunn domain add ${target} NAME`] : []),
   ];
 }

@@ -9,9 +9,9 @@ import { type Interview, readIn, type SurveyAnswer, variablesIn } from './values
 import type { Website } from './website.ts';
 
 type OldProject = SurveyAnswer['oldProject'];
-type Found = NonNullable<SurveyAnswer['plainProjects']>[number];
+type PlainProject = NonNullable<SurveyAnswer['plainProjects']>[number];
 
-const describe = ({ name, directory, isRunning }: Found): string =>
+const describe = ({ name, directory, isRunning }: PlainProject): string =>
   `${name} (${isRunning ? 'running' : 'stopped'}${directory === null ? '' : `, in ${directory}`})`;
 
 /**
@@ -20,32 +20,36 @@ const describe = ({ name, directory, isRunning }: Found): string =>
  */
 export async function chooseOldProject(
   dialogue: Dialogue,
-  found: readonly Found[],
+  candidates: readonly PlainProject[],
   { takeOver }: Pick<ProjectOptions, 'takeOver'>,
 ): Promise<Answer<string | null>> {
-  const [first] = found;
+  const [first] = candidates;
   if (takeOver !== undefined) return answered(takeOver);
   if (first === undefined) return answered(null);
   if (dialogue.isScript) {
-    const reason = `Docker Compose seems to have this project on the server already: ${found.map(describe).join(', ')}`;
+    const reason = `Docker Compose seems to have this project on the server already: ${candidates.map(describe).join(', ')}`;
     const remedy =
       `To stop it and go on with its data, run: ${dialogue.commandWith('--take-over', first.name)} ; ` +
       'to start empty beside it, add --take-over none';
     return declined('init-exists', reason, remedy);
   }
-  for (const one of found) {
+
+  for (const candidate of candidates) {
     dialogue.say(
-      `Docker Compose has a project with the same ${one.match} on the server: ${describe(one)}.`,
+      `Docker Compose has a project with the same ${candidate.match} on the server: ${describe(candidate)}.`,
       'Idunn can copy its data, rehearse on it, and then stop it. Only host paths and external volumes are shared.',
     );
     // Default to "yes" only if the name matches, because many projects have services called web and db.
-    const agreed = await dialogue.confirm('Take it over? If not, this one starts empty.', one.match === 'name');
-    if (!agreed.ok || agreed.value) return agreed.ok ? answered(one.name) : agreed;
+    const agreed = await dialogue.confirm('Take it over? If not, this one starts empty.', candidate.match === 'name');
+    if (!agreed.ok || agreed.value) return agreed.ok ? answered(candidate.name) : agreed;
   }
   return answered(null);
 }
 
-/** Offers the take-over before `withValues` stores any variable, because the old project's `.env` comes first. */
+/**
+ * Surveys the project and offers the take-over. The offer comes before `withValues` stores any variable, because the
+ * old project's `.env` has priority.
+ */
 export async function surveyWithTakeOver(
   interview: Interview,
   { project, commit }: { readonly project: FoundProjectFiles; readonly commit: string },
@@ -53,23 +57,29 @@ export async function surveyWithTakeOver(
   withValues: (oldDotEnv: ProjectVariables | null) => Promise<Answer<SurveyAnswer>>,
 ): Promise<Answer<SurveyAnswer>> {
   if (options.takeOver === 'none') return withValues(null);
-  const early = await interview.context.client.surveyProject(interview.target, { ref: commit });
+  const earlySurvey = await interview.context.client.surveyProject(interview.target, { ref: commit });
   // Compose cannot read some files without their variables, so after a failed survey ask for the values first.
-  const survey = early.ok ? early : await withValues(null);
+  const survey = earlySurvey.ok ? earlySurvey : await withValues(null);
   if (!survey.ok) return survey;
+
   const old = await offerTakeOver(interview, survey.value, options);
   if (!old.ok) return old;
-  if (!early.ok && old.value === undefined) return survey;
-  const same = options.compose === undefined ? await takeOldFiles(interview, project, old.value) : null;
-  if (same?.ok === false) return same;
+  if (!earlySurvey.ok && old.value === undefined) return survey;
+
+  const filesSwitched = options.compose === undefined ? await takeOldFiles(interview, project, old.value) : null;
+  if (filesSwitched?.ok === false) return filesSwitched;
   const dotEnv = await oldDotEnv(interview, old.value, besideProject(project, '.env'));
   if (!dotEnv.ok) return dotEnv;
+
   const profiles = dotEnv.value?.get('COMPOSE_PROFILES')?.match(/[^\s,]+/g);
-  const chosen = profiles && (await interview.context.client.changeProject(interview.target, { profiles }));
-  return chosen?.ok === false ? chosen : withValues(dotEnv.value);
+  const profilesSet = profiles && (await interview.context.client.changeProject(interview.target, { profiles }));
+  return profilesSet?.ok === false ? profilesSet : withValues(dotEnv.value);
 }
 
-/** Writes the operator's choice into the draft, and returns what the server has of that project. */
+/**
+ * Asks which project to take over, and writes the choice into the draft binding. Returns the survey of that project, or
+ * `undefined` if none is taken over.
+ */
 async function offerTakeOver(
   { context: { client }, target, dialogue }: Interview,
   { plainProjects = [], commit }: SurveyAnswer,
@@ -102,12 +112,13 @@ async function takeOldFiles(
   for (const path of missing) {
     dialogue.say(`Warning: the old project runs ${path}, which is not committed here. Its settings will not apply.`);
   }
+
   const isFirstMissing = missing[0] === old.composeFiles[0];
   if (isFirstMissing || files.join() === project.files.join()) return answered(null);
   const reason = `The old project runs ${files.join(' and ')}`;
   // Refuse if switching is too late: the sent files and the `.env` that was read belong to the first choice.
-  const isBeside = besideProject({ ...project, files }, '.') === besideProject(project, '.');
-  if (clone.isFolder || project.dockerfile !== undefined || !isBeside) {
+  const isInSameDirectory = besideProject({ ...project, files }, '.') === besideProject(project, '.');
+  if (clone.isFolder || project.dockerfile !== undefined || !isInSameDirectory) {
     const flags = files.flatMap((file) => ['--compose', relative(environment.directory, join(clone.top, file))]);
     return declined('init-unrecognised', reason, `Run: ${dialogue.commandWith(...flags)}`);
   }
@@ -134,27 +145,35 @@ async function oldDotEnv(
   return answered(new Map([...variables.value].filter(([name, value]) => committed.value.get(name) !== value)));
 }
 
-/** The route at the old website's address, so that visitors keep it unless the options name another. */
+/**
+ * Returns a route at the old website's address, so that visitors can keep using it. Returns `undefined` if the old
+ * website published no port, or if the options name another address.
+ */
 export function oldAddress(
   old: OldProject,
   website: Website,
   { port, domain }: ProjectOptions,
 ): ChangeProjectRequest['route'] {
-  const tcp = old?.ports.filter(({ protocol }) => protocol === 'tcp') ?? [];
-  const found =
-    tcp.find((one) => [one.service, `${one.service}:${one.port}`].includes(website.name)) ??
-    tcp.find((one) => one.published === website.choice?.published?.port);
-  if (found === undefined || domain !== undefined || (port ?? found.published) !== found.published) return undefined;
-  return { host: found.host, port: found.published, mayMove: false };
+  const tcpPorts = old?.ports.filter(({ protocol }) => protocol === 'tcp') ?? [];
+  const oldPort =
+    tcpPorts.find((mapping) => [mapping.service, `${mapping.service}:${mapping.port}`].includes(website.name)) ??
+    tcpPorts.find((mapping) => mapping.published === website.choice?.published?.port);
+  if (oldPort === undefined || domain !== undefined || (port ?? oldPort.published) !== oldPort.published)
+    return undefined;
+  return { host: oldPort.host, port: oldPort.published, mayMove: false };
 }
 
-/** The needed grants for ports that the old project has open. Narrowing those to loopback would cut clients off. */
+/**
+ * Picks the needed grants that are for ports which the old project already publishes. Narrowing those ports to loopback
+ * would cut clients off.
+ */
 export function oldPortGrants(old: OldProject, needed: SurveyAnswer['neededGrants']): readonly string[] {
   const isOpen = (grant: string): boolean => {
     const [, host, first, last = first, protocol = 'tcp'] =
       /^port:\[?(.+?)\]?:(\d+)(?:-(\d+))?(?:\/(\w+))?$/.exec(grant) ?? [];
-    const open = (old?.ports ?? []).filter((one) => one.host === host && one.protocol === protocol);
-    const inRange = open.filter(({ published }) => published >= Number(first) && published <= Number(last));
+    const openPorts = (old?.ports ?? []).filter((mapping) => mapping.host === host && mapping.protocol === protocol);
+    const inRange = openPorts.filter(({ published }) => published >= Number(first) && published <= Number(last));
+    // Every port of the grant's range must be open.
     return inRange.length > Number(last) - Number(first);
   };
   return needed.map(({ grant }) => grant).filter(isOpen);

@@ -1,4 +1,4 @@
-// The values that a commit lacks: untracked files of this machine, and variables that nothing sets.
+// Supplies what a Compose project needs besides its commit: untracked local files, and values for unset variables.
 import { isUtf8 } from 'node:buffer';
 import { posix } from 'node:path';
 import { type Answer, answered, type DeepReadonly, declined, type ProjectSurvey } from '@idunn/client';
@@ -28,7 +28,7 @@ export interface Interview {
 const ROUNDS_LIMIT = 64;
 const VARIABLES_AT_ONCE = 256;
 const FILE_LIMIT_BYTES = 1_048_576;
-const EXAMPLES = ['.example', '.sample', '.template', '.dist'];
+const EXAMPLE_SUFFIXES = ['.example', '.sample', '.template', '.dist'];
 
 export const readIn = async (clone: ProjectClone | null, path: string): Promise<Buffer | null> =>
   clone && readerIn(clone.top)(path, FILE_LIMIT_BYTES);
@@ -46,35 +46,42 @@ export async function storeVariables(
   { context, target }: Interview,
   variables: ProjectVariables,
 ): Promise<Answer<unknown>> {
-  const all = [...variables].map(([name, value]) => ({ name, value }));
-  for (let at = 0; at < all.length; at += VARIABLES_AT_ONCE) {
-    const some = all.slice(at, at + VARIABLES_AT_ONCE);
-    const plain = some.filter(({ name, value }) => isPlainValue(name, value)).map(({ name }) => name);
-    const saved = await context.client.changeVariables(target, { variables: some, secret: true, plain });
+  const entries = [...variables].map(([name, value]) => ({ name, value }));
+  for (let offset = 0; offset < entries.length; offset += VARIABLES_AT_ONCE) {
+    const batch = entries.slice(offset, offset + VARIABLES_AT_ONCE);
+    const plain = batch.filter(({ name, value }) => isPlainValue(name, value)).map(({ name }) => name);
+    const saved = await context.client.changeVariables(target, { variables: batch, secret: true, plain });
     if (!saved.ok) return saved;
   }
   return answered(null);
 }
 
-/** Asks whether untracked files may go to the server, and notes the answer in `settled`. One yes counts for all. */
+/**
+ * Asks whether untracked files may go to the server, and records the answer in `uploadAnswers`. After one yes, later
+ * files are accepted without a question.
+ */
 export async function offerUpload(
   { dialogue, clone }: Pick<Interview, 'dialogue' | 'clone'>,
   paths: readonly string[],
-  settled: Map<string, boolean>,
+  uploadAnswers: Map<string, boolean>,
 ): Promise<Answer<boolean>> {
   const names = paths.join(' and ');
   const why = clone?.isFolder ? `The project uses ${names}` : `Git does not track ${names}`;
   const question = `${why}. Store such files on the server, with their secrets encrypted?`;
-  const isDecided = dialogue.isScript || [...settled.values()].includes(true);
+  const isDecided = dialogue.isScript || [...uploadAnswers.values()].includes(true);
   if (isDecided)
     dialogue.say(`Storing ${names}, ${clone?.isFolder ? 'with its secrets encrypted' : 'which Git does not track'}.`);
   const agreed = isDecided ? answered(true) : await dialogue.confirm(question, true);
-  if (agreed.ok) for (const path of paths) settled.set(path, agreed.value);
+  if (agreed.ok) for (const path of paths) uploadAnswers.set(path, agreed.value);
   return agreed;
 }
 
+/** If an example such as `.env.example` exists for a missing file, says that Idunn ignores it, and returns `true`. */
 export async function tellExample({ dialogue, clone, target }: Omit<Interview, 'context'>, path: string) {
-  for (const example of [...EXAMPLES.map((end) => path + end), posix.join(posix.dirname(path), 'example.env')]) {
+  for (const example of [
+    ...EXAMPLE_SUFFIXES.map((suffix) => path + suffix),
+    posix.join(posix.dirname(path), 'example.env'),
+  ]) {
     if ((await readIn(clone, example)) === null) continue;
     dialogue.say(
       `There is no ${path}, and Idunn does not read ${example}.`,
@@ -86,45 +93,47 @@ export async function tellExample({ dialogue, clone, target }: Omit<Interview, '
 }
 
 /**
- * Surveys the commit and supplies what is missing, until nothing more can be supplied. `known` has the variables that
- * were just stored. `settled` has the files that were already offered, with the user's answer.
+ * Surveys the commit and supplies what is missing, until nothing more can be supplied. `storedVariables` has the
+ * variables that were just stored. `uploadAnswers` has the user's answer for each file that was already offered.
  */
 export async function surveyWithValues(
   interview: Interview,
   ref: string | null,
-  known: Map<string, string>,
-  settled: Map<string, boolean>,
+  storedVariables: Map<string, string>,
+  uploadAnswers: Map<string, boolean>,
 ): Promise<Answer<SurveyAnswer>> {
   const { context, target } = interview;
   const [askedFiles, askedVariables] = [new Set<string>(), new Set<string>()];
   for (let round = 1; ; round++) {
     const survey = await context.client.surveyProject(target, { ref });
     if (!survey.ok || round === ROUNDS_LIMIT) return survey;
+
     const files = survey.value.missingFiles.filter(({ path }) => !askedFiles.has(path));
     // For a template, ask only for required variables. It has dozens of optional ones, which Coolify leaves empty.
     const wanted = survey.value.unsetVariables.filter(({ required }) => required || !survey.value.template);
     const unset = wanted.filter(({ name }) => !askedVariables.has(name));
-    const given =
+    const supplied =
       files.length > 0
-        ? await giveFiles(interview, { ...survey.value, missingFiles: files }, known, settled)
-        : await giveVariables(interview, unset, known);
-    if (!given.ok) return given;
+        ? await supplyFiles(interview, { ...survey.value, missingFiles: files }, storedVariables, uploadAnswers)
+        : await askForVariables(interview, unset, storedVariables);
+    if (!supplied.ok) return supplied;
+
     for (const { path } of files) askedFiles.add(path);
     if (files.length > 0) continue;
     for (const { name } of unset) askedVariables.add(name);
-    if (!given.value) return survey;
+    if (!supplied.value) return survey;
   }
 }
 
 /** Asks for the unset variables, and stores the answers. Returns whether it stored anything. */
-async function giveVariables(
+async function askForVariables(
   interview: Interview,
   unset: SurveyAnswer['unsetVariables'],
-  known: Map<string, string>,
+  storedVariables: Map<string, string>,
 ): Promise<Answer<boolean>> {
   const { dialogue, context } = interview;
   if (unset.length === 0) return answered(false);
-  const required = unset.filter((one) => one.required).map(({ name }) => name);
+  const required = unset.filter((variable) => variable.required).map(({ name }) => name);
   if (dialogue.isScript && required.length > 0) {
     const command = dialogue.commandWith(...required.flatMap((name) => ['--env', `${name}=VALUE`]));
     const remedy = `Write the values into .env, or run: ${command}`;
@@ -134,6 +143,7 @@ async function giveVariables(
     dialogue.say(`Not set, and so empty: ${unset.map(({ name }) => name).join(', ')}.`);
     return answered(false);
   }
+
   const typed = new Map<string, string>();
   for (const { name, required: isRequired } of unset) {
     const prompt = {
@@ -153,46 +163,49 @@ async function giveVariables(
     // Do not store an empty answer, because some programs treat an empty variable differently from an unset one.
     if (value !== '' && isStorable(name, value)) typed.set(name, value);
   }
-  for (const [name, value] of typed) known.set(name, value);
+
+  for (const [name, value] of typed) storedVariables.set(name, value);
   const stored = await storeVariables(interview, typed);
   return stored.ok ? answered(typed.size > 0) : stored;
 }
 
-async function giveFiles(
+async function supplyFiles(
   interview: Interview,
   { missingFiles, files, oldProject }: SurveyAnswer,
-  known: Map<string, string>,
-  settled: Map<string, boolean>,
+  storedVariables: Map<string, string>,
+  uploadAnswers: Map<string, boolean>,
 ): Promise<Answer<boolean>> {
   const { dialogue, clone, target } = interview;
-  const found: UntrackedFile[] = [];
+  const untrackedFiles: UntrackedFile[] = [];
   for (const { path, use } of missingFiles) {
     const old = oldProject?.files[path];
     const content = old === undefined ? await readIn(clone, path) : Buffer.from(old, 'base64');
-    const bytes = settled.get(path) === false ? null : content;
-    if (bytes !== null) found.push({ path, bytes, isEnvFile: use === 'env_file' });
+    const bytes = uploadAnswers.get(path) === false ? null : content;
+    if (bytes !== null) untrackedFiles.push({ path, bytes, isEnvFile: use === 'env_file' });
     else if (use !== 'env_file') return lacksFile(path);
-    else if (!settled.has(path) && !(await tellExample(interview, path))) {
+    else if (!uploadAnswers.has(path) && !(await tellExample(interview, path))) {
       dialogue.say(`There is no ${path}. Its containers get what you set with idunn env set ${target}.`);
     }
   }
-  const fresh = found.filter(({ path }) => !settled.has(path));
+
+  const notYetOffered = untrackedFiles.filter(({ path }) => !uploadAnswers.has(path));
   const agreed =
-    fresh.length === 0
+    notYetOffered.length === 0
       ? answered(true)
       : await offerUpload(
           interview,
-          fresh.map(({ path }) => path),
-          settled,
+          notYetOffered.map(({ path }) => path),
+          uploadAnswers,
         );
   if (!agreed.ok) return agreed;
-  const needed = agreed.value ? undefined : fresh.find(({ isEnvFile }) => !isEnvFile);
-  if (needed !== undefined) return lacksFile(needed.path);
+  const declinedFile = agreed.value ? undefined : notYetOffered.find(({ isEnvFile }) => !isEnvFile);
+  if (declinedFile !== undefined) return lacksFile(declinedFile.path);
+
   const texts = await Promise.all(files.map(async (path) => String((await readIn(clone, path)) ?? '')));
   return storeFiles(
     interview,
-    agreed.value ? found : found.filter((one) => !fresh.includes(one)),
-    known,
+    agreed.value ? untrackedFiles : untrackedFiles.filter((file) => !notYetOffered.includes(file)),
+    storedVariables,
     texts.join('\n'),
   );
 }
@@ -212,23 +225,24 @@ interface UntrackedFile {
 
 async function storeFiles(
   interview: Interview,
-  found: readonly UntrackedFile[],
-  known: Map<string, string>,
+  untrackedFiles: readonly UntrackedFile[],
+  storedVariables: Map<string, string>,
   composeText: string,
 ): Promise<Answer<boolean>> {
   const { context, target, dialogue } = interview;
   const envFiles = [];
-  for (const { path, bytes } of found.filter(({ isEnvFile }) => isEnvFile)) {
-    const variables = variablesIn(path, bytes, known);
+  for (const { path, bytes } of untrackedFiles.filter(({ isEnvFile }) => isEnvFile)) {
+    const variables = variablesIn(path, bytes, storedVariables);
     if (!variables.ok) return variables;
     envFiles.push({ path, variables: variables.value });
   }
-  const { variables, listed, whole } = placeEnvFiles(envFiles, known, composeText);
+
+  const { variables, listed, whole } = placeEnvFiles(envFiles, storedVariables, composeText);
   const untracked = new Map<string, { secret: string } | { variables: string[] }>(
     Object.entries(listed).map(([path, names]) => [path, { variables: [...names] }]),
   );
   const secrets: { name: string; value: string }[] = [];
-  for (const { path, bytes } of found.filter((one) => !one.isEnvFile || whole.includes(one.path))) {
+  for (const { path, bytes } of untrackedFiles.filter((one) => !one.isEnvFile || whole.includes(one.path))) {
     if (bytes.length > SECRET_LIMIT_BYTES) {
       const reason = `${path} has more than ${plural(SECRET_LIMIT_BYTES, 'byte')}, which is the limit of a secret`;
       return declined('secret-too-large', reason, 'Commit it, or mount it from a path on the server.');
@@ -243,10 +257,12 @@ async function storeFiles(
     if (whole.includes(path))
       dialogue.say(`${path} is stored whole. To change it: idunn secret set ${target} ${name} < ${path}`);
   }
-  for (const [name, value] of variables) known.set(name, value);
+
+  for (const [name, value] of variables) storedVariables.set(name, value);
   // Name the secrets in the binding before storing them, so that discarding the draft also deletes them.
-  const named = await context.client.changeProject(target, { untracked: Object.fromEntries(untracked) });
-  const stored = named.ok && secrets.length > 0 ? await context.client.setSecrets(target, { secrets }) : named;
+  const bindingChanged = await context.client.changeProject(target, { untracked: Object.fromEntries(untracked) });
+  const stored =
+    bindingChanged.ok && secrets.length > 0 ? await context.client.setSecrets(target, { secrets }) : bindingChanged;
   const saved = stored.ok ? await storeVariables(interview, variables) : stored;
   return saved.ok ? answered(true) : saved;
 }

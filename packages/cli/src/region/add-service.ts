@@ -11,15 +11,16 @@ import { EXIT, exitOfOutcome } from '../exit.ts';
 import { type FollowOptions, followTransaction } from '../follow/follow.ts';
 import { printLines } from '../render/print.ts';
 
-/** Asks for a move. A service that is not in the region yet enters it first. */
+/** Requests a move. If the service is not in the region yet, adds it to the region first. */
 export async function askForMove(
   context: Context,
   request: Extract<RegionRequest, { action: 'move' }>,
   options: FollowOptions,
 ): Promise<Answer<RegionMoves>> {
   const { client } = context;
-  const asked = await client.askRegion(request);
-  if (asked.ok || asked.refusal.code !== 'service-unclaimed') return asked;
+  const requested = await client.askRegion(request);
+  if (requested.ok || requested.refusal.code !== 'service-unclaimed') return requested;
+
   const view = await client.region();
   if (!view.ok) return view;
   const names = view.value.machines.map(({ name }) => name);
@@ -27,28 +28,31 @@ export async function askForMove(
     const remedy = `Name one of ${names.join(', ')}, or first run: idunn region join root@${request.to}`;
     return declined('member-unknown', `The region has no member ${request.to}.`, remedy);
   }
+
   const added = await addToRegion(context, request.service, options);
   if (!added.ok) return added;
-  const stays = request.to === view.value.machine;
-  return stays ? answered({ schema: 'idunn.region-moves/v1', moves: [] }) : client.askRegion(request);
+  const isAlreadyThere = request.to === view.value.machine;
+  return isAlreadyThere ? answered({ schema: 'idunn.region-moves/v1', moves: [] }) : client.askRegion(request);
 }
 
 async function addToRegion(context: Context, service: string, options: FollowOptions): Promise<Answer<null>> {
   const { environment, client, json } = context;
   // Hide the deployments' output with --json, because the command must print only one document.
   const out = json ? { ...environment.out, write: () => undefined } : environment.out;
-  const shown = { ...context, environment: json ? { ...environment, out } : environment };
+  const followContext = { ...context, environment: json ? { ...environment, out } : environment };
   for (;;) {
     const added = await client.askRegion({ action: 'add-service', service });
     if (!added.ok) return added;
     if (added.value.deployment === null) return answered(null);
+
     const { transaction, ...up } = added.value.deployment;
     printLines(environment.err, [...added.value.notes, `Deploying ${up.target} as a service of the region.`]);
     const failures: RefusalAnswer[] = [];
     const onOutcome: FollowOptions['onOutcome'] = ({ refusal }) => void (refusal && failures.push(refusal));
-    const taken = { request: { kind: 'up', ...up }, target: up.target, transaction } as const;
-    const outcome = await followTransaction(shown, taken, { ...options, detach: false, onOutcome });
+    const accepted = { request: { kind: 'up', ...up }, target: up.target, transaction } as const;
+    const outcome = await followTransaction(followContext, accepted, { ...options, detach: false, onOutcome });
     if (exitOfOutcome(outcome) === EXIT.done) continue;
+
     if (json && failures[0] !== undefined) return { ok: false, refusal: failures[0] };
     const remedy =
       `See idunn status ${up.target}, and run this command again. The bindings keep their changes. ` +

@@ -15,9 +15,10 @@ export interface RegionMoveOptions extends CommonOptions, FollowOptions {
   readonly dryRun?: boolean;
 }
 
-const LOOK_MS = 250;
+const POLL_MS = 250;
 /**
- * Time to wait for the next beat. The old home's next beat reports how long requests were held, and may unblock a move.
+ * How long an uncertain outcome waits for the next heartbeat of the service's old machine. That heartbeat reports how
+ * long requests were held, and may unblock a move.
  */
 const SETTLE_MS = 6_000;
 /** How long to retry an unreachable daemon. */
@@ -25,7 +26,8 @@ const GIVE_UP_MS = 60_000;
 
 /** `idunn drain MACHINE [--end]`. */
 export async function drain(environment: Environment, machine: string, options: RegionMoveOptions): Promise<number> {
-  if (options.end !== true) return ask(environment, { action: 'drain', machine, ...reasonIn(options) }, options);
+  if (options.end !== true)
+    return requestMoves(environment, { action: 'drain', machine, ...reasonIn(options) }, options);
   const opened = await openContext(environment, options);
   if (!opened.ok) return refuse(environment, options.json ?? false, opened.refusal);
   return show(
@@ -39,13 +41,13 @@ export async function drain(environment: Environment, machine: string, options: 
 
 /** `idunn move SERVICE [MACHINE]`. */
 export const move = (environment: Environment, service: string, to: string | null, options: RegionMoveOptions) =>
-  ask(environment, { action: 'move', service, to, ...reasonIn(options) }, options);
+  requestMoves(environment, { action: 'move', service, to, ...reasonIn(options) }, options);
 
 /** `idunn rebalance [--dry-run]`. */
 export const rebalance = (environment: Environment, options: RegionMoveOptions): Promise<number> =>
-  ask(environment, { action: 'rebalance', dryRun: options.dryRun === true, ...reasonIn(options) }, options);
+  requestMoves(environment, { action: 'rebalance', dryRun: options.dryRun === true, ...reasonIn(options) }, options);
 
-async function ask(
+async function requestMoves(
   environment: Environment,
   request: Extract<RegionRequest, { action: 'drain' | 'move' | 'rebalance' }>,
   options: RegionMoveOptions,
@@ -53,27 +55,30 @@ async function ask(
   const opened = await openContext(environment, options);
   if (!opened.ok) return refuse(environment, options.json ?? false, opened.refusal);
   const context = opened.value;
-  const asked = await (request.action === 'move'
+  const requested = await (request.action === 'move'
     ? askForMove(context, request, options)
     : context.client.askRegion(request));
-  if (!asked.ok) return refuse(environment, context.json, asked.refusal);
-  const drained = request.action === 'drain' ? request.machine : null;
-  const planned = asked.value.moves.filter(({ from, to }) => from !== to);
+  if (!requested.ok) return refuse(environment, context.json, requested.refusal);
+
+  const drainedMachine = request.action === 'drain' ? request.machine : null;
+  const planned = requested.value.moves.filter(({ from, to }) => from !== to);
   if (request.action === 'move' && planned.length === 0) say(context, `${request.service} stays on ${request.to}.`);
   const isFollowed = options.dryRun !== true && options.detach !== true;
-  if (!isFollowed) say(context, ...planned.map((one) => moveLine(one, context.style)));
-  const moves = isFollowed ? await follow(context, planned, drained, options) : planned;
-  if (context.json) printJson(environment, { ...asked.value, moves } satisfies RegionMoves);
+  if (!isFollowed) say(context, ...planned.map((entry) => moveLine(entry, context.style)));
+  const moves = isFollowed ? await follow(context, planned, drainedMachine, options) : planned;
+  if (context.json) printJson(environment, { ...requested.value, moves } satisfies RegionMoves);
   if (request.action === 'rebalance' && moves.length === 0) say(context, 'No move would make the load more even.');
+
   if (options.dryRun === true) return EXIT.done;
   if (moves.some(({ outcome }) => outcome === 'planned' || outcome === 'moving')) {
     say(context, 'The moves go on; idunn status shows them.');
     return EXIT.going;
   }
+
   const staying = moves.filter(({ outcome }) => outcome === 'stays').map(({ service }) => service);
-  if (drained !== null) {
-    const has = staying.length === 0 ? 'has no service of the region' : `still has ${staying.join(', ')},`;
-    say(context, `${drained} ${has} and takes none until: idunn drain ${drained} --end`);
+  if (drainedMachine !== null) {
+    const remainingText = staying.length === 0 ? 'has no service of the region' : `still has ${staying.join(', ')},`;
+    say(context, `${drainedMachine} ${remainingText} and takes none until: idunn drain ${drainedMachine} --end`);
   }
   return staying.length === 0 ? EXIT.done : EXIT.aborted;
 }
@@ -89,23 +94,23 @@ function say({ environment, json }: Context, ...lines: readonly string[]): void 
 async function follow(
   context: Context,
   planned: readonly FollowedMove[],
-  drained: string | null,
+  drainedMachine: string | null,
   { timeout }: RegionMoveOptions,
 ): Promise<FollowedMove[]> {
   const { environment, client, style } = context;
-  const moves = new Map(planned.map((one) => [one.service, one]));
+  const moves = new Map(planned.map((entry) => [entry.service, entry]));
   const firstSeen = new Map<string, number>();
   const isOpen = ({ outcome }: FollowedMove): boolean => outcome === 'planned' || outcome === 'moving';
   let untilMs = environment.nowMs() + (timeout ?? Number.POSITIVE_INFINITY) * 1_000;
-  let answeredMs = environment.nowMs();
-  const forget = environment.onInterrupt(() => {
+  let lastAnswerMs = environment.nowMs();
+  const stopListening = environment.onInterrupt(() => {
     untilMs = 0;
   });
 
-  function take(view: RegionAnswer, nowMs: number): void {
+  function updateMoves(view: RegionAnswer, nowMs: number): void {
     // Also include services that are down, and those that arrived after the drain was requested.
     for (const { service, stamp, home } of view.services) {
-      if (home === null || home !== drained || moves.has(service)) continue;
+      if (home === null || home !== drainedMachine || moves.has(service)) continue;
       moves.set(service, {
         service,
         stamp,
@@ -117,15 +122,16 @@ async function follow(
         arrival: null,
       });
     }
+
     for (const before of [...moves.values()].filter(isOpen)) {
-      const now = progressOf(before, view, drained !== null);
-      const key = `${now.service} ${now.outcome}`;
+      const current = progressOf(before, view, drainedMachine !== null);
+      const key = `${current.service} ${current.outcome}`;
       if (!firstSeen.has(key)) firstSeen.set(key, nowMs);
-      if (now.outcome === 'moving') firstSeen.delete(`${now.service} stays`);
-      const isUnsure = now.outcome === 'stays' || (now.outcome === 'moved' && now.cut === null);
-      if (isUnsure && nowMs - (firstSeen.get(key) ?? 0) < SETTLE_MS) continue;
-      moves.set(now.service, now);
-      if (moveLine(now, style) !== moveLine(before, style)) say(context, moveLine(now, style));
+      if (current.outcome === 'moving') firstSeen.delete(`${current.service} stays`);
+      const mayStillChange = current.outcome === 'stays' || (current.outcome === 'moved' && current.cut === null);
+      if (mayStillChange && nowMs - (firstSeen.get(key) ?? 0) < SETTLE_MS) continue;
+      moves.set(current.service, current);
+      if (moveLine(current, style) !== moveLine(before, style)) say(context, moveLine(current, style));
     }
   }
 
@@ -133,15 +139,15 @@ async function follow(
     const view = await client.region();
     const nowMs = environment.nowMs();
     if (view.ok) {
-      answeredMs = nowMs;
-      take(view.value, nowMs);
-    } else if (nowMs - answeredMs > GIVE_UP_MS) {
+      lastAnswerMs = nowMs;
+      updateMoves(view.value, nowMs);
+    } else if (nowMs - lastAnswerMs > GIVE_UP_MS) {
       refuse(environment, false, view.refusal);
       break;
     }
     if (![...moves.values()].some(isOpen) || nowMs >= untilMs) break;
-    await pause(environment, LOOK_MS);
+    await pause(environment, POLL_MS);
   }
-  forget();
+  stopListening();
   return [...moves.values()];
 }

@@ -1,12 +1,12 @@
 import type { BatchRequest, Client } from '@idunn/client';
 
 type Target = BatchRequest['targets'][number];
-/** By target: the targets of the same command that must succeed first. */
+/** Maps each target to the other targets of the same command that must succeed first. */
 export type Waits = ReadonlyMap<string, readonly string[]>;
 
 /**
  * Finds what each target waits for. For `up`, the relations come from the commit to deploy, and otherwise from the
- * running release. Each target's home machine answers for it.
+ * running release. The machine that runs a target supplies its relations.
  */
 export async function waitsOf(client: Client, kind: BatchRequest['kind'], targets: readonly Target[]): Promise<Waits> {
   const pairs: (readonly [first: string, then: string])[] = [];
@@ -19,14 +19,18 @@ export async function waitsOf(client: Client, kind: BatchRequest['kind'], target
     pairs.push(...[...providers, ...after].map((first) => [first, target] as const));
     pairs.push(...before.map((later) => [target, later] as const));
   }
+
   const ordered = kind === 'down' ? pairs.map(([first, then]) => [then, first] as const) : pairs;
   const names = targets.map(({ target }) => target);
-  const waits = (name: string) =>
+  const predecessorsOf = (name: string) =>
     names.filter((one) => ordered.some(([first, then]) => first === one && then === name));
-  return new Map(names.map((name) => [name, waits(name)]));
+  return new Map(names.map((name) => [name, predecessorsOf(name)]));
 }
 
-/** Splits a command into batches of one home each. No target comes in an earlier batch than one that it waits for. */
+/**
+ * Splits a command into batches, each for one machine. A target never comes in an earlier batch than a target that it
+ * waits for. Returns `'cycle'` if no such order exists.
+ */
 export function batchesOf(
   targets: readonly Target[],
   homeOf: (target: string) => string | null,
@@ -35,9 +39,10 @@ export function batchesOf(
   if (targets.length === 0) return [];
   for (const group of Map.groupBy(targets, ({ target }) => homeOf(target)).values()) {
     let batch = group;
-    const isFree = ({ target }: Target): boolean =>
+    const waitsOnlyWithinBatch = ({ target }: Target): boolean =>
       targets.every((other) => batch.includes(other) || !waits.get(target)?.includes(other.target));
-    while (!batch.every(isFree)) batch = batch.filter(isFree);
+    // Dropping a target may block others that wait for it, so filter until the batch is stable.
+    while (!batch.every(waitsOnlyWithinBatch)) batch = batch.filter(waitsOnlyWithinBatch);
     if (batch.length === 0) continue;
     const rest = batchesOf(
       targets.filter((one) => !batch.includes(one)),

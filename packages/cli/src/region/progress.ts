@@ -2,40 +2,48 @@ import type { RegionAnswer, RegionMoves, RegionServiceAnswer } from '@idunn/clie
 
 export type FollowedMove = RegionMoves['moves'][number];
 
-/** The progress of a requested move in a view. `isDrain`: a service that comes back is tried on another machine. */
+/**
+ * Reads the progress of a requested move from the region's current state. A service that returns to its old machine
+ * counts as staying, except in a drain, which tries another machine.
+ */
 export function progressOf(move: FollowedMove, view: RegionAnswer, isDrain: boolean): FollowedMove {
-  const now = view.services.find(({ service }) => service === move.service);
+  const current = view.services.find(({ service }) => service === move.service);
   const stays = (note: string): FollowedMove => ({ ...move, outcome: 'stays', note });
   const moving = (note: string, to = move.to): FollowedMove => ({ ...move, to, outcome: 'moving', note });
-  if (now === undefined) return stays('it was removed');
-  const isTaken = now.stamp > move.stamp;
-  if (isTaken && now.home !== null && now.home !== move.from) {
-    const { home: to, cut, arrival } = now;
-    return now.moved ? { ...move, to, outcome: 'moved', note: null, cut, arrival } : moving(afterTake(now), to);
+  if (current === undefined) return stays('it was removed');
+
+  const hasNewClaim = current.stamp > move.stamp;
+  if (hasNewClaim && current.home !== null && current.home !== move.from) {
+    const { home: to, cut, arrival } = current;
+    return current.moved
+      ? { ...move, to, outcome: 'moved', note: null, cut, arrival }
+      : moving(noteAfterClaim(current), to);
   }
-  if (now.home === null) return moving(now.state === 'unplaced' ? 'no machine can take it' : 'released');
-  if (now.wanted !== 'running') return stays(`it is ${now.wanted}`);
-  if (now.stays !== null) return stays(now.stays);
-  if (isTaken && !isDrain && now.state === 'serving') {
+
+  if (current.home === null) return moving(current.state === 'unplaced' ? 'no machine can take it' : 'released');
+  if (current.wanted !== 'running') return stays(`it is ${current.wanted}`);
+  if (current.stays !== null) return stays(current.stays);
+  if (hasNewClaim && !isDrain && current.state === 'serving') {
     return stays(`it came back to ${move.from}; idunn history ${move.service} --machine ${move.to ?? 'NAME'} says why`);
   }
-  return moving(beforeTake(now, view), now.next ?? move.to);
+  return moving(noteBeforeClaim(current, view), current.next ?? move.to);
 }
 
-function beforeTake(now: RegionServiceAnswer, view: RegionAnswer): string {
+function noteBeforeClaim(current: RegionServiceAnswer, view: RegionAnswer): string {
   if (view.bucket.problem !== null) return `waits for the bucket: ${view.bucket.problem}`;
-  if (now.state === 'unknown') return `waits for ${now.home}, which says nothing`;
-  if (now.state === 'leaving') return 'leaving';
-  if (now.state === 'arriving') return `starting on ${now.home}`;
-  if (now.copyProblem !== null) return `waits for its copy: ${now.copyProblem}`;
-  if (now.firstCopy !== null) return `waits for its ${firstCopyText(now.firstCopy)}`;
-  const copy = now.copies.find(({ machine }) => machine === now.next);
+  if (current.state === 'unknown') return `waits for ${current.home}, which says nothing`;
+  if (current.state === 'leaving') return 'leaving';
+  if (current.state === 'arriving') return `starting on ${current.home}`;
+  if (current.copyProblem !== null) return `waits for its copy: ${current.copyProblem}`;
+  if (current.firstCopy !== null) return `waits for its ${firstCopyText(current.firstCopy)}`;
+  const copy = current.copies.find(({ machine }) => machine === current.next);
   if (copy?.problem) return `${copy.machine} cannot take it yet: ${copy.problem}`;
-  if (now.next === null) return `waits for its turn, behind other moves and what idunn status ${now.service} shows`;
+  if (current.next === null)
+    return `waits for its turn, behind other moves and what idunn status ${current.service} shows`;
   return copy?.state === 'ready' ? 'ready' : 'preparing';
 }
 
-function afterTake({ state, firstCopy, copyProblem, routersBehind }: RegionServiceAnswer): string {
+function noteAfterClaim({ state, firstCopy, copyProblem, routersBehind }: RegionServiceAnswer): string {
   if (state !== 'serving') return state === 'failing' ? 'its program does not get ready' : 'starting';
   if (copyProblem !== null) return `serves; its copy: ${copyProblem}`;
   if (firstCopy !== null) return `serves; ${firstCopyText(firstCopy)}`;

@@ -4,18 +4,18 @@ import { printable } from '../render/print.ts';
 import type { Style } from '../render/style.ts';
 import { table } from '../render/table.ts';
 
-function stateOf({ state, replacing }: BuildLife, style: Style): string {
+function stateText({ state, replacing }: BuildLife, style: Style): string {
   if (state === 'admitted') return style.good(style.isBrief ? 'allowed' : state);
   return style.bad(replacing ? 'being replaced' : state);
 }
 
-const ROLES: Readonly<Record<string, string>> = { serves: 'live', retained: 'kept', candidate: 'new' };
+const BRIEF_ROLES: Readonly<Record<string, string>> = { serves: 'live', retained: 'kept', candidate: 'new' };
 
-const usesOf = ({ uses }: BuildLife, { isBrief }: Style): string =>
+const usesText = ({ uses }: BuildLife, { isBrief }: Style): string =>
   uses
     .map(
       ({ target, role, member }) =>
-        `${target} (${(isBrief && ROLES[role]) || role}${member === undefined ? '' : ` on ${member}`})`,
+        `${target} (${(isBrief && BRIEF_ROLES[role]) || role}${member === undefined ? '' : ` on ${member}`})`,
     )
     .join(', ');
 
@@ -32,10 +32,10 @@ export function renderLives(list: LifeList, style: Style): string[] {
   const rows = builds.map((life) => [
     short(life.build),
     short(life.source.commit),
-    stateOf(life, style),
+    stateText(life, style),
     dateTimeOf(life.since),
     printable(life.actor),
-    usesOf(life, style) || 'none',
+    usesText(life, style) || 'none',
     printable(life.reason ?? ''),
   ]);
   return [...table([heads, ...rows]).map((line) => line.trimEnd()), ...unansweredLines(list)];
@@ -57,13 +57,13 @@ export function renderLife(life: LifeAnswer, style: Style): string[] {
   const why = reason === null ? '' : `: ${reason}`;
   const rows = [
     ['build', style.isBrief ? short(build) : build],
-    ['state', `${stateOf(life, style)} since ${dateTimeOf(since)}, by ${printable(actor + why)}`],
+    ['state', `${stateText(life, style)} since ${dateTimeOf(since)}, by ${printable(actor + why)}`],
     ['commit', source.commit],
     ['source', style.isBrief ? '' : `tree ${short(source.tree)}, recipe ${short(source.recipe)}`],
     ['package', life.package ?? ''],
-    [style.isBrief ? 'services' : 'targets', usesOf(life, style) || 'none'],
+    [style.isBrief ? 'services' : 'targets', usesText(life, style) || 'none'],
     ...life.uses.flatMap(trustRows),
-    ['same source', sameSource.map((one) => short(one)).join(', ')],
+    ['same source', sameSource.map((otherBuild) => short(otherBuild)).join(', ')],
     ['not replaced', printable(failure?.reason ?? '')],
     ['generation', style.isBrief ? '' : `${life.generation}, at state version ${life.stateVersion}`],
   ].flatMap(([name = '', value = '']) => (value === '' ? [] : [[style.dim(name), value]]));
@@ -88,6 +88,6 @@ function changeLines(life: LifeAnswer, isBrief: boolean): string[] {
   if (state === 'admitted') return [`${head} Nothing was started; idunn up or idunn rollback --to deploys it.`];
   const serving = uses.filter(({ role }) => role === 'serves').map(({ target }) => target);
   if (state === 'retired') return [serving.length === 0 ? head : `${head} It goes on serving ${serving.join(', ')}.`];
-  const others = sameSource.map((one) => `Build ${short(one)} has the same source, and is not revoked.`);
+  const others = sameSource.map((otherBuild) => `Build ${short(otherBuild)} has the same source, and is not revoked.`);
   return [unseen.length === 0 ? `${head} It has no route, lease or process left.` : head, ...others];
 }

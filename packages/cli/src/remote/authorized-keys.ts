@@ -24,21 +24,21 @@ export function publicKeyOf(text: string): Outcome<SshPublicKey> {
   if (text.includes('PRIVATE KEY')) return invalid('This is a private key; the server needs only its public half.');
   const [, type, base64] = KEY.exec(text.trim()) ?? [];
   if (type === undefined || base64 === undefined) return invalid('Give one line such as ssh-ed25519 AAAA….');
-  const [inner, ...fields] = fieldsOf(Buffer.from(base64, 'base64')) ?? [];
-  if (inner?.toString() !== type || fields.length === 0) return invalid('The key is damaged or cut short.');
+  const [embeddedType, ...fields] = splitKeyFields(Buffer.from(base64, 'base64')) ?? [];
+  if (embeddedType?.toString() !== type || fields.length === 0) return invalid('The key is damaged or cut short.');
   return ok({ type, base64 });
 }
 
 /** A key is a list of length-prefixed fields (RFC 4253, section 6.6). */
-function fieldsOf(blob: Buffer): Buffer[] | null {
+function splitKeyFields(blob: Buffer): Buffer[] | null {
   const fields: Buffer[] = [];
-  let at = 0;
-  while (at + 4 <= blob.length) {
-    const end = at + 4 + blob.readUInt32BE(at);
-    fields.push(blob.subarray(at + 4, end));
-    at = end;
+  let offset = 0;
+  while (offset + 4 <= blob.length) {
+    const end = offset + 4 + blob.readUInt32BE(offset);
+    fields.push(blob.subarray(offset + 4, end));
+    offset = end;
   }
-  return at === blob.length ? fields : null;
+  return offset === blob.length ? fields : null;
 }
 
 /** `restrict` turns off terminals and all forwarding. The forced command replaces whatever the client requests. */
@@ -54,9 +54,9 @@ export function restrictedLine(
   return ok(`restrict,command="${command.replaceAll('"', '\\"')}" ${type} ${base64} idunn:${name}`);
 }
 
-function restrictedKeyOf(line: string): RestrictedKey | null {
-  const [found, quoted = '', name = '', target = '', base64 = ''] = RESTRICTED.exec(line.trim()) ?? [];
-  if (found === undefined) return null;
+function parseRestrictedLine(line: string): RestrictedKey | null {
+  const [match, quoted = '', name = '', target = '', base64 = ''] = RESTRICTED.exec(line.trim()) ?? [];
+  if (match === undefined) return null;
   const fleet = quoted
     .replaceAll('\\"', '"')
     .replace(/^'(.*)'$/, '$1')
@@ -66,14 +66,17 @@ function restrictedKeyOf(line: string): RestrictedKey | null {
 }
 
 export const restrictedKeysIn = (file: string): RestrictedKey[] =>
-  file.split('\n').flatMap((line) => restrictedKeyOf(line) ?? []);
+  file.split('\n').flatMap((line) => parseRestrictedLine(line) ?? []);
 
 /** Adds a line to the file. sshd uses the first line for a key, so a key that is already present is not added again. */
 export function withLine(file: string, line: string, name: string, { base64 }: SshPublicKey): Outcome<string> {
-  const lines = file.split('\n').map((one) => one.trim());
-  const same = lines.findIndex((one) => !one.startsWith('#') && one.split(/\s+/).includes(base64));
-  if (lines[same] === line) return ok(file);
-  if (same !== -1) return refused(refusal('access-key-exists', `Line ${same + 1} has this key, with other rights.`));
+  const lines = file.split('\n').map((existing) => existing.trim());
+  const sameKeyIndex = lines.findIndex(
+    (existing) => !existing.startsWith('#') && existing.split(/\s+/).includes(base64),
+  );
+  if (lines[sameKeyIndex] === line) return ok(file);
+  if (sameKeyIndex !== -1)
+    return refused(refusal('access-key-exists', `Line ${sameKeyIndex + 1} has this key, with other rights.`));
   if (restrictedKeysIn(file).some((key) => key.name === name)) {
     return refused(refusal('access-key-exists', `Another key is named ${name}.`));
   }
@@ -81,7 +84,7 @@ export function withLine(file: string, line: string, name: string, { base64 }: S
 }
 
 export function withoutKey(file: string, name: string): Outcome<string> {
-  const rest = file.split('\n').filter((line) => restrictedKeyOf(line)?.name !== name);
+  const rest = file.split('\n').filter((line) => parseRestrictedLine(line)?.name !== name);
   const text = rest.join('\n');
   return text === file ? refused(refusal('access-key-unknown', `No restricted key is named ${name}.`)) : ok(text);
 }

@@ -22,7 +22,7 @@ import type { Restriction } from './permit.ts';
 import { relay } from './relay.ts';
 
 export interface BridgeOptions extends CommonOptions {
-  /** Both come from the line in `authorized_keys`. */
+  /** `key` and `target` come from the forced command in `authorized_keys`. */
   readonly key?: string;
   readonly target?: string;
 }
@@ -31,9 +31,9 @@ const CONNECTIONS_LIMIT = 32;
 /**
  * Maximum lifetime of a restricted key's connection, so that a removed key loses access. A running command reconnects.
  */
-const RESTRICTED_MS = 3_600_000;
+const RESTRICTED_LIFETIME_MS = 3_600_000;
 
-/** `idunn bridge`, which ssh starts on the server: the daemon's API over the standard streams. */
+/** `idunn bridge`: serves the daemon's API over standard input and output. ssh starts it on the server. */
 export async function bridge(environment: Environment, { fleet, key, target }: BridgeOptions): Promise<number> {
   const isRestricted = key !== undefined || target !== undefined;
   if (isRestricted && (key === undefined || target === undefined || fleet === undefined)) {
@@ -43,50 +43,58 @@ export async function bridge(environment: Environment, { fleet, key, target }: B
       remoteRefusal('access-denied', 'the key’s line lacks --fleet, --key or --target'),
     );
   }
+
   const restriction = key === undefined || target === undefined ? null : { name: key, target };
   // Accepting the sudo form is safe: the key's forced command replaces either form, so sudo never starts.
-  const asked = environment.variable('SSH_ORIGINAL_COMMAND');
-  if (restriction !== null && asked !== BRIDGE_COMMAND && asked !== SUDO_BRIDGE_COMMAND) {
+  const originalCommand = environment.variable('SSH_ORIGINAL_COMMAND');
+  if (restriction !== null && originalCommand !== BRIDGE_COMMAND && originalCommand !== SUDO_BRIDGE_COMMAND) {
     const reason = `the key ${key} may only run idunn up ${target}, with --host`;
     return refuse(environment, false, remoteRefusal('access-denied', reason));
   }
-  const { found } = await readThrough(process.stdin, /.*\n/);
-  const wish = jsonOf(found?.[0] ?? '') as BridgeWish | null | undefined;
-  const [named = null, socket = null] = [wish?.fleet, wish?.socket].map((path) =>
+
+  const { found: firstLine } = await readThrough(process.stdin, /.*\n/);
+  const wish = jsonOf(firstLine?.[0] ?? '') as BridgeWish | null | undefined;
+  const [requestedFleet = null, socket = null] = [wish?.fleet, wish?.socket].map((path) =>
     typeof path === 'string' ? resolve(environment.home, fromHome(path)) : null,
   );
   const asTenant = socket !== null || isTenant(environment);
   const opened = await (socket === null
-    ? openFleet(environment, fleet, named)
+    ? openFleet(environment, fleet, requestedFleet)
     : openSocket(environment, fleet, socket));
+
   // A restricted connection runs no commands, which could escape the fleet or socket that `authorized_keys` fixes.
   const runsCommands = restriction === null && fleet === undefined && !asTenant;
-  const isBare = !opened.ok && runsCommands && wish?.mayLackFleet === true;
-  const greeting = opened.ok ? answered(opened.value.located) : isBare ? answered({ directory: '', by: '' }) : opened;
+  const runsWithoutFleet = !opened.ok && runsCommands && wish?.mayLackFleet === true;
+  const greeting = opened.ok
+    ? answered(opened.value.located)
+    : runsWithoutFleet
+      ? answered({ directory: '', by: '' })
+      : opened;
   environment.out.write(greetingLine({ ...greeting, runsCommands, ...(asTenant && { isTenant: true }) }));
+
   if (greeting.ok) {
     const context = opened.ok ? opened.value : null;
-    const own = runsCommands ? ownStreams(environment, context, named) : null;
-    await serve(environment, restriction, { connect: context && apiOf(context, restriction), own });
+    const own = runsCommands ? commandAndFileHandler(environment, context, requestedFleet) : null;
+    await serve(environment, restriction, { connect: context && apiHandler(context, restriction), own });
   }
   process.stdin.destroy();
   return greeting.ok ? EXIT.done : EXIT.refused;
 }
 
-/** If the server fixes a fleet, the client can open no other. */
+/** Opens the fleet. If the bridge was started with `--fleet`, the client may not name another fleet. */
 async function openFleet(
   environment: Environment,
-  fixed: string | undefined,
-  named: string | null,
+  fixedFleet: string | undefined,
+  requestedFleet: string | null,
 ): Promise<Answer<Context>> {
-  if (fixed !== undefined && named !== null && named !== resolve(fixed)) {
-    return { ok: false, refusal: remoteRefusal('access-denied', `this key is not for the fleet in ${named}`) };
+  if (fixedFleet !== undefined && requestedFleet !== null && requestedFleet !== resolve(fixedFleet)) {
+    return { ok: false, refusal: remoteRefusal('access-denied', `this key is not for the fleet in ${requestedFleet}`) };
   }
-  const fleet = fixed ?? named;
+  const fleet = fixedFleet ?? requestedFleet;
   return openContext(environment, fleet === null ? {} : { fleet });
 }
 
-/** If the server fixes a fleet or a socket, the client can open no other socket. */
+/** Opens a tenant's socket. Refuses if the bridge was started for a fleet or for a different socket. */
 async function openSocket(environment: Environment, fleet: string | undefined, path: string): Promise<Answer<Context>> {
   if (fleet !== undefined || (socketOf(environment)?.directory ?? path) !== path) {
     return { ok: false, refusal: remoteRefusal('access-denied', `this key is not for the socket ${path}`) };
@@ -97,7 +105,7 @@ async function openSocket(environment: Environment, fleet: string | undefined, p
 
 type StreamHandler = (stream: ServerHttp2Stream, headers: IncomingHttpHeaders) => Promise<void> | void;
 
-function apiOf({ environment, client }: Context, restriction: Restriction | null): StreamHandler {
+function apiHandler({ environment, client }: Context, restriction: Restriction | null): StreamHandler {
   const options = {
     socket: client.socket,
     restriction,
@@ -105,18 +113,18 @@ function apiOf({ environment, client }: Context, restriction: Restriction | null
     nowMs: () => environment.nowMs(),
   };
   // Uploads have no time limit here. The daemon aborts one that stalls.
-  const api = createServer({ requestTimeout: 0 }, (asked, answer) => {
-    relay(options, asked, answer).catch(() => answer.destroy());
+  const api = createServer({ requestTimeout: 0 }, (request, response) => {
+    relay(options, request, response).catch(() => response.destroy());
   });
   return (stream) => void api.emit('connection', stream);
 }
 
-const ownStreams =
-  (environment: Environment, context: Context | null, named: string | null): StreamHandler =>
+const commandAndFileHandler =
+  (environment: Environment, context: Context | null, requestedFleet: string | null): StreamHandler =>
   async (stream, { ':method': method = '', ':path': path = '' }) => {
     if (path === COMMAND_PATH) {
       const { serveCommand } = await import('./serve-command.ts');
-      return serveCommand(environment, context?.located.directory ?? named, stream);
+      return serveCommand(environment, context?.located.directory ?? requestedFleet, stream);
     }
     if (context === null) return void stream.end();
     const { serveFiles } = await import('./serve-files.ts');
@@ -143,7 +151,8 @@ function serve(
     stream.respond();
     handle(stream, headers)?.catch(() => stream.destroy());
   });
-  const cancel = restriction === null ? null : environment.after(RESTRICTED_MS, () => pipe.destroy());
+
+  const cancel = restriction === null ? null : environment.after(RESTRICTED_LIFETIME_MS, () => pipe.destroy());
   return new Promise((done) => {
     const end = (): void => {
       cancel?.();

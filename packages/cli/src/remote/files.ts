@@ -13,9 +13,9 @@ import { jsonOf } from './greeting.ts';
 import { remoteRefusal } from './no-greeting.ts';
 import type { SshTunnel } from './tunnel.ts';
 
-const filesAt = (query: Record<string, string>): string => `/files?${new URLSearchParams(query).toString()}`;
+const filesUrl = (query: Record<string, string>): string => `/files?${new URLSearchParams(query).toString()}`;
 
-const lost = ({ name }: SshTunnel): Answer<never> => ({
+const transferLost = ({ name }: SshTunnel): Answer<never> => ({
   ok: false,
   refusal: { ...remoteRefusal('host-lost', `the transfer with ${name} broke off`), remedy: 'Run the command again.' },
 });
@@ -28,15 +28,15 @@ async function request(server: SshTunnel, method: string, path: string, body?: R
   else body.on('error', (error) => opened.value.destroy(error)).pipe(opened.value);
   const answer = jsonOf(await text(opened.value).catch(() => '')) as Answer<string> | undefined;
   body?.destroy();
-  return answer ?? lost(server);
+  return answer ?? transferLost(server);
 }
 
 /** Makes a temporary directory on the server, if it has room for `sizeBytes`. */
 export const temporaryDirectory = (server: SshTunnel, sizeBytes = 0): Promise<Answer<string>> =>
-  request(server, 'POST', filesAt({ bytes: String(sizeBytes) }));
+  request(server, 'POST', filesUrl({ bytes: String(sizeBytes) }));
 
 export const discard = (server: SshTunnel, directory: string): Promise<unknown> =>
-  request(server, 'DELETE', filesAt({ path: directory }));
+  request(server, 'DELETE', filesUrl({ path: directory }));
 
 /** A file that the daemon can read. Only a temporary copy on the server has `upload` and `discard`. */
 export interface DaemonFile {
@@ -46,7 +46,10 @@ export interface DaemonFile {
   discard?(): Promise<unknown>;
 }
 
-/** The context for a command that may download to `to`, or upload `from`. */
+/**
+ * Returns the context for a command that may download to `to` or upload `from`. A transfer in a region needs a
+ * connection to the member that runs the service.
+ */
 export async function forTransfer(
   context: Context,
   target: string,
@@ -61,32 +64,40 @@ export async function forTransfer(
 /** Refuses an upload for a service on an agent, which could not read a file on the daemon's machine. */
 async function whyNoUpload({ client }: Context, target: string, file: string): Promise<Answer<never> | null> {
   const status = await client.status(target);
-  const machine = status.ok ? status.value.targets.find((one) => one.target === target)?.machine : undefined;
+  const machine = status.ok ? status.value.targets.find((entry) => entry.target === target)?.machine : undefined;
   if (!machine || machine.cluster !== undefined) return null;
   const listed = await client.backups(target);
-  const there = posix.join(listed.ok ? listed.value.directory : 'DIRECTORY', basename(file));
+  const remotePath = posix.join(listed.ok ? listed.value.directory : 'DIRECTORY', basename(file));
   const reason = `${file} is on this computer, and ${target} reads its backups on ${machine.name}`;
   return declined(
     'files-unusable',
     reason,
-    `Copy it to ${machine.name}:${there} with scp, and name that path instead.`,
+    `Copy it to ${machine.name}:${remotePath} with scp, and name that path instead.`,
   );
 }
 
-/** With a server, uploads the file if this machine has it. Any other path is one on the service's machine. */
+/**
+ * Makes a file readable for the daemon. If the daemon is remote and the file exists here, uploads it. Any other path is
+ * taken to be on the service's machine.
+ */
 export async function forDaemon(context: Context, target: string, file: string): Promise<Answer<DaemonFile>> {
   const { server, environment, json } = context;
-  const found = server === undefined ? null : await stat(file).catch(() => null);
-  if (server === undefined || !found?.isFile()) return answered({ path: file });
+  const localFile = server === undefined ? null : await stat(file).catch(() => null);
+  if (server === undefined || !localFile?.isFile()) return answered({ path: file });
   const why = await whyNoUpload(context, target, file);
   if (why !== null) return why;
-  const place = await temporaryDirectory(server, found.size);
-  if (!place.ok) return place;
+
+  const directory = await temporaryDirectory(server, localFile.size);
+  if (!directory.ok) return directory;
   const upload = async (source: string, path: string): Promise<Answer<unknown>> => {
     if (!json) printLines(environment.err, [`Uploading ${source} (${bytes((await stat(source)).size)})…`]);
-    return request(server, 'PUT', filesAt({ path }), createReadStream(source));
+    return request(server, 'PUT', filesUrl({ path }), createReadStream(source));
   };
-  const copy = { path: posix.join(place.value, basename(file)), upload, discard: () => discard(server, place.value) };
+  const copy = {
+    path: posix.join(directory.value, basename(file)),
+    upload,
+    discard: () => discard(server, directory.value),
+  };
   const sent = await upload(file, copy.path);
   if (!sent.ok) await copy.discard();
   return sent.ok ? answered(copy) : sent;
@@ -94,17 +105,17 @@ export async function forDaemon(context: Context, target: string, file: string):
 
 /** Downloads a temporary file of the server. `to` appears only once it is whole. */
 export async function download(server: SshTunnel, path: string, sizeBytes: number, to: string): Promise<Answer<null>> {
-  const opened = await server.open('GET', filesAt({ path }));
+  const opened = await server.open('GET', filesUrl({ path }));
   if (!opened.ok) return opened;
   const draft = `${to}.${process.pid}.part`;
   try {
     await pipeline(opened.value, createWriteStream(draft, { flags: 'wx', mode: 0o600, flush: true }));
-    if ((await stat(draft)).size !== sizeBytes) return lost(server);
+    if ((await stat(draft)).size !== sizeBytes) return transferLost(server);
     await rename(draft, to);
     return answered(null);
   } catch (error) {
     if (error instanceof Error && 'syscall' in error) throw error;
-    return lost(server);
+    return transferLost(server);
   } finally {
     await rm(draft, { force: true });
   }

@@ -14,18 +14,18 @@ const HOST_URL = /^ssh(\+sudo)?:\/\/(?:(\w[\w.@-]*)@)?(?:(\w[\w.-]*)|\[([\da-f:.
 export const HOST_FORM =
   'Give USER@SERVER or ssh[+sudo]://[USER@]SERVER[:PORT]; --fleet names a directory on the server.';
 
-/** `USER@SERVER` means the server's root fleet, so any user but root goes through sudo. */
+/** Parses an ssh address. `USER@SERVER` means the server's root fleet, so any user but root goes through sudo. */
 export function hostOf(text: string): SshHost | null {
-  const short = /^\s*([^/@]+)@[^/]+$/.exec(text);
-  const url = short === null ? text : `ssh${short[1] === 'root' ? '' : '+sudo'}://${text.trim()}`;
-  const [found, sudo, user = null, name, address, port = null] = HOST_URL.exec(url.trim()) ?? [];
-  if (found === undefined || Number(port) > 65_535) return null;
-  return { url: found.replace(/\/$/, ''), user, name: name ?? address ?? '', port, sudo: sudo !== undefined };
+  const shorthand = /^\s*([^/@]+)@[^/]+$/.exec(text);
+  const url = shorthand === null ? text : `ssh${shorthand[1] === 'root' ? '' : '+sudo'}://${text.trim()}`;
+  const [matched, sudo, user = null, name, address, port = null] = HOST_URL.exec(url.trim()) ?? [];
+  if (matched === undefined || Number(port) > 65_535) return null;
+  return { url: matched.replace(/\/$/, ''), user, name: name ?? address ?? '', port, sudo: sudo !== undefined };
 }
 
 export const withoutSudo = (host: SshHost): SshHost => ({ ...host, url: host.url.replace(/\+sudo/i, ''), sudo: false });
 
-/** A path on the server, relative to the login's home where it began with `~`. No shell expands it there. */
+/** Makes a server path that begins with `~` relative to the login's home, because no shell expands it there. */
 export const fromHome = (path: string): string => path.replace(/^~(?=\/|$)/, '.');
 
 /** The ssh arguments that select the server. */

@@ -1,3 +1,4 @@
+// Explains why an ssh connection ended before the bridge on the server sent its greeting.
 import type { RefusalAnswer } from '@idunn/client';
 import { type Code, refusal } from '@idunn/kernel';
 import { subcodeOf } from '@idunn/kernel/messages';
@@ -13,15 +14,15 @@ export interface SshEnd {
 /** The exit code of ssh's own failures. Any other code comes from the server's shell. */
 export const SSH_FAILED = 255;
 const NOT_FOUND = 127;
-const SAID_LINES = 8;
-const SAID_CHARACTERS = 300;
+const SHOWN_LINES = 8;
+const SHOWN_CHARACTERS = 300;
 
-/** Why there is no bridge, with the last output of ssh and the server. */
+/** Builds the refusal for a bridge that did not start. It includes the last output of ssh and the server. */
 export function whyNoGreeting(url: string, end: SshEnd): RefusalAnswer {
-  const [code, reason] = causeOf(url, end);
+  const [code, reason] = diagnose(url, end);
   const lines = `${end.out}\n${end.err}`.split(/\r?\n/).filter((line) => line.trim() !== '');
-  const said = lines.slice(-SAID_LINES).map((line) => line.slice(0, SAID_CHARACTERS));
-  return { ...remoteRefusal(code, reason), ...(said.length === 0 ? {} : { detail: { ssh: said } }) };
+  const lastOutput = lines.slice(-SHOWN_LINES).map((line) => line.slice(0, SHOWN_CHARACTERS));
+  return { ...remoteRefusal(code, reason), ...(lastOutput.length === 0 ? {} : { detail: { ssh: lastOutput } }) };
 }
 
 export const remoteRefusal = (code: Code, reason: string): RefusalAnswer => ({
@@ -32,10 +33,10 @@ export const remoteRefusal = (code: Code, reason: string): RefusalAnswer => ({
 
 export const isAnothersDaemon = (why: RefusalAnswer): boolean => subcodeOf(why) === 'daemon-of-another-user';
 
-function causeOf(url: string, { exitCode, err }: SshEnd): [Code, string] {
+function diagnose(url: string, { exitCode, err }: SshEnd): [Code, string] {
   if (exitCode === SSH_FAILED && /Host key verification failed/.test(err)) {
-    const has = /HOST IDENTIFICATION HAS CHANGED/.test(err) ? 'differs from the known one' : 'is not known';
-    return ['host-key-untrusted', `the host key of ${url} ${has}`];
+    const problem = /HOST IDENTIFICATION HAS CHANGED/.test(err) ? 'differs from the known one' : 'is not known';
+    return ['host-key-untrusted', `the host key of ${url} ${problem}`];
   }
   if (exitCode === SSH_FAILED && /Permission denied \(|Too many authentication failures/.test(err)) {
     return ['host-login-refused', `${url} refused the login`];

@@ -1,3 +1,4 @@
+// Decides which API requests the bridge forwards for a restricted ssh key.
 import { isTimelyOperationId } from '@idunn/kernel';
 import { jsonOf } from './greeting.ts';
 
@@ -23,7 +24,7 @@ export type Permitted =
   | { readonly denied: string };
 
 /** The requests that `up` makes under `/v1/targets/TARGET/`, each with its allowed parameters. */
-const OF_THE_TARGET: Readonly<Record<string, readonly string[]>> = {
+const TARGET_ROUTES: Readonly<Record<string, readonly string[]>> = {
   'GET pushes': [],
   'POST pushes': ['commit', 'tags'],
   'POST artifacts': ['bytes'],
@@ -49,28 +50,33 @@ export async function permit({ name, target }: Restriction, asking: Asking): Pro
   const query = new URLSearchParams(search);
   const hasOnly = (names: readonly string[]): boolean =>
     [...query.keys()].every((key) => names.includes(key) && query.getAll(key).length === 1);
-  const anew = query.size === 0 ? path : `${path}?${query.toString()}`;
+  const rebuiltUrl = query.size === 0 ? path : `${path}?${query.toString()}`;
   const route = `${asking.method} ${path}`;
+
   // The CLI requests the version to tell a busy daemon from a hung one.
   if (route === 'GET /v1/version' && hasOnly([])) return { path, body: 'none' };
   if (route === 'GET /v1/events' && hasOnly(['transaction'])) {
     const transaction = query.get('transaction') ?? '';
-    const isOwn = /^tx-[\w-]{1,64}$/.test(transaction) && (await asking.targetOf(transaction)) === target;
-    return isOwn ? { path: anew, body: 'none' } : denied;
+    const belongsToTarget = /^tx-[\w-]{1,64}$/.test(transaction) && (await asking.targetOf(transaction)) === target;
+    return belongsToTarget ? { path: rebuiltUrl, body: 'none' } : denied;
   }
+
   if (route === 'POST /v1/commands' && hasOnly([])) {
     const json = jsonOf((await asking.text()) ?? '');
     if (!isUpOf(target, json)) return denied;
     if (isTimelyOperationId(json['operationId'], asking.nowMs)) return { path, body: { json } };
     return { denied: `the key ${name} may only use an operation id that Idunn made, by a clock that is not ahead` };
   }
-  const own = Object.entries(OF_THE_TARGET).find(([one]) => route === one.replace(' ', ` /v1/targets/${target}/`));
-  if (own === undefined || !hasOnly(own[1])) return denied;
-  return { path: anew, body: asking.method === 'GET' ? 'none' : 'bytes' };
+
+  const targetRoute = Object.entries(TARGET_ROUTES).find(
+    ([pattern]) => route === pattern.replace(' ', ` /v1/targets/${target}/`),
+  );
+  if (targetRoute === undefined || !hasOnly(targetRoute[1])) return denied;
+  return { path: rebuiltUrl, body: asking.method === 'GET' ? 'none' : 'bytes' };
 }
 
 function isUpOf(target: string, json: unknown): json is Readonly<Record<string, unknown>> {
   if (typeof json !== 'object' || json === null) return false;
-  const { kind, target: asked } = json as { readonly kind?: unknown; readonly target?: unknown };
-  return kind === 'up' && asked === target && Object.keys(json).every((field) => UP_FIELDS.has(field));
+  const { kind, target: requestedTarget } = json as { readonly kind?: unknown; readonly target?: unknown };
+  return kind === 'up' && requestedTarget === target && Object.keys(json).every((field) => UP_FIELDS.has(field));
 }

@@ -10,7 +10,7 @@ import { HOST_FORM, hostOf, type SshHost, withoutSudo } from './host.ts';
 import { isFleetless, needsLinux, notRemote, restoresRemotely, runsOnServer, worksRemotely } from './reach.ts';
 import { HOST_SETTING, rememberedServer } from './remembered.ts';
 
-function hostName(text: string): SshHost {
+function parseHostOption(text: string): SshHost {
   const host = hostOf(text);
   if (host === null) throw new InvalidArgumentError(HOST_FORM);
   return host;
@@ -26,47 +26,52 @@ export const givenOptions = (command: Command): string[] =>
 export function hostOption(idunn: Command, environment: Environment, finish: Finish): void {
   // The ladder's generation commands have their own --host, which a global option would shadow.
   const [first, second = ''] = environment.argv.filter((word, at, all) => word[0] !== '-' && all[at - 1] !== '--fleet');
-  const isLadder = first === 'ladder' && ROUTED.has(second);
+  const isLadder = first === 'ladder' && LADDER_VERBS_WITH_HOST.has(second);
   if (!isLadder)
-    idunn.option('--host <url>', 'act on a server: USER@SERVER, or ssh[+sudo]://[USER@]SERVER[:PORT]', hostName);
+    idunn.option('--host <url>', 'act on a server: USER@SERVER, or ssh[+sudo]://[USER@]SERVER[:PORT]', parseHostOption);
   const variable = (name: string): string | null => environment.variable(name) || null;
   const endWith = (code: number): never => {
     finish(code);
     throw new CommanderError(0, ANSWERED, '');
   };
+
   idunn.hook('preAction', async (_idunn, action) => {
-    const [command, given] = [wordsOf(action).join(' '), givenOptions(action)];
+    const [command, optionNames] = [wordsOf(action).join(' '), givenOptions(action)];
     // Treat an implied ladder file like `--ladder`, because it is a local file too.
-    if (/^ladder (?:promote|copy|show|graph|check)$/.test(command) && usesLadderFile(environment, given))
-      given.push('ladder');
+    if (/^ladder (?:promote|copy|show|graph|check)$/.test(command) && usesLadderFile(environment, optionNames))
+      optionNames.push('ladder');
     const options = idunn.opts<{ host?: SshHost; fleet?: string; json?: boolean }>();
     const decline = (refusal: RefusalAnswer): never => endWith(refuse(environment, options.json ?? false, refusal));
+
     if (environment.caller !== undefined) {
-      if (!runsOnServer(command, given) && !restoresRemotely(command, given))
+      if (!runsOnServer(command, optionNames) && !restoresRemotely(command, optionNames))
         idunn.error(`error: idunn ${command} does not run through the bridge`);
       return void idunn.setOptionValue('fleet', environment.caller.fleet ?? undefined);
     }
     if (command === 'bridge') return;
     // With `--on USER@SERVER`, do not contact the server that the repository remembers, because that is the lost one.
-    if (restoresRemotely(command, given) && hostOf(action.opts<{ on?: string }>().on ?? '') !== null) return;
-    const [named, fleet] = [variable('IDUNN_HOST'), options.fleet ?? variable('IDUNN_FLEET')];
+    if (restoresRemotely(command, optionNames) && hostOf(action.opts<{ on?: string }>().on ?? '') !== null) return;
+
+    const [hostVariable, fleet] = [variable('IDUNN_HOST'), options.fleet ?? variable('IDUNN_FLEET')];
     // A fleet that is named without a server is local, so the remembered server does not apply.
-    const isDecided = (options.host ?? named ?? fleet) !== null || isTenant(environment) || isFleetless(command, given);
+    const ignoresRemembered =
+      (options.host ?? hostVariable ?? fleet) !== null || isTenant(environment) || isFleetless(command, optionNames);
     const { repository = '.', from = '.' } = command === 'restore' ? {} : action.opts<Record<string, string>>();
     const clone = resolve(environment.directory, repository, from);
-    const remembered = isDecided ? null : await rememberedServer(clone);
-    const isLocal = options.host === undefined && named === null && remembered === null;
+    const remembered = ignoresRemembered ? null : await rememberedServer(clone);
+    const isLocal = options.host === undefined && hostVariable === null && remembered === null;
     if (isLocal && environment.isLinux) return;
-    // Completion opens no connection, and this machine's targets would be the wrong ones.
+    // Offer no shell completions: completion opens no connection, and the local targets would be the wrong ones.
     if (command.startsWith('__')) endWith(0);
     if (isLocal) {
-      const refusal = isTenant(environment) ? null : needsLinux(command, given, environment.argv);
+      const refusal = isTenant(environment) ? null : needsLinux(command, optionNames, environment.argv);
       return refusal === null ? undefined : decline(refusal);
     }
-    const origin = named === null ? `git config ${HOST_SETTING}` : 'IDUNN_HOST';
+
+    const origin = hostVariable === null ? `git config ${HOST_SETTING}` : 'IDUNN_HOST';
     const host =
       options.host ??
-      hostOf(named ?? remembered?.host ?? '') ??
+      hostOf(hostVariable ?? remembered?.host ?? '') ??
       idunn.error(`error: ${origin} is invalid. ${HOST_FORM}`);
     const socket = socketOf(environment)?.directory;
     const destination = {
@@ -76,18 +81,22 @@ export function hostOption(idunn: Command, environment: Environment, finish: Fin
       // Drop sudo for a tenant, because its rights come from its own groups.
       ...(socket !== undefined && { host: withoutSudo(host), fleet: null, socket }),
     };
-    if (runsOnServer(command, given)) {
+
+    if (runsOnServer(command, optionNames)) {
       const { onServer } = await import('../server/dispatch.ts');
       const code = await onServer(environment, destination, action, command);
       return code.ok ? endWith(code.value) : decline(code.refusal);
     }
+
     // Without a service, `--fleet DIRECTORY` also means the fleet's own backup.
-    const isOfFleet = /^(?:backup|restore)$/.test(command) && action.args.length === 0 && options.fleet !== undefined;
-    if (isOfFleet || !worksRemotely(command, given)) {
-      const unnamed = options.fleet === undefined ? destination.fleet : null;
-      const by = options.host ? '--host' : named ? 'IDUNN_HOST' : 'repository';
-      decline(notRemote({ ...destination, command, by, argv: environment.argv, fleet: unnamed }));
+    const isFleetBackup =
+      /^(?:backup|restore)$/.test(command) && action.args.length === 0 && options.fleet !== undefined;
+    if (isFleetBackup || !worksRemotely(command, optionNames)) {
+      const implicitFleet = options.fleet === undefined ? destination.fleet : null;
+      const by = options.host ? '--host' : hostVariable ? 'IDUNN_HOST' : 'repository';
+      decline(notRemote({ ...destination, command, by, argv: environment.argv, fleet: implicitFleet }));
     }
+
     if (remembered !== null) {
       const { reachRegion, servicesNeeded } = await import('./other-member.ts');
       const services = servicesNeeded(command, action.args, environment.named?.service);
@@ -98,7 +107,7 @@ export function hostOption(idunn: Command, environment: Environment, finish: Fin
   });
 }
 
-const ROUTED: ReadonlySet<string> = new Set(['raise', 'switch']);
+const LADDER_VERBS_WITH_HOST: ReadonlySet<string> = new Set(['raise', 'switch']);
 
 /** The error code that ends a command which was handled before its action ran. */
 export const ANSWERED = 'idunn.answered';

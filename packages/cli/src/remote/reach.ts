@@ -46,7 +46,7 @@ export const isFleetless = (command: string, options: readonly string[]): boolea
 export const runsOnServer = (command: string, options: readonly string[]): boolean =>
   ON_SERVER.has(command) && !isFleetless(command, options);
 
-/** These forms read their keys here, and then run themselves on the server. */
+/** True for the forms of `offsite restore` that read their keys on this machine, and then run on the server. */
 export const restoresRemotely = (command: string, options: readonly string[]): boolean =>
   command === 'offsite restore' && (options.includes('service') || options.includes('on'));
 
@@ -85,7 +85,7 @@ export interface TypedCommand {
   readonly command: string;
   readonly argv: readonly string[];
   readonly host: SshHost;
-  /** What named the server. */
+  /** Where the server's address came from. */
   readonly by: '--host' | 'IDUNN_HOST' | 'repository';
   readonly configuration: string | null;
   /** The value of IDUNN_FLEET, if `--fleet` is not given. */
@@ -93,9 +93,9 @@ export interface TypedCommand {
 }
 
 export function withoutHostOption(argv: readonly string[]): string[] {
-  const own = argv.includes('--') ? argv.indexOf('--') : argv.length;
+  const optionsEnd = argv.includes('--') ? argv.indexOf('--') : argv.length;
   const isHost = (word: string, at: number): boolean =>
-    at < own && (/^--host=(?:ssh[:+]|.*@)/i.test(word) || [at, at - 1].some((flag) => isHostFlag(argv, flag)));
+    at < optionsEnd && (/^--host=(?:ssh[:+]|.*@)/i.test(word) || [at, at - 1].some((flag) => isHostFlag(argv, flag)));
   return argv.filter((word, at) => !isHost(word, at));
 }
 
@@ -103,24 +103,26 @@ export function withoutHostOption(argv: readonly string[]): string[] {
 export function notRemote({ command, argv, host, configuration, fleet, by }: TypedCommand): RefusalAnswer {
   const words = withoutHostOption(argv);
   const idunn = host.sudo ? ['sudo', 'idunn'] : ['idunn'];
-  const there = shellLine([...idunn, ...(fleet === null ? [] : ['--fleet', fleet]), ...words]);
+  const serverCommand = shellLine([...idunn, ...(fleet === null ? [] : ['--fleet', fleet]), ...words]);
   const ssh = shellLine(['ssh', '-t', ...destinationOf(host, configuration)]);
-  const here = {
+  const localHint = {
     '--host': '',
     IDUNN_HOST: ' For this machine, unset IDUNN_HOST.',
     repository: ' For this machine, name a --fleet.',
   }[by];
   const hasKeyFile = words.some((word) => word.startsWith('--credentials-file'));
-  const fromHere = hasKeyFile ? 'If the key’s file is here, give it as < FILE in place of the option. Otherwise: ' : '';
+  const keyFileHint = hasKeyFile
+    ? 'If the key’s file is here, give it as < FILE in place of the option. Otherwise: '
+    : '';
   return {
     code: 'command-not-remote',
-    reason: `this form of idunn ${command} works on the files of the machine that it runs on; nothing was done.${here}`,
-    remedy: `${fromHere}Run it on the server: ${ssh} ${oneWord(there)}`,
+    reason: `this form of idunn ${command} works on the files of the machine that it runs on; nothing was done.${localHint}`,
+    remedy: `${keyFileHint}Run it on the server: ${ssh} ${quoteAsOneWord(serverCommand)}`,
   };
 }
 
-/** Double quotes are more readable around single quotes, if nothing else inside them is special. */
-const oneWord = (line: string): string => (/^[^"$`\\!]*$/.test(line) ? `"${line}"` : shellLine([line]));
+/** Quotes a line for the shell. Prefers double quotes where they are safe, as nested single quotes are hard to read. */
+const quoteAsOneWord = (line: string): string => (/^[^"$`\\!]*$/.test(line) ? `"${line}"` : shellLine([line]));
 
 const isHostFlag = (argv: readonly string[], at: number): boolean =>
   argv[at] === '--host' && /^ssh[:+]|@/i.test(argv[at + 1] ?? '');
@@ -144,6 +146,6 @@ export function needsLinux(command: string, options: readonly string[], argv: re
   if (PERSONAL.has(command)) return null;
   if (worksRemotely(command, options) || runsOnServer(command, options)) return noServer();
   const reason = `This form of idunn ${command} works on the machine that it runs on, and that must be Linux.`;
-  const remedy = `Run it on your server: ssh -t USER@SERVER ${oneWord(shellLine(['idunn', ...argv]))}`;
+  const remedy = `Run it on your server: ssh -t USER@SERVER ${quoteAsOneWord(shellLine(['idunn', ...argv]))}`;
   return { ...noServer(), reason, remedy };
 }

@@ -17,19 +17,21 @@ export async function reachHome(context: Context, target: string): Promise<Answe
   if (!view.ok) return answered(context);
   const home = view.value.services.find(({ service }) => service === target)?.home ?? null;
   if (home === null || home === view.value.machine) return answered(context);
+
   const { destination } = server;
   const members = await rememberedMembers(environment.directory, destination);
   for (const host of members.flatMap((url) => hostOf(url) ?? [])) {
-    const other = new SshTunnel(environment, { ...destination, host, fleet: null, connectSeconds: CONNECT_SECONDS });
-    const theirs = await createClient(other).region();
-    if (theirs.ok && theirs.value.machine === home && theirs.value.name === view.value.name) {
+    const tunnel = new SshTunnel(environment, { ...destination, host, fleet: null, connectSeconds: CONNECT_SECONDS });
+    const memberView = await createClient(tunnel).region();
+    if (memberView.ok && memberView.value.machine === home && memberView.value.name === view.value.name) {
       if (!json) printLines(environment.err, [`On ${home}:`]);
       server.close();
-      useServer(environment, other);
+      useServer(environment, tunnel);
       return openContext(environment, { json });
     }
-    other.close();
+    tunnel.close();
   }
+
   const address = `${destination.host.user ?? 'root'}@${home}`;
   const line = shellLine(['idunn', '--host', address, ...withoutHostOption(environment.argv)]);
   return declined(

@@ -30,12 +30,14 @@ export async function remove(environment: Environment, target: string, options: 
   const context = opened.value;
   const parts = await removableParts(context, target);
   if (parts.length === 0) return removeOne(context, target, options);
+
   const names = parts.map((part) => part.target).join(', ');
   const { withParts, confirm, deleteState } = options;
   const question = `${target} has the parts ${names}. Remove them too${deleteState ? ', and DELETE their data' : ''}?`;
   if (withParts ?? (confirm === undefined && (await agrees(environment, question)))) {
     return removeWithParts(context, target, parts, options);
   }
+
   const exit = await removeOne(context, target, options);
   if (exit === EXIT.done && !context.json) {
     environment.out.write(`Its parts stay: ${names}. To remove them: idunn remove ${target} --with-parts\n`);
@@ -47,7 +49,7 @@ export async function remove(environment: Environment, target: string, options: 
 const removableParts = async (context: Context, app: string): Promise<AppPart[]> =>
   (await readParts(context, [app])).filter(({ hasServed }) => hasServed);
 
-/** The servers go last, because a backup or the deletion of a database needs them. */
+/** Removes an app and its parts. Servers go last, because backing up or deleting a database needs its server. */
 async function removeWithParts(
   context: Context,
   app: string,
@@ -56,38 +58,42 @@ async function removeWithParts(
 ): Promise<number> {
   const { backupTo, ifState: _, operationId = context.environment.freshId('op'), ...common } = options;
   const siblings = parts.filter(({ server }) => server === undefined);
-  const next = (target: string) => ({ ...common, operationId: `${operationId}:${target}`, detach: false });
+  const optionsFor = (target: string) => ({ ...common, operationId: `${operationId}:${target}`, detach: false });
   // Stop the siblings first. They may need the app or each other, and a service that is needed cannot be removed.
   const stopSiblings = async (): Promise<number> => {
     if (siblings.length === 0) return EXIT.done;
     const targets = siblings.map(({ target }) => ({ target, ref: null }));
     const { runBatch } = await import('../batches/batch.ts');
-    return runBatch(context, { kind: 'down', title: `down the parts of ${app}`, targets }, next('parts'));
+    return runBatch(context, { kind: 'down', title: `down the parts of ${app}`, targets }, optionsFor('parts'));
   };
-  const before = await context.client.removal(app, { deleteState: false });
+
+  const preview = await context.client.removal(app, { deleteState: false });
   const backups = new Map<string, boolean>();
   for (const { target, server } of parts) {
     // The server of the app's database needs no backup of its own, because the app's backup covers it. That is not true
     // of a queue, or of the database of an app that was removed earlier.
-    const named = parseServer(server);
-    const isSettled = named !== null && before.ok && SERVERS[named.kind].store === before.value.server;
-    if (isSettled || backupTo !== undefined) backups.set(target, !isSettled);
+    const parsedServer = parseServer(server);
+    const isInAppBackup =
+      parsedServer !== null && preview.ok && SERVERS[parsedServer.kind].store === preview.value.server;
+    if (isInAppBackup || backupTo !== undefined) backups.set(target, !isInAppBackup);
   }
+
   // Every question is answered before anything changes.
   const prepare = async (): Promise<number> => {
     for (const { target } of options.deleteState && options.backup === undefined ? parts : []) {
       const backup = backups.get(target) ?? (await wantsBackupOfPart(context, target));
-      if (backup === null) return undecided(context, target);
+      if (backup === null) return refuseUndecidedBackup(context, target);
       backups.set(target, backup);
     }
     return stopSiblings();
   };
+
   let exit = await removeOne(context, app, { ...options, operationId, detach: false }, prepare);
   for (const { target } of [...siblings, ...parts.filter((part) => !siblings.includes(part))]) {
     if (exit !== EXIT.done) break;
     const backup = backups.get(target);
     exit = await removeOne(context, target, {
-      ...next(target),
+      ...optionsFor(target),
       confirm: target,
       ...(backup !== undefined && { backup }),
     });
@@ -103,42 +109,45 @@ async function wantsBackupOfPart(context: Context, target: string): Promise<bool
   return removal.ok ? wantsBackup(context, removal.value, {}) : askForBackup(context.environment, target, true);
 }
 
-/** `first` runs once everything is confirmed. */
+/** Removes one service. `afterConfirmation` runs after the last question, and before anything changes. */
 async function removeOne(
   context: Context,
   target: string,
   options: RemoveOptions,
-  first?: () => Promise<number>,
+  afterConfirmation?: () => Promise<number>,
 ): Promise<number> {
   const { environment, client, json } = context;
   const deleteState = options.deleteState ?? false;
   const operationId = options.operationId ?? environment.freshId('op');
   const request = { kind: 'remove', operationId, target, deleteState } as const;
-  const before = await client.removal(target, { deleteState });
-  if (!before.ok) {
-    // Nothing may be left to preview when a removal is followed again.
-    const mayRepeat = before.refusal.code === 'target-unknown' && options.operationId !== undefined;
-    return mayRepeat ? run(context, request, options) : refuse(environment, json, withSuggestion(before.refusal));
+  const preview = await client.removal(target, { deleteState });
+  if (!preview.ok) {
+    // A repeated operation may have removed the target already. Submit it again anyway, to follow its result.
+    const mayRepeat = preview.refusal.code === 'target-unknown' && options.operationId !== undefined;
+    return mayRepeat ? run(context, request, options) : refuse(environment, json, withSuggestion(preview.refusal));
   }
+
   const previews = await previewsLine(context, target);
-  const warning = [...renderRemoval(before.value), ...previews];
+  const warning = [...renderRemoval(preview.value), ...previews];
   const question = { name: target, command: `idunn remove ${target}`, warning };
   const unconfirmed = await confirmName(context, question, options.confirm);
   if (unconfirmed !== null) return unconfirmed;
-  const backup = await wantsBackup(context, before.value, options);
-  if (backup === null) return undecided(context, target);
-  if (backup && options.ifState !== undefined) return inTwoSteps(context, target);
-  const prepared = (await first?.()) ?? EXIT.done;
+  const backup = await wantsBackup(context, preview.value, options);
+  if (backup === null) return refuseUndecidedBackup(context, target);
+  if (backup && options.ifState !== undefined) return refuseBackupWithPreconditions(context, target);
+
+  const prepared = (await afterConfirmation?.()) ?? EXIT.done;
   if (prepared !== EXIT.done) return prepared;
-  const backedUp = backup ? await backUpLast(context, before.value, options) : EXIT.done;
+  const backedUp = backup ? await stopAndBackUp(context, preview.value, options) : EXIT.done;
   if (backedUp !== EXIT.done) return backedUp;
-  const removal = backup ? await client.removal(target, { deleteState }) : before;
+  const removal = backup ? await client.removal(target, { deleteState }) : preview;
   if (!removal.ok) return refuse(environment, json, removal.refusal);
   if (json) printJson(environment, removal.value);
+
   const code = await run(context, request, options);
   const head = code === EXIT.done ? 'The removal left:' : 'The removal will leave:';
-  const isTaken = code === EXIT.done || code === EXIT.going;
-  if (!json && isTaken)
+  const wasAccepted = code === EXIT.done || code === EXIT.going;
+  if (!json && wasAccepted)
     printLines(environment.out, [
       ...renderLeftovers(head, removal.value.leaves, keptOnServer(removal.value)),
       ...previews,
@@ -176,7 +185,7 @@ async function askForBackup(environment: Environment, target: string, deleteStat
   return deleteState ? !/^no?$/i.test(answer.trim()) : /^y/i.test(answer.trim());
 }
 
-function undecided({ environment, json }: Context, target: string): number {
+function refuseUndecidedBackup({ environment, json }: Context, target: string): number {
   refuse(environment, json, {
     code: 'words-invalid',
     reason: `nobody said whether to back up the state of ${target}; nothing changed`,
@@ -186,7 +195,7 @@ function undecided({ environment, json }: Context, target: string): number {
 }
 
 /** Refuses a backup together with preconditions, because the `down` before the backup would invalidate them. */
-function inTwoSteps({ environment, json }: Context, target: string): number {
+function refuseBackupWithPreconditions({ environment, json }: Context, target: string): number {
   refuse(environment, json, {
     code: 'words-invalid',
     reason: 'a removal with a backup is two commands, and preconditions hold for one; nothing changed',
@@ -196,7 +205,7 @@ function inTwoSteps({ environment, json }: Context, target: string): number {
 }
 
 /** The target goes down first, so that the backup holds its last write. */
-async function backUpLast(context: Context, removal: Removal, options: RemoveOptions): Promise<number> {
+async function stopAndBackUp(context: Context, removal: Removal, options: RemoveOptions): Promise<number> {
   const { target } = removal;
   const { environment } = context;
   const { backupTo, reason } = options;
@@ -211,6 +220,7 @@ async function backUpLast(context: Context, removal: Removal, options: RemoveOpt
     });
     return refuse(environment, context.json, unwritable);
   }
+
   const request = { kind: 'down', operationId: environment.freshId('op'), target } as const;
   const down = await run(context, request, { ...options, detach: false });
   if (down !== EXIT.done) return down;

@@ -9,7 +9,7 @@ export interface Leftover {
   readonly path: string;
 }
 
-const WORDS: Readonly<Record<Leftover['what'], string>> = {
+const DESCRIPTIONS: Readonly<Record<Leftover['what'], string>> = {
   state: 'the state',
   'state-root': 'the data directory, without its stores',
   backups: 'backups',
@@ -25,12 +25,12 @@ export const renderLeftovers = (
   head: string,
   leaves: readonly Leftover[],
   onServer: readonly string[][] = [],
-): string[] => [head, ...table([...onServer, ...leaves.map(({ what, path }) => [indented(path), WORDS[what]])])];
+): string[] => [head, ...table([...onServer, ...leaves.map(({ what, path }) => [indented(path), DESCRIPTIONS[what]])])];
 
-/** What stays on a database server. Idunn's role cannot drop itself. */
+/** Lists what stays on a database server. That includes Idunn's own role, which cannot drop itself. */
 export function keptOnServer({ database, deleteState, server = 'postgres' }: Removal): string[][] {
   if (database === undefined) return [];
-  const own = {
+  const idunnRows = {
     postgres: [
       indented(`idunn_${database}`),
       'Idunn’s own PostgreSQL role and database, if idunn postgres setup created them',
@@ -40,14 +40,14 @@ export function keptOnServer({ database, deleteState, server = 'postgres' }: Rem
       'Idunn’s own MySQL database, and the user that idunn mysql setup may have created',
     ],
   };
-  return [...(deleteState ? [] : [[indented(database), `the ${SERVERS[server].title} database`]]), own[server]];
+  return [...(deleteState ? [] : [[indented(database), `the ${SERVERS[server].title} database`]]), idunnRows[server]];
 }
 
 /** The text that the user confirms. */
 export function renderRemoval(removal: Removal): string[] {
   const { target, deleteState, stores, database, keptSecrets, server = 'postgres' } = removal;
-  const all = database === undefined ? stores : [`the ${SERVERS[server].title} database ${database}`, ...stores];
-  const state = deleteState && all.length > 0 ? ['It also DELETES its state:', ...all.map(indented)] : [];
+  const allStores = database === undefined ? stores : [`the ${SERVERS[server].title} database ${database}`, ...stores];
+  const state = deleteState && allStores.length > 0 ? ['It also DELETES its state:', ...allStores.map(indented)] : [];
   return [
     `This stops ${target}, and deletes its route, releases, caches, logs, keys, stored secrets and records.`,
     ...(keptSecrets

@@ -8,7 +8,7 @@ type Detail = DeepReadonly<RefusalAnswer>['detail'];
 
 /** The maximum lines shown of logs, probe bodies and similar output. `idunn logs` has the rest. */
 const SHOWN_LINES = 30;
-/** These fields of a detail are for code, or get a line of their own. */
+/** The detail fields that are not listed, because they are meant for programs or get a line of their own. */
 const UNLISTED: ReadonlySet<string> = new Set(['errorLine', 'subcode', 'unknownName']);
 
 const codeFor = (code: string, { isBrief }: Style): string => (isBrief ? shownCode(code) : code);
@@ -29,7 +29,10 @@ export function renderRefusal(refusal: DeepReadonly<RefusalAnswer>, style: Style
   ];
 }
 
-/** Leaves out the observer among the services, and a health check's result that the reason already has. */
+/**
+ * Shortens a refusal's detail. It omits the observer from the list of services, and omits a health check's result if
+ * the reason already contains it.
+ */
 function briefDetail({ detail, reason }: DeepReadonly<RefusalAnswer>): Detail {
   if (typeof detail !== 'object' || detail === null || Array.isArray(detail)) return detail;
   const { targets, probe, ...rest } = detail as { targets?: string[]; probe?: { said: string; body: string | null } };
@@ -51,13 +54,13 @@ export function renderFault(fault: ShownFault, style: Style): string[] {
   const code = fault.code === undefined ? '' : ` [${codeFor(fault.code, style)}]`;
   const { related } = fault;
   return [
-    `${style.bold(placeOf(fault))} ${fault.message}${code}`,
+    `${style.bold(positionText(fault))} ${fault.message}${code}`,
     ...excerpt(fault, style),
-    ...(related === undefined ? [] : [`  against ${style.bold(placeOf(related))}`, ...excerpt(related, style)]),
+    ...(related === undefined ? [] : [`  against ${style.bold(positionText(related))}`, ...excerpt(related, style)]),
   ];
 }
 
-const placeOf = ({ file, line, column }: Place): string => `${file}:${line}:${column}`;
+const positionText = ({ file, line, column }: Place): string => `${file}:${line}:${column}`;
 
 function excerpt({ line, column, text }: Place, style: Style): string[] {
   const margin = ' '.repeat(String(line).length);
@@ -72,7 +75,7 @@ function renderDetail(detail: Detail, indent: string, style: Style): string[] {
   if (Array.isArray(detail)) return renderList(detail, indent, style);
   return Object.entries(detail).flatMap(([key, value]) => {
     if (UNLISTED.has(key) || (style.isBrief && key === 'epoch')) return [];
-    const name = style.dim(`${wordsOf(key)}:`);
+    const name = style.dim(`${splitCamelCase(key)}:`);
     if (value === null) return [`${indent}${name} none`];
     if (typeof value !== 'object') return multiline(`${indent}${name} `, `${indent}  `, String(value));
     const inner = renderDetail(value, `${indent}  `, style);
@@ -120,5 +123,5 @@ const isFault = (value: unknown): value is Fault =>
   'text' in value;
 
 /** Turns `lastPresence` into `last presence`. */
-const wordsOf = (key: string): string =>
+const splitCamelCase = (key: string): string =>
   key.replaceAll(/([a-z])([A-Z])/g, (_, a: string, b: string) => `${a} ${b.toLowerCase()}`);

@@ -10,7 +10,7 @@ import { table } from '../render/table.ts';
 type Rules = StagedStatus['rules'];
 type Sides = Pick<NonNullable<StagedStatus['window']>, 'candidate' | 'incumbent'>;
 
-/** True for the engine's note about an ordinary window, which says less than `stageText` and `stageLines`. */
+/** True if the wait is for an ordinary rollout window. `stageText` and `stageLines` describe that in more detail. */
 export const isWindowWait = (wait: WaitNoteAnswer | null): boolean => waitFacts(wait).code === 'rollout-window';
 
 function sideLines({ base, candidate, shareOf }: StagedStatus, sides: Sides, style?: Style): string[] {
@@ -36,10 +36,10 @@ function sideLines({ base, candidate, shareOf }: StagedStatus, sides: Sides, sty
 function nextText({ target, state, stage, rules, shareOf }: StagedStatus, style?: Style): string {
   const share = shareOf === 'none' ? undefined : rules.stages[stage]?.share;
   const next = `next: ${share === undefined ? (style?.isBrief ? 'the switch' : 'the handover') : `${share} %`}`;
-  const verbs = `idunn rollout ${state === 'paused' ? 'resume' : 'pause'}|advance|abort ${target}`;
-  if (state === 'paused') return `${next}, after the pause. ${verbs}`;
-  const isJudged = rules.pass !== null && (shareOf === 'clients' || shareOf === 'reads');
-  return `${next} ${isJudged ? 'when this window is full and drained' : 'when an operator advances'}. ${verbs}`;
+  const commandHint = `idunn rollout ${state === 'paused' ? 'resume' : 'pause'}|advance|abort ${target}`;
+  if (state === 'paused') return `${next}, after the pause. ${commandHint}`;
+  const advancesAutomatically = rules.pass !== null && (shareOf === 'clients' || shareOf === 'reads');
+  return `${next} ${advancesAutomatically ? 'when this window is full and drained' : 'when an operator advances'}. ${commandHint}`;
 }
 
 /** The lines below `stageText`: both sides' counts, why the last window decided nothing, and what is next. */

@@ -3,7 +3,10 @@ import { type RollbackOptions, rollbackIn } from '../deploy/rollback.ts';
 import type { Environment } from '../edge/environment.ts';
 import { reject } from '../follow/submit.ts';
 
-/** `idunn rollout rollback TARGET`: goes to the base of the newest rollout. Without one, it is a plain rollback. */
+/**
+ * `idunn rollout rollback TARGET`: returns to the version from before the newest rollout. If there was no rollout, it
+ * does a plain rollback.
+ */
 export async function rollbackRollout(
   environment: Environment,
   target: string,
@@ -16,13 +19,15 @@ export async function rollbackRollout(
   if (!rollout.ok && rollout.refusal.code === 'no-rollout') return rollbackIn(context, target, options);
   if (!rollout.ok) return reject(context, target, rollout.refusal);
   if (!status.ok) return reject(context, target, status.refusal);
+
   const { base, candidate, transaction } = rollout.value;
-  const now = status.value.targets.find((one) => one.target === target);
-  const isLive = [base, candidate].some(({ incarnation }) => incarnation === now?.admitted?.incarnation);
-  const isChanging = now?.transaction?.kind === 'up' && now.transaction.id !== transaction;
-  if (isLive && !isChanging && now?.queued.length === 0) {
+  const targetStatus = status.value.targets.find((entry) => entry.target === target);
+  const isLive = [base, candidate].some(({ incarnation }) => incarnation === targetStatus?.admitted?.incarnation);
+  const isChanging = targetStatus?.transaction?.kind === 'up' && targetStatus.transaction.id !== transaction;
+  if (isLive && !isChanging && targetStatus?.queued.length === 0) {
     return rollbackIn(context, target, { ...options, to: base.incarnation });
   }
+
   const release = base.incarnation.split(':').at(-1)?.slice(0, 12);
   const remedy = `To go to the version before that rollout anyway, run idunn rollback ${target} --to ${release}`;
   const reason = `Another command has changed ${target} since its last rollout, or is about to.`;

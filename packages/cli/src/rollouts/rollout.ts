@@ -16,7 +16,7 @@ export async function rolloutStatus(environment: Environment, target: string, op
   return show(opened.value, client.rollout(target), (value) => renderRollout(value, style));
 }
 
-const DONE = {
+const RESULT_TEXTS = {
   pause: 'is paused, and keeps its share',
   resume: 'goes on with a new window',
   advance: 'advances as soon as its checks pass',
@@ -35,17 +35,18 @@ export async function steer(
   const { all, reason, ifRevision: revision, operationId = environment.freshId('op') } = options;
   const conditions = { ...expectOf(options), ...(revision !== undefined && { revision }) };
   const request = { operationId, ...(all && { all }), ...(reason && { reason }), ...conditions };
-  const asked = askUntilAnswered(context, operationId, () => context.client.steerRollout(target, verb, request));
+  const submitted = askUntilAnswered(context, operationId, () => context.client.steerRollout(target, verb, request));
   if (verb !== 'abort') {
-    return show(context, asked, ({ repeated }) => [
-      `${repeated ? 'This operation was taken before' : `The rollout of ${target} ${DONE[verb]}`}; ` +
+    return show(context, submitted, ({ repeated }) => [
+      `${repeated ? 'This operation was taken before' : `The rollout of ${target} ${RESULT_TEXTS[verb]}`}; ` +
         `idunn rollout status ${target} shows it.`,
     ]);
   }
-  const receipt = await asked;
+
+  const receipt = await submitted;
   if (!receipt.ok) return reject(context, target, receipt.refusal);
   const { transaction } = receipt.value;
-  const taken = { request: { kind: 'cancel', operationId, transaction }, target, transaction } as const;
-  const outcome = await followTransaction(context, taken, options);
+  const accepted = { request: { kind: 'cancel', operationId, transaction }, target, transaction } as const;
+  const outcome = await followTransaction(context, accepted, options);
   return outcome === 'cancelled' ? EXIT.done : exitOfOutcome(outcome);
 }

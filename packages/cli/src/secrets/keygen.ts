@@ -16,11 +16,15 @@ export const generateDeployKey = (
 ): Promise<number> =>
   inFleet(environment, options, (context) => {
     async function generate(): Promise<Answer<DeployKey>> {
-      const known = await context.client.secrets(target);
-      if (!known.ok) return known;
-      if (options.replace !== true && known.value.secrets.some((one) => one.name === name && one.version !== null)) {
+      const existing = await context.client.secrets(target);
+      if (!existing.ok) return existing;
+      if (
+        options.replace !== true &&
+        existing.value.secrets.some((secret) => secret.name === name && secret.version !== null)
+      ) {
         return { ok: false, refusal: plain(refusal('secret-exists', `${target} has a stored secret ${name}.`)) };
       }
+
       const { privateKey, publicKey } = newDeployKey(`idunn-${target}`);
       const secrets = [{ name, value: Buffer.from(privateKey).toString('base64') }];
       const stored = await context.client.setSecrets(target, { secrets, existing: false, ...why(options) });

@@ -28,18 +28,23 @@ export const importSecrets = (
   options: ChangeOptions & ImportOptions,
 ): Promise<number> =>
   inFleet(environment, options, async (context) => {
-    const known = await context.client.secrets(target);
-    if (!known.ok) return show(context, Promise.resolve(known), () => []);
-    const stored = new Set(known.value.secrets.flatMap(({ name, version }) => (version === null ? [] : name)));
+    const existing = await context.client.secrets(target);
+    if (!existing.ok) return show(context, Promise.resolve(existing), () => []);
+    const stored = new Set(existing.value.secrets.flatMap(({ name, version }) => (version === null ? [] : name)));
     const read = await readEnvFile(environment, file, stored, options);
     if (!read.ok) return refuse(environment, context.json, read.refusal);
-    const { secrets: all, notes } = read.value;
-    const secrets = all.map(({ secret, value }) => ({ name: secret, value: Buffer.from(value).toString('base64') }));
+
+    const { secrets: imported, notes } = read.value;
+    const secrets = imported.map(({ secret, value }) => ({
+      name: secret,
+      value: Buffer.from(value).toString('base64'),
+    }));
     const answer: Answer<SecretChanges> =
       secrets.length === 0
         ? { ok: true, value: { schema: 'idunn.secret-changes/v1', target, changes: [] } }
         : await context.client.setSecrets(target, { secrets, ...why(options) });
-    const variables = new Map(all.map(({ secret, name }) => [secret, name]));
+
+    const variables = new Map(imported.map(({ secret, name }) => [secret, name]));
     const code = await show(context, Promise.resolve(answer), (changes) => [
       ...renderChanges(changes),
       ...nextSteps(changes, variables),
@@ -54,22 +59,25 @@ async function readEnvFile(
   stored: ReadonlySet<string>,
   options: ImportOptions,
 ): Promise<Outcome<EnvImport>> {
-  const named = file === '-' ? 'Standard input' : file;
+  const sourceName = file === '-' ? 'Standard input' : file;
   const bytes =
     file === '-'
       ? await environment.secretInput?.(ENV_FILE_PROMPT, ENV_FILE_LIMIT_BYTES)
       : await readUpTo(createReadStream(resolve(environment.directory, file)), ENV_FILE_LIMIT_BYTES);
   if (bytes && bytes.length > ENV_FILE_LIMIT_BYTES) {
-    return invalid(`${named} has more than ${ENV_FILE_LIMIT_BYTES} bytes.`);
+    return invalid(`${sourceName} has more than ${ENV_FILE_LIMIT_BYTES} bytes.`);
   }
+
   const planned = planImport(bytes ?? Buffer.alloc(0), stored, options);
   if (planned.faults.length > 0) {
     const faults = planned.faults.slice(0, FAULTS_SHOWN).map((fault) => `line ${fault.line}: ${fault.why}`);
-    return refused(refusal('secret-input-invalid', `${named}, ${faults.join('; ')}.`, { remedy: remedyFor(options) }));
+    return refused(
+      refusal('secret-input-invalid', `${sourceName}, ${faults.join('; ')}.`, { remedy: remedyFor(options) }),
+    );
   }
-  if (planned.secrets.length + planned.notes.length === 0) return invalid(`${named} has no NAME=VALUE line.`);
-  const large = planned.secrets.find(({ value }) => Buffer.byteLength(value) > SECRET_LIMIT_BYTES);
-  return large === undefined ? ok(planned) : tooLarge(large.name);
+  if (planned.secrets.length + planned.notes.length === 0) return invalid(`${sourceName} has no NAME=VALUE line.`);
+  const oversized = planned.secrets.find(({ value }) => Buffer.byteLength(value) > SECRET_LIMIT_BYTES);
+  return oversized === undefined ? ok(planned) : tooLarge(oversized.name);
 }
 
 function remedyFor({ format }: ImportOptions): string {

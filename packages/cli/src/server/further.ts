@@ -47,10 +47,10 @@ export const destinationAt = (environment: Environment, host: SshHost): SshDesti
 export const notConfirmed = (): Answer<never> =>
   declined('words-invalid', 'the plan was not confirmed, so nothing changed', 'Answer y on a terminal, or add --yes.');
 
-/** Asks once before it installs, and prints nothing with `json`. It can be repeated. */
+/** Installs what the server lacks, after one confirmation. It prints nothing with `json`, and is safe to repeat. */
 export async function installOnServer(
   environment: Environment,
-  typed: SshHost,
+  givenHost: SshHost,
   {
     daemon,
     docker = false,
@@ -63,11 +63,12 @@ export async function installOnServer(
   }: FurtherServerOptions,
 ): Promise<Answer<FurtherServer>> {
   const say = (...lines: string[]): void => (json ? undefined : printLines(environment.out, lines));
-  const survey = surveyed ? answered(surveyed) : await surveyServer(destinationAt(environment, typed));
+  const survey = surveyed ? answered(surveyed) : await surveyServer(destinationAt(environment, givenHost));
   if (!survey.ok) return survey;
-  const needed = planServerSetup(typed, survey.value, false);
-  const planned = needed.ok && update ? await withUpdate(needed.value, survey.value, archive) : needed;
+  const setupPlan = planServerSetup(givenHost, survey.value, false);
+  const planned = setupPlan.ok && update ? await withUpdate(setupPlan.value, survey.value, archive) : setupPlan;
   if (!planned.ok) return planned;
+
   const { host, ...plan } = planned.value;
   const destination = destinationAt(environment, host);
   if (!isEmpty(plan) || later.length > 0) {
@@ -78,22 +79,26 @@ export async function installOnServer(
     const installed = await withUpload(environment, { destination, plan, archive, say }, (files) => files.install());
     if (!installed.ok) return installed;
   }
+
   if (daemon) say(`Setting up the daemon${docker ? ' and Docker' : ''} on ${host.name}…`);
   const setup = ['setup', '--yes', ...(docker ? ['--docker'] : [])];
   const started = daemon ? await runForJson(environment, destination, setup) : answered(null);
   return started.ok ? answered({ destination, survey: survey.value }) : started;
 }
 
-/** Replaces the server's command if it is another build than this one. A fleet there runs on from its own copy. */
+/**
+ * Adds the replacement of the server's `idunn` command to the plan, if that command is another build than this one. A
+ * fleet on the server keeps running from its own copy.
+ */
 async function withUpdate<Plan extends InstallPlan & Pick<SshDestination, 'host'>>(
   plan: Plan,
   survey: SurveyedServer,
   archive: string | undefined,
 ): Promise<Answer<Plan>> {
-  const own = archive === undefined ? await ownBuild() : null;
+  const localBuild = archive === undefined ? await ownBuild() : null;
   // A clone that was never packed has nothing to upload.
-  if (plan.command !== null || (own === null && archive === undefined)) return answered(plan);
-  const upgrade = planServerUpgrade(plan.host, survey, own);
+  if (plan.command !== null || (localBuild === null && archive === undefined)) return answered(plan);
+  const upgrade = planServerUpgrade(plan.host, survey, localBuild);
   return upgrade.ok ? answered({ ...plan, command: upgrade.value.command }) : upgrade;
 }
 

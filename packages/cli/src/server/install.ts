@@ -27,8 +27,8 @@ const RECEIVE =
   'set -e; d=$(mktemp -d /var/tmp/idunn-upload.XXXXXX); tar -xf - -C "$d" || { rm -rf "$d"; exit 1; }; echo; echo "$d"';
 
 /**
- * Arguments: the uploaded directory, the prefix, the packages and the rule for sudo, each empty if it is not wanted.
- * It is one line, for the sake of login shells.
+ * The script that installs on the server. Its arguments are the uploaded directory, the prefix, the packages and the
+ * sudo rule; an unwanted one is empty. It is joined into one line, because it passes through a login shell.
  */
 const INSTALL = [
   'set -eu',
@@ -43,7 +43,10 @@ const INSTALL = [
   'mv "$file.new" "$file"',
 ].join('; ');
 
-/** Runs the uploaded Idunn without replacing the installed one. Arguments: the uploaded directory, then Idunn's own. */
+/**
+ * The script that runs the uploaded Idunn without replacing the installed one. Its first argument is the uploaded
+ * directory, and the others are passed to Idunn.
+ */
 const TRIAL = [
   'set -eu',
   'upload=$1 prefix=$1/trial',
@@ -75,30 +78,32 @@ export async function withUpload<T>(
   work: (uploaded: Uploaded) => Promise<Answer<T>>,
 ): Promise<Answer<T>> {
   const { destination, plan, say } = request;
-  const asks = plan.privilege === 'sudo-with-password';
-  if (asks && environment.isUnattended?.() === true) {
+  const sudoNeedsPassword = plan.privilege === 'sudo-with-password';
+  if (sudoNeedsPassword && environment.isUnattended?.() === true) {
     const remedy = 'Run this on a terminal, where sudo can ask, or log in as root.';
     return decline('host-sudo-refused', `sudo on ${destination.host.url} wants a password`, { remedy });
   }
+
   const uploaded = plan.command ? await upload(environment, request, plan.command.architecture) : answered('');
   if (!uploaded.ok) return uploaded;
   const run = (script: string, words: readonly string[], isRoot: boolean): Promise<Answer<SshEnd>> => {
-    const sudo = isRoot ? ['sudo', ...(asks ? [] : ['-n'])] : [];
+    const sudo = isRoot ? ['sudo', ...(sudoNeedsPassword ? [] : ['-n'])] : [];
     const argv = [...sudo, 'sh', '-c', script, 'sh', uploaded.value, ...words];
-    return runOverSsh(destination, argv, isRoot && asks ? 'terminal' : []);
+    return runOverSsh(destination, argv, isRoot && sudoNeedsPassword ? 'terminal' : []);
   };
+
   try {
     return await work({
       async tryCommand(words) {
-        const ran = await run(TRIAL, words, destination.host.sudo && plan.privilege !== 'login');
-        return ran.ok && ran.value.exitCode === SSH_FAILED ? failed(destination, 'check', ran.value) : ran;
+        const result = await run(TRIAL, words, destination.host.sudo && plan.privilege !== 'login');
+        return result.ok && result.value.exitCode === SSH_FAILED ? failed(destination, 'check', result.value) : result;
       },
       async install() {
         say(`Installing ${[...plan.packages, ...(plan.command ? ['Idunn'] : [])].join(', ') || 'the rule'}…`);
         const words = [plan.command?.prefix ?? '', plan.packages.join(' '), plan.sudoRule ?? ''];
-        const ran = await run(INSTALL, words, plan.privilege !== 'login');
-        if (!ran.ok) return ran;
-        return ran.value.exitCode === 0 ? answered(null) : failed(destination, 'installation', ran.value);
+        const result = await run(INSTALL, words, plan.privilege !== 'login');
+        if (!result.ok) return result;
+        return result.value.exitCode === 0 ? answered(null) : failed(destination, 'installation', result.value);
       },
     });
   } finally {
@@ -117,33 +122,35 @@ async function upload(
   { destination, archive, say }: ServerInstall,
   architecture: Architecture,
 ): Promise<Answer<string>> {
-  const work = await mkdtemp(join(tmpdir(), 'idunn-archive-'));
+  const workDirectory = await mkdtemp(join(tmpdir(), 'idunn-archive-'));
   try {
     if (archive === undefined) say(`Packing Idunn for linux-${architecture}…`);
-    const made =
+    const packed =
       archive === undefined
-        ? await makeArchive({ root: ownPackage(), architecture, into: work })
+        ? await makeArchive({ root: ownPackage(), architecture, into: workDirectory })
         : answered({ archive: resolve(environment.directory, archive) });
-    if (!made.ok) return made;
-    const file = made.value.archive;
+    if (!packed.ok) return packed;
+
+    const file = packed.value.archive;
     const needed = [file, `${file}.sha256`, join(dirname(file), 'install.sh')] as const;
-    const missing = needed.find((one) => !existsSync(one));
+    const missing = needed.find((path) => !existsSync(path));
     if (missing !== undefined) {
       const remedy =
         'Name an archive with its .sha256 and install.sh beside it, as npm run archive makes. Or name none.';
       return decline('package-unusable', `There is no file ${missing}.`, { remedy });
     }
-    if (archive !== undefined) await copyFile(needed[2], join(work, 'install.sh'));
-    await symlink(file, join(work, 'idunn.tar.gz'));
-    await copyFile(`${file}.sha256`, join(work, 'idunn.tar.gz.sha256'));
+
+    if (archive !== undefined) await copyFile(needed[2], join(workDirectory, 'install.sh'));
+    await symlink(file, join(workDirectory, 'idunn.tar.gz'));
+    await copyFile(`${file}.sha256`, join(workDirectory, 'idunn.tar.gz.sha256'));
     say('Uploading it…');
-    const tar = spawn('tar', ['-chf', '-', '-C', work, 'install.sh', 'idunn.tar.gz', 'idunn.tar.gz.sha256']);
+    const tar = spawn('tar', ['-chf', '-', '-C', workDirectory, 'install.sh', 'idunn.tar.gz', 'idunn.tar.gz.sha256']);
     // A failure of the local tar needs no handler, because the server's tar then fails on its empty input.
-    const ran = await runOverSsh(destination, ['sh', '-c', RECEIVE], tar.on('error', () => undefined).stdout);
-    if (!ran.ok) return ran;
-    const directory = /^\/var\/tmp\/idunn-upload\.\w+$/m.exec(ran.value.out)?.[0];
-    return directory === undefined ? failed(destination, 'upload', ran.value) : answered(directory);
+    const result = await runOverSsh(destination, ['sh', '-c', RECEIVE], tar.on('error', () => undefined).stdout);
+    if (!result.ok) return result;
+    const directory = /^\/var\/tmp\/idunn-upload\.\w+$/m.exec(result.value.out)?.[0];
+    return directory === undefined ? failed(destination, 'upload', result.value) : answered(directory);
   } finally {
-    await removeTree(work);
+    await removeTree(workDirectory);
   }
 }

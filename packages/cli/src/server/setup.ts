@@ -21,19 +21,21 @@ export interface ServerSetupOptions extends SetupOptions {
 /** `idunn setup --host`: installs what the server lacks, and runs `idunn setup` there. It can be repeated. */
 export async function setUpServer(
   environment: Environment,
-  typed: SshDestination,
+  requested: SshDestination,
   options: ServerSetupOptions,
 ): Promise<Answer<number>> {
   const { json = false, print = false, archive } = options;
   const say = (...lines: string[]): void => (json ? undefined : printLines(environment.out, lines));
-  if (options.remove === true) return runOnServer(environment, typed);
-  const survey = await surveyServer(typed);
-  const planned = survey.ok ? planServerSetup(typed.host, survey.value, typed.fleet !== null) : survey;
+  if (options.remove === true) return runOnServer(environment, requested);
+
+  const survey = await surveyServer(requested);
+  const planned = survey.ok ? planServerSetup(requested.host, survey.value, requested.fleet !== null) : survey;
   if (!planned.ok) return planned;
   const { host, ...plan } = planned.value;
-  const destination = { ...typed, host };
+  const destination = { ...requested, host };
+
   if (!isEmpty(plan)) {
-    const changes = [...changesOf(plan, archive), START_DAEMON];
+    const changes = [...describeChanges(plan, archive), START_DAEMON];
     say(...planLines(environment, planned.value, archive, [START_DAEMON]));
     if (print && json) printJson(environment, { schema: 'idunn.server-plan/v1', host: host.url, changes });
     if (print) return answered(EXIT.done);
@@ -41,18 +43,21 @@ export async function setUpServer(
     const installed = await withUpload(environment, { destination, plan, archive, say }, (files) => files.install());
     if (!installed.ok) return installed;
   }
+
   // Pass `--asks-about-docker` only if this version was just installed, because others may not know the option.
-  const asks = options.yes !== true && plan.command !== null && archive === undefined ? ['--asks-about-docker'] : [];
-  const argv = isEmpty(plan) ? environment.argv : [...environment.argv, '--yes', ...asks];
+  const dockerFlags =
+    options.yes !== true && plan.command !== null && archive === undefined ? ['--asks-about-docker'] : [];
+  const argv = isEmpty(plan) ? environment.argv : [...environment.argv, '--yes', ...dockerFlags];
   const code = await runOnServer({ ...environment, argv }, { ...destination, mayLackFleet: true });
   if (!code.ok || code.value !== EXIT.done || print) return code;
+
   const { idunn, lines } = await remember(environment.directory, destination);
   const here = await cloneHere(environment);
   const isProject = here !== null && (await hasProjectFiles(here.clone));
-  const next =
+  const nextVerb =
     here?.targets[0] !== undefined ? 'status, or for a new service init' : isProject || here === null ? 'up' : 'init';
   const where = idunn === 'idunn' ? '' : ', in the repository of a service';
-  const command = `${idunn} ${next} --domain NAME${where}`;
+  const command = `${idunn} ${nextVerb} --domain NAME${where}`;
   const steps =
     here === null
       ? [`Next: ${idunn} open`, `That opens the dashboard, where you add an app. Or run ${command}.`]
@@ -71,11 +76,11 @@ export const planLines = (
   later: readonly string[],
 ): readonly string[] => [
   styleOf(environment, environment.out).bold(`To set up ${plan.host.url}:`),
-  ...[...changesOf(plan, archive), ...later].map((change, index) => ` ${index + 1}. ${change}`),
+  ...[...describeChanges(plan, archive), ...later].map((change, index) => ` ${index + 1}. ${change}`),
   '',
 ];
 
-const changesOf = (
+const describeChanges = (
   { packages, command, sudoRule }: InstallPlan,
   idunn = `Idunn ${ownInstallation().version}`,
 ): readonly string[] => [

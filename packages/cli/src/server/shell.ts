@@ -35,7 +35,7 @@ export async function endOfShell(
   // Ignore write errors, because the program's output shows why it accepted no input.
   if (child.stdin !== null) pipeline(input, child.stdin, () => undefined);
   let err = '';
-  child.stderr?.setEncoding('utf8').on('data', (more: string) => (err = (err + more).slice(-CHATTER_LIMIT_BYTES)));
+  child.stderr?.setEncoding('utf8').on('data', (chunk: string) => (err = (err + chunk).slice(-CHATTER_LIMIT_BYTES)));
   const [out, exitCode] = await Promise.all([child.stdout === null ? '' : text(child.stdout), exited]);
   // Do not wait for standard error to close, because a master connection that ssh left running may keep it open.
   await new Promise(setImmediate);

@@ -11,7 +11,10 @@ export interface SurveyedServer {
   readonly hostName: string;
   /** As `uname -sm` prints it. */
   readonly machine: string;
-  /** `password`: sudo exists, but asks or refuses. `bridge`: the same, except for `idunn bridge`. */
+  /**
+   * How the login can become root. `password` means that sudo exists, but asks for a password or refuses. `bridge` is
+   * like `password`, except that sudo runs `idunn bridge` without asking.
+   */
   readonly privilege: 'root' | 'sudo' | 'bridge' | 'password' | 'none';
   readonly hasSystemd: boolean;
   readonly hasApt: boolean;
@@ -67,10 +70,12 @@ fact end yes
 `;
 
 export async function surveyServer(destination: SshDestination): Promise<Answer<SurveyedServer>> {
-  const ran = await runOverSsh(destination, ['sh'], [SURVEY]);
-  if (!ran.ok) return ran;
-  const facts = new Map([...ran.value.out.matchAll(/^idunn-survey (\w+)=(.*)$/gm)].map(([, name, is]) => [name, is]));
-  if (!facts.has('end')) return { ok: false, refusal: whyNoGreeting(destination.host.url, ran.value) };
+  const result = await runOverSsh(destination, ['sh'], [SURVEY]);
+  if (!result.ok) return result;
+  const facts = new Map(
+    [...result.value.out.matchAll(/^idunn-survey (\w+)=(.*)$/gm)].map(([, name, value]) => [name, value]),
+  );
+  if (!facts.has('end')) return { ok: false, refusal: whyNoGreeting(destination.host.url, result.value) };
   const { version = '0', build = '' } = (jsonOf(facts.get('version') ?? '') ?? {}) as Partial<InstalledIdunn>;
   const place = { prefix: facts.get('prefix') ?? DEFAULT_PREFIX, isWritable: facts.has('writable') };
   return answered({

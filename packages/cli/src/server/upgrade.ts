@@ -25,20 +25,22 @@ export async function upgradeServer(
   const plan = planServerUpgrade(destination.host, survey.value, archive === undefined ? await ownBuild() : null);
   if (!plan.ok) return plan;
   if (isEmpty(plan.value)) return runOnServer(environment, destination);
+
   const say = (line: string): void => (json ? undefined : printLines(environment.out, [line]));
   const fleet = destination.fleet === null ? [] : ['--fleet', fromHome(destination.fleet)];
-  const trial = ['upgrade', '--check', ...fleet, ...(json ? ['--json'] : [])];
+  const checkArguments = ['upgrade', '--check', ...fleet, ...(json ? ['--json'] : [])];
   const ended = await withUpload(environment, { destination, plan: plan.value, archive, say }, async (files) => {
     // A version that fails its checks must not become the server's command.
-    const ran = await files.tryCommand(trial);
-    if (!ran.ok) return ran;
-    const { exitCode, out, err } = ran.value;
+    const checked = await files.tryCommand(checkArguments);
+    if (!checked.ok) return checked;
+    const { exitCode, out, err } = checked.value;
     if (check !== true && (exitCode === EXIT.done || exitCode === EXIT.going)) return files.install();
     environment.out.write(out);
     environment.err.write(err);
     return answered<number | null>(typeof exitCode === 'number' ? exitCode : EXIT.failed);
   });
   if (!ended.ok) return ended;
+  // `null` means that the new version was installed. A number is the exit code of a check that ends the command.
   if (ended.value !== null) return answered(ended.value);
   return runOnServer({ ...environment, argv: environment.argv.filter((word) => word !== archive) }, destination);
 }

@@ -25,15 +25,19 @@ export async function offerDocker(
       'Run sudo idunn setup --docker.',
     );
   }
+
   const offer = planDocker(await lookAtDocker());
   if (offer.kind === 'complete') return answered(null);
-  const lacks = `To run a compose file or a Dockerfile, this server lacks ${offer.parts}`;
+  const lacksText = `To run a compose file or a Dockerfile, this server lacks ${offer.parts}`;
   if (offer.kind === 'by-hand') {
-    return docker ? declined('setup-failed', lacks, offer.advice) : answered(say('', `${lacks}. ${offer.advice}`));
+    return docker
+      ? declined('setup-failed', lacksText, offer.advice)
+      : answered(say('', `${lacksText}. ${offer.advice}`));
   }
+
   const mayAsk = json !== true && (yes !== true || asksAboutDocker === true) && environment.out.terminal;
-  const answer = docker ? 'y' : mayAsk ? await environment.ask(`\n${lacks}. Install that now? [Y/n] `) : null;
-  if (answer === null) return answered(say('', `${lacks}. idunn setup --docker installs that.`));
+  const answer = docker ? 'y' : mayAsk ? await environment.ask(`\n${lacksText}. Install that now? [Y/n] `) : null;
+  if (answer === null) return answered(say('', `${lacksText}. idunn setup --docker installs that.`));
   if (!/^(?:y|yes|)$/i.test(answer.trim())) return answered(null);
   say(`Running the package manager, to ${offer.change.what}…`);
   return applyChanges(context, [offer.change], () => say(`Installed ${offer.parts}.`));

@@ -31,8 +31,8 @@ export async function setUpFleet(environment: Environment, options: { fleet?: st
 /** Chooses unused user names for a new target of a root daemon. A target whose builds overlap gets two. */
 export async function chooseUsers(directory: string, target: string, overlaps: boolean): Promise<readonly string[]> {
   const pairs = namesFor(directory, target);
-  const named = (await boundNeeds(directory)).flatMap(({ users }) => users);
-  const taken = new Set([...named, ...(await existingAccounts(pairs.flat()))]);
+  const boundUsers = (await boundNeeds(directory)).flatMap(({ users }) => users);
+  const taken = new Set([...boundUsers, ...(await existingAccounts(pairs.flat()))]);
   const pair = pairs.find((names) => !names.some((name) => taken.has(name))) ?? pairs.at(-1) ?? [];
   return pair.slice(0, overlaps ? 2 : 1);
 }
@@ -43,15 +43,17 @@ export async function createUsers(
   directory: string,
   target: string,
 ): Promise<Answer<unknown>> {
-  const wanted = (await boundNeeds(directory)).filter((one) => one.target === target).flatMap(accountsOf);
+  const wanted = (await boundNeeds(directory)).filter((needs) => needs.target === target).flatMap(accountsOf);
   if (wanted.length === 0) return answered('none');
   const existing = await existingAccounts(wanted.map(({ name }) => name));
   const missing = wanted.filter(({ name }) => !existing.has(name));
+
   const opened = await openContext(environment, { fleet: directory });
   if (!opened.ok) return opened;
   const id = (await fleetIdIn(directory)) ?? '';
   const context = { ...opened.value, unit: unitOf(environment, id) };
   const file = recordFileOf(environment, id);
+
   // Without the lock, two concurrent runs of `init` would each write the record without the other's users.
   const lock = await lockUsers(environment);
   try {

@@ -15,13 +15,13 @@ export function renderInspect(answer: Inspect, nowMs: number, style: Style): str
   const { kind, id, dossier } = answer;
   return [
     `${style.dim(kind)} ${style.bold(id)}`,
-    ...standing(answer as Inspect & Inspected, nowMs, style),
+    ...currentStateLines(answer as Inspect & Inspected, nowMs, style),
     ...(answer.staged === undefined ? [] : ['', ...renderRollout({ ...answer.staged, refusal: null }, style)]),
-    ...(dossier === null ? unsealed(answer as Inspect & Inspected) : renderDossier(dossier, style)),
+    ...(dossier === null ? noDossierLines(answer as Inspect & Inspected) : renderDossier(dossier, style)),
   ];
 }
 
-function unsealed({ kind, value }: Inspected): string[] {
+function noDossierLines({ kind, value }: Inspected): string[] {
   if (kind === 'authorization') return [];
   if (kind === 'target' && value.static !== null) return ['', `Its files: idunn inspect ${value.static.release}`];
   if (kind === 'transaction' && value.result?.static !== undefined) return [];
@@ -32,7 +32,7 @@ function unsealed({ kind, value }: Inspected): string[] {
   ];
 }
 
-function standing({ kind, value }: Inspected, nowMs: number, style: Style): string[] {
+function currentStateLines({ kind, value }: Inspected, nowMs: number, style: Style): string[] {
   switch (kind) {
     case 'target':
       return [

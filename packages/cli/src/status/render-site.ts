@@ -39,16 +39,18 @@ export const siteHead = (site: Site | null, nowMs: number): string[] =>
 export function siteLines(site: Site | null, style: Style): string[] {
   if (site === null) return [];
   const { directory, carried, link, linked, endpoint, served } = site;
-  const named = (seen: Site['linked'], words: Readonly<Record<string, string>>): string => {
+  const observationText = (seen: Site['linked'], words: Readonly<Record<string, string>>): string => {
     const text =
       seen.directory === null ? (words[seen.state] ?? 'cannot be read') : `${words['release']} ${seen.directory}`;
     return seen.directory === directory ? text : style.bad(text);
   };
   return [
     `static  ${directory}, release ${short(site.release)}${carried === null ? '' : `, site file ${short(carried)}`}`,
-    `link    ${printable(link)} ${named(linked, { release: 'names', absent: 'is missing', foreign: 'was replaced' })}`,
+    `link    ${printable(link)} ${observationText(linked, { release: 'names', absent: 'is missing', foreign: 'was replaced' })}`,
     ...(served === null
       ? []
-      : [`route   ${endpoint} ${named(served, { release: 'answers from', absent: 'answers from no release' })}`]),
+      : [
+          `route   ${endpoint} ${observationText(served, { release: 'answers from', absent: 'answers from no release' })}`,
+        ]),
   ];
 }

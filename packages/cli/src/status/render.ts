@@ -16,7 +16,7 @@ export function renderStatus(status: Status, foundBy: string, nowMs: number, sty
   return [
     `${style.bold(fleet)} on ${machine}  ${style.dim(`${directory} (${foundBy})`)}`,
     style.dim(
-      `daemon ${daemon.version}, pid ${daemon.pid}, since ${ago(daemon.startedAt, nowMs)}${separationOf(status)}`,
+      `daemon ${daemon.version}, pid ${daemon.pid}, since ${ago(daemon.startedAt, nowMs)}${separationText(status)}`,
     ),
     ...fleetLines(status, nowMs, style),
     ...targetsHere(status).flatMap((target) => ['', ...renderTarget(target, nowMs, style)]),
@@ -26,29 +26,31 @@ export function renderStatus(status: Status, foundBy: string, nowMs: number, sty
   ];
 }
 
-/** A service that has left this machine is not down. The region's lines show where it is. */
+/** Whether a service has moved to another machine. It is then shown in the region's lines, and not as down. */
 const isAway = ({ target, admitted, transaction }: TargetStatus, { region }: Status): boolean =>
   (admitted ?? transaction) === null &&
   region?.services.some(({ service, home }) => service === target && home !== region.machine) === true;
 
 /** The targets on this machine, ordered so that each app is followed by its parts. */
 export function targetsHere(status: Status): TargetStatus[] {
-  const here = status.targets.filter((one) => !isAway(one, status));
+  const here = status.targets.filter((entry) => !isAway(entry, status));
   const apps = Map.groupBy(here, ({ target, partOf }) => partOf ?? target);
-  return [...apps.values()].flatMap((all) => all.toSorted((a, b) => Number('partOf' in a) - Number('partOf' in b)));
+  return [...apps.values()].flatMap((appAndParts) =>
+    appAndParts.toSorted((a, b) => Number('partOf' in a) - Number('partOf' in b)),
+  );
 }
 
 /** The lines that are not about one target of this machine. */
 export function fleetLines(status: Status, nowMs: number, style: Style): string[] {
   const { region, machines } = status;
-  const told = [status, ...status.targets].flatMap(({ incidents }) => incidents).map(({ detail }) => detail);
-  const ofAway = status.targets.filter((one) => isAway(one, status)).flatMap(({ incidents }) => incidents);
+  const incidentDetails = [status, ...status.targets].flatMap(({ incidents }) => incidents).map(({ detail }) => detail);
+  const awayIncidents = status.targets.filter((one) => isAway(one, status)).flatMap(({ incidents }) => incidents);
   return [
     ...faultLines(status, style),
     ...fleetIncidentLines(status, nowMs, style),
-    ...(region === undefined ? [] : ['', ...renderRegion(region, told, nowMs, style)]),
+    ...(region === undefined ? [] : ['', ...renderRegion(region, incidentDetails, nowMs, style)]),
     ...(machines === undefined ? [] : ['', ...machineTable(machines, nowMs, style)]),
-    ...ofAway.map((one) => `${style.bad(signsOf(style).no)} ${one.subject}  ${incidentText(one, nowMs, style)}`),
+    ...awayIncidents.map((one) => `${style.bad(signsOf(style).no)} ${one.subject}  ${incidentText(one, nowMs, style)}`),
     ...(status.batches ?? []).flatMap((batch) => ['', ...renderBatch(batch, nowMs, style)]),
   ];
 }
@@ -67,7 +69,10 @@ function faultLines({ faults }: Status, style: Style): string[] {
 /** Incidents that affect all targets, or something that they depend on. */
 function fleetIncidentLines({ incidents }: Status, nowMs: number, style: Style): string[] {
   if (incidents.length === 0) return [];
-  return ['', ...incidents.map((one) => `${style.bad(signsOf(style).no)} ${incidentText(one, nowMs, style)}`)];
+  return [
+    '',
+    ...incidents.map((incident) => `${style.bad(signsOf(style).no)} ${incidentText(incident, nowMs, style)}`),
+  ];
 }
 
 const SEPARATIONS = {
@@ -79,7 +84,7 @@ const SEPARATIONS = {
 /**
  * Shown only if a service is admitted. Otherwise the daemon reports the weakest separation, which describes no program.
  */
-const separationOf = ({ separation, targets }: Status): string =>
+const separationText = ({ separation, targets }: Status): string =>
   targets.some(({ target, admitted }) => target !== OBSERVER && admitted !== null)
     ? `; ${SEPARATIONS[separation]}`
     : '';

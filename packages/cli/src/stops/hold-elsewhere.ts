@@ -19,24 +19,26 @@ export async function holdElsewhere(
   const opened = await openContext(environment, options);
   if (!opened.ok) return null;
   const { client, located, style } = opened.value;
+
   // Read the fleet's file first, so that a hold outside a region never waits for the daemon.
   const fleet = await readFile(join(located.directory, FLEET_FILE), 'utf8').catch(() => '');
   const home = /^\s*\[region]/m.test(fleet) ? (await regionHomes(client)).get(target) : null;
   if (!home) return null;
+
   const state = verb === 'engage' ? 'engaged' : 'clear';
   const request = { kind: 'hold', target, state, ...(reason !== undefined && { reason }) } as const;
   // Clear this machine's hold too. It would otherwise take effect when the service moves here.
   if (verb === 'clear') await client.on(THIS_MEMBER).setStop(request);
-  const asked: Promise<Answer<HoldState>> =
+  const holdState: Promise<Answer<HoldState>> =
     verb === 'status' ? readHold(client.on(home), target) : client.setStop(request);
-  const about = {
+  const commonFields = {
     schema: 'idunn.stop/v1',
     kind: 'hold',
     target,
     file: `on ${home}`,
     clearedBy: `idunn hold clear ${target}`,
   } as const;
-  const answer = asked.then((hold) => (hold.ok ? answered({ ...hold.value, ...about, also: [] }) : hold));
+  const answer = holdState.then((hold) => (hold.ok ? answered({ ...hold.value, ...commonFields, also: [] }) : hold));
   return show(opened.value, answer, (hold) => renderStop(hold, style));
 }
 

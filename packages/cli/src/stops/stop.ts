@@ -37,7 +37,7 @@ export interface StopOptions extends CommonOptions {
 export type Verb = 'engage' | 'clear' | 'status';
 
 /** The stop file that the command concerns, and whether the command may create its directory. */
-interface Found {
+interface StopLocation {
   readonly about: StopFile;
   readonly own: boolean;
   readonly context?: Context;
@@ -58,14 +58,16 @@ export async function changeStop(
 ): Promise<number> {
   const json = options.json ?? false;
   const isOfService = kind === 'hold' && target !== undefined && options.store === undefined && !options.wholeFleet;
-  const elsewhere = isOfService ? await holdElsewhere(environment, verb, target, options) : null;
-  if (elsewhere !== null) return elsewhere;
-  const found = await placeOf(environment, kind, target, options);
-  if ('code' in found) {
-    refuse(environment, json, found);
-    return found.code === 'words-invalid' ? EXIT.usage : EXIT.refused;
+  const remoteExitCode = isOfService ? await holdElsewhere(environment, verb, target, options) : null;
+  if (remoteExitCode !== null) return remoteExitCode;
+
+  const location = await locateStop(environment, kind, target, options);
+  if ('code' in location) {
+    refuse(environment, json, location);
+    return location.code === 'words-invalid' ? EXIT.usage : EXIT.refused;
   }
-  const { about, own, context, clearedBy } = found;
+
+  const { about, own, context, clearedBy } = location;
   if (verb !== 'status') {
     const made = own ? await makeStopDirectory(dirname(about.file)) : null;
     if (made?.ok === false) return refuse(environment, json, made.refusal);
@@ -78,11 +80,12 @@ export async function changeStop(
     });
     if (!written.ok) return refuse(environment, json, written.refusal);
   }
+
   const unconfirmed =
     kind === 'freeze' && verb !== 'status' && context ? await whyUnconfirmed(context, target ?? null) : [];
   const read = await readStop(about);
   const also = own && target !== undefined ? await fleetWide(about) : [];
-  const answer = { ...answerOf(about, clearedBy, read), also, ...(unconfirmed.length > 0 && { unconfirmed }) };
+  const answer = { ...toStopDocument(about, clearedBy, read), also, ...(unconfirmed.length > 0 && { unconfirmed }) };
   if (json) printJson(environment, answer);
   else {
     const style = styleOf(environment, environment.out);
@@ -100,12 +103,12 @@ export async function changeStop(
 /** The fleet-wide stop, if it also blocks the target. */
 async function fleetWide(about: StopFile): Promise<StopDocument[]> {
   const file = join(dirname(about.file), `${WHOLE_FLEET}.json`);
-  const whole = { ...about, file, target: WHOLE_FLEET };
-  const answer = answerOf(whole, `idunn ${about.kind} clear --fleet`, await readStop(whole));
+  const fleetStop = { ...about, file, target: WHOLE_FLEET };
+  const answer = toStopDocument(fleetStop, `idunn ${about.kind} clear --fleet`, await readStop(fleetStop));
   return answer.state === 'engaged' || answer.state === 'unreadable' ? [answer] : [];
 }
 
-function answerOf({ kind, target, file }: StopFile, clearedBy: string, read: Evidence<Stop>): StopDocument {
+function toStopDocument({ kind, target, file }: StopFile, clearedBy: string, read: Evidence<Stop>): StopDocument {
   const about = {
     schema: 'idunn.stop/v1',
     kind,
@@ -121,18 +124,19 @@ function answerOf({ kind, target, file }: StopFile, clearedBy: string, read: Evi
   return { ...about, state: read.kind === 'absent' ? 'absent' : 'unreadable', by: null, reason, since: null };
 }
 
-async function placeOf(
+async function locateStop(
   environment: Environment,
   kind: StopKind,
   target: string | undefined,
   options: StopOptions,
-): Promise<Found | DeepReadonly<RefusalAnswer>> {
-  if (options.store !== undefined) return storeOf(environment, kind, target, options, options.store);
+): Promise<StopLocation | DeepReadonly<RefusalAnswer>> {
+  if (options.store !== undefined) return locateInStore(environment, kind, target, options, options.store);
   if (options.targetId !== undefined || options.ownerUser !== undefined) {
-    return wrong('--target-id and --owner-user belong to --store.');
+    return usageError('--target-id and --owner-user belong to --store.');
   }
-  const whole = options.wholeFleet === true;
-  if (whole === (target !== undefined)) return wrong('Give one service, or --fleet for all services.');
+  const isWholeFleet = options.wholeFleet === true;
+  if (isWholeFleet === (target !== undefined)) return usageError('Give one service, or --fleet for all services.');
+
   const opened = await openContext(environment, options);
   if (!opened.ok) return opened.refusal;
   const name = target ?? WHOLE_FLEET;
@@ -150,16 +154,16 @@ async function placeOf(
  */
 async function ownerOf({ user }: Environment, ...directories: readonly string[]): Promise<number> {
   for (const directory of directories) {
-    const there = await stat(directory).catch(() => null);
-    if (there !== null) return there.uid === 0 ? user.uid : there.uid;
+    const stats = await stat(directory).catch(() => null);
+    if (stats !== null) return stats.uid === 0 ? user.uid : stats.uid;
   }
   return user.uid;
 }
 
 /**
- * Refuses a freeze or hold on an unknown target, because the operator would rely on it and it would stop nothing. If
- * the bindings cannot be listed, it is written anyway. An existing one can always be cleared. A target whose binding is
- * gone is recognized by its logs or by the daemon.
+ * Refuses a freeze or hold on an unknown target, because the operator would rely on it and it would stop nothing.
+ * Nothing is refused if the bindings cannot be listed, or if the record exists, so that it can always be cleared. A
+ * target whose binding is gone is recognized by its logs or by the daemon.
  */
 async function unknownTarget(
   { located, directories, client }: Context,
@@ -174,26 +178,28 @@ async function unknownTarget(
   return withSuggestion(refusal('target-unknown', reason, { detail: { targets, unknownName: target } }));
 }
 
-async function storeOf(
+async function locateInStore(
   environment: Environment,
   kind: StopKind,
   target: string | undefined,
   { targetId, ownerUser, wholeFleet }: StopOptions,
   file: string,
-): Promise<Found | DeepReadonly<RefusalAnswer>> {
+): Promise<StopLocation | DeepReadonly<RefusalAnswer>> {
   if (target !== undefined || wholeFleet === true || targetId === undefined) {
-    return wrong('--store takes the service as --target-id ID, and no other.');
+    return usageError('--store takes the service as --target-id ID, and no other.');
   }
-  const of = (ownerUid: number): Found => ({
+  const ownedBy = (ownerUid: number): StopLocation => ({
     about: { file, kind, target: targetId, ownerUid },
     own: false,
     clearedBy: `idunn ${kind} clear --store ${file} --target-id ${targetId}`,
   });
-  if (ownerUser === undefined) return of(await ownerOf(environment, dirname(file)));
+  if (ownerUser === undefined) return ownedBy(await ownerOf(environment, dirname(file)));
   const account = await uidOf(ownerUser);
-  if (account.kind === 'seen') return of(account.value);
-  return wrong(`${ownerUser} ${account.kind === 'absent' ? 'is no account here' : `is unknown: ${account.because}`}.`);
+  if (account.kind === 'seen') return ownedBy(account.value);
+  return usageError(
+    `${ownerUser} ${account.kind === 'absent' ? 'is no account here' : `is unknown: ${account.because}`}.`,
+  );
 }
 
-const wrong = (reason: string): DeepReadonly<RefusalAnswer> =>
+const usageError = (reason: string): DeepReadonly<RefusalAnswer> =>
   refusal('words-invalid', reason, { remedy: 'Run the command with --help for its usage.' });

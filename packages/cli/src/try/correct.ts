@@ -32,13 +32,14 @@ export async function offerPatch(
   const { environment, json } = context;
   const byHand = (why: string) => answered({ remedy: `The patch is not applied: ${why}. ${APPLY_BY_HAND}` });
   const dialogue = dialogueOf(environment, options);
-  const shown = await patchFiles(context, tree, result);
-  if (!shown.ok) return byHand(shown.refusal.reason);
+  const preview = await patchFiles(context, tree, result);
+  if (!preview.ok) return byHand(preview.refusal.reason);
   if (!json || dialogue !== null)
-    printLines(environment.err, [...renderPatch(shown.value, styleOf(environment, environment.err)), '']);
+    printLines(environment.err, [...renderPatch(preview.value, styleOf(environment, environment.err)), '']);
+
   const route = await routeOfCommits(context, target, tree.directory, options);
-  const isNeeded = result.corrections.some((one) => one.isNeeded);
-  if (shown.value.faults.length > 0)
+  const isNeeded = result.corrections.some((correction) => correction.isNeeded);
+  if (preview.value.faults.length > 0)
     return answered({ remedy: 'The patch does not fit the files. Edit them by hand.' });
   // A mere improvement must not make the deployment wait for a push.
   if (route === 'origin' && !isNeeded) return byHand('it would need a push');
@@ -47,6 +48,7 @@ export async function offerPatch(
   if (route === 'none' || tree.facts.commit !== result.commit) return byHand('another branch or commit is checked out');
   if (dialogue === null)
     return answered({ remedy: `Add --yes to idunn up ${target}, to apply the patch and commit it.` });
+
   const agreed = await dialogue.confirm('Apply this patch, commit the recipe, and deploy?', true);
   if (!agreed.ok) return agreed;
   if (!agreed.value) return answered({ remedy: APPLY_BY_HAND });
@@ -58,18 +60,20 @@ export async function offerPatch(
   }
   const written = await patchFiles(context, tree, result, { apply: true });
   if (!written.ok) return written;
+
   const reasons = result.corrections.map(({ what, change }) => `- ${what}: ${change}`);
   const message = [`Correct how ${target} is deployed`, '', 'A trial by idunn up found:', ...reasons].join('\n');
   const isChanged = !(await git.isCommitted(RECIPE));
   const commit = isChanged ? await git.commit([RECIPE], message) : answered(result.commit);
   if (!commit.ok) return commit;
   dialogue.say(`The patch is applied${isChanged ? `, and committed as ${short(commit.value)}` : ''}.`);
+
   if (isChanged && route !== 'read') {
     const sent = await (route === 'origin'
       ? pushToOrigin(dialogue, git, target)
       : push(context, target, { from: tree.directory, ref: commit.value, mayHaveChanges: true }));
     if (!sent.ok) return sent;
   }
-  const given = await giveValues(context, target, tree.directory, dialogue);
-  return given.ok ? answered({ ref: commit.value, triedCommit: commit.value }) : given;
+  const valuesGiven = await giveValues(context, target, tree.directory, dialogue);
+  return valuesGiven.ok ? answered({ ref: commit.value, triedCommit: commit.value }) : valuesGiven;
 }

@@ -21,13 +21,16 @@ export async function giveValues(
   if (!bound.ok || !Array.isArray(required)) return answered(null);
   const lacking = required
     .map((name) => ({ name: String(name), isSecret: holdsSecret(String(name)) }))
-    .filter(({ name }) => !bound.value.variables.some((one) => one.name === name && one.setting !== null));
-  for (const [at, { name, isSecret }] of lacking.entries()) {
-    const value = dialogue.isScript ? null : await typedValue(environment, printable(name), isSecret);
+    .filter(
+      ({ name }) => !bound.value.variables.some((variable) => variable.name === name && variable.setting !== null),
+    );
+
+  for (const [index, { name, isSecret }] of lacking.entries()) {
+    const value = dialogue.isScript ? null : await promptForValue(environment, printable(name), isSecret);
     if (!value) {
-      const rest = lacking.slice(at);
-      const commands = [...valueCommands(server?.idunn ?? 'idunn', target, rest), dialogue.commandWith()];
-      const reason = `${target} needs a value for ${rest.map((one) => one.name).join(', ')}`;
+      const stillLacking = lacking.slice(index);
+      const commands = [...valueCommands(server?.idunn ?? 'idunn', target, stillLacking), dialogue.commandWith()];
+      const reason = `${target} needs a value for ${stillLacking.map((variable) => variable.name).join(', ')}`;
       return declined('not-admitted', reason, `Run ${commands.join(', then ')}`);
     }
     const saved = await client.changeVariables(target, { variables: [{ name, value }], secret: isSecret });
@@ -36,7 +39,7 @@ export async function giveValues(
   return answered(null);
 }
 
-async function typedValue(environment: Environment, name: string, isSecret: boolean): Promise<string | null> {
+async function promptForValue(environment: Environment, name: string, isSecret: boolean): Promise<string | null> {
   if (!isSecret) return environment.ask(`Value of ${name}: `);
   const prompt = { text: `Value of ${name} (hidden): `, endsWith: 'line' } as const;
   const input = await environment.secretInput?.(prompt, SECRET_LIMIT_BYTES);

@@ -16,18 +16,18 @@ export function renderMove(fleet: string, { id, back, from, fallback, to }: Vers
   ];
 }
 
-const SHOWN = 20;
+const LOSSES_SHOWN = 20;
 
 export function renderChecked({ check, lost }: MoveCheck, { storeFormat }: KeptVersion): string[] {
-  const runs =
+  const runsLine =
     check === null
       ? '  it runs, and is too old to check the fleet beforehand'
       : '  it runs, and reads the fleet’s files';
-  if (lost !== null) return [runs, ...renderLoss(lost)];
-  if (check === null) return [runs];
+  if (lost !== null) return [runsLine, ...renderLoss(lost)];
+  if (check === null) return [runsLine];
   const format = check.storeFormat ?? storeFormat;
   const migration = `  the records go from format ${format} to ${storeFormat}, after a verified copy`;
-  return [`${runs} and records`, ...(format < storeFormat ? [migration] : [])];
+  return [`${runsLine} and records`, ...(format < storeFormat ? [migration] : [])];
 }
 
 const HEADINGS: Readonly<Record<ServiceChange['kind'], string>> = {
@@ -41,11 +41,11 @@ const HEADINGS: Readonly<Record<ServiceChange['kind'], string>> = {
 export const renderChanges = (changes: readonly ServiceChange[]): string[] =>
   Object.entries(HEADINGS).flatMap(([kind, heading]) => {
     const byText = Map.groupBy(
-      changes.filter((one) => one.kind === kind),
+      changes.filter((change) => change.kind === kind),
       ({ text }) => text,
     );
     const lines = [...byText].map(
-      ([text, all]) => `    ${all.map(({ service }) => service ?? 'the fleet').join(', ')}: ${printable(text)}`,
+      ([text, group]) => `    ${group.map(({ service }) => service ?? 'the fleet').join(', ')}: ${printable(text)}`,
     );
     return lines.length === 0 ? [] : [`  ${heading}`, ...lines];
   });
@@ -57,8 +57,8 @@ function renderLoss(lost: readonly string[]): string[] {
   return [
     head,
     '  Idunn forgets what it has recorded since:',
-    ...lost.slice(0, SHOWN).map((line) => `    ${printable(line.replace(/^_fleet /, 'the fleet: '))}`),
-    ...(lost.length > SHOWN ? [`    and ${lost.length - SHOWN} more`] : []),
+    ...lost.slice(0, LOSSES_SHOWN).map((line) => `    ${printable(line.replace(/^_fleet /, 'the fleet: '))}`),
+    ...(lost.length > LOSSES_SHOWN ? [`    and ${lost.length - LOSSES_SHOWN} more`] : []),
     '  The services’ own data stays. A service that was deployed or restarted since keeps serving and keeps its lease,',
     '  under an incident, until idunn takeover. Secrets that were set since must be set again.',
   ];
@@ -81,8 +81,8 @@ export function renderUpgrade(answer: Upgrade, hasWayBack: boolean, style: Style
     case 'unchanged':
       return [`${yes} ${fleet} runs ${nameOf(to)} already.`, ...waiting];
     case 'done': {
-      const way = !back && hasWayBack && from?.build !== to.build ? ' idunn upgrade --back returns.' : '';
-      return [`${yes} ${fleet} runs ${nameOf(to)}. No service was touched.${way}`, ...waiting];
+      const wayBackHint = !back && hasWayBack && from?.build !== to.build ? ' idunn upgrade --back returns.' : '';
+      return [`${yes} ${fleet} runs ${nameOf(to)}. No service was touched.${wayBackHint}`, ...waiting];
     }
     case 'rolled-back':
       return [`${no} ${nameOf(to)} did not come up. ${fleet} runs ${nameOf(from ?? to)} again.`, ...forgotten];

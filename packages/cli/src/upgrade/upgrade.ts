@@ -48,8 +48,8 @@ export async function upgrade(
   const versions = await versionsOf(context);
   await makeVersions(versions);
   const code = await (spec === undefined
-    ? locked(context, versions, options)
-    : toPackage(context, versions, spec, options));
+    ? changeVersionUnderLock(context, versions, options)
+    : upgradeToPackage(context, versions, spec, options));
   return code.ok ? code.value : refuse(environment, context.json, code.refusal);
 }
 
@@ -64,7 +64,7 @@ function say({ environment, json }: Context, ...lines: readonly string[]): void 
   if (!json) printLines(environment.out, lines);
 }
 
-function toPackage(
+function upgradeToPackage(
   context: Context,
   versions: string,
   spec: string,
@@ -82,7 +82,11 @@ function toPackage(
   ]);
 }
 
-async function locked(context: Context, versions: string, options: UpgradeOptions): Promise<Answer<number>> {
+async function changeVersionUnderLock(
+  context: Context,
+  versions: string,
+  options: UpgradeOptions,
+): Promise<Answer<number>> {
   const lock = holdLock(join(versions, 'upgrade.lock'));
   if (lock.kind === 'elsewhere') return decline('upgrade-running', 'Another command is upgrading the fleet.');
   if (lock.kind === 'failed') return decline('files-unusable', `${versions}: ${lock.because}`);
@@ -96,18 +100,20 @@ async function locked(context: Context, versions: string, options: UpgradeOption
 async function changeVersion(context: Context, versions: string, options: UpgradeOptions): Promise<Answer<number>> {
   const { environment, located } = context;
   const unit = await installedUnit(environment, located.directory);
-  const daemon = await daemonOf(context, unit);
+  const daemon = await runningDaemon(context, unit);
   if (!daemon.ok) return daemon;
-  const standing = await standingOf(versions, daemon.value);
+
+  const versionState = await standingOf(versions, daemon.value);
   const kind = options.named === true ? 'named' : 'own';
   const move = chooseMove(
-    standing,
+    versionState,
     options.back === true ? { kind: 'back' } : { kind, version: await keepOwn(versions) },
   );
   if (!move.ok) return move;
+
   const { back, from, to } = move.value;
   const fleet = (await fleetIdIn(located.directory)) ?? '';
-  const about = {
+  const commonFields = {
     schema: 'idunn.upgrade/v1',
     fleet,
     back,
@@ -115,13 +121,14 @@ async function changeVersion(context: Context, versions: string, options: Upgrad
     to: { version: to.version, build: to.build },
   } as const;
   const report = (end: Pick<Upgrade, 'outcome'> & Partial<Upgrade>): Answer<number> =>
-    answered(finish(context, { ...about, outdated: [], recordsAside: null, refusal: null, ...end }, move.value));
+    answered(finish(context, { ...commonFields, outdated: [], recordsAside: null, refusal: null, ...end }, move.value));
 
-  const isThere = from?.build === to.build && (await linked(versions, 'current'))?.build === to.build;
-  if (isThere && standing.pending === null && daemon.value !== null) {
+  const isUpToDate = from?.build === to.build && (await linked(versions, 'current'))?.build === to.build;
+  if (isUpToDate && versionState.pending === null && daemon.value !== null) {
     const outdated = await settle(context, to);
     return outdated.ok ? report({ outcome: 'unchanged', outdated: [...outdated.value] }) : outdated;
   }
+
   say(context, ...renderMove(fleet, move.value, context.style));
   const checked = move.value.failure === null ? await checkMove(context, versions, move.value) : answered(null);
   if (!checked.ok) return checked;
@@ -131,10 +138,11 @@ async function changeVersion(context: Context, versions: string, options: Upgrad
   say(context, ...lines);
   const compared = checked.value === null ? {} : { changes: await changesOf(context, versions, move.value) };
   if (compared.changes) printLines(context.json ? environment.err : environment.out, renderChanges(compared.changes));
+
   if (options.check === true) return report({ outcome: 'checked', ...compared });
   if (lost !== null && lost.length > 0) {
-    const asked = { name: fleet, command: 'idunn upgrade --back', warning: [] };
-    const unconfirmed = await confirmName(context, asked, options.confirm);
+    const question = { name: fleet, command: 'idunn upgrade --back', warning: [] };
+    const unconfirmed = await confirmName(context, question, options.confirm);
     if (unconfirmed !== null) return answered(unconfirmed);
   }
 
@@ -150,6 +158,7 @@ async function changeVersion(context: Context, versions: string, options: Upgrad
       recordsAside = file;
     },
   });
+
   const intent = { id: environment.freshId('upgrade'), reason: options.reason ?? null, ...move.value };
   const ending = await carryOut(effects, lost === null ? intent : { ...intent, mayForget: true });
   const end = { ...compared, recordsAside };
@@ -159,9 +168,10 @@ async function changeVersion(context: Context, versions: string, options: Upgrad
 }
 
 /**
- * The running daemon, or `null`. Refuses a daemon under another supervisor, which would restart it next to the new one.
+ * Returns the running daemon, or `null` if none runs. Refuses if a supervisor other than Idunn's unit may run the
+ * daemon, because it would restart the old daemon beside the new one.
  */
-async function daemonOf({ client }: Context, unit: Unit | null): Promise<Answer<Version | null>> {
+async function runningDaemon({ client }: Context, unit: Unit | null): Promise<Answer<Version | null>> {
   const daemon = await client.version();
   if (!daemon.ok) return daemon.refusal.code === 'daemon-unreachable' ? answered(null) : daemon;
   if (unit !== null || (await examine(daemon.value)).isDetached) return daemon;

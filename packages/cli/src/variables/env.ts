@@ -31,29 +31,33 @@ interface ChangeOptions extends CommonOptions, FollowOptions {
 }
 
 /** A `value` of `null` removes the variable. An omitted value is read from standard input. */
-type Typed = readonly { readonly name: string; readonly value?: string | null | undefined }[];
+type Assignments = readonly { readonly name: string; readonly value?: string | null | undefined }[];
 
 /** `idunn env set` and `idunn env unset`: the daemon edits the binding, and an ordinary `up` applies it. */
 export const changeVariables = (
   environment: Environment,
   target: string,
-  typed: Typed,
+  assignments: Assignments,
   options: ChangeOptions,
 ): Promise<number> =>
   inFleet(environment, options, async (context) => {
     const deploys = options.restart !== false;
-    const names = typed.map(({ name }) => name);
-    const stopped = deploys ? await offerToKeepBack(context, target, options, names) : null;
-    if (stopped !== null) return reject(context, target, stopped);
+    const names = assignments.map(({ name }) => name);
+    const stopReason = deploys ? await offerToKeepBack(context, target, options, names) : null;
+    if (stopReason !== null) return reject(context, target, stopReason);
+
     const { from } = options;
-    const given = await requestOf(context, target, from === undefined ? typed : [], options);
+    const baseRequest = await requestOf(context, target, from === undefined ? assignments : [], options);
     const request =
-      given.ok && from !== undefined ? answered({ ...given.value, from: { release: from, names } }) : given;
+      baseRequest.ok && from !== undefined
+        ? answered({ ...baseRequest.value, from: { release: from, names } })
+        : baseRequest;
     const saved = request.ok ? await context.client.changeVariables(target, request.value) : request;
-    const shown = await show(context, Promise.resolve(saved), (changes) =>
+    const shownExitCode = await show(context, Promise.resolve(saved), (changes) =>
       renderVariableChanges(changes, deploys, from),
     );
-    if (!request.ok || !saved.ok || !deploys || saved.value.ref === null) return shown;
+
+    if (!request.ok || !saved.ok || !deploys || saved.value.ref === null) return shownExitCode;
     const code = await deploy(context, request.value, { ...saved.value, ref: saved.value.ref }, options);
     if (code !== EXIT.done && code !== EXIT.going && !context.json) {
       printLines(environment.err, renderNotDeployed(saved.value));
@@ -62,9 +66,9 @@ export const changeVariables = (
   });
 
 /**
- * Redeploys the serving commit, unless another command was accepted since the change was saved. That command may bring
- * a newer commit, as polling does. In that case, repeating the same request changes nothing and returns the commit that
- * serves now.
+ * Redeploys the serving commit. The daemon refuses that if it accepted another command since the change was saved,
+ * because that command may bring a newer commit. This function then saves the same change again, which only returns the
+ * commit that serves now, and retries with that commit.
  */
 function deploy(
   context: Context,
@@ -73,35 +77,36 @@ function deploy(
   options: FollowOptions,
   attemptsLeft = DEPLOY_ATTEMPTS - 1,
 ): Promise<number> {
-  const again = async (why: RefusalAnswer): Promise<number> => {
-    const now = attemptsLeft === 0 ? null : await context.client.changeVariables(target, request);
-    if (now?.ok === true && now.value.ref !== null) {
-      return deploy(context, request, { ...now.value, ref: now.value.ref }, options, attemptsLeft - 1);
+  const retry = async (why: RefusalAnswer): Promise<number> => {
+    const savedAgain = attemptsLeft === 0 ? null : await context.client.changeVariables(target, request);
+    if (savedAgain?.ok === true && savedAgain.value.ref !== null) {
+      return deploy(context, request, { ...savedAgain.value, ref: savedAgain.value.ref }, options, attemptsLeft - 1);
     }
     const reason = `Another command came before the deployment of the change to ${target}.`;
     const remedy = `Run this command again when idunn status ${target} shows that the other has ended.`;
     return reject(context, target, { ...why, reason, remedy });
   };
+
   const operationId = context.environment.freshId('op');
   const up = { kind: 'up', operationId, target, ref, ...(expect && { expect }) } as const;
-  return run(context, up, options, { 'state-changed': again });
+  return run(context, up, options, { 'state-changed': retry });
 }
 
 export async function requestOf(
   { environment, client }: Context,
   target: string,
-  typed: Typed,
+  assignments: Assignments,
   { restart = true, secret = false, force = false, reason }: ChangeOptions,
 ): Promise<Answer<ChangeVariablesRequest>> {
   const variables: ChangeVariablesRequest['variables'] = [];
-  for (const { name, value } of typed) {
+  for (const { name, value } of assignments) {
     if (value !== undefined) {
       variables.push({ name, value });
       continue;
     }
     // Check first, so that the user does not type a value for an unreachable daemon or a misspelled target.
-    const known = await client.variables(target);
-    if (!known.ok) return known;
+    const listed = await client.variables(target);
+    if (!listed.ok) return listed;
     const read = await valueOf(environment, name, {});
     if (!read.ok) return { ok: false, refusal: plain(read.refusal) };
     if (!isUtf8(read.value) || read.value.includes(0)) {

@@ -18,6 +18,7 @@ export async function offerToKeepBack(
   const rolledBack = listed.ok ? listed.value.rolledBack : undefined;
   const names = rolledBack?.names.filter((name) => !changed.includes(name)) ?? [];
   if (rolledBack === undefined || names.length === 0) return null;
+
   const answer = await environment.ask(
     `A rollback has undone the change of ${names.join(', ')}, and this command would bring it back. ` +
       'Keep it back? [Y/n] ',

@@ -4,7 +4,7 @@ import type { Style } from '../render/style.ts';
 import { table } from '../render/table.ts';
 
 /** Shows a value on one line. It is quoted if it is empty, has leading or trailing spaces, or has a line break. */
-function shown(setting: VariableSetting | null): string {
+function settingText(setting: VariableSetting | null): string {
   if (setting === null) return '(not set)';
   const { kind, value } = setting;
   if (kind === 'secret') return `(secret ${value})`;
@@ -21,12 +21,12 @@ export function renderVariables({ target, variables, rolledBack }: VariableList,
     variables.map(({ name, setting, state }) => {
       const undone = rolledBack?.names.includes(name) && 'rolled back; the next restart or deployment brings it back';
       const note = undone || NOTES[state] || (setting?.kind === 'slots' ? 'filled in by Idunn' : '');
-      return [name, note === '' ? shown(setting) : `${shown(setting)}  ${style.dim(`# ${note}`)}`];
+      return [name, note === '' ? settingText(setting) : `${settingText(setting)}  ${style.dim(`# ${note}`)}`];
     }),
   );
 }
 
-const staysOn = (machine: string | undefined): string[] =>
+const localOnlyWarning = (machine: string | undefined): string[] =>
   machine === undefined
     ? []
     : [`Until it is deployed, only ${machine} has this change: a move or failover leaves it behind.`];
@@ -45,15 +45,17 @@ export function renderVariableChanges(
     if (before?.kind !== 'secret') return line;
     return [line, `Its value is still stored. idunn secret remove ${target} ${before.value} deletes it.`];
   });
+
   if (changes.some(({ before, after }) => before?.kind === 'slots' && SERVER_SLOT.test(before.value) && after)) {
     lines.push('Idunn does not manage that database: it runs no release command there, and takes no backup of it.');
   }
   lines.push(...notes);
+
   if (ref === null) {
     return [
       ...lines,
       `${target} is not running. idunn up ${target} starts it with these settings.`,
-      ...staysOn(editedOn),
+      ...localOnlyWarning(editedOn),
     ];
   }
   if (deploys) return lines;
@@ -61,7 +63,7 @@ export function renderVariableChanges(
     from === undefined
       ? `Saved, and not deployed. idunn restart ${target} applies it.`
       : `Saved as in release ${from}. Later restarts and deployments use that.`;
-  return [...lines, saved, ...staysOn(editedOn)];
+  return [...lines, saved, ...localOnlyWarning(editedOn)];
 }
 
 /** After a failed deployment: the current settings, and how to undo the change. */
@@ -76,9 +78,9 @@ export function renderNotDeployed({ target, file, changes, editedOn }: VariableC
   const hasSecret = changed.some(({ before, after }) => before?.kind === 'secret' && after?.kind === 'secret');
   return [
     `The change is saved, but not deployed. The next up or restart of ${target} tries it again:`,
-    ...table(changes.map(({ name, after }) => [`  ${name}`, shown(after)])),
+    ...table(changes.map(({ name, after }) => [`  ${name}`, settingText(after)])),
     ...(hasSecret ? ['A restart after a crash reads the new value of a secret too.'] : []),
-    ...staysOn(editedOn),
+    ...localOnlyWarning(editedOn),
     ...(undo.length === 0 ? [] : ['To undo it:', ...undo.map((line) => `  ${line}`)]),
   ];
 }

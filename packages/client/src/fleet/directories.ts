@@ -31,14 +31,15 @@ export async function fleetDirectories(directory: string, account: Account): Pro
       'Correct the file; idunn daemon names every fault in it.',
     );
   }
-  const written = (typeof fleet.directories === 'object' ? fleet.directories : {}) as Record<string, unknown>;
+
+  const configured = (typeof fleet.directories === 'object' ? fleet.directories : {}) as Record<string, unknown>;
   const defaults = defaultDirectories(fleet.id, account);
   const resolved = NAMES.map((name) => {
-    const own = written[name];
-    return [name, typeof own === 'string' ? resolve(directory, own) : defaults[name]];
+    const configuredPath = configured[name];
+    return [name, typeof configuredPath === 'string' ? resolve(directory, configuredPath) : defaults[name]];
   });
   const directories = Object.fromEntries(resolved) as FleetDirectories;
-  // Another user who created the runtime directory first could impersonate the daemon.
+  // Check who controls the paths: a user who created the runtime directory first could impersonate the daemon.
   const trusted = await checkTrusted([file, ...Object.values(directories)]);
   return trusted.ok ? answered(directories) : trusted;
 }
@@ -62,17 +63,17 @@ export function defaultDirectories(id: string, account: Account): FleetDirectori
       cache: `/var/cache/idunn/${id}`,
     };
   }
-  const base = (name: string, fallback: string): string => {
+  const xdgDirectory = (name: string, fallback: string): string => {
     const value = account.variable(name);
     return value !== undefined && isAbsolute(value) ? value : join(account.home, fallback);
   };
-  const state = join(base('XDG_STATE_HOME', '.local/state'), 'idunn', id);
+  const state = join(xdgDirectory('XDG_STATE_HOME', '.local/state'), 'idunn', id);
   const runtime = account.variable('XDG_RUNTIME_DIR');
   return {
     state: join(state, 'state'),
     runtime: runtime !== undefined && isAbsolute(runtime) ? join(runtime, 'idunn', id) : join(state, 'run'),
     releases: join(state, 'releases'),
     logs: join(state, 'logs'),
-    cache: join(base('XDG_CACHE_HOME', '.cache'), 'idunn', id),
+    cache: join(xdgDirectory('XDG_CACHE_HOME', '.cache'), 'idunn', id),
   };
 }

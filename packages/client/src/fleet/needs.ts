@@ -13,7 +13,7 @@ export interface BoundNeeds {
   readonly ports: readonly number[];
 }
 
-/** Reads leniently: a value of the wrong type is omitted here, and the daemon reports it. */
+/** Reads what the local bindings need. A value of the wrong type is skipped here, and the daemon reports it. */
 export async function boundNeeds(fleet: string): Promise<readonly BoundNeeds[]> {
   const files = await readdir(join(fleet, 'bindings')).catch(() => []);
   const needs = files
@@ -22,20 +22,20 @@ export async function boundNeeds(fleet: string): Promise<readonly BoundNeeds[]> 
     .map(async (file): Promise<BoundNeeds | null> => {
       const { node, workload, state, route } = (await readToml(join(fleet, 'bindings', file))).value;
       if (isOtherNode(node)) return null;
-      const places = field(route, 'driver') === 'haproxy' ? [] : ['listen', 'redirect'];
-      const ports = places.map((name) => field(field(route, name), 'port'));
+      const listenerKeys = field(route, 'driver') === 'haproxy' ? [] : ['listen', 'redirect'];
+      const ports = listenerKeys.map((name) => field(field(route, name), 'port'));
       return {
         target: file.slice(0, -'.toml'.length),
-        users: ['user', 'alternate_user'].flatMap((name) => text(field(workload, name)) ?? []),
-        group: text(field(workload, 'group')),
-        stateRoot: text(field(state, 'root')),
+        users: ['user', 'alternate_user'].flatMap((name) => stringOrNull(field(workload, name)) ?? []),
+        group: stringOrNull(field(workload, 'group')),
+        stateRoot: stringOrNull(field(state, 'root')),
         ports: ports.filter((port): port is number => Number.isInteger(port) && Number(port) > 0),
       };
     });
-  return (await Promise.all(needs)).filter((one) => one !== null);
+  return (await Promise.all(needs)).filter((need) => need !== null);
 }
 
 const field = (table: unknown, name: string): unknown =>
   typeof table === 'object' && table !== null ? (table as Record<string, unknown>)[name] : undefined;
 
-const text = (value: unknown): string | null => (typeof value === 'string' ? value : null);
+const stringOrNull = (value: unknown): string | null => (typeof value === 'string' ? value : null);

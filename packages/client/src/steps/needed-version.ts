@@ -14,9 +14,12 @@ export function versionRemedy(output: string): string | undefined {
   // pip lists the releases that it skipped even when it fails for another reason. So if it names a pinned release, only
   // that release's requirement counts.
   const pinned = /No matching distribution found for \S+?==(\S+)/.exec(output)?.[1];
-  const own = output.split(/[;:] /).find((part) => part.startsWith(`${pinned} Requires-Python`));
+  const pinnedRequirement = output.split(/[;:] /).find((part) => part.startsWith(`${pinned} Requires-Python`));
+
   for (const [tool, pattern] of Object.entries(NEEDS_VERSION)) {
-    const versions = [...(own ?? (pinned ? '' : output)).matchAll(pattern)].map(([, one = '']) => one);
+    const versions = [...(pinnedRequirement ?? (pinned ? '' : output)).matchAll(pattern)].map(
+      ([, captured = '']) => captured,
+    );
     const version = versions.toSorted(byVersion).at(-1);
     if (version === undefined) continue;
     return (

@@ -41,8 +41,11 @@ export interface StageHistory {
 
 export const NO_STAGE_HISTORY: StageHistory = { stages: [], migrates: false };
 
-/** A program with state starts only with its grant, so the `start` stage lasts until the phase after the grant. */
-const OF_PHASE: Readonly<Record<string, StageName>> = {
+/**
+ * The stage that each phase belongs to. A program with state starts only once it is granted the write lease, so the
+ * `start` stage includes that phase.
+ */
+const STAGE_OF_PHASE: Readonly<Record<string, StageName>> = {
   planned: 'plan',
   materialized: 'build',
   sealed: 'build',
@@ -68,7 +71,7 @@ const isRehearsal = (code?: WaitCode): boolean => code === 'rehearsal' || code =
 const isLaunch = (code?: WaitCode): boolean => code === 'first-report' || code === 'pods';
 const isRollout = (code?: WaitCode): boolean => code === 'rollout-window' || code === 'rollout-operator';
 
-const SKIPPED: readonly MarkName[] = ['notApplicable', 'retained'];
+const SKIP_MARKS: readonly MarkName[] = ['notApplicable', 'retained'];
 
 /** The stage of a transaction when only its current state is known, as in a status. */
 export function stageAt(
@@ -81,8 +84,8 @@ export function stageAt(
   if (phase === 'sealed' && isRehearsal(code)) return 'rehearsal';
   if (code === 'replay') return 'real requests';
   if (code === 'drain') return 'slow requests';
-  const isBeforeStart = OF_PHASE[phase] === 'start' && phase !== 'write-lease-granted';
-  if (!isBeforeStart || isLaunch(code)) return OF_PHASE[phase];
+  const isBeforeStart = STAGE_OF_PHASE[phase] === 'start' && phase !== 'write-lease-granted';
+  if (!isBeforeStart || isLaunch(code)) return STAGE_OF_PHASE[phase];
   return isProject ? 'snapshot' : migrates ? 'migrate' : 'start';
 }
 
@@ -100,7 +103,7 @@ export function trialOfEvent(event: EventAnswer | null): StageHistory['trial'] {
   return event.text === MARKS.notTried ? 'not tried' : 'tried';
 }
 
-interface Known {
+interface KnownProgress {
   readonly phases: readonly { readonly phase: string; readonly atMs: number; readonly note: string | null }[];
   readonly wait: WaitNoteAnswer | null;
   readonly outcome: OutcomeEvent | null;
@@ -109,16 +112,17 @@ interface Known {
 /** Updates the history with what is known now. A stage is entered once, and never after a later one. */
 export function advance(
   before: StageHistory,
-  { phases, wait, outcome }: Known,
+  { phases, wait, outcome }: KnownProgress,
   event: EventAnswer | null,
 ): StageHistory {
-  const awaited = waitFacts(wait).code;
+  const waitCode = waitFacts(wait).code;
   const skipsCommand = phases.some(({ note }) => hasMark(note, 'commandSkipped'));
-  const migrates = !skipsCommand && (before.migrates || awaited === 'migration-rehearsal');
+  const migrates = !skipsCommand && (before.migrates || waitCode === 'migration-rehearsal');
   // The findings come only with the outcome. Until then, progress events show whether a project is rehearsed.
-  const reported = trialOfEvent(event);
-  const trial = reported ?? before.trial;
+  const reportedTrial = trialOfEvent(event);
+  const trial = reportedTrial ?? before.trial;
   const isProject = trial !== undefined;
+
   const stages = [...before.stages];
   let { failed } = before;
   const enter = (name: StageName | undefined, atMs: number): void => {
@@ -131,20 +135,23 @@ export function advance(
     if (code?.includes('rehearsal') === true) enter('rehearsal', atMs);
     failed ??= { stage: stages.at(-1)?.name ?? 'plan', atMs };
   };
+
   for (const { phase, atMs, note } of phases) {
     if (phase === 'aborting' || phase === 'returning') fail(atMs, note);
     // Requests that were replayed during the rehearsal may cause no wait, so infer their stage from the note.
     if (replayIn([note]) !== null) enter('real requests', atMs);
-    const isSkipped = OF_PHASE[phase] === 'build' && SKIPPED.some((mark) => startsWithMark(note, mark));
+    const isSkipped = STAGE_OF_PHASE[phase] === 'build' && SKIP_MARKS.some((mark) => startsWithMark(note, mark));
     if (!isSkipped) enter(stageAt(phase, null, migrates, isProject), atMs);
   }
+
   const phase = phases.at(-1)?.phase ?? '';
-  if (wait !== null && (isRehearsal(awaited) || isLaunch(awaited) || awaited === 'replay' || awaited === 'drain')) {
+  if (wait !== null && (isRehearsal(waitCode) || isLaunch(waitCode) || waitCode === 'replay' || waitCode === 'drain')) {
     enter(stageAt(phase, wait, migrates, isProject), Date.parse(wait.since));
   }
-  if (wait !== null && phase === 'warming' && isRollout(awaited)) enter('roll out', Date.parse(wait.since));
-  if (event !== null && reported !== undefined) enter('rehearsal', Date.parse(event.at));
+  if (wait !== null && phase === 'warming' && isRollout(waitCode)) enter('roll out', Date.parse(wait.since));
+  if (event !== null && reportedTrial !== undefined) enter('rehearsal', Date.parse(event.at));
   if (outcome?.refusal) fail(Date.parse(outcome.at), outcome.refusal.code);
+
   const last = stages.at(-1);
   // Ignore progress events during the switch, where they only name a static site's directories.
   if (event?.event === 'progress' && last !== undefined && last.name !== 'switch') {
@@ -175,8 +182,11 @@ export function passedStages({ stages, trial, failed }: StageHistory, outcome: O
 const ROUTINE: ReadonlySet<StageName> = new Set(['plan', 'slow requests']);
 const NOTABLE_MS = 3_000;
 
-/** Whether a finished stage keeps its line. A stage that was not tried has none, so that it gets no tick. */
-export function isNotable({ name, hasFailed, tookMs, isUntried }: PassedStage, phases: Known['phases']): boolean {
+/** Whether a finished stage stays on the screen. An untried stage does not, because its line would show a tick. */
+export function isNotable(
+  { name, hasFailed, tookMs, isUntried }: PassedStage,
+  phases: KnownProgress['phases'],
+): boolean {
   if (isUntried) return false;
   if (name === 'real requests') return !phases.some(({ note }) => startsWithMark(note, 'notReplayed'));
   return !ROUTINE.has(name) || hasFailed || tookMs >= NOTABLE_MS;

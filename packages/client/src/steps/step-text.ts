@@ -7,20 +7,20 @@ export const seconds = (ms: number): string =>
   ms < 59_950 ? `${(Math.max(ms, 100) / 1_000).toFixed(1)} s` : duration(Math.max(ms, 60_000));
 
 /** Marks of the notes that only explain a phase. These notes are not shown to the user. */
-const OF_A_PHASE: readonly MarkName[] = ['notApplicable', 'nothingLeaves', 'retained', 'stamp'];
-const WITHOUT_NOTES = /^(?:aborting|returning)$/;
+const HIDDEN_MARKS: readonly MarkName[] = ['notApplicable', 'nothingLeaves', 'retained', 'stamp'];
+const PHASES_WITHOUT_NOTES = /^(?:aborting|returning)$/;
 
 /** The warnings and forecasts of a deployment so far. */
 export function notesOf(
   phases: readonly { readonly phase: string; readonly note: string | null }[],
 ): { readonly note: string; readonly isWarning: boolean }[] {
-  return phases.flatMap(({ phase, note: whole }) => {
+  return phases.flatMap(({ phase, note: fullNote }) => {
     // The write gap is omitted, because the expected pause next to it says the same in plainer words.
-    const note = whole
+    const note = fullNote
       ?.split('; ')
       .filter((part) => !hasMark(part, 'writeGap'))
       .join('; ');
-    if (!note || OF_A_PHASE.some((mark) => startsWithMark(note, mark)) || WITHOUT_NOTES.test(phase)) return [];
+    if (!note || HIDDEN_MARKS.some((mark) => startsWithMark(note, mark)) || PHASES_WITHOUT_NOTES.test(phase)) return [];
     return [{ note, isWarning: startsWithMark(note, 'unasked') || hasMark(note, 'willFail') }];
   });
 }
@@ -45,11 +45,14 @@ export function ordinaryWait(wait: WaitNoteAnswer): string | null {
   const { code, endsAlone, hasFault } = waitFacts(wait);
   if (hasFault) return null;
   if (code === 'pods') return wait.what.replace(/^.*?: /, '');
-  const known = code === undefined ? undefined : ORDINARY[code];
-  return known ?? (endsAlone ? `waiting for ${abridged(withoutLaunchIds(wait.what))}` : null);
+  const description = code === undefined ? undefined : ORDINARY[code];
+  return description ?? (endsAlone ? `waiting for ${abridged(withoutLaunchIds(wait.what))}` : null);
 }
 
-/** The API's `health` reports every wait as `waiting`, even the wait for a build. People are shown `deploying`. */
+/**
+ * Whether a target that the API reports as `waiting` only waits for ordinary work, such as its build. People are then
+ * shown `deploying`.
+ */
 export const isAtWork = ({ health, staged, transaction }: TargetStatus): boolean =>
   health === 'waiting' && !staged && !!transaction?.waitingOn && ordinaryWait(transaction.waitingOn) !== null;
 

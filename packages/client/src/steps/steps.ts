@@ -24,40 +24,45 @@ export interface DeploymentStep {
 
 const BEFORE_ANY_CHANGE: readonly StageName[] = ['plan', 'build', 'rehearsal', 'real requests'];
 
-/** The steps that a terminal showed, from a deployment's record and the events of its log. */
+/** Reconstructs the steps that a terminal showed for a deployment, from its record and the events in its log. */
 export function stepsOf(tx: TransactionAnswer, log: readonly EventAnswer[], isOfSettings = false): DeploymentStep[] {
   const { id: transaction, target, result, since, waitingOn } = tx;
   const phases = tx.phases.map((phase) => ({ ...phase, atMs: Date.parse(phase.at) }));
   const outcome = result && ({ event: 'outcome', at: since, target, transaction, ...result } as const);
   const trial = trialIn(result?.migration ?? tx.migration) ?? log.map(trialOfEvent).findLast(Boolean);
   const migrates = (result?.migration?.tookMs ?? null) !== null;
+
   let history: StageHistory = { ...NO_STAGE_HISTORY, migrates, ...(trial && { trial }) };
   for (const wait of log.flatMap((event) => (event.event === 'wait' && event.wait) || [])) {
     const entered = phases.filter(({ atMs }) => atMs <= Date.parse(wait.since));
     history = advance(history, { phases: entered, wait, outcome: null }, null);
   }
   history = advance(history, { phases, wait: waitingOn, outcome }, null);
+
   const { stages } = history;
   const passed = passedStages(history, outcome);
   const lines = log.filter((event) => event.event === 'progress');
   const outputs = Map.groupBy(lines, ({ step, at }) =>
     step === 'replay' ? 'real requests' : stages.findLast(({ atMs }) => atMs <= Date.parse(at))?.name,
   );
+
   return stages.flatMap(({ name, atMs }): DeploymentStep[] => {
-    const end = passed.find((stage) => stage.name === name);
-    const step = { name, atMs, tookMs: end?.tookMs, output: outputs.get(name) ?? [], facts: [] };
-    if (end === undefined) return [{ ...step, state: 'running' }];
-    if (end.hasFailed) return [{ ...step, state: 'failed', facts: failedPages(tx) }];
+    const finished = passed.find((stage) => stage.name === name);
+    const step = { name, atMs, tookMs: finished?.tookMs, output: outputs.get(name) ?? [], facts: [] };
+    if (finished === undefined) return [{ ...step, state: 'running' }];
+    if (finished.hasFailed) return [{ ...step, state: 'failed', facts: failedReplayFacts(tx) }];
     if (name === 'build' && builtNothing(step.output, isOfSettings))
       return [{ ...step, state: 'not run', facts: ['nothing had to be built'] }];
+
     // Hide the health check's lines. Only the answers from before the app was up are logged, so they look like
     // failures.
     step.output = step.output.filter((line) => line.step !== 'health check');
-    if (end.isUntried)
-      return [{ ...step, state: 'not run', ...((result?.migration ?? tx.migration) && findingsOf(name, tx)) }];
-    if (isNotable(end, phases)) return [{ ...step, state: 'passed', ...findingsOf(name, tx) }];
-    const why = phases.find(({ note }) => startsWithMark(note, 'notReplayed'))?.note?.split('; ', 1) ?? [];
-    const facts = why.map((text) => text.replace(MARKS.notReplayed, 'not tried: '));
+    if (finished.isUntried)
+      return [{ ...step, state: 'not run', ...((result?.migration ?? tx.migration) && stepFindings(name, tx)) }];
+    if (isNotable(finished, phases)) return [{ ...step, state: 'passed', ...stepFindings(name, tx) }];
+
+    const skipNotes = phases.find(({ note }) => startsWithMark(note, 'notReplayed'))?.note?.split('; ', 1) ?? [];
+    const facts = skipNotes.map((text) => text.replace(MARKS.notReplayed, 'not tried: '));
     return name === 'real requests' ? [{ ...step, state: 'not run', tookMs: undefined, facts }] : [];
   });
 }
@@ -70,12 +75,12 @@ const builtNothing = (output: DeploymentStep['output'], isOfSettings: boolean): 
   output.some(({ step, text }) => step === 'cache' && startsWithMark(text, 'reusedBuild')) ||
   (isOfSettings && output.every(({ step, text }) => /^(?:source|image)$/.test(step) || text.startsWith('sha256:')));
 
-function failedPages({ result }: TransactionAnswer): string[] {
+function failedReplayFacts({ result }: TransactionAnswer): string[] {
   const { requests } = Object(result?.refusal?.detail) as { requests?: { tried: number; failed: number } };
   return requests ? [`${requests.failed} of ${requests.tried} recent requests of visitors failed on the copy`] : [];
 }
 
-function findingsOf(name: StageName, tx: TransactionAnswer): Partial<DeploymentStep> {
+function stepFindings(name: StageName, tx: TransactionAnswer): Partial<DeploymentStep> {
   const { result, phases, target } = tx;
   const migration = result?.migration ?? tx.migration;
   const replay = replayIn(phases.map(({ note }) => note));
@@ -88,6 +93,7 @@ function findingsOf(name: StageName, tx: TransactionAnswer): Partial<DeploymentS
     return { facts: [replay.text], ...(replay.failed > 0 && { state: 'warned' }) };
   if (name === 'migrate' && migration?.backup) return { facts: ['backed up the data first'] };
   if (name === 'snapshot' && migration?.backup) return { facts: ['took a snapshot of all volumes first'] };
+
   if (name !== 'switch' || result === null || result.requests.measured === false) return {};
   // Do not claim that no request failed in an automatic restart: counting begins only at the switch.
   if (tx.kind === 'continuity' && result.requests.failed === 0) return {};
@@ -114,6 +120,7 @@ export function visitorsOf(
   if (steps.every(({ name }) => BEFORE_ANY_CHANGE.includes(name))) {
     return { text: 'Visitors were not affected. Idunn did not touch the live version.', isSpared: true };
   }
+
   const isCounted = requests.measured !== false;
   const sentences = [
     outcome === 'rolled-back' ? 'The version before went live again.' : 'The version before stayed in place.',

@@ -1,3 +1,4 @@
+// Turns history entries into the titles and details that the timeline shows.
 import type { HistoryEntryAnswer, TransactionResultAnswer } from '@idunn/schemas';
 import { abridged, bytes, errorLineOf, hasInternalTerm, incidentTitle, plural, span, withoutIds } from '../format.ts';
 import { bodyOf, type Happening, isWithdrawal, objectIn, text } from '../happenings.ts';
@@ -89,29 +90,31 @@ const OPERATIONS: Readonly<Record<string, readonly [string, string, string]>> = 
   arrive: ['Move', 'Moving here', 'Moved here'],
   leave: ['Move', 'Moving away', 'Moved away'],
 };
-const SAME_AS: Readonly<Record<string, string>> = { up: 'deploy', takeover: 'deploy', continuity: 'restart' };
+const OPERATION_ALIASES: Readonly<Record<string, string>> = { up: 'deploy', takeover: 'deploy', continuity: 'restart' };
 const FAILURES: Readonly<Record<string, string>> = {
   rejected: 'refused',
   cancelled: 'cancelled',
   'rolled-back': 'failed and was undone',
   'operator-required': 'is stuck',
 };
-const TRIALS: Readonly<Record<string, Description>> = {
+const TEST_RESTORES: Readonly<Record<string, Description>> = {
   verified: { title: 'Test restore: the app started on it', tone: 'good' },
   loaded: { title: 'Test restore: the data loaded', tone: 'plain' },
   failed: { title: 'Test restore: it failed', tone: 'bad' },
 };
 
-const capital = (words: string): string => words.charAt(0).toUpperCase() + words.slice(1);
+const capitalize = (words: string): string => words.charAt(0).toUpperCase() + words.slice(1);
 
 export function operationTitle(kind: string, result: TransactionResultAnswer | null): Description {
-  const [noun = capital(kind), doing = noun, done = noun] = OPERATIONS[SAME_AS[kind] ?? kind] ?? [];
+  const [noun = capitalize(kind), doing = noun, done = noun] = OPERATIONS[OPERATION_ALIASES[kind] ?? kind] ?? [];
   if (result === null) return { title: doing, tone: 'running' };
   const { outcome, refusal } = result;
   if (outcome === 'unchanged') return { title: `${noun} changed nothing`, tone: 'plain' };
   if (wentWell(outcome)) return { title: done, tone: 'good' };
-  const how = refusal?.code.includes('rehearsal') ? 'stopped in the rehearsal' : (FAILURES[outcome] ?? 'failed');
-  return { title: `${noun} ${how}`, tone: outcome === 'cancelled' ? 'plain' : 'bad' };
+  const failureText = refusal?.code.includes('rehearsal')
+    ? 'stopped in the rehearsal'
+    : (FAILURES[outcome] ?? 'failed');
+  return { title: `${noun} ${failureText}`, tone: outcome === 'cancelled' ? 'plain' : 'bad' };
 }
 
 const BAD_ENDINGS: ReadonlySet<string> = new Set(['failed', 'timed-out', 'broken', 'loss']);
@@ -135,6 +138,7 @@ export function describe(
   if (isWithdrawal(body['request']))
     return { title: `Asked to ${what.replace(/^rollout (\w+)/, '$1 the rollout')}`, tone: 'plain' };
   if (transaction !== null) return { ...describeOperation(first, group), transaction };
+
   const ending = endingOf(group[0] ?? first);
   const tone = BAD_ENDINGS.has(ending) ? 'bad' : 'plain';
   switch (first.kind) {
@@ -149,7 +153,7 @@ export function describe(
       return {
         title: 'Test restore: it could not run',
         tone: 'warn',
-        ...TRIALS[ending],
+        ...TEST_RESTORES[ending],
         detail: text(body['because']),
       };
     case 'job.asked':
@@ -180,22 +184,24 @@ export function describe(
     }
     default: {
       const title = TITLES[first.kind]?.replaceAll(/\{(\w+)\}/g, (_, field: string) => text(body[field])).trim();
-      return { title: title ?? capital(`${what}: ${outcome}`), tone };
+      return { title: title ?? capitalize(`${what}: ${outcome}`), tone };
     }
   }
 }
 
 function describeOperation(first: HistoryEntryAnswer, group: readonly HistoryEntryAnswer[]): Description {
   const { kind = 'restart', replicas, file, noCache, artifacts, newState, images } = objectIn(bodyOf(first)['request']);
-  const end = group.find((entry) => entry.kind === 'transaction.outcome');
-  const result = (end?.body ?? null) as TransactionResultAnswer | null;
-  const isWell = result !== null && wentWell(result.outcome);
+  const outcomeEntry = group.find((entry) => entry.kind === 'transaction.outcome');
+  const result = (outcomeEntry?.body ?? null) as TransactionResultAnswer | null;
+  const hasSucceeded = result !== null && wentWell(result.outcome);
+
   // After a failure, read only the phases. The outcome names the commit that still serves, not the failed one.
-  const bodies = group.filter((entry) => isWell || entry.kind === 'transaction.phase').map(bodyOf);
-  const isOfCode = kind === 'up' || kind === 'rollback' || kind === 'takeover';
-  const commit = isOfCode
+  const bodies = group.filter((entry) => hasSucceeded || entry.kind === 'transaction.phase').map(bodyOf);
+  const deploysCommit = kind === 'up' || kind === 'rollback' || kind === 'takeover';
+  const commit = deploysCommit
     ? bodies.map((body) => text(body['revision'] ?? body['commit'])).findLast(Boolean)
     : undefined;
+
   const isOfSettings =
     kind === 'up' && !noCache && !artifacts && !newState && !images && bodies.some((body) => body['isLive'] === true);
   const heading = {
@@ -204,25 +210,27 @@ function describeOperation(first: HistoryEntryAnswer, group: readonly HistoryEnt
     commit,
     isOfSettings,
   };
-  if (end === undefined || result === null) return heading;
+  if (outcomeEntry === undefined || result === null) return heading;
   const { refusal, requests, outcome } = result;
   if (refusal) return { ...heading, detail: errorLineOf(refusal) ?? abridged(withoutIds(refusal.reason)) };
+
   const replay = replayIn(bodies.map((body) => text(body['note'])));
   // Counting begins at the switch, and misses earlier failures. So an automatic restart shows its counts only if they
   // include a failure.
   const isCounted = requests.measured !== false && (first.kind === 'command.accepted' || requests.failed > 0);
   const { held, failed } = isCounted ? requests : { held: 0, failed: 0 };
-  const broken = replay?.failed ? `, of which ${replay.failed} failed` : '';
+  const replayFailures = replay?.failed ? `, of which ${replay.failed} failed` : '';
+
   const facts = [
     file !== undefined && `from ${text(file).split('/').at(-1)}`,
     replicas !== undefined && `to ${plural(Number(replicas), 'replica')}`,
-    replay && `rehearsed with ${plural(replay.tried, 'real request')}${broken}`,
+    replay && `rehearsed with ${plural(replay.tried, 'real request')}${replayFailures}`,
     held + failed > 0 && `at the switch ${replay ? held : plural(held, 'request')} waited, ${failed || 'none'} failed`,
   ];
   return {
     ...heading,
     ...(failed + (replay?.failed ?? 0) > 0 && { tone: 'warn' }),
-    ...(isOfCode && outcome === 'admitted' && { liveAtMs: end.atMs }),
+    ...(deploysCommit && outcome === 'admitted' && { liveAtMs: outcomeEntry.atMs }),
     detail: facts.filter(Boolean).join('; '),
   };
 }

@@ -5,7 +5,7 @@ import type { DaemonAddress } from './tunnel.ts';
 
 type Query = Readonly<Record<string, string | number | boolean | undefined>>;
 
-interface Given<Body> {
+interface CallInput<Body> {
   /** The parameter of the path. */
   readonly of?: string | undefined;
   readonly query?: Query;
@@ -29,22 +29,25 @@ export type Method<Name extends CallName> = [ParameterOf<Name>] extends [never]
     : (name: string, request: CallRequest<Name>) => Answered<Name>;
 
 interface Calls {
-  readonly ask: <Name extends CallName>(name: Name, given: Given<Sent<CallRequest<Name>>>) => Answered<Name>;
+  readonly ask: <Name extends CallName>(name: Name, input: CallInput<Sent<CallRequest<Name>>>) => Answered<Name>;
   readonly call: <Name extends CallName>(name: Name) => Method<Name>;
   /** For a call that answers with one JSON document a line. */
-  readonly stream: <Name extends CallName>(name: Name, given: Given<CallRequest<Name>>) => Streamed<Name>;
+  readonly stream: <Name extends CallName>(name: Name, input: CallInput<CallRequest<Name>>) => Streamed<Name>;
 }
 
-/** Makes the calls of `CALLS`. The table gives the types; nothing checks an answer against its schema. */
+/**
+ * Creates the functions that send the API calls of the table `CALLS` to a daemon. The table supplies only the types: no
+ * answer is checked against its schema.
+ */
 export function callsOver(socket: DaemonAddress, choice: MemberChoice): Calls {
-  const ask = (name: CallName, given: Given<unknown>) => askJson({ ...requestOf(socket, name, given), ...choice });
+  const ask = (name: CallName, input: CallInput<unknown>) => askJson({ ...requestOf(socket, name, input), ...choice });
   const call = (name: CallName) =>
     routeOf(name).path.includes(':')
       ? (of: string, body: unknown) => ask(name, { of, body })
       : (body: unknown) => ask(name, { body });
-  async function stream(name: CallName, given: Given<unknown>) {
-    const lines = await streamLines({ ...requestOf(socket, name, given), ...choice });
-    return lines.ok ? answered(parsed(lines.value)) : lines;
+  async function stream(name: CallName, input: CallInput<unknown>) {
+    const lines = await streamLines({ ...requestOf(socket, name, input), ...choice });
+    return lines.ok ? answered(parseJsonLines(lines.value)) : lines;
   }
   return { ask, call, stream } as unknown as Calls;
 }
@@ -52,7 +55,7 @@ export function callsOver(socket: DaemonAddress, choice: MemberChoice): Calls {
 export function requestOf(
   socket: DaemonAddress,
   name: CallName,
-  { of, query, body = {}, signal }: Given<unknown>,
+  { of, query, body = {}, signal }: CallInput<unknown>,
 ): ApiRequest {
   const { method } = routeOf(name);
   return { socket, method, path: pathOf(name, of, query), signal, ...(method === 'POST' && { body }) };
@@ -60,32 +63,32 @@ export function requestOf(
 
 export function pathOf(name: CallName, parameter = '', query: Query = {}): string {
   const path = routeOf(name).path.replace(/:\w+/, () => encodeURIComponent(parameter));
-  const words = Object.entries(query).flatMap(([key, value]): [string, string][] =>
+  const pairs = Object.entries(query).flatMap(([key, value]): [string, string][] =>
     value === undefined ? [] : [[key, String(value)]],
   );
-  return words.length === 0 ? path : `${path}?${new URLSearchParams(words).toString()}`;
+  return pairs.length === 0 ? path : `${path}?${new URLSearchParams(pairs).toString()}`;
 }
 
-export async function streamLines(ask: ApiRequest): Promise<Answer<AsyncIterable<string>>> {
-  const opened = await open(ask);
+export async function streamLines(request: ApiRequest): Promise<Answer<AsyncIterable<string>>> {
+  const opened = await open(request);
   if (!opened.ok) return opened;
-  if (opened.value.statusCode !== 200) return readAnswer<never>(ask, opened.value);
+  if (opened.value.statusCode !== 200) return readAnswer<never>(request, opened.value);
   // An aborted signal makes `linesOf` ignore connection errors. That suits a stream without a signal: it ends with a
   // final event, and its reader detects a broken connection by the lack of that event.
-  return answered(linesOf(opened.value, ask.signal ?? AbortSignal.abort()));
+  return answered(linesOf(opened.value, request.signal ?? AbortSignal.abort()));
 }
 
-async function* parsed(lines: AsyncIterable<string>): AsyncGenerator {
+async function* parseJsonLines(lines: AsyncIterable<string>): AsyncGenerator {
   for await (const line of lines) yield JSON.parse(line);
 }
 
 async function* linesOf(chunks: AsyncIterable<Buffer>, signal: AbortSignal): AsyncGenerator<string> {
-  let rest = '';
+  let partialLine = '';
   const decoder = new TextDecoder();
   try {
     for await (const chunk of chunks) {
-      const parts = (rest + decoder.decode(chunk, { stream: true })).split('\n');
-      rest = parts.pop() ?? '';
+      const parts = (partialLine + decoder.decode(chunk, { stream: true })).split('\n');
+      partialLine = parts.pop() ?? '';
       yield* parts;
     }
   } catch (error) {

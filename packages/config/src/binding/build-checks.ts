@@ -5,28 +5,30 @@ import type { Sections } from '../document/sections.ts';
 import type { Binding, BindingShape } from './schema.ts';
 
 /** Only a sandboxing runner can enforce these fields. */
-const CONFINED = ['network', 'mount', 'devices', 'memory_bytes', 'processes', 'cpu_millis'] as const;
+const SANDBOX_FIELDS = ['network', 'mount', 'devices', 'memory_bytes', 'processes', 'cpu_millis'] as const;
 
 export function checkRunners(document: Document, { runner = {}, network }: Sections<BindingShape>): ConfigFault[] {
   return Object.entries(runner).flatMap(([name, grant]) => {
-    const held = CONFINED.flatMap((field): ConfigFault[] => {
+    const faults = SANDBOX_FIELDS.flatMap((field): ConfigFault[] => {
       const value = grant[field];
-      const asked = Array.isArray(value) ? value.length > 0 : value !== undefined;
-      if (!asked || grant.kind !== 'host-native') return [];
+      const isSet = Array.isArray(value) ? value.length > 0 : value !== undefined;
+      if (!isSet || grant.kind !== 'host-native') return [];
       const message = `runner.${name}.${field}: kind "host-native" cannot enforce it, kind "bubblewrap" can`;
       const related = document.place(['runner', name, 'kind']);
       return [faultAt(document, ['runner', name, field], 'invalid-value', message, related)];
     });
-    held.push(...reservedPlaces(document, name, grant.mount), ...checkImage(document, name, grant));
-    held.push(...checkDockerfile(document, name, grant));
+    faults.push(...checkMountDestinations(document, name, grant.mount), ...checkImage(document, name, grant));
+    faults.push(...checkDockerfile(document, name, grant));
+
     if (grant.kind === 'dockerfile' && grant.network === 'host') {
       const message = 'runner.dockerfile.network: "host" is all that the machine reaches; rename [network.host]';
       const isTaken = network !== undefined && Object.hasOwn(network, 'host');
-      return isTaken ? [...held, faultAt(document, ['runner', name, 'network'], 'invalid-value', message)] : held;
+      return isTaken ? [...faults, faultAt(document, ['runner', name, 'network'], 'invalid-value', message)] : faults;
     }
-    if (grant.network === undefined || network === undefined || Object.hasOwn(network, grant.network)) return held;
+
+    if (grant.network === undefined || network === undefined || Object.hasOwn(network, grant.network)) return faults;
     const message = `runner.${name}.network: there is no [network.${grant.network}]`;
-    return [...held, faultAt(document, ['runner', name, 'network'], 'undefined-reference', message)];
+    return [...faults, faultAt(document, ['runner', name, 'network'], 'undefined-reference', message)];
   });
 }
 
@@ -34,13 +36,14 @@ function checkDockerfile(document: Document, name: string, grant: Binding['runne
   const fault = (field: string, text: string): ConfigFault[] => [
     faultAt(document, ['runner', name, field], 'invalid-value', `runner.${name}.${field}: ${text}`),
   ];
-  // A runner of another kind may have this name, as in earlier releases.
+  // Only the kind is restricted. A runner of another kind may still be named `dockerfile`, as in earlier releases.
   if (grant.kind === 'dockerfile' && name !== 'dockerfile') {
     return fault('kind', 'only [runner.dockerfile] has kind "dockerfile"');
   }
   if (grant.kind !== 'dockerfile') {
     return grant.registries === undefined ? [] : fault('registries', 'only kind "dockerfile" has them');
   }
+
   const { allowed_programs: programs, mount, devices, processes } = grant;
   const counts = { allowed_programs: Object.keys(programs).length, mount: mount.length, devices: devices.length };
   return Object.entries({ ...counts, processes: processes ?? 0 }).flatMap(([field, count]) =>
@@ -64,27 +67,31 @@ function checkImage(document: Document, name: string, { kind, image }: Binding['
 
 export function checkInterpreters(document: Document, { interpreter = {} }: Sections<BindingShape>): ConfigFault[] {
   return Object.entries(interpreter).flatMap(([name, { origin, path, input }]) => {
-    const [needed, idle, value, other] =
+    const [requiredField, forbiddenField, value, forbiddenValue] =
       origin === 'host' ? (['path', 'input', path, input] as const) : (['input', 'path', input, path] as const);
     const at = (field: string): readonly string[] => ['interpreter', name, field];
     const faults: ConfigFault[] = [];
     if (value === undefined) {
-      const message = `interpreter.${name}.${needed} is missing: its origin is "${origin}"`;
-      faults.push(faultAt(document, at(needed), 'missing-field', message));
+      const message = `interpreter.${name}.${requiredField} is missing: its origin is "${origin}"`;
+      faults.push(faultAt(document, at(requiredField), 'missing-field', message));
     }
-    if (other !== undefined) {
-      const message = `interpreter.${name}.${idle}: an interpreter of origin "${origin}" has none`;
-      faults.push(faultAt(document, at(idle), 'invalid-value', message));
+    if (forbiddenValue !== undefined) {
+      const message = `interpreter.${name}.${forbiddenField}: an interpreter of origin "${origin}" has none`;
+      faults.push(faultAt(document, at(forbiddenField), 'invalid-value', message));
     }
     return faults;
   });
 }
 
-function reservedPlaces(document: Document, name: string, mounts: Binding['runner'][string]['mount']): ConfigFault[] {
+function checkMountDestinations(
+  document: Document,
+  name: string,
+  mounts: Binding['runner'][string]['mount'],
+): ConfigFault[] {
   return mounts.flatMap(({ source, destination = source }, index): ConfigFault[] => {
-    const taken = sandboxPlaceOf(destination);
-    if (taken === undefined) return [];
-    const message = `runner.${name}.mount: ${taken} is the sandbox's own; give another destination`;
+    const reserved = sandboxPlaceOf(destination);
+    if (reserved === undefined) return [];
+    const message = `runner.${name}.mount: ${reserved} is the sandbox's own; give another destination`;
     return [faultAt(document, ['runner', name, 'mount', index], 'invalid-value', message)];
   });
 }

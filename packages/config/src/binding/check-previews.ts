@@ -10,33 +10,40 @@ export function checkPreviews(document: Document, binding: Sections<BindingShape
   const { value } = document;
   const has = (table: string, key: string): boolean => Object.hasOwn(Object(value[table]), key);
   const faults: ConfigFault[] = [];
-  const add = (key: string | null, code: ConfigFault['code'], text: string): void => {
+  const addFault = (key: string | null, code: ConfigFault['code'], text: string): void => {
     const path = key === null ? ['previews'] : ['previews', key];
     faults.push(faultAt(document, path, code, `${path.join('.')}${text}`));
   };
+
   if (previews.data === 'copy' && previews.scrub === undefined && previews.neutralise.length === 0) {
-    const ways = 'Add scrub = ["bin/scrub"] or neutralise statements, or scrub = false if any branch may read it all';
-    add('scrub', 'missing-field', ` is missing: data = "copy" gives production’s data to unreviewed code. ${ways}`);
+    const advice = 'Add scrub = ["bin/scrub"] or neutralise statements, or scrub = false if any branch may read it all';
+    addFault(
+      'scrub',
+      'missing-field',
+      ` is missing: data = "copy" gives production’s data to unreviewed code. ${advice}`,
+    );
   }
-  const forCopy = {
+  const copyOnlyFields = {
     scrub: previews.scrub !== undefined,
     neutralise: previews.neutralise.length > 0,
     uploads: previews.uploads,
   };
-  for (const [key, isSet] of Object.entries(forCopy))
-    if (isSet && previews.data !== 'copy') add(key, 'invalid-value', ': it needs data = "copy"');
+  for (const [key, isSet] of Object.entries(copyOnlyFields))
+    if (isSet && previews.data !== 'copy') addFault(key, 'invalid-value', ': it needs data = "copy"');
+
   for (const key of ['container', 'private_images'])
     if (has('previews', key) && value['compose'] === undefined)
-      add(key, 'invalid-value', ': only a Compose project has it');
+      addFault(key, 'invalid-value', ': only a Compose project has it');
   if (has('previews', 'certificate') !== has('previews', 'key'))
-    add(
+    addFault(
       has('previews', 'key') ? 'certificate' : 'key',
       'missing-field',
       ' is missing: certificate and key go together',
     );
-  if (!has('source', 'origin')) add(null, 'invalid-value', ': branches need a Git repository in source.origin');
+
+  if (!has('source', 'origin')) addFault(null, 'invalid-value', ': branches need a Git repository in source.origin');
   if (value['route'] === undefined || route?.protocol === 'tcp')
-    add(null, 'invalid-value', ': only a service with an HTTP [route] has previews');
-  if (value['preview_of'] !== undefined) add(null, 'invalid-value', ': a preview has no previews of its own');
+    addFault(null, 'invalid-value', ': only a service with an HTTP [route] has previews');
+  if (value['preview_of'] !== undefined) addFault(null, 'invalid-value', ': a preview has no previews of its own');
   return faults;
 }

@@ -17,8 +17,8 @@ export const isClusterBinding = ({ workload }: Binding): boolean => workload.dri
 export const machineOfFiles = (binding: Binding): string => (isClusterBinding(binding) ? OWN_NODE : binding.node);
 
 /**
- * The binding as it applies in the cluster that its `node` names; any other binding is returned as it is. What
- * describes only a machine is replaced, so that a binding moves by that one line.
+ * Adapts a binding to the cluster that its `node` names, and returns any other binding unchanged. Settings that apply
+ * only to a machine are replaced, so that changing `node` alone moves a binding into a cluster.
  */
 export function placedIn(
   clusters: ReadonlyMap<string, ClusterSettings> | undefined,
@@ -27,15 +27,16 @@ export function placedIn(
   const { node, target, workload, state, route, endpoint, rollout } = bound.binding;
   const cluster = clusters?.get(node);
   if (cluster === undefined) return bound;
+
   const host = `${route?.name ?? target}.${cluster.namespace}.svc`;
   // A program with state is still rehearsed on the daemon's machine, and needs its users there.
   const users = state === undefined ? {} : workload;
-  const saysDrain = Object.hasOwn(bound.document.value['rollout'] ?? {}, 'drain_ms');
+  const setsDrain = Object.hasOwn(bound.document.value['rollout'] ?? {}, 'drain_ms');
   const binding: Binding = {
     ...bound.binding,
     workload: { ...users, driver: 'kubernetes', single_process: false, mount: [], devices: [] },
     endpoint: endpoint && { host: '0.0.0.0' },
-    rollout: saysDrain ? rollout : { ...rollout, drain_ms: DRAIN_MS },
+    rollout: setsDrain ? rollout : { ...rollout, drain_ms: DRAIN_MS },
     route: route && { ...route, listen: { host, port: route.tls === undefined ? route.listen.port : PORT_BEHIND_TLS } },
   };
   return { ...bound, binding };

@@ -15,20 +15,25 @@ export const packageShape = {
 export function checkPackage(document: Document): readonly ConfigFault[] {
   const source = document.value['source'];
   if (typeof source !== 'object' || source === null) return [];
-  const not = (path: readonly string[], why: string): ConfigFault =>
+  const invalid = (path: readonly string[], why: string): ConfigFault =>
     faultAt(document, path, 'invalid-value', `${path.join('.')}: ${why}`);
   const missing = (field: string, why = ''): ConfigFault =>
     faultAt(document, ['source', field], 'missing-field', `source.${field} is missing${why}`);
-  const isOwn = (field: string): boolean => Object.hasOwn(packageShape, field);
+  const isPackageField = (field: string): boolean => Object.hasOwn(packageShape, field);
+
   const fields = Object.keys(source);
   if (!('package' in source)) {
-    const idle = fields.filter(isOwn).map((field) => not(['source', field], 'there is no source.package'));
-    return 'minimum_revision' in source ? idle : [...idle, missing('minimum_revision')];
+    const strayFieldFaults = fields
+      .filter(isPackageField)
+      .map((field) => invalid(['source', field], 'there is no source.package'));
+    return 'minimum_revision' in source ? strayFieldFaults : [...strayFieldFaults, missing('minimum_revision')];
   }
   return [
-    ...fields.flatMap((field) => (isOwn(field) ? [] : not(['source', field], 'it is for commits, not for a package'))),
+    ...fields.flatMap((field) =>
+      isPackageField(field) ? [] : invalid(['source', field], 'it is for commits, not for a package'),
+    ),
     ...('tag' in source || 'digest' in source ? [] : [missing('tag', ': a package needs a tag or a digest')]),
-    ...('tag' in source && 'digest' in source ? [not(['source', 'tag'], 'there is a digest; name only one')] : []),
-    ...('prebuilt' in document.value ? [not(['prebuilt'], 'a package brings the artifacts')] : []),
+    ...('tag' in source && 'digest' in source ? [invalid(['source', 'tag'], 'there is a digest; name only one')] : []),
+    ...('prebuilt' in document.value ? [invalid(['prebuilt'], 'a package brings the artifacts')] : []),
   ];
 }

@@ -18,7 +18,7 @@ const ROLLOUT = { strategy: 'stop-then-start', reason: 'a server has its files t
 export function checkServer(document: Document, binding: Sections<BindingShape>): readonly ConfigFault[] {
   const { source, state, route, secret, workload = { driver: 'process' }, replicas = 1 } = binding;
   if (source?.server === undefined) return [];
-  const cell = refusedCell('server', placesOfBinding({ ...binding, workload, replicas }));
+  const refusedCombination = refusedCell('server', placesOfBinding({ ...binding, workload, replicas }));
   const { kind } = parseServer(source.server) ?? {};
   const hasSnapshots = kind !== undefined && SERVERS[kind].store === null;
   const copiesFiles = state?.backup_on_deploy || (state?.backup_schedule && !hasSnapshots);
@@ -28,9 +28,17 @@ export function checkServer(document: Document, binding: Sections<BindingShape>)
     [route?.protocol === 'tcp' && route.listen.host === '127.0.0.1', 'route', 'protocol = "tcp" on 127.0.0.1'],
     [secret?.[SERVER_PASSWORD]?.stored === true, 'secret', `[secret.${SERVER_PASSWORD}] with stored = true`],
   ] as const;
-  if (cell) return cellFaults(cell, document, ['source', 'server'], 'invalid-value', 'a server cannot run like this');
-  return needs.flatMap(([has, table, what]) =>
-    has ? [] : faultAt(document, [table], 'invalid-value', `${table}: a server needs ${what}`),
+
+  if (refusedCombination)
+    return cellFaults(
+      refusedCombination,
+      document,
+      ['source', 'server'],
+      'invalid-value',
+      'a server cannot run like this',
+    );
+  return needs.flatMap(([isMet, table, what]) =>
+    isMet ? [] : faultAt(document, [table], 'invalid-value', `${table}: a server needs ${what}`),
   );
 }
 
@@ -39,20 +47,24 @@ export function withServerGrants(binding: Binding, { value }: Document): Binding
   const { kind } = parseServer(binding.source.server) ?? {};
   if (kind === undefined || binding.route === undefined) return binding;
   const [{ program, variables }, { packaged }] = [SERVER_PROGRAMS[kind], SERVERS[kind]];
-  const own = { PATH: '/usr/sbin:/usr/bin:/bin', PORT: '{endpoint-port}', PASSWORD: { secret: SERVER_PASSWORD } };
-  const written = (table: string): object => Object(value[table]);
+  const fixedVariables = {
+    PATH: '/usr/sbin:/usr/bin:/bin',
+    PORT: '{endpoint-port}',
+    PASSWORD: { secret: SERVER_PASSWORD },
+  };
+  const tableAsWritten = (table: string): object => Object(value[table]);
   return {
     ...binding,
-    // Planning then looks for a packaged program.
+    // For a packaged server, declare its program as an interpreter, so that planning looks for it on the machine.
     ...(packaged
       ? { interpreter: { [program]: { origin: 'host', path: packaged.path } } }
       : { tools: TOOL_NAMES.filter((name) => name === kind) }),
-    environment: { SERVER_OPTIONS: '', ...binding.environment, ...own, ...variables },
-    // The server ends with its start script, so its end is proven without a control group too.
+    environment: { SERVER_OPTIONS: '', ...binding.environment, ...fixedVariables, ...variables },
+    // The server exits with its start script, so Idunn can prove that it has stopped even without a control group.
     workload: { ...binding.workload, single_process: true },
-    deadlines: { ...binding.deadlines, ...DEADLINES, ...written('deadlines') },
-    rollout: { ...ROLLOUT, ...written('rollout') },
+    deadlines: { ...binding.deadlines, ...DEADLINES, ...tableAsWritten('deadlines') },
+    rollout: { ...ROLLOUT, ...tableAsWritten('rollout') },
     // Turn the idle timeout off, because a connection pool notices a closed connection only when a query fails.
-    route: 'idle_ms' in written('route') ? binding.route : { ...binding.route, idle_ms: 0 },
+    route: 'idle_ms' in tableAsWritten('route') ? binding.route : { ...binding.route, idle_ms: 0 },
   };
 }

@@ -1,3 +1,4 @@
+// Lists the changes in Idunn's behaviour since an earlier release that affect a given service.
 import { parseServer, SERVERS } from '@idunn/kernel';
 import type { BindingDocument } from '../binding/parse.ts';
 import { isStaticBinding } from '../binding/static.ts';
@@ -54,7 +55,7 @@ const CHANGED_AFTER: Readonly<Record<(typeof RELEASES)[number], Changes>> = {
         'Waiting for CPU does not count against their time limits.',
       isReplayed(binding, live) &&
         'A deployment replays recent GET requests on a copy, which needs memory. rehearsal.replay = "off" ends that.',
-      isBackupTried(binding) &&
+      hasTestRestores(binding) &&
         'Each week Idunn starts it on a copy of a backup, which needs room. state.backup_try_days = 0 ends that.',
       Object.values(runner).some(({ kind }) => kind === 'dockerfile') &&
         'Its Dockerfile is built once more without the old layers.',
@@ -65,7 +66,7 @@ const CHANGED_AFTER: Readonly<Record<(typeof RELEASES)[number], Changes>> = {
         'A deployment also waits for the required providers of its providers.',
       node !== 'local' &&
         'If its agent.toml has replaces, it does not start while a timer, socket or task could run the old program.',
-      Object.entries(interpreter).some(([name, one]) => isWasmtime(name, one)) &&
+      Object.entries(interpreter).some(([name, grant]) => isWasmtime(name, grant)) &&
         'wasmtime gets other directories, the network or precompiled files only by allowed_options in the binding.',
     ];
   },
@@ -98,12 +99,12 @@ function isReplayed({ route, rehearsal, workload }: Binding, live: AnyPlan | nul
   return hasAccessLog(route) && runsOnCopy && rehearsal.network !== true && rehearsal.replay !== 'off';
 }
 
-const isBackupTried = ({ state }: Binding): boolean =>
+const hasTestRestores = ({ state }: Binding): boolean =>
   state?.backup_schedule !== undefined && state.backup_try_days !== 0;
 
 /** How a service behaves differently than under the release `since`. Empty for a later version. */
 export function behaviourChanges(since: string, bound: BindingDocument, live: AnyPlan | null): readonly string[] {
   const first = RELEASES.findIndex((release) => release === since);
-  const passed = first === -1 ? [] : RELEASES.slice(first);
-  return passed.flatMap((release) => CHANGED_AFTER[release](bound, live)).filter((text) => text !== false);
+  const releasesSince = first === -1 ? [] : RELEASES.slice(first);
+  return releasesSince.flatMap((release) => CHANGED_AFTER[release](bound, live)).filter((text) => text !== false);
 }

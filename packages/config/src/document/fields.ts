@@ -40,13 +40,13 @@ export const word = z
   .max(32_768, 'at most 32,768 characters')
   .refine((text) => !text.includes('\0'), 'a NUL character cannot be passed to a program');
 
-const normal = (path: string): boolean => !/\p{Cc}/u.test(path) && posix.normalize(path) === path;
+const isNormalized = (path: string): boolean => !/\p{Cc}/u.test(path) && posix.normalize(path) === path;
 
 export const absolutePath = z
   .string()
   .max(4_096)
   .refine(
-    (path) => posix.isAbsolute(path) && normal(path) && (path === '/' || !path.endsWith('/')),
+    (path) => posix.isAbsolute(path) && isNormalized(path) && (path === '/' || !path.endsWith('/')),
     'an absolute path, without "..", ".", // or a slash at its end',
   );
 
@@ -77,7 +77,7 @@ export const relativePath = z
   .min(1)
   .max(1_024)
   .refine(
-    (path) => !posix.isAbsolute(path) && normal(path) && path !== '.' && !escapes(path) && !path.endsWith('/'),
+    (path) => !posix.isAbsolute(path) && isNormalized(path) && path !== '.' && !escapes(path) && !path.endsWith('/'),
     'a relative path that stays inside, without "..", ".", // or a slash at its end',
   );
 export const relativePathOrRoot = z.union([z.literal('.'), relativePath], 'a relative path, or "."');
@@ -120,8 +120,8 @@ export const isHostName = (text: string): boolean =>
   text.length <= 253 && text.split('.').every((label) => /^[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?$/.test(label));
 export const hostName = z.string().refine(isHostName, 'a host name in lower case');
 
-export const positive = (most: number) => z.int().min(1).max(most);
-export const durationMs = (mostMs: number) => z.int().min(1).max(mostMs);
+export const positive = (max: number) => z.int().min(1).max(max);
+export const durationMs = (maxMs: number) => z.int().min(1).max(maxMs);
 export const port = z.int().min(1).max(65_535);
 
 export const HOUR_MS = 3_600_000;

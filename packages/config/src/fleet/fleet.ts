@@ -97,6 +97,7 @@ export function assembleFleet(
 ): { readonly fleet: Fleet; readonly faults: readonly ConfigFault[] } {
   const clusters = fleet.cluster && clustersOf(root, fleet.cluster);
   const { byTarget, faults } = bindTogether(bindings.map((bound) => placedIn(clusters, bound)));
+
   const profiles = Object.fromEntries(
     Object.entries(fleet.profiles).map(([name, profile]) => [name, Array.isArray(profile) ? profile : profile.targets]),
   );
@@ -111,10 +112,12 @@ export function assembleFleet(
       );
     });
   }
+
   const parts = partsByApp(byTarget);
-  for (const [app, own] of parts) {
-    if (!Object.hasOwn(profiles, app)) profiles[app] = [app, ...own.map(({ target }) => target)];
+  for (const [app, appParts] of parts) {
+    if (!Object.hasOwn(profiles, app)) profiles[app] = [app, ...appParts.map(({ target }) => target)];
   }
+
   const { id, ports, daemon, notify, source, acme, region, ladder } = fleet;
   const places = ladder?.places === undefined ? null : resolve(root, ladder.places);
   return {
@@ -156,7 +159,7 @@ export function assembleFleet(
   };
 }
 
-/** The fleet with some bindings replaced. In a conflict, these are the faulty ones. */
+/** Returns the fleet with the `edited` bindings replaced. They are added last, so a conflict is blamed on them. */
 export function fleetWith(fleet: Fleet, edited: readonly BindingDocument[]): { fleet: Fleet; faults: ConfigFault[] } {
   const replaced = new Set(edited.map(({ binding }) => binding.target));
   const others = [...fleet.bindings.values()].filter(({ binding }) => !replaced.has(binding.target));
@@ -179,9 +182,9 @@ function partsByApp(bound: ReadonlyMap<string, BindingDocument>): ReadonlyMap<st
  */
 export function fleetOn(fleet: Fleet, node: string): Fleet {
   const machine = fleet.clusters?.has(node) === true ? OWN_NODE : node;
-  const isThere = ({ binding }: BindingDocument): boolean => machineOfFiles(binding) === machine;
-  if ([...fleet.bindings.values()].every(isThere)) return fleet;
-  return { ...fleet, bindings: new Map([...fleet.bindings].filter(([, bound]) => isThere(bound))) };
+  const isOnMachine = ({ binding }: BindingDocument): boolean => machineOfFiles(binding) === machine;
+  if ([...fleet.bindings.values()].every(isOnMachine)) return fleet;
+  return { ...fleet, bindings: new Map([...fleet.bindings].filter(([, bound]) => isOnMachine(bound))) };
 }
 
 /** The daemon's directories on the machine being planned for, by name. An agent protects its own directories. */
@@ -196,40 +199,43 @@ export function bindTogether(bindings: readonly BindingDocument[]): {
   const faults: ConfigFault[] = [];
   const byTarget = new Map<string, BindingDocument>();
   // Finding a location parses its file again, so it is done only for a fault.
-  const places = new Map<string, () => ConfigLocation>();
-  const kinds = new Map<string, { readonly kind: string; readonly place: () => ConfigLocation }>();
+  const claimLocations = new Map<string, () => ConfigLocation>();
+  const kindByAddress = new Map<string, { readonly kind: string; readonly place: () => ConfigLocation }>();
   const claim = (binding: BindingDocument, path: readonly string[], key: string, message: string): boolean => {
-    const earlier = places.get(key);
+    const earlier = claimLocations.get(key);
     if (earlier === undefined) {
-      places.set(key, () => binding.document.place(path));
+      claimLocations.set(key, () => binding.document.place(path));
       return true;
     }
     faults.push(faultAt(binding.document, path, 'duplicate-name', message, earlier()));
     return false;
   };
-  // In a conflict the later binding is the faulty one, and a preview must never make another service's faulty.
+
+  // A conflict is blamed on the later binding. Sort previews last, so that they never invalidate another service.
   const isPreview = ({ binding }: BindingDocument): number => Number(binding.preview_of !== undefined);
   for (const binding of [...bindings].toSorted((one, other) => isPreview(one) - isPreview(other))) {
     const { target, node } = binding.binding;
     if (!claim(binding, ['target'], `target ${target}`, `service "${target}" is bound twice`)) continue;
     const name = routeName(binding);
-    const named =
+    const hasUniqueName =
       name === null ||
       claim(binding, ['route', 'name'], `route ${name}`, `route "${name}" is bound twice in the fleet`);
-    const free = placesOf(binding.binding).every(({ path, key, kind, message }) => {
+
+    const hasFreeAddresses = routeClaims(binding.binding).every(({ path, key, kind, message }) => {
       const address = `${node} ${key.address}`;
-      const sharing = kinds.get(address);
-      if (sharing !== undefined && sharing.kind !== kind) {
-        const shared = `${key.address} is for ${sharing.kind} already; an address is shared by routes of one kind`;
-        faults.push(faultAt(binding.document, path, 'invalid-value', shared, sharing.place()));
+      const earlierUse = kindByAddress.get(address);
+      if (earlierUse !== undefined && earlierUse.kind !== kind) {
+        const shared = `${key.address} is for ${earlierUse.kind} already; an address is shared by routes of one kind`;
+        faults.push(faultAt(binding.document, path, 'invalid-value', shared, earlierUse.place()));
         return false;
       }
-      kinds.set(address, sharing ?? { kind, place: () => binding.document.place(path) });
+      kindByAddress.set(address, earlierUse ?? { kind, place: () => binding.document.place(path) });
       return key.name === null || claim(binding, path, `listen ${address} ${key.name}`, message);
     });
-    const disagreement = named && free ? checkSharedNames(binding, byTarget.values()) : null;
+
+    const disagreement = hasUniqueName && hasFreeAddresses ? checkSharedNames(binding, byTarget.values()) : null;
     if (disagreement !== null) faults.push(disagreement);
-    else if (named && free) byTarget.set(target, binding);
+    else if (hasUniqueName && hasFreeAddresses) byTarget.set(target, binding);
   }
   return { byTarget, faults };
 }
@@ -242,19 +248,19 @@ function checkSharedNames(
   const { route } = binding;
   if (route?.tls === undefined) return null;
   for (const other of others) {
-    const { route: theirs, target, node } = other.binding;
+    const { route: otherRoute, target, node } = other.binding;
     if (node !== binding.node) continue;
-    if (theirs?.tls === undefined || (theirs.tls.http2 ?? true) === (route.tls.http2 ?? true)) continue;
-    if (theirs.listen.host !== route.listen.host || theirs.listen.port !== route.listen.port) continue;
-    const areNameless = route.names.length + theirs.names.length === 0;
-    if (!areNameless && !route.names.some((name) => theirs.names.includes(name))) continue;
+    if (otherRoute?.tls === undefined || (otherRoute.tls.http2 ?? true) === (route.tls.http2 ?? true)) continue;
+    if (otherRoute.listen.host !== route.listen.host || otherRoute.listen.port !== route.listen.port) continue;
+    const areNameless = route.names.length + otherRoute.names.length === 0;
+    if (!areNameless && !route.names.some((name) => otherRoute.names.includes(name))) continue;
     const message = `route.tls.http2: it must be the same as that of ${target}, which shares a host name`;
     return faultAt(document, ['route', 'tls'], 'invalid-value', message, other.document.place(['route', 'tls']));
   }
   return null;
 }
 
-interface Claimed {
+interface RouteClaim {
   readonly path: readonly string[];
   /** `name` is the host plus path prefix. It is `''` for the catch-all route, and `null` where names do not matter. */
   readonly key: { readonly address: string; readonly name: string | null };
@@ -263,7 +269,7 @@ interface Claimed {
 }
 
 /** What a route claims: its names on its address, and the address that redirects to it. */
-function placesOf(binding: BindingDocument['binding']): readonly Claimed[] {
+function routeClaims(binding: BindingDocument['binding']): readonly RouteClaim[] {
   const { route, node } = binding;
   if (route === undefined) return [];
   const { listen, redirect, internal, protocol, tls } = route;
@@ -272,7 +278,7 @@ function placesOf(binding: BindingDocument['binding']): readonly Claimed[] {
   const through = route.driver === 'router' ? '' : ` through ${route.driver}`;
   const kind = (tls === undefined || hasIngress ? protocol : `${protocol} over TLS`) + through;
   const names = route.names.length === 0 ? [''] : route.names;
-  const claimed: Claimed[] = names
+  const claimed: RouteClaim[] = names
     .flatMap((name) => (route.prefixes ?? ['']).map((prefix) => name + prefix))
     .map((name) => ({
       path: ['route', route.prefixes === undefined ? 'listen' : 'prefixes'],
@@ -281,6 +287,7 @@ function placesOf(binding: BindingDocument['binding']): readonly Claimed[] {
       message:
         name === '' ? `${address} is bound twice in the fleet` : `${name} on ${address} is bound twice in the fleet`,
     }));
+
   if (internal !== undefined) {
     const key = { address: `${internal.host}:${internal.port}`, name: route.prefixes?.[0] ?? '' };
     claimed.push({

@@ -24,16 +24,18 @@ export const machinesTable = z
     key_file: absolutePath.optional(),
   })
   .superRefine(({ listen, url, cert_file, key_file }, context) => {
-    const not = (field: string, message: string): void => context.addIssue({ code: 'custom', path: [field], message });
+    const addIssue = (field: string, message: string): void =>
+      context.addIssue({ code: 'custom', path: [field], message });
     const { host } = addressOf(listen);
     const isSecure = cert_file !== undefined;
     if (isSecure !== (key_file !== undefined)) {
-      not(isSecure ? 'cert_file' : 'key_file', 'cert_file and key_file go together');
+      addIssue(isSecure ? 'cert_file' : 'key_file', 'cert_file and key_file go together');
     } else if (!isSecure && !isPrivateAddress(host)) {
-      not('listen', 'a private or loopback address; any other needs cert_file and key_file');
+      addIssue('listen', 'a private or loopback address; any other needs cert_file and key_file');
     } else if (url === undefined && /^[0.:]+$/.test(host)) {
-      not('listen', 'a single address, unless url says what agents dial');
-    } else if (isSecure && url?.startsWith('ws:') === true) not('url', 'a wss URL, because there is a certificate');
+      addIssue('listen', 'a single address, unless url says what agents dial');
+    } else if (isSecure && url?.startsWith('ws:') === true)
+      addIssue('url', 'a wss URL, because there is a certificate');
   });
 
 export type MachinesSettings = z.infer<typeof machinesTable>;

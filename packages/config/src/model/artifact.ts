@@ -14,7 +14,10 @@ export function sealedArtifact(
   return { id, kind, digest: digestBytes(listText({ kind, files: sorted })), files: sorted };
 }
 
-/** What an artifact's digest covers. It equals `canonicalJson`, which takes ten times as long for a long list. */
+/**
+ * The text from which an artifact's digest is computed. `canonicalJson` would give the same text, but takes ten times
+ * as long for a long list.
+ */
 export const listText = ({ kind, files }: Pick<SealedArtifact, 'kind' | 'files'>): string =>
   JSON.stringify({
     files: files.map(({ bytes, digest, executable, link, path }) => ({ bytes, digest, executable, link, path })),
@@ -23,30 +26,30 @@ export const listText = ({ kind, files }: Pick<SealedArtifact, 'kind' | 'files'>
 
 /**
  * Finds a file by path, following links to it or to any parent directory. npm's entries in `node_modules/.bin` are such
- * links, and so is each package that pnpm installs. `passed` gets each link on the way, and the file.
+ * links, and so is each package that pnpm installs. `onVisit` is called for each link on the way, and for the file.
  */
 export function regularFile(
   files: readonly ArtifactFile[],
   path: string,
-  passed?: (file: ArtifactFile) => unknown,
-  links = 0,
+  onVisit?: (file: ArtifactFile) => unknown,
+  linksFollowed = 0,
 ): ArtifactFile | null {
-  if (links > LINKS) return null;
+  if (linksFollowed > LINKS_LIMIT) return null;
   const names = path.split('/');
-  let here = '';
-  for (const [at, name] of names.entries()) {
+  let currentPath = '';
+  for (const [index, name] of names.entries()) {
     // No earlier path component is a link, so `..` can be resolved lexically.
-    here = path === '' ? '' : posix.join(here, name);
-    const file = files.find((one) => one.path === here);
+    currentPath = path === '' ? '' : posix.join(currentPath, name);
+    const file = files.find((entry) => entry.path === currentPath);
     if (file === undefined) continue;
-    passed?.(file);
-    const rest = names.slice(at + 1);
+    onVisit?.(file);
+    const rest = names.slice(index + 1);
     if (file.link === undefined) return rest.length === 0 ? file : null;
     if (posix.isAbsolute(file.link)) return null;
-    return regularFile(files, [posix.dirname(here), file.link, ...rest].join('/'), passed, links + 1);
+    return regularFile(files, [posix.dirname(currentPath), file.link, ...rest].join('/'), onVisit, linksFollowed + 1);
   }
   return null;
 }
 
 /** The maximum number of links that the kernel follows. */
-const LINKS = 40;
+const LINKS_LIMIT = 40;

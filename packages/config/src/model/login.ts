@@ -9,7 +9,8 @@ const LOGIN_SLOTS: Readonly<Record<string, (url: URL) => string>> = {
   'state-user': (url) => decodeURIComponent(url.username),
   'state-password': (url) => decodeURIComponent(url.password),
   'state-database': (url) => decodeURIComponent(url.pathname.slice(1)),
-  // For libpq, naming an authority turns verification on. A URL that is put together from parts must not lose that.
+  // libpq verifies the server if the URL names a certificate authority. State that in the mode, so that a URL which is
+  // rebuilt from these slots still verifies.
   'state-sslmode': ({ searchParams }) => {
     if (searchParams.has('ssl-mode')) return searchParams.get('ssl-mode') ?? '';
     const [mode, authority] = [searchParams.get('sslmode'), searchParams.get('sslrootcert')];
@@ -18,9 +19,9 @@ const LOGIN_SLOTS: Readonly<Record<string, (url: URL) => string>> = {
   },
 };
 
-const kindOf = (slot: string): string => slot.split(':')[0] ?? '';
+const slotKind = (slot: string): string => slot.split(':')[0] ?? '';
 
-export const isLoginSlot = (slot: string): boolean => Object.hasOwn(LOGIN_SLOTS, kindOf(slot));
+export const isLoginSlot = (slot: string): boolean => Object.hasOwn(LOGIN_SLOTS, slotKind(slot));
 
 /** The variables that give a program the login in `url`. They are secret, and must never enter a record. */
 export function loginVariables({ variables }: Pick<PostgresStore, 'variables'>, url: string): Record<string, string> {
@@ -28,7 +29,7 @@ export function loginVariables({ variables }: Pick<PostgresStore, 'variables'>, 
   const fill = (text: string): string =>
     // The server's URL may have parameters, such as `sslmode`. The operator's parameters then follow them.
     partsOf(login.search === '' ? text : text.replace(/(\{state-url:[^}]+\})\?/, '$1&'))
-      .map((part) => (typeof part === 'string' ? part : LOGIN_SLOTS[kindOf(part.slot)]?.(login)))
+      .map((part) => (typeof part === 'string' ? part : LOGIN_SLOTS[slotKind(part.slot)]?.(login)))
       .join('');
   return Object.fromEntries(Object.entries(variables).map(([name, text]) => [name, fill(text)]));
 }

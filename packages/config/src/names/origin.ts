@@ -37,11 +37,12 @@ export function parseOrigin(text: string): ParsedOrigin | null {
   if (absolutePath.safeParse(text).success) return { transport: 'file' };
   const ssh = (SSH_URL.exec(text) ?? SCP_LIKE.exec(text))?.groups;
   if (ssh !== undefined) {
-    const { user = 'git', address, name = '', port = '22', path: written = '' } = ssh;
-    const path = text.startsWith('ssh://') ? decoded(written)?.replace(/^\/~/, '~') : written;
+    const { user = 'git', address, name = '', port = '22', path: rawPath = '' } = ssh;
+    const path = text.startsWith('ssh://') ? decoded(rawPath)?.replace(/^\/~/, '~') : rawPath;
     if (path === undefined || /\p{Cc}/u.test(path) || Number(port) > 65_535) return null;
     return { transport: 'ssh', user, host: (address ?? name).toLowerCase(), port: Number(port), path };
   }
+
   const url = URL.parse(text);
   if (url?.protocol !== 'https:' || url.username !== '' || url.password !== '') return null;
   return { transport: 'https', host: url.hostname, port: Number(url.port || 443) };

@@ -22,14 +22,14 @@ export function parsePurl(text: string): Purl | null {
   if (text.length > PURL_LIMIT) return null;
   const { type, path, version, query = '' } = FORM.exec(text.trim())?.groups ?? {};
   if (type === undefined || path === undefined) return null;
-  const whole = `${type}/${decoded(path)}`.split('/').filter(Boolean).join('/').toLowerCase();
+  const fullName = `${type}/${decoded(path)}`.split('/').filter(Boolean).join('/').toLowerCase();
   const pairs = query.split('&').flatMap((pair) => {
     const [, key, value] = /^([^=]+)=(.+)$/.exec(pair) ?? [];
     return key === undefined || value === undefined ? [] : [[key.toLowerCase(), decoded(value)] as const];
   });
   return {
     // PyPI treats any run of these three characters as the same separator.
-    name: whole.startsWith('pypi/') ? whole.replace(/[-_.]+/g, '-') : whole,
+    name: fullName.startsWith('pypi/') ? fullName.replace(/[-_.]+/g, '-') : fullName,
     version: version === undefined ? null : decoded(version),
     qualifiers: new Map(pairs),
   };
@@ -46,8 +46,8 @@ export function isExactPurl(text: string): boolean {
  * qualifier that the component omits counts as a match.
  */
 export function covers(rule: Purl, component: Purl): boolean {
-  const fits = (wanted: string | null, found: string | null | undefined): boolean =>
-    wanted === null || (found ?? wanted) === wanted;
+  const fits = (wanted: string | null, actual: string | null | undefined): boolean =>
+    wanted === null || (actual ?? wanted) === wanted;
   return (
     fits(rule.version, component.version) &&
     [...rule.qualifiers].every(([key, value]) => fits(value, component.qualifiers.get(key)))

@@ -28,7 +28,7 @@ export function parsePackageName(text: string): PackageName | null {
 
 export const IMAGE_FORM = 'an image such as nginx, acme/wiki:4 or ghcr.io/acme/wiki:4, in lower case';
 
-/** As `parsePackageName`, but a short name is one of Docker Hub, and the tag is `latest` unless one is named. */
+/** Like `parsePackageName`, but the registry defaults to Docker Hub, and without a digest the tag to `latest`. */
 export function parseImageName(text: string): PackageName | null {
   const full = /^(?:localhost|[^/]*[.:][^/]*)\//.test(text) ? text : `docker.io/${text}`;
   const name = parsePackageName(full.replace(/^(?:index\.)?docker\.io\/(?=[^/]+$)/, 'docker.io/library/'));

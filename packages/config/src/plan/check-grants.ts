@@ -10,32 +10,46 @@ import { rootPlaces } from './site-places.ts';
 
 /** I1, I11: no step may see Idunn's data or any target's state, and no workload may write to them through a mount. */
 export function checkMounts(fleet: Fleet, { binding, document }: BindingDocument, host: HostFacts): ConfigFault[] {
-  const kept: (readonly [what: string, path: string])[] = [
+  const protectedPaths: (readonly [what: string, path: string])[] = [
     ...ownDirectories(fleet).map(
       ([name, path]) => [`Idunn's ${name === 'fleet' ? '' : 'own '}${name} directory`, path] as const,
     ),
     ...[...fleet.bindings.values()].flatMap(({ binding: { target, state } }) =>
       state === undefined ? [] : [[`the data directory of service "${target}"`, state.root] as const],
     ),
-    ...[...fleet.bindings.values()].flatMap(({ binding: one }) =>
-      rootPlaces(fleet, one).map(({ path }) => [`a root of service "${one.target}",`, path] as const),
+    ...[...fleet.bindings.values()].flatMap(({ binding: other }) =>
+      rootPlaces(fleet, other).map(({ path }) => [`a root of service "${other.target}",`, path] as const),
     ),
   ];
-  // I8: a workload that could write there could lift its own freeze.
-  const stewards = [...fleet.bindings.values()].flatMap(({ binding: { target, steward } }) =>
+  // Protect the stewards' directories too, because a workload that could write there could lift its own freeze (I8).
+  const stewardDirectories = [...fleet.bindings.values()].flatMap(({ binding: { target, steward } }) =>
     steward === undefined ? [] : [[`the steward’s directory of ${target}`, dirname(steward.store)] as const],
   );
-  const check = (at: Path, source: string, isRefused: (overlap: string) => boolean, places = kept): ConfigFault[] => {
-    const own = host.mounts[source];
-    if (own?.kind !== 'seen') {
-      return [faultAt(document, at, 'host-directory-unreadable', `${source} ${problem(own, 'cannot be looked at')}`)];
+
+  const check = (
+    at: Path,
+    source: string,
+    isRefused: (overlap: string) => boolean,
+    places = protectedPaths,
+  ): ConfigFault[] => {
+    const sourceLineage = host.mounts[source];
+    if (sourceLineage?.kind !== 'seen') {
+      return [
+        faultAt(
+          document,
+          at,
+          'host-directory-unreadable',
+          `${source} ${problem(sourceLineage, 'cannot be looked at')}`,
+        ),
+      ];
     }
     return places.flatMap(([what, path]) => {
-      const found = overlap(own.value, host.directories[path]);
-      if (found === null || !isRefused(found)) return [];
-      return [faultAt(document, at, 'mount-refused', `${source} ${found} ${what} ${path}`)];
+      const relation = overlap(sourceLineage.value, host.directories[path]);
+      if (relation === null || !isRefused(relation)) return [];
+      return [faultAt(document, at, 'mount-refused', `${source} ${relation} ${what} ${path}`)];
     });
   };
+
   return [
     ...Object.entries(binding.runner).flatMap(([name, { mount }]) =>
       // A runner's mount may contain one of these directories, because the runner masks it.
@@ -44,7 +58,7 @@ export function checkMounts(fleet: Fleet, { binding, document }: BindingDocument
       ),
     ),
     ...binding.workload.mount.flatMap(({ source, writable }, at) =>
-      check(['workload', 'mount', at, 'source'], source, () => writable, [...kept, ...stewards]),
+      check(['workload', 'mount', at, 'source'], source, () => writable, [...protectedPaths, ...stewardDirectories]),
     ),
   ];
 }
@@ -56,10 +70,10 @@ export function checkDevices(
 ): ConfigFault[] {
   const check = (table: Path, devices: readonly string[]): ConfigFault[] =>
     devices.flatMap((path, index) => {
-      const found = host.devices?.[path];
+      const device = host.devices?.[path];
       const isInDev = path.startsWith('/dev/');
-      if (isInDev && found?.kind === 'seen' && found.value === 'character-device') return [];
-      const message = `${path} ${isInDev ? problem(found, 'is not a character device') : 'is not in /dev'}`;
+      if (isInDev && device?.kind === 'seen' && device.value === 'character-device') return [];
+      const message = `${path} ${isInDev ? problem(device, 'is not a character device') : 'is not in /dev'}`;
       return [faultAt(document, [...table, 'devices', index], 'device-refused', message)];
     });
   return [

@@ -1,3 +1,4 @@
+// Checks that the machine lets the router listen on a route's ports, and can prove that an old build has exited.
 import type { BindingDocument } from '../binding/parse.ts';
 import { faultAt } from '../document/document.ts';
 import type { ConfigFault } from '../document/fault.ts';
@@ -12,13 +13,14 @@ export function checkPorts(
 ): readonly ConfigFault[] {
   return (['listen', 'redirect', 'internal'] as const).flatMap((field) => {
     const address = route?.[field];
-    const bar = address === undefined ? null : (barred[addressName(address)] ?? null);
-    if (address === undefined || bar === null) return [];
-    if (bar.kind === 'taken') return faultAt(document, ['route', field], 'port-taken', bar.because);
+    const obstacle = address === undefined ? null : (barred[addressName(address)] ?? null);
+    if (address === undefined || obstacle === null) return [];
+    if (obstacle.kind === 'taken') return faultAt(document, ['route', field], 'port-taken', obstacle.because);
+
     // The message names the way out too, because a refusal with faults of several codes has only a general remedy.
     const setting = `net.ipv4.ip_unprivileged_port_start=${address.port}`;
     const until = hasAgent ? `root runs sysctl ${setting} on ${node}` : 'idunn setup allows it';
-    const fault = faultAt(document, ['route', field], 'port-forbidden', `${bar.because} until ${until}`);
+    const fault = faultAt(document, ['route', field], 'port-forbidden', `${obstacle.because} until ${until}`);
     const remedy =
       `On ${node}, write ${setting} into /etc/sysctl.d/60-idunn.conf and run sudo sysctl --system. ` +
       'Or name a port from 1024 on under [route] of the binding.';
@@ -26,10 +28,12 @@ export function checkPorts(
   });
 }
 
-/** The host facts as they will be after the programs that hold these ports, or else any, have exited. */
+/** Returns the host facts as if the programs on `ports` had exited. Without `ports`, every taken port is freed. */
 export function withPortsFreed(host: HostFacts, ports?: readonly number[]): HostFacts {
   const isFreed = (address: string): boolean => ports?.some((port) => address.endsWith(`:${port}`)) ?? true;
-  const bars = Object.entries(host.barred ?? {}).filter(([address, bar]) => bar?.kind !== 'taken' || !isFreed(address));
+  const bars = Object.entries(host.barred ?? {}).filter(
+    ([address, obstacle]) => obstacle?.kind !== 'taken' || !isFreed(address),
+  );
   return { ...host, barred: Object.fromEntries(bars) };
 }
 
@@ -42,8 +46,8 @@ export function checkEnd(
   { launch, rollout, state }: Pick<Plan, 'launch' | 'rollout' | 'state'>,
   { endsProvable = true }: HostFacts,
 ): readonly ConfigFault[] {
-  const endsFirst = rollout.strategy === 'stop-then-start' || state?.fence === 'tree-empty';
-  if (endsProvable || launch.singleProcess || !endsFirst) return [];
+  const oldBuildMustExit = rollout.strategy === 'stop-then-start' || state?.fence === 'tree-empty';
+  if (endsProvable || launch.singleProcess || !oldBuildMustExit) return [];
   const message =
     'a new build waits until every process of the old one has ended, and without control groups Idunn cannot prove ' +
     'that';

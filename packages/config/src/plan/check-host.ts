@@ -19,18 +19,20 @@ import { checkRegion } from './region.ts';
 
 /** Checks a binding against the machine. None of these checks needs the source (F1). */
 export function checkHost(
-  whole: Fleet,
+  wholeFleet: Fleet,
   bound: BindingDocument,
   machine: string,
   host: HostFacts,
 ): readonly ConfigFault[] {
-  const fleet = fleetOn(whole, bound.binding.node);
-  // The machine's facts about a path for another operating system are meaningless.
-  const misshapen = checkPathShapes(bound, host);
-  if (misshapen.length > 0) return [...checkNode(bound, machine), ...misshapen];
-  // What every agent refuses was checked before the machine was asked. Only its answer shows the platform.
-  const refused = host.platform === undefined ? [] : checkBindingForAgent(bound, placesOfAgent(host.platform));
-  if (refused.length > 0) return refused;
+  const fleet = fleetOn(wholeFleet, bound.binding.node);
+  // Stop early if a path is written for another operating system, because the facts about it are meaningless.
+  const pathFaults = checkPathShapes(bound, host);
+  if (pathFaults.length > 0) return [...checkNode(bound, machine), ...pathFaults];
+
+  // The rules for all agents were checked earlier. Check those of this agent's platform now that it is known.
+  const platformFaults = host.platform === undefined ? [] : checkBindingForAgent(bound, placesOfAgent(host.platform));
+  if (platformFaults.length > 0) return platformFaults;
+
   return [
     ...checkNode(bound, machine),
     ...checkPrograms(bound, host),
@@ -42,7 +44,7 @@ export function checkHost(
     ...checkDevices(bound, host),
     ...checkSteward(fleet, bound, host),
     ...checkIdentity(fleet, bound, host),
-    ...checkPorts(bound, host, whole.isElsewhere === true),
+    ...checkPorts(bound, host, wholeFleet.isElsewhere === true),
     ...checkAuthority(fleet, bound),
     ...checkRegion(fleet, bound),
   ];
@@ -67,7 +69,7 @@ export function checkNode({ binding, document }: BindingDocument, machine: strin
 
 function checkPrograms({ binding, document }: BindingDocument, host: HostFacts): ConfigFault[] {
   const server = parseServer(binding.source.server);
-  const missing = (path: Path, file: string, evidence: Evidence<unknown> | undefined): ConfigFault[] => {
+  const checkExecutable = (path: Path, file: string, evidence: Evidence<unknown> | undefined): ConfigFault[] => {
     if (evidence?.kind === 'seen' && evidence.value !== 'not-executable') return [];
     const message = `${file} ${problem(evidence, 'is not an executable file')}`;
     const { remedy } = (server && SERVERS[server.kind].packaged) ?? {};
@@ -76,16 +78,16 @@ function checkPrograms({ binding, document }: BindingDocument, host: HostFacts):
   };
   return [
     ...Object.entries(binding.interpreter).flatMap(([name, { path }]) =>
-      path === undefined ? [] : missing(['interpreter', name, 'path'], path, host.interpreters[path]),
+      path === undefined ? [] : checkExecutable(['interpreter', name, 'path'], path, host.interpreters[path]),
     ),
     ...Object.entries(binding.secret).flatMap(([name, { command }]) =>
       command === undefined || host.carried?.includes(name) === true
         ? []
-        : missing(['secret', name, 'command', 0], command[0], host.programs[command[0]]),
+        : checkExecutable(['secret', name, 'command', 0], command[0], host.programs[command[0]]),
     ),
     ...Object.entries(binding.runner).flatMap(([profile, runner]) =>
       Object.entries(hostProgramsOf(runner)).flatMap(([name, path]) =>
-        missing(['runner', profile, 'allowed_programs', name], path, host.programs[path]),
+        checkExecutable(['runner', profile, 'allowed_programs', name], path, host.programs[path]),
       ),
     ),
   ];
@@ -126,38 +128,41 @@ export function checkSigner({ binding, document }: BindingDocument, { signer }: 
 export function checkStateRoot(fleet: Fleet, { binding, document }: BindingDocument, host: HostFacts): ConfigFault[] {
   if (binding.state === undefined) return [];
   const { root } = binding.state;
-  const own = host.directories[root];
-  if (own?.kind !== 'seen') {
+  const rootLineage = host.directories[root];
+  if (rootLineage?.kind !== 'seen') {
     return [
       faultAt(
         document,
         ['state', 'root'],
         'host-directory-unreadable',
-        `${root} ${problem(own, 'cannot be looked at')}`,
+        `${root} ${problem(rootLineage, 'cannot be looked at')}`,
       ),
     ];
   }
+
   const faults: ConfigFault[] = [];
   const exchangeable = whyExchangeable(root, host);
   if (exchangeable !== null) {
     faults.push(faultAt(document, ['state', 'root'], 'state-root-untrusted', `state.root ${root} ${exchangeable}`));
   }
+
   for (const other of fleet.bindings.values()) {
     if (other.binding.target === binding.target || other.binding.state === undefined) continue;
-    const theirs = other.binding.state.root;
-    const found = overlap(own.value, host.directories[theirs]);
-    if (found === null) continue;
-    const message = `state.root ${root} ${found} the data directory ${theirs} of service "${other.binding.target}"`;
+    const otherRoot = other.binding.state.root;
+    const relation = overlap(rootLineage.value, host.directories[otherRoot]);
+    if (relation === null) continue;
+    const message = `state.root ${root} ${relation} the data directory ${otherRoot} of service "${other.binding.target}"`;
     faults.push(
       faultAt(document, ['state', 'root'], 'state-roots-overlap', message, other.document.place(['state', 'root'])),
     );
   }
+
   for (const [name, path] of ownDirectories(fleet)) {
     // A state root may be inside the fleet directory, next to its files, but never inside Idunn's own directories
     // there.
-    const found = overlap(own.value, host.directories[path]);
-    if (found === null || (name === 'fleet' && found === 'is inside')) continue;
-    const message = `state.root ${root} ${found} Idunn's own ${name} directory ${path}`;
+    const relation = overlap(rootLineage.value, host.directories[path]);
+    if (relation === null || (name === 'fleet' && relation === 'is inside')) continue;
+    const message = `state.root ${root} ${relation} Idunn's own ${name} directory ${path}`;
     faults.push(faultAt(document, ['state', 'root'], 'state-roots-overlap', message));
   }
   return faults;

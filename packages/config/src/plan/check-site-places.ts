@@ -10,9 +10,9 @@ import { overlap, problem } from './lineages.ts';
 import { defaultPlaces, directoryOf, type OwnPlace, pairsOf } from './site-places.ts';
 
 function lineageOf(place: OwnPlace, { directories }: HostFacts): Evidence<Lineage> | undefined {
-  const found = directories[directoryOf(place)];
-  if (place.kind !== 'link' || found?.kind !== 'seen') return found;
-  return seen([`${found.value[0]}/${posix.basename(place.path)}`, ...found.value]);
+  const directory = directories[directoryOf(place)];
+  if (place.kind !== 'link' || directory?.kind !== 'seen') return directory;
+  return seen([`${directory.value[0]}/${posix.basename(place.path)}`, ...directory.value]);
 }
 
 /** Idunn deletes inside a release root and renames over the link, so nothing else may be stored in either. */
@@ -20,23 +20,25 @@ export function checkSitePlaces(fleet: Fleet, { binding, document }: BindingDocu
   return pairsOf(fleet, binding).flatMap(({ place, against }): ConfigFault[] => {
     const isSite = place.kind !== 'other';
     const name = `${fieldName(place.field)} ${place.path}`;
-    const own = lineageOf(place, host);
-    if (own?.kind !== 'seen') {
-      const message = `${name} ${problem(own, 'cannot be looked at')}`;
+    const lineage = lineageOf(place, host);
+    if (lineage?.kind !== 'seen') {
+      const message = `${name} ${problem(lineage, 'cannot be looked at')}`;
       return isSite ? [faultAt(document, place.field, 'host-directory-unreadable', message)] : [];
     }
-    const faults = against.flatMap(({ place: theirs, other }) => {
-      const found = overlap(own.value, lineageOf(theirs, host));
+
+    const faults = against.flatMap(({ place: otherPlace, other }) => {
+      const relation = overlap(lineage.value, lineageOf(otherPlace, host));
       const whose = other === null ? '' : ` of service "${other.binding.target}"`;
-      const message = `${name} ${found} ${fieldName(theirs.field)} ${theirs.path}${whose}`;
-      const related = (other?.document ?? document).place(theirs.field);
-      return found === null ? [] : faultAt(document, place.field, 'site-places-overlap', message, related);
+      const message = `${name} ${relation} ${fieldName(otherPlace.field)} ${otherPlace.path}${whose}`;
+      const related = (other?.document ?? document).place(otherPlace.field);
+      return relation === null ? [] : faultAt(document, place.field, 'site-places-overlap', message, related);
     });
+
     if (!isSite || Object.values(defaultPlaces(fleet, binding)).includes(place.path)) return faults;
     for (const [store, path] of ownDirectories(fleet)) {
-      const found = overlap(own.value, host.directories[path]);
-      if (found === null || (store === 'fleet' && found === 'is inside')) continue;
-      const message = `${name} ${found} Idunn's own ${store} directory ${path}`;
+      const relation = overlap(lineage.value, host.directories[path]);
+      if (relation === null || (store === 'fleet' && relation === 'is inside')) continue;
+      const message = `${name} ${relation} Idunn's own ${store} directory ${path}`;
       faults.push(faultAt(document, place.field, 'site-places-overlap', message));
     }
     return faults;

@@ -68,7 +68,7 @@ export interface PlanInputs extends Pick<GraphInputs, 'providers'> {
   readonly package?: PackageContract | undefined;
   /** What Compose read, for a binding with `[compose]`. */
   readonly project?: ProjectOutline | undefined;
-  /** The binding before a trial added its grants. That one was checked against the machine. */
+  /** The binding as it was before a trial added its grants. It has already been checked against the machine. */
   readonly beforeTrial?: BindingDocument | undefined;
 }
 
@@ -85,67 +85,80 @@ export const servicePlan = (plan: AnyPlan): Outcome<Plan> =>
     : ok(plan);
 
 /** Compiles a frozen plan. A refusal lists every fault in the recipe and in the binding. */
-export function compileAnyPlan(written: PlanInputs): Outcome<AnyPlan> {
-  const inputs = { ...written, ...withoutDeclinedStore(written) };
+export function compileAnyPlan(rawInputs: PlanInputs): Outcome<AnyPlan> {
+  const inputs = { ...rawInputs, ...withoutDeclinedStore(rawInputs) };
   const { fleet, machine, binding: bound, facts } = inputs;
   // A manager creates the control groups, even if the daemon could not.
   const hostFacts = isManaged(bound.binding) ? { ...inputs.hostFacts, endsProvable: true } : inputs.hostFacts;
   const isBuiltHere = bound.binding.prebuilt === undefined && inputs.package === undefined;
-  const asked = withoutWorkers(isBuiltHere ? inputs.recipe : withoutBuild(inputs.recipe, bound.binding), bound.binding);
-  if (facts.recipeDigest !== asked.digest) throw new TypeError('the recipe is not the one that the source facts name');
+  const recipeDocument = withoutWorkers(
+    isBuiltHere ? inputs.recipe : withoutBuild(inputs.recipe, bound.binding),
+    bound.binding,
+  );
+  if (facts.recipeDigest !== recipeDocument.digest)
+    throw new TypeError('the recipe is not the one that the source facts name');
+
   const inCluster = isClusterBinding(bound.binding);
-  const unlike = inCluster
-    ? [...checkBindingForCluster(bound), ...checkRecipeForCluster(asked, machine)]
-    : checkKind(asked, bound);
-  if (unlike.length > 0) return refusedFaults(unlike);
+  const mismatchFaults = inCluster
+    ? [...checkBindingForCluster(bound), ...checkRecipeForCluster(recipeDocument, machine)]
+    : checkKind(recipeDocument, bound);
+  if (mismatchFaults.length > 0) return refusedFaults(mismatchFaults);
+
   const faults: readonly ConfigFault[] = [
     ...(inputs.beforeTrial ? [] : checkHost(fleet, bound, machine, hostFacts)),
-    ...checkAdmission(asked, bound),
-    ...(isBuiltHere ? checkDockerfile(asked, bound) : []),
-    ...checkPreviewImage(asked, bound),
-    ...checkCarry(asked, bound),
-    ...(inCluster ? [] : checkCapacity(asked, bound, hostFacts)),
-    ...checkCompanions(asked, bound, hostFacts),
-    ...checkRelations(asked, bound),
-    ...checkIsolation(fleet, { binding: bound, recipe: asked }),
+    ...checkAdmission(recipeDocument, bound),
+    ...(isBuiltHere ? checkDockerfile(recipeDocument, bound) : []),
+    ...checkPreviewImage(recipeDocument, bound),
+    ...checkCarry(recipeDocument, bound),
+    ...(inCluster ? [] : checkCapacity(recipeDocument, bound, hostFacts)),
+    ...checkCompanions(recipeDocument, bound, hostFacts),
+    ...checkRelations(recipeDocument, bound),
+    ...checkIsolation(fleet, { binding: bound, recipe: recipeDocument }),
     ...checkServerUse(bound, hostFacts),
-    ...checkErrorPages(asked, bound),
-    ...checkServerStore(asked, bound),
-    ...checkSharedWriters(asked, bound),
-    ...checkTransition(asked, bound, hostFacts),
-    ...checkWritableHere(asked, bound, hostFacts),
-    ...checkManager({ fleet, bound, asked, host: hostFacts }),
+    ...checkErrorPages(recipeDocument, bound),
+    ...checkServerStore(recipeDocument, bound),
+    ...checkSharedWriters(recipeDocument, bound),
+    ...checkTransition(recipeDocument, bound, hostFacts),
+    ...checkWritableHere(recipeDocument, bound, hostFacts),
+    ...checkManager({ fleet, bound, asked: recipeDocument, host: hostFacts }),
   ];
   if (faults.length > 0) return refusedFaults(faults);
-  const { recipe } = asked;
+
+  const { recipe } = recipeDocument;
   const { binding } = bound;
   const common = compileCommon(inputs, recipe);
   const { runners } = common;
-  const ofSteps = checkSourceSecrets(bound, plannedSecrets({ runners }));
-  if (ofSteps.length > 0) return refusedFaults(ofSteps);
+  const stepSecretFaults = checkSourceSecrets(bound, plannedSecrets({ runners }));
+  if (stepSecretFaults.length > 0) return refusedFaults(stepSecretFaults);
+
   if (recipe.static_release !== undefined) {
     const site = compileSite(fleet, recipe.static_release, binding);
     const unasked = unaskedIn(recipe, binding, withCommandSecrets(plannedSecrets({ runners })));
     return ok({ schema: 'idunn.static-plan/v1', ...common, site, ...compileRegion(binding), ...unasked });
   }
+
   // Parsing refuses a recipe without health (F23).
   if (recipe.health === undefined) throw new TypeError('an unchecked recipe');
-  const managed = compileManager({ fleet, bound, asked, host: hostFacts });
+  const managed = compileManager({ fleet, bound, asked: recipeDocument, host: hostFacts });
   const unisolated = withPodEndpoint({ ...compileLaunch(fleet, recipe, binding, hostFacts), ...managed });
   const launch = withIsolation(unisolated, binding);
   const health = compileHealth(recipe.health, launch, binding);
   const state = compileState(recipe, binding);
   const rollout = compileRollout(binding);
-  const given = plannedSecrets({ launch, runners }).map(({ name }) => name);
-  const exposedLogin = [
-    ...checkServerSecret(inputs.beforeTrial ?? bound, given),
+
+  const exposedSecretNames = plannedSecrets({ launch, runners }).map(({ name }) => name);
+  const loginFaults = [
+    ...checkServerSecret(inputs.beforeTrial ?? bound, exposedSecretNames),
     ...checkSourceSecrets(bound, launch.secrets),
   ];
-  const unfenced = [...checkEnd(bound, { launch, rollout, state }, hostFacts), ...exposedLogin];
-  if (unfenced.length > 0) return refusedFaults(unfenced);
+  const safetyFaults = [...checkEnd(bound, { launch, rollout, state }, hostFacts), ...loginFaults];
+  if (safetyFaults.length > 0) return refusedFaults(safetyFaults);
+
   const rehearsal = state !== null && health.kind !== 'idunn' ? compileRehearsal(binding) : null;
-  const exposed = rehearsal === null || binding.source.server ? [] : checkRehearsal(bound, launch, state, hostFacts);
-  if (exposed.length > 0) return refusedFaults(exposed);
+  const rehearsalFaults =
+    rehearsal === null || binding.source.server ? [] : checkRehearsal(bound, launch, state, hostFacts);
+  if (rehearsalFaults.length > 0) return refusedFaults(rehearsalFaults);
+
   const plan: Plan = {
     schema: 'idunn.plan/v1',
     ...common,
@@ -162,8 +175,9 @@ export function compileAnyPlan(written: PlanInputs): Outcome<AnyPlan> {
     ...compileRegion(binding),
     ...unaskedIn(recipe, binding, withCommandSecrets(plannedSecrets({ launch, runners, state }))),
   };
-  const ungranted = checkComponent(plan, bound);
-  if (ungranted.length > 0) return refusedFaults(ungranted);
+
+  const componentFaults = checkComponent(plan, bound);
+  if (componentFaults.length > 0) return refusedFaults(componentFaults);
   const replicated = withReplicas(bound, asProjectPlan(asServerPlan(plan, binding), bound, inputs.project));
   return replicated.ok ? withGraph(replicated.value, inputs) : replicated;
 }
@@ -189,8 +203,8 @@ function compileCommon({ fleet, machine, binding: bound, facts, hostFacts, ...mo
     artifacts: [...recipe.artifact, ...sealedInterpreter(recipe, binding), ...errorPageArtifacts(recipe)],
   };
   const built = withDockerfile(build, recipe, binding, prebuilt === undefined && more.package === undefined);
-  const confined = () =>
-    Object.entries(built.runners).map(([name, one]) => [name, confinedForPreview(one, binding)] as const);
+  const previewRunners = () =>
+    Object.entries(built.runners).map(([name, runner]) => [name, confinedForPreview(runner, binding)] as const);
   return {
     fleet: fleet.id,
     machine,
@@ -200,7 +214,10 @@ function compileCommon({ fleet, machine, binding: bound, facts, hostFacts, ...mo
     inputs: recipe.external_input.map(({ id, url, sha256, max_bytes }) => ({ id, url, sha256, maxBytes: max_bytes })),
     ...built,
     ...(binding.staging_of !== undefined && { stagingOf: binding.staging_of }),
-    ...(binding.preview_of !== undefined && { previewOf: binding.preview_of, runners: Object.fromEntries(confined()) }),
+    ...(binding.preview_of !== undefined && {
+      previewOf: binding.preview_of,
+      runners: Object.fromEntries(previewRunners()),
+    }),
     steward: compileSteward(binding),
     ...(binding.tenant === undefined ? {} : { tenant: binding.tenant }),
     ...(Object.keys(binding.roots).length > 0 && { roots: rootFolders(fleet.id, binding) }),
@@ -215,20 +232,20 @@ function compileCommon({ fleet, machine, binding: bound, facts, hostFacts, ...mo
 }
 
 /** Drops the requirements that only the steps have, for a binding under which no step runs. */
-function withoutBuild(asked: RecipeDocument, binding: Binding): RecipeDocument {
-  const { recipe } = asked;
+function withoutBuild(recipeDocument: RecipeDocument, binding: Binding): RecipeDocument {
+  const { recipe } = recipeDocument;
   const sealed = sealedInterpreter(recipe, binding).map(({ path }) => path);
   const inputs = recipe.external_input.filter(({ id }) => sealed.includes(id));
-  return { ...asked, recipe: { ...recipe, runner: {}, step: [], external_input: inputs } };
+  return { ...recipeDocument, recipe: { ...recipe, runner: {}, step: [], external_input: inputs } };
 }
 
-function withoutWorkers(asked: RecipeDocument, { workload }: Binding): RecipeDocument {
-  if (workload.workers !== false) return asked;
-  const { service: own } = asked.recipe;
+function withoutWorkers(recipeDocument: RecipeDocument, { workload }: Binding): RecipeDocument {
+  if (workload.workers !== false) return recipeDocument;
+  const { service: declaredService } = recipeDocument.recipe;
   // Drop SOLID_QUEUE_IN_PUMA, because with any value of it Rails runs its jobs inside the web server.
-  const required = own?.required_environment.filter((name) => name !== 'SOLID_QUEUE_IN_PUMA') ?? [];
-  const service = own && { ...own, required_environment: required };
-  return { ...asked, recipe: { ...asked.recipe, service, process: undefined, job: undefined } };
+  const required = declaredService?.required_environment.filter((name) => name !== 'SOLID_QUEUE_IN_PUMA') ?? [];
+  const service = declaredService && { ...declaredService, required_environment: required };
+  return { ...recipeDocument, recipe: { ...recipeDocument.recipe, service, process: undefined, job: undefined } };
 }
 
 /**
@@ -241,17 +258,17 @@ function unaskedIn(
   used: readonly SecretGrant[],
 ): Pick<Plan, 'unasked'> {
   const { environment, secret, process = {} } = binding;
-  const asked = new Set([
+  const requestedNames = new Set([
     ...givenVariables(service?.required_environment ?? [], binding).map((name) => `environment.${name}`),
     ...used.map(({ name }) => `secret.${name}`),
     ...companions.map(({ id }) => `process.${id}`),
   ]);
-  const given = [
+  const grantedNames = [
     ...Object.keys(process).map((name) => `process.${name}`),
     ...Object.keys(environment).map((name) => `environment.${name}`),
     ...Object.keys(secret).map((name) => `secret.${name}`),
   ];
-  const unasked = given.filter((name) => !asked.has(name)).toSorted();
+  const unasked = grantedNames.filter((name) => !requestedNames.has(name)).toSorted();
   return unasked.length === 0 ? {} : { unasked };
 }
 

@@ -1,3 +1,4 @@
+// Checks and collects what a service declares about others: dependencies, ordering and conflicts.
 import type { BindingDocument } from '../binding/parse.ts';
 import type { Binding } from '../binding/schema.ts';
 import { faultAt } from '../document/document.ts';
@@ -16,24 +17,29 @@ export const externalOf = (binding: Binding, capability: string): Binding['exter
 export function checkRelations({ recipe, document }: RecipeDocument, bound: BindingDocument): readonly ConfigFault[] {
   const { binding } = bound;
   const faults: ConfigFault[] = [];
-  const not = (path: Path, grant: Path, message: string, code: ConfigFault['code'] = 'not-admitted'): void =>
+  const addFault = (path: Path, grant: Path, message: string, code: ConfigFault['code'] = 'not-admitted'): void =>
     void faults.push(faultAt(document, path, code, message, bound.document.place(grant)));
   recipe.dependency.forEach(({ kind, capability, schema, provider }, index) => {
     const at = ['dependency', index];
     const external = externalOf(binding, capability);
     if (external === undefined) {
       if (kind === 'external')
-        not(at, ['external_capability'], `the binding has no [[external_capability]] "${capability}"`);
+        addFault(at, ['external_capability'], `the binding has no [[external_capability]] "${capability}"`);
       else if (!binding.uses?.includes(capability)) {
-        not(at, ['uses'], `the binding does not allow the dependency: add uses = ["${capability}"] to it`);
+        addFault(at, ['uses'], `the binding does not allow the dependency: add uses = ["${capability}"] to it`);
       }
     } else if (provider !== undefined) {
-      not([...at, 'provider'], ['external_capability'], `the binding takes "${capability}" from outside the fleet`);
+      addFault(
+        [...at, 'provider'],
+        ['external_capability'],
+        `the binding takes "${capability}" from outside the fleet`,
+      );
     } else if (external.schema !== schema && !external.compatible?.includes(schema)) {
       const message = `${recipe.target} needs ${schema}, and ${external.endpoint} is bound as ${external.schema}`;
-      not([...at, 'schema'], ['external_capability'], message, 'provider-incompatible');
+      addFault([...at, 'schema'], ['external_capability'], message, 'provider-incompatible');
     }
   });
+
   const { after = [], before = [] } = recipe.ordering ?? {};
   const lists = [
     [['ordering', 'after'], after],
@@ -42,9 +48,14 @@ export function checkRelations({ recipe, document }: RecipeDocument, bound: Bind
   ] as const;
   for (const [at, names] of lists) {
     names.forEach((name, index) => {
-      if (name === recipe.target) not([...at, index], ['target'], `"${name}" is this service itself`, 'invalid-value');
+      if (name === recipe.target)
+        addFault([...at, index], ['target'], `"${name}" is this service itself`, 'invalid-value');
       else if (!binding.peers?.includes(name)) {
-        not([...at, index], ['peers'], `the binding does not let the recipe name it: add peers = ["${name}"] to it`);
+        addFault(
+          [...at, index],
+          ['peers'],
+          `the binding does not let the recipe name it: add peers = ["${name}"] to it`,
+        );
       }
     });
   }
@@ -54,29 +65,29 @@ export function checkRelations({ recipe, document }: RecipeDocument, bound: Bind
 export const isRelated = ({ dependency, ordering, conflicts }: Recipe): boolean =>
   dependency.length + conflicts.length + (ordering?.after.length ?? 0) + (ordering?.before.length ?? 0) > 0;
 
-/** Whether both belong to one preview or staging, or both to none. */
+/** Whether two bindings belong to the same preview or staging, or neither belongs to any. */
 export const isSamePreview = (one: Binding, other: Binding): boolean => previewOf(one) === previewOf(other);
 
-/** Whether both are in the region, or both stay on this machine. Otherwise one could move away from the other. */
+/** Whether two services are both in the region, or both local. Otherwise one could move away from the other. */
 export const isSameScope = (one: Binding, other: Binding): boolean =>
   (one.region === undefined) === (other.region === undefined);
 
 const previewOf = ({ preview_of, staging_of, part_of: app, target }: Binding): string | null =>
   (preview_of ?? staging_of) === undefined ? null : (app ?? target);
 
-const offerings = new WeakMap<Fleet['bindings'], ReadonlyMap<string, readonly string[]>>();
+const providerIndexes = new WeakMap<Fleet['bindings'], ReadonlyMap<string, readonly string[]>>();
 
 /** The targets whose bindings let them provide a capability. */
-function offering({ bindings }: Fleet, capability: string): readonly string[] {
-  const known = offerings.get(bindings);
-  if (known !== undefined) return known.get(capability) ?? [];
+function providersOf({ bindings }: Fleet, capability: string): readonly string[] {
+  const cached = providerIndexes.get(bindings);
+  if (cached !== undefined) return cached.get(capability) ?? [];
   const index = new Map<string, string[]>();
   for (const [target, { binding }] of bindings) {
     for (const name of new Set(binding.capabilities)) {
       index.set(name, [...(index.get(name) ?? []), target]);
     }
   }
-  offerings.set(bindings, index);
+  providerIndexes.set(bindings, index);
   return index.get(capability) ?? [];
 }
 
@@ -88,18 +99,20 @@ export const addressOfBinding = ({ route, node, endpoint }: Binding): Declaratio
 /** Omits dependencies that the binding satisfies from outside the fleet, because they do not affect ordering. */
 export function declarationOf(fleet: Fleet, recipe: Recipe, binding: Binding): Declaration {
   const { target } = binding;
-  const open = recipe.dependency.filter(({ capability }) => externalOf(binding, capability) === undefined);
+  const fleetDependencies = recipe.dependency.filter(({ capability }) => externalOf(binding, capability) === undefined);
   return {
     target,
     capabilities: recipe.capability,
     address: addressOfBinding(binding),
     dependencies: [
-      ...open.map(({ kind, capability, schema, provider }) => {
-        const named = offering(fleet, capability).filter((one) => one !== target && one === (provider ?? one));
-        // A preview offers what its production does, and neither may take the other for its provider.
-        const candidates = named.filter((one) => {
-          const theirs = fleet.bindings.get(one)?.binding ?? binding;
-          return isSamePreview(binding, theirs) && isSameScope(binding, theirs);
+      ...fleetDependencies.map(({ kind, capability, schema, provider }) => {
+        const providers = providersOf(fleet, capability).filter(
+          (name) => name !== target && name === (provider ?? name),
+        );
+        // A preview offers the same capabilities as its production service. Keep their providers apart.
+        const candidates = providers.filter((name) => {
+          const providerBinding = fleet.bindings.get(name)?.binding ?? binding;
+          return isSamePreview(binding, providerBinding) && isSameScope(binding, providerBinding);
         });
         return { kind, capability, schema, candidates };
       }),

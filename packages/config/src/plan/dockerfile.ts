@@ -23,12 +23,15 @@ export const isBuiltImage = (program: LaunchProgram): boolean =>
   program.kind === 'image' && packagedOf(program)?.artifact === IMAGE_ARTIFACT;
 
 /** I11: a recipe cannot grant itself access to the machine's container engine. */
-export function checkDockerfile(asked: RecipeDocument, { binding, document }: BindingDocument): readonly ConfigFault[] {
-  if (dockerfileOf(asked.recipe) === undefined || binding.runner[DOCKERFILE]?.kind === 'dockerfile') return [];
+export function checkDockerfile(
+  recipeDocument: RecipeDocument,
+  { binding, document }: BindingDocument,
+): readonly ConfigFault[] {
+  if (dockerfileOf(recipeDocument.recipe) === undefined || binding.runner[DOCKERFILE]?.kind === 'dockerfile') return [];
   const message =
     'the binding grants no build of a Dockerfile: add [runner.dockerfile] with kind = "dockerfile", ' +
     'registries = ["docker.io"] and network = "host"';
-  return [faultAt(asked.document, ['service', 'image'], 'not-admitted', message, document.place(['runner']))];
+  return [faultAt(recipeDocument.document, ['service', 'image'], 'not-admitted', message, document.place(['runner']))];
 }
 
 interface Build {
@@ -39,15 +42,17 @@ interface Build {
 
 /** A Dockerfile adds one step after the recipe's own steps. Its output is the image's archive and layers. */
 export function withDockerfile(build: Build, recipe: Recipe, binding: Binding, isBuiltHere: boolean): Build {
-  const asked = dockerfileOf(recipe);
-  if (asked === undefined) return build;
+  const settings = dockerfileOf(recipe);
+  if (settings === undefined) return build;
   const archive: ArtifactSpec = { id: IMAGE_ARTIFACT, path: ARCHIVE, kind: 'file' };
-  const artifacts = [...build.artifacts, archive, ...(asked.seal === 'layers' ? [LAYERS] : [])];
+  const artifacts = [...build.artifacts, archive, ...(settings.seal === 'layers' ? [LAYERS] : [])];
   if (!isBuiltHere) return { ...build, artifacts };
-  const { dockerfile: file, context, stage, args } = asked;
+
+  const { dockerfile: file, context, stage, args } = settings;
   const users = binding.workload.container_root && ({ hasOwnUsers: true } as const);
   const root = mayBeRoot(binding) && ({ mayBeRoot: true } as const);
-  // An older recipe may serve all that it copies, and may rely on a pull in every build.
+  // A recipe without `defaults` keeps the old build rules. It may serve every file that it copies, and may rely on a
+  // pull in every build.
   const rules = recipe.defaults && ({ followsDocker: true } as const);
   const step: PlannedStep = {
     id: DOCKERFILE,
@@ -55,8 +60,8 @@ export function withDockerfile(build: Build, recipe: Recipe, binding: Binding, i
     profile: DOCKERFILE,
     argv: ['build', file],
     cwd: '.',
-    timeoutMs: asked.timeout_ms,
-    outputLimitBytes: asked.output_limit_bytes,
+    timeoutMs: settings.timeout_ms,
+    outputLimitBytes: settings.output_limit_bytes,
     dockerfile: {
       file,
       context,
@@ -68,10 +73,14 @@ export function withDockerfile(build: Build, recipe: Recipe, binding: Binding, i
       archive: ARCHIVE,
     },
   };
-  return { runners: { ...build.runners, [DOCKERFILE]: grantOf(binding) }, steps: [...build.steps, step], artifacts };
+  return {
+    runners: { ...build.runners, [DOCKERFILE]: compileDockerfileGrant(binding) },
+    steps: [...build.steps, step],
+    artifacts,
+  };
 }
 
-function grantOf(binding: Binding): DockerfileGrant {
+function compileDockerfileGrant(binding: Binding): DockerfileGrant {
   const grant = binding.runner[DOCKERFILE];
   if (grant === undefined) throw new TypeError('an unchecked Dockerfile');
   const { network, environment, registries = [] } = grant;

@@ -21,35 +21,53 @@ export const HOST_VARIABLES: Readonly<Record<'hosts' | 'origins' | 'url' | 'host
 };
 
 /** The fields of a route that `idunn domain` and `idunn password` change. */
-const FIELDS = new Set(['names', 'nameRedirects', 'password', 'listen', 'internal', 'tls', 'redirect', 'firewall']);
+const DOMAIN_FIELDS = new Set([
+  'names',
+  'nameRedirects',
+  'password',
+  'listen',
+  'internal',
+  'tls',
+  'redirect',
+  'firewall',
+]);
 
 const pick = (from: object | null | undefined, keeps: (key: string) => boolean): object =>
   Object.fromEntries(Object.entries(from ?? {}).filter(([key]) => keeps(key)));
-const domainsOf = (route: RouteContract | null): object => pick(route, (key) => FIELDS.has(key));
-const restOf = (route: RouteContract | null): object => pick(route, (key) => !FIELDS.has(key));
+const domainFields = (route: RouteContract | null): object => pick(route, (key) => DOMAIN_FIELDS.has(key));
+const otherFields = (route: RouteContract | null): object => pick(route, (key) => !DOMAIN_FIELDS.has(key));
 const hasSameDomains = (one: RouteContract | null, other: RouteContract | null): boolean =>
-  digestJson(domainsOf(one)) === digestJson(domainsOf(other));
+  digestJson(domainFields(one)) === digestJson(domainFields(other));
 
-/** Whether a variable follows the route's domains. A URL does so only if it leads there, unlike `DATABASE_URL`. */
+/**
+ * Whether a variable must change with the route's domains. A URL counts only if it points at the route, which excludes
+ * variables such as `DATABASE_URL`.
+ */
 function followsDomains(name: string, value: string, { names, listen }: RouteContract): boolean {
-  const isOfTemplate = addressVariableOf(name) !== null;
-  if (!isOfTemplate && !HOST_VARIABLES.url.test(name))
+  const isTemplateVariable = addressVariableOf(name) !== null;
+  if (!isTemplateVariable && !HOST_VARIABLES.url.test(name))
     return Object.values(HOST_VARIABLES).some((pattern) => pattern.test(name));
-  const { host, hostname = '' } = URL.parse(isOfTemplate && !value.includes('://') ? `http://${value}` : value) ?? {};
+  const { host, hostname = '' } =
+    URL.parse(isTemplateVariable && !value.includes('://') ? `http://${value}` : value) ?? {};
   return names.includes(hostname) || host === `${listen.host}:${listen.port}`;
 }
 
 /**
- * The plan for a rollback to `release`: its own, with the binding's current domains and password. A changed plan has
- * `filesFrom`, and must be sealed before it runs (I2).
+ * Returns the plan for a rollback to `release`: that release's plan, with the binding's current domains and password.
+ * If that changes the plan, it gets `filesFrom`, and must be sealed before it runs (I2).
  */
 export function withCurrentDomains(plan: AnyPlan, release: Digest, bound: BindingDocument): AnyPlan {
-  const [old, now] = [plan.route, compileRoute(bound, undefined)];
-  if (old?.protocol !== 'http' || now?.protocol !== 'http' || hasSameDomains(old, now)) return plan;
-  const changed = { route: { ...restOf(old), ...domainsOf(now) } as RouteContract, filesFrom: release };
+  const [old, current] = [plan.route, compileRoute(bound, undefined)];
+  if (old?.protocol !== 'http' || current?.protocol !== 'http' || hasSameDomains(old, current)) return plan;
+  const changed = { route: { ...otherFields(old), ...domainFields(current) } as RouteContract, filesFrom: release };
   if (isStaticPlan(plan)) return { ...plan, ...changed };
-  const environment = { ...plan.launch.environment, ...hostVariables(plan, bound.binding, now) };
-  return { ...plan, ...changed, health: healthUnder(plan, bound.binding), launch: { ...plan.launch, environment } };
+  const environment = { ...plan.launch.environment, ...hostVariables(plan, bound.binding, current) };
+  return {
+    ...plan,
+    ...changed,
+    health: healthWithCurrentHost(plan, bound.binding),
+    launch: { ...plan.launch, environment },
+  };
 }
 
 function hostVariables({ launch }: Plan, binding: Binding, route: RouteContract): Plan['launch']['environment'] {
@@ -62,11 +80,11 @@ function hostVariables({ launch }: Plan, binding: Binding, route: RouteContract)
   return Object.fromEntries(current);
 }
 
-function healthUnder({ health, route }: Plan, binding: Binding): Plan['health'] {
+function healthWithCurrentHost({ health, route }: Plan, binding: Binding): Plan['health'] {
   if (health.kind !== 'attended' || health.probe.kind !== 'http') return health;
   const { headers: { host } = {}, ...probe } = health.probe;
-  const ofRecipe = host === route?.names[0]?.replace('*', 'idunn') ? undefined : host;
-  return { ...health, probe: { ...probe, ...asThroughRoute(ofRecipe, binding) } };
+  const recipeHost = host === route?.names[0]?.replace('*', 'idunn') ? undefined : host;
+  return { ...health, probe: { ...probe, ...asThroughRoute(recipeHost, binding) } };
 }
 
 /** Whether a rollback from one plan to the other would change nothing, because it keeps the domains and password. */
@@ -74,26 +92,30 @@ export function differsOnlyInDomains(one?: AnyPlan | null, other?: AnyPlan | nul
   if (!one || !other) return false;
   if (projectOf(one.launch) !== null && differsOnlyInText(one, other)) return true;
   if (one.route?.protocol !== 'http' || hasSameDomains(one.route, other.route)) return false;
+
   const variables = [one, other].flatMap(({ launch, route }) =>
     Object.entries(launch?.environment ?? {}).flatMap(([name, value]) =>
       route && 'literal' in value && followsDomains(name, value.literal, route) ? name : [],
     ),
   );
-  return withoutDomains(one, variables) === withoutDomains(other, variables);
+  return digestWithoutDomains(one, variables) === digestWithoutDomains(other, variables);
 }
 
-/** A project's `--follow-tags` changes the text of its binding, and nothing that runs. */
+/**
+ * Whether two plans differ only in the binding's text or in how the commit was selected. For example, a project's
+ * `--follow-tags` edits its binding, but changes nothing that runs.
+ */
 function differsOnlyInText(one: AnyPlan, other: AnyPlan): boolean {
   const { bindingDigest, source } = other;
   if (one.bindingDigest === bindingDigest && one.source.selection === source.selection) return false;
-  const alike = { ...one, bindingDigest, source: { ...one.source, selection: source.selection } };
-  return digestJson(alike) === digestJson(other);
+  const normalized = { ...one, bindingDigest, source: { ...one.source, selection: source.selection } };
+  return digestJson(normalized) === digestJson(other);
 }
 
-const withoutDomains = (plan: AnyPlan, variables: readonly string[]): Digest =>
+const digestWithoutDomains = (plan: AnyPlan, variables: readonly string[]): Digest =>
   digestJson({
     ...pick(plan, (key) => !['health', 'bindingDigest', 'filesFrom', 'promoted'].includes(key)),
-    route: restOf(plan.route),
+    route: otherFields(plan.route),
     launch: { ...plan.launch, environment: pick(plan.launch?.environment, (name) => !variables.includes(name)) },
     source: { ...plan.source, selection: null },
   });

@@ -33,14 +33,14 @@ export function featuresOfPlan(parts: PlanParts): readonly Feature[] {
     links: launch?.links !== undefined,
     contracts: contracts !== undefined,
     push: source?.origin === PUSHED_ORIGIN,
-    // A machine fetches an artifact with a URL by itself.
+    // Only an uploaded artifact counts. The machine fetches an artifact that has a URL by itself.
     prebuilt: prebuilt?.artifacts.some(({ url }) => url === null) === true,
     compiled: launch?.compiled !== undefined,
     // A recipe may list migrations that its binding does not permit. Those never run.
     migration: transition !== undefined && (transition.kind !== 'none' || transition.everyRelease !== undefined),
     ...Object.fromEntries(SERVER_STORE_KINDS.map((kind) => [kind, state?.[kind] !== undefined])),
     'shared-writers': (state?.project ?? state)?.sharedWriters !== undefined,
-    'stored-secret': secrets.some((one) => 'storedFor' in one),
+    'stored-secret': secrets.some((secret) => 'storedFor' in secret),
     route: Boolean(route),
     acme: route?.tls?.acme === true,
     firewall: route?.firewall === true,

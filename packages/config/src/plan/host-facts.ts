@@ -103,24 +103,27 @@ export interface HostFacts {
 export type Lineage = readonly string[];
 
 /** All host questions for one binding. Its state root is compared with the other state roots on its machine. */
-export function hostQuestions(whole: Fleet, { binding }: BindingDocument): HostQuestions {
-  const fleet = fleetOn(whole, binding.node);
+export function hostQuestions(wholeFleet: Fleet, { binding }: BindingDocument): HostQuestions {
+  const fleet = fleetOn(wholeFleet, binding.node);
   const folders = rootFolders(fleet.id, binding);
-  const own = Object.values(folders);
+  const rootPaths = Object.values(folders);
   const disk =
     binding.state?.root ?? folders.release ?? (fleet.isElsewhere === true ? undefined : fleet.directories.releases);
-  const confined = [...Object.values(binding.runner), binding.workload];
-  const mounts = confined.flatMap(({ mount }) => mount.map(({ source }) => source));
-  const all = [...fleet.bindings.values()].map((other) => other.binding);
-  const stewards = all.flatMap(({ steward }) => (steward === undefined ? [] : [dirname(steward.store)]));
-  const alone = binding.state === undefined && binding.steward === undefined && mounts.length + own.length === 0;
-  const roots = alone ? [] : [...all.flatMap(({ state }) => state?.root ?? []), ...stewards];
-  const ofIdunn = alone
+  const runnersAndWorkload = [...Object.values(binding.runner), binding.workload];
+  const mounts = runnersAndWorkload.flatMap(({ mount }) => mount.map(({ source }) => source));
+
+  const allBindings = [...fleet.bindings.values()].map((other) => other.binding);
+  const stewards = allBindings.flatMap(({ steward }) => (steward === undefined ? [] : [dirname(steward.store)]));
+  const hasNoPathsToCompare =
+    binding.state === undefined && binding.steward === undefined && mounts.length + rootPaths.length === 0;
+  const roots = hasNoPathsToCompare ? [] : [...allBindings.flatMap(({ state }) => state?.root ?? []), ...stewards];
+  const idunnDirectories = hasNoPathsToCompare
     ? []
     : [
         ...ownDirectories(fleet).map(([, path]) => path),
-        ...all.flatMap((one) => rootPlaces(fleet, one).map(({ path }) => path)),
+        ...allBindings.flatMap((one) => rootPlaces(fleet, one).map(({ path }) => path)),
       ];
+
   const { route } = binding;
   const proxy = route && rulesOf(route)?.contract(route);
   return {
@@ -131,36 +134,37 @@ export function hostQuestions(whole: Fleet, { binding }: BindingDocument): HostQ
       ...Object.values(binding.secret).flatMap(({ command }) => command?.[0] ?? []),
     ],
     secrets: Object.values(binding.secret).flatMap(({ file }) => file ?? []),
-    directories: [...new Set([...roots, ...ofIdunn, ...siteDirectories(fleet, binding)])],
+    directories: [...new Set([...roots, ...idunnDirectories, ...siteDirectories(fleet, binding)])],
     mounts,
-    devices: confined.flatMap(({ devices }) => devices),
+    devices: runnersAndWorkload.flatMap(({ devices }) => devices),
     ...(disk === undefined ? {} : { disk }),
     users: binding.steward === undefined ? [] : [binding.steward.user],
     listen: isClusterBinding(binding) ? [] : listenAddresses(binding),
     ...(route && { route: { name: route.name ?? binding.target, ...(proxy && { proxy }) } }),
     sandbox: true,
     ...(binding.workload.user === undefined && !runtimeHas(binding.workload, 'allocates-users')
-      ? own.length > 0 && { givenRoots: own }
+      ? rootPaths.length > 0 && { givenRoots: rootPaths }
       : {
           accounts: [
             ...[...fleet.bindings.values()].flatMap((other) => usersOf(other.binding)),
             ...readersOf(fleet.source.reader),
           ],
           groups: groupsOf(binding),
-          givenRoots: binding.state === undefined ? own : [binding.state.root, ...own],
+          givenRoots: binding.state === undefined ? rootPaths : [binding.state.root, ...rootPaths],
         }),
   };
 }
 
+/** Says why a path is not safe from being replaced by another user. Returns `null` if no reason is known. */
 export function whyExchangeable(path: string, { untrusted }: HostFacts): string | null {
-  const found = untrusted?.[path];
-  if (found?.kind === 'unknown') return `cannot be inspected: ${found.because}`;
-  return found?.kind === 'seen' && found.value !== null
-    ? `could be replaced by another user: ${found.value.because}`
+  const evidence = untrusted?.[path];
+  if (evidence?.kind === 'unknown') return `cannot be inspected: ${evidence.because}`;
+  return evidence?.kind === 'seen' && evidence.value !== null
+    ? `could be replaced by another user: ${evidence.value.because}`
     : null;
 }
 
-/** A container's programs are in its image. */
+/** The programs that a runner needs on the host. A container runner needs none, because its image has them. */
 export const hostProgramsOf = ({ kind, allowed_programs }: Binding['runner'][string]): Record<string, string> =>
   kind === 'container' ? {} : allowed_programs;
 

@@ -14,7 +14,7 @@ import { type HostFacts, usersOf } from './host-facts.ts';
 /** Checks a workload's users and groups against the machine (I11). */
 export function checkIdentity(fleet: Fleet, bound: BindingDocument, host: HostFacts): readonly ConfigFault[] {
   const { binding, document } = bound;
-  const { user, alternate_user: other, group } = binding.workload;
+  const { user, alternate_user: alternateUser, group } = binding.workload;
   const fault = (path: Path, message: string): ConfigFault[] => [
     faultAt(document, path, 'workload-user-unusable', message),
   ];
@@ -22,7 +22,7 @@ export function checkIdentity(fleet: Fleet, bound: BindingDocument, host: HostFa
     const isDynamic = runtimeHas(binding.workload, 'allocates-users');
     const ownerless = (
       [
-        [['workload', 'alternate_user'], other],
+        [['workload', 'alternate_user'], alternateUser],
         [['workload', 'group'], group],
         [['state', 'group'], isDynamic ? undefined : binding.state?.group],
       ] as const
@@ -30,20 +30,21 @@ export function checkIdentity(fleet: Fleet, bound: BindingDocument, host: HostFa
       value === undefined ? [] : fault(path, `${path.join('.')}: there is no workload.user that it could belong to`),
     );
     if (isDynamic) return [...ownerless, ...checkStateGroup(bound, host)];
-    const isTenants = fleet.sockets?.some(({ tenant }) => tenant === binding.tenant) === true;
-    if (!isTenants || host.uid !== 0 || isStaticBinding(binding)) return ownerless;
+    const belongsToTenant = fleet.sockets?.some(({ tenant }) => tenant === binding.tenant) === true;
+    if (!belongsToTenant || host.uid !== 0 || isStaticBinding(binding)) return ownerless;
     return fault(
       ['tenant'],
       `workload.user is missing: the programs of the tenant ${binding.tenant} would run as root`,
     );
   }
+
   if (host.uid !== 0) {
     const why = `Idunn is not root on the service’s machine (${binding.node})`;
     return fault(['workload', 'user'], `workload.user: only root starts programs as ${user}, and ${why}`);
   }
   return [
     ...checkUser(fleet, bound, host, 'user', user),
-    ...(other === undefined ? [] : checkUser(fleet, bound, host, 'alternate_user', other)),
+    ...(alternateUser === undefined ? [] : checkUser(fleet, bound, host, 'alternate_user', alternateUser)),
     ...(group === undefined ? [] : checkGroup(bound, host, group)),
     ...checkStateGroup(bound, host),
   ];
@@ -59,32 +60,37 @@ function checkUser(
   const fault = (message: string): ConfigFault[] => [
     faultAt(document, ['workload', field], 'workload-user-unusable', `workload.${field}: ${message}`),
   ];
-  const own = host.accounts?.[name];
-  if (own?.kind !== 'seen') return fault(unresolved(binding, 'user', name, own));
-  const { uid } = own.value;
+  const account = host.accounts?.[name];
+  if (account?.kind !== 'seen') return fault(unresolved(binding, 'user', name, account));
+  const { uid } = account.value;
   if (uid === 0) return fault(`${name} is root itself`);
   if (field === 'alternate_user' && binding.workload.user !== undefined) {
     const first = host.accounts?.[binding.workload.user];
     if (first?.kind === 'seen' && first.value.uid === uid) return fault('it is the user that it takes turns with');
   }
+
   // A program that runs as the reader's user could put other commits into the reader's object caches (I2).
-  const reader = readersOf(fleet.source.reader).find((may) => host.accounts?.[may]?.kind === 'seen');
-  const reads = reader === undefined ? undefined : host.accounts?.[reader];
-  if (reads?.kind === 'seen' && reads.value.uid === uid) return fault(`${name} reads the repositories`);
-  for (const { binding: theirs } of fleet.bindings.values()) {
-    if (theirs.target === binding.target) continue;
-    for (const taken of usersOf(theirs)) {
-      const evidence = host.accounts?.[taken];
+  const reader = readersOf(fleet.source.reader).find((candidate) => host.accounts?.[candidate]?.kind === 'seen');
+  const readerAccount = reader === undefined ? undefined : host.accounts?.[reader];
+  if (readerAccount?.kind === 'seen' && readerAccount.value.uid === uid) return fault(`${name} reads the repositories`);
+
+  for (const { binding: otherBinding } of fleet.bindings.values()) {
+    if (otherBinding.target === binding.target) continue;
+    for (const otherUser of usersOf(otherBinding)) {
+      const evidence = host.accounts?.[otherUser];
       if (evidence?.kind !== 'seen' || evidence.value.uid !== uid) continue;
-      return fault(`user ${uid} is that of service "${theirs.target}"`);
+      return fault(`user ${uid} is that of service "${otherBinding.target}"`);
     }
   }
   return [];
 }
 
 function checkGroup({ binding, document }: BindingDocument, host: HostFacts, name: string): ConfigFault[] {
-  const found = host.groups?.[name];
-  const message = found?.kind === 'seen' ? notRoot(name, found.value.gid) : unresolved(binding, 'group', name, found);
+  const groupEvidence = host.groups?.[name];
+  const message =
+    groupEvidence?.kind === 'seen'
+      ? notRoot(name, groupEvidence.value.gid)
+      : unresolved(binding, 'group', name, groupEvidence);
   if (message === null) return [];
   return [faultAt(document, ['workload', 'group'], 'workload-user-unusable', `workload.group: ${message}`)];
 }
@@ -94,13 +100,13 @@ function checkStateGroup({ binding, document }: BindingDocument, host: HostFacts
   const { state } = binding;
   if (state?.group === undefined) return [];
   const { name, gid } = state.group;
-  const found = host.groups?.[name];
+  const stateGroup = host.groups?.[name];
   const message =
-    found?.kind !== 'seen'
-      ? unresolved(binding, 'group', name, found)
-      : found.value.gid === gid
+    stateGroup?.kind !== 'seen'
+      ? unresolved(binding, 'group', name, stateGroup)
+      : stateGroup.value.gid === gid
         ? null
-        : `the group ${name} has number ${found.value.gid}, not ${gid}`;
+        : `the group ${name} has number ${stateGroup.value.gid}, not ${gid}`;
   if (message === null) return [];
   return [faultAt(document, ['state', 'group'], 'state-group-unusable', `state.group: ${message}`)];
 }
@@ -119,20 +125,23 @@ function unresolved(
 
 /** Resolves the ids of an admitted binding's users. Returns `null` if the program runs as the daemon's own user. */
 export function compileIdentity({ workload }: Binding, host: HostFacts): WorkloadIdentity | null {
-  const { user, alternate_user: other, group } = workload;
+  const { user, alternate_user: alternateUser, group } = workload;
   if (user === undefined) return null;
-  const [first, gid] = found(user, host);
-  const named = group === undefined ? { name: user, gid } : foundGroup(group, host);
-  return { users: other === undefined ? [first] : [first, found(other, host)[0]], group: named };
+  const [first, gid] = resolvedUser(user, host);
+  const workloadGroup = group === undefined ? { name: user, gid } : resolvedGroup(group, host);
+  return {
+    users: alternateUser === undefined ? [first] : [first, resolvedUser(alternateUser, host)[0]],
+    group: workloadGroup,
+  };
 }
 
-function found(name: string, { accounts }: HostFacts): readonly [NamedUser, number] {
+function resolvedUser(name: string, { accounts }: HostFacts): readonly [NamedUser, number] {
   const evidence = accounts?.[name];
   if (evidence?.kind !== 'seen') throw new TypeError('an unchecked user');
   return [{ name, uid: evidence.value.uid }, evidence.value.gid];
 }
 
-function foundGroup(name: string, { groups }: HostFacts): NamedGroup {
+function resolvedGroup(name: string, { groups }: HostFacts): NamedGroup {
   const evidence = groups?.[name];
   if (evidence?.kind !== 'seen') throw new TypeError('an unchecked group');
   return { name, gid: evidence.value.gid };

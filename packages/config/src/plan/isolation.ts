@@ -12,23 +12,32 @@ import { declarationOf, isSamePreview } from './declaration.ts';
 import type { Documents } from './dependency-slots.ts';
 import { mayBeRoot } from './managers/container.ts';
 
-/** A field, whether it leads outside, and how. */
+/** A field's path, whether the field breaks the preview's isolation, and the reason to report if it does. */
 type Rule = readonly [path: Path, isBroken: boolean, why: string];
 
 /** Refuses what a preview's binding or recipe could reach outside the preview. */
-export function checkIsolation(fleet: Fleet, { binding: bound, recipe: asked }: Documents): readonly ConfigFault[] {
-  const [{ binding }, { recipe }] = [bound, asked];
+export function checkIsolation(
+  fleet: Fleet,
+  { binding: bound, recipe: recipeDocument }: Documents,
+): readonly ConfigFault[] {
+  const [{ binding }, { recipe }] = [bound, recipeDocument];
   if (binding.preview_of === undefined) return [];
   const { workload, route } = binding;
-  const own = (path: Path, name: string): Rule => {
-    const theirs = fleet.bindings.get(name)?.binding;
-    return [path, theirs === undefined || !isSamePreview(binding, theirs), `${name} is not a part of this preview`];
+
+  const samePreviewRule = (path: Path, name: string): Rule => {
+    const otherBinding = fleet.bindings.get(name)?.binding;
+    return [
+      path,
+      otherBinding === undefined || !isSamePreview(binding, otherBinding),
+      `${name} is not a part of this preview`,
+    ];
   };
-  const called = (path: Path, name: string): Rule[] => [
-    own(path, name),
+  const calleeRules = (path: Path, name: string): Rule[] => [
+    samePreviewRule(path, name),
     [path, sharesPort(fleet, name), `other services can share the port of ${name}, so its route needs route.internal`],
   ];
-  const ofBinding: readonly Rule[] = [
+
+  const bindingRules: readonly Rule[] = [
     [['node'], binding.node !== OWN_NODE, 'a preview runs on the daemon’s own machine'],
     [['region'], binding.region !== undefined, 'a preview stays on one machine'],
     [['route', 'driver'], route !== undefined && route.driver !== 'router', 'a preview needs the built-in router'],
@@ -38,19 +47,22 @@ export function checkIsolation(fleet: Fleet, { binding: bound, recipe: asked }: 
     [['workload', 'devices'], workload.devices.length > 0, 'a preview gets no devices'],
     [['workload', 'container_root'], mayBeRoot(binding), 'a preview never runs as the machine’s root'],
     [['external_capability'], binding.external_capability.length > 0, 'a preview has no network'],
-    ...Object.entries(binding.link ?? {}).flatMap(([name, { service }]) => called(['link', name], service)),
-    ...Object.entries(binding.secret).flatMap(([name, { server }]) => (server ? called(['secret', name], server) : [])),
+    ...Object.entries(binding.link ?? {}).flatMap(([name, { service }]) => calleeRules(['link', name], service)),
+    ...Object.entries(binding.secret).flatMap(([name, { server }]) =>
+      server ? calleeRules(['secret', name], server) : [],
+    ),
   ];
+
   const { dependencies, after, before, conflicts } = declarationOf(fleet, recipe, binding);
-  const ofRecipe: readonly Rule[] = [
+  const recipeRules: readonly Rule[] = [
     ...recipe.dependency.flatMap(({ capability, provider }, index) => {
-      const { candidates = [] } = dependencies.find((one) => one.capability === capability) ?? {};
-      return (provider ? [provider] : candidates).flatMap((name) => called(['dependency', index], name));
+      const { candidates = [] } = dependencies.find((dependency) => dependency.capability === capability) ?? {};
+      return (provider ? [provider] : candidates).flatMap((name) => calleeRules(['dependency', index], name));
     }),
-    ...[...after, ...before].map((name) => own(['ordering'], name)),
-    ...conflicts.map((name) => own(['conflicts'], name)),
+    ...[...after, ...before].map((name) => samePreviewRule(['ordering'], name)),
+    ...conflicts.map((name) => samePreviewRule(['conflicts'], name)),
   ];
-  return [...faultsOf(bound, ofBinding), ...faultsOf(asked, ofRecipe)];
+  return [...faultsOf(bound, bindingRules), ...faultsOf(recipeDocument, recipeRules)];
 }
 
 /** Whether a service shares its port. A caller could then reach another service there by its domain or path. */
@@ -63,7 +75,10 @@ function sharesPort({ bindings }: Fleet, name: string): boolean {
   return others.some(({ listen, internal }) => listen.port === port || internal?.port === port);
 }
 
-/** A preview's binding has production's logins to the repository and the registry, which only Idunn may use. */
+/**
+ * Refuses to give a preview's programs or build steps the logins to the repository and the registry. The binding has
+ * production's logins, which only Idunn may use.
+ */
 export function checkSourceSecrets(bound: Documents['binding'], given: readonly SecretGrant[]): readonly ConfigFault[] {
   const { preview_of: production, source, registry } = bound.binding;
   if (production === undefined) return [];
@@ -82,7 +97,7 @@ function faultsOf({ document }: Documents[keyof Documents], rules: readonly Rule
   );
 }
 
-/** A preview's port is on its own loopback, so the router and the probes come in by a Unix socket. */
+/** Isolates a preview's launch. It has its own loopback, so the router and the probes connect by a Unix socket. */
 export function withIsolation(launch: LaunchContract, { preview_of: production, compose }: Binding): LaunchContract {
   if (production === undefined) return launch;
   // The router reaches a project at its container's address, over a one-way link.

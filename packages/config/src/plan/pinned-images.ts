@@ -21,30 +21,32 @@ export const codeVersionOfPlan = ({ source, launch }: AnyPlan): string =>
 export function withPinnedImages<P extends AnyPlan>(plan: P, choices: BuildChoices, served: AnyPlan | null): P {
   const project = projectOf(plan.launch);
   if (project === null) return plan;
+
   const { commit } = plan.source;
-  const before = choices.clearCache === undefined ? projectOf(served?.launch) : null;
+  const previous = choices.clearCache === undefined ? projectOf(served?.launch) : null;
   const restored = choices.restored && commitOfVersion(choices.restored.version) === commit ? choices.restored : null;
-  const chosen = { ...(restored && byTag(project, restored.images)), ...choices.images };
-  const pinnedImages = { ...(before && keptPins(before, project)), ...project.pinnedImages, ...chosen };
-  const stillFresh = served?.source.commit === commit ? (before?.freshPins ?? []) : [];
-  const freshPins = [...new Set([...stillFresh, ...(project.freshPins ?? []), ...Object.keys(chosen)])];
-  // A preview has only production's pins, so that each ends when production's does.
+  const chosenPins = { ...(restored && byTag(project, restored.images)), ...choices.images };
+  const pinnedImages = { ...(previous && keptPins(previous, project)), ...project.pinnedImages, ...chosenPins };
+  const stillFresh = served?.source.commit === commit ? (previous?.freshPins ?? []) : [];
+  const freshPins = [...new Set([...stillFresh, ...(project.freshPins ?? []), ...Object.keys(chosenPins)])];
+  // A preview keeps no pins of its own. It uses production's, so it drops a pin when production does.
   const hasOwnPins = plan.previewOf === undefined && Object.keys(pinnedImages).length > 0;
   const pinned = hasOwnPins ? { ...project, pinnedImages, freshPins } : project;
 
   // Restored images keep the mark that they had, though they may not have been pinned then.
-  const inherited = before !== null && sourcesOf(before) === sourcesOf(pinned) ? before.imagesMark : undefined;
-  const known = restored === null ? inherited : markOfVersion(restored.version);
-  // What follows the `+` only marks new values of secrets.
+  const inheritedMark =
+    previous !== null && imageSources(previous) === imageSources(pinned) ? previous.imagesMark : undefined;
+  const existingMark = restored === null ? inheritedMark : markOfVersion(restored.version);
+  // Ignore the part after the `+`, which only marks new values of secrets.
   const clearedBy = choices.clearCache ?? served?.cacheClearedBy?.split('+')[0] ?? '';
   const imagesMark =
     choices.promoted?.build.slice(-MARK_DIGITS) ??
-    known ??
-    digestJson([sourcesOf(pinned), clearedBy]).slice(-MARK_DIGITS);
+    existingMark ??
+    digestJson([imageSources(pinned), clearedBy]).slice(-MARK_DIGITS);
   return { ...plan, launch: { ...plan.launch, manager: { ...pinned, imagesMark } } };
 }
 
-/** A preview or a staging runs production's images, for the tags that both name. The engine's tags may be older. */
+/** Gives production's pins to a preview or staging, because the container engine's tags may name older images. */
 export function withPinsOf<P extends AnyPlan>(plan: P, production: AnyPlan | undefined): P {
   const project = projectOf(plan.launch);
   const { pinnedImages, freshPins = [] } = projectOf(production?.launch) ?? {};
@@ -63,14 +65,14 @@ function byTag({ services }: Project, byService: Pins): Pins {
 /**
  * The pins that the next plan keeps. A pin ends when its services get another tag, but not when they are switched off.
  */
-function keptPins(before: Project, { services }: Project): Pins {
+function keptPins(previous: Project, { services }: Project): Pins {
   const isReplaced = (tag: string): boolean =>
     services.every(({ image }) => image !== tag) &&
-    before.services.some((old) => old.image === tag && services.some(({ name }) => name === old.name));
-  return Object.fromEntries(Object.entries(before.pinnedImages ?? {}).filter(([tag]) => !isReplaced(tag)));
+    previous.services.some((old) => old.image === tag && services.some(({ name }) => name === old.name));
+  return Object.fromEntries(Object.entries(previous.pinnedImages ?? {}).filter(([tag]) => !isReplaced(tag)));
 }
 
-function sourcesOf({ services, pinnedImages = {} }: Project): string {
+function imageSources({ services, pinnedImages = {} }: Project): string {
   const pins = new Map(Object.entries(pinnedImages));
   return services.flatMap(({ image }) => (image === null ? [] : (pins.get(image) ?? image))).join(' ');
 }

@@ -4,30 +4,33 @@ import type { NetworkProfile, RunnerGrant } from '../model/plan.ts';
 import type { Recipe } from '../recipe/schema.ts';
 import { compileSecrets, withoutSecrets } from './secrets.ts';
 
-type AskedRunner = Recipe['runner'][string];
+type RequestedRunner = Recipe['runner'][string];
 
 /** Compiles the grant for each runner profile that an admitted recipe requests. */
 export const compileRunners = (recipe: Recipe, binding: Binding): Record<string, RunnerGrant> =>
-  Object.fromEntries(Object.entries(recipe.runner).map(([name, asked]) => [name, compileRunner(name, asked, binding)]));
+  Object.fromEntries(
+    Object.entries(recipe.runner).map(([name, requested]) => [name, compileRunner(name, requested, binding)]),
+  );
 
-function compileRunner(name: string, asked: AskedRunner, binding: Binding): RunnerGrant {
+function compileRunner(name: string, requested: RequestedRunner, binding: Binding): RunnerGrant {
   const { runner, network } = binding;
   const grant = Object.hasOwn(runner, name) ? runner[name] : undefined;
   if (grant === undefined) throw new TypeError(`an unchecked runner: ${name}`);
-  const of = <T>(table: Readonly<Record<string, T>>, admits: (name: string) => boolean) =>
+  const pickEntries = <T>(table: Readonly<Record<string, T>>, admits: (name: string) => boolean) =>
     Object.fromEntries(Object.entries(table).filter(([name]) => admits(name)));
+
   // A step gets the variables that its profile requests. It also gets `PATH` and the network variables, which only the
   // operator sets.
-  const variables = of(
+  const variables = pickEntries(
     grant.environment,
-    (name) => asked.environment.includes(name) || name === 'PATH' || NETWORK_VARIABLES.includes(name),
+    (name) => requested.environment.includes(name) || name === 'PATH' || NETWORK_VARIABLES.includes(name),
   );
   const secrets = compileSecrets(binding, variables);
   const common = {
-    allowedPrograms: of(grant.allowed_programs, (name) => asked.programs.includes(name)),
+    allowedPrograms: pickEntries(grant.allowed_programs, (name) => requested.programs.includes(name)),
     environment: withoutSecrets<string>(variables),
     ...(secrets.length === 0 ? {} : { secrets }),
-    lockfile: asked.lockfile ?? null,
+    lockfile: requested.lockfile ?? null,
   };
   if (grant.kind === 'host-native') return { kind: 'host-native', ...common };
   return {
@@ -41,16 +44,16 @@ function compileRunner(name: string, asked: AskedRunner, binding: Binding): Runn
       processes: grant.processes ?? null,
       cpuMillis: grant.cpu_millis ?? null,
     },
-    network: asked.network === undefined ? null : compileNetwork(asked.network, network),
+    network: requested.network === undefined ? null : compileNetwork(requested.network, network),
   };
 }
 
 export function compileNetwork(name: string, networks: Binding['network']): NetworkProfile {
   const profile = Object.hasOwn(networks, name) ? networks[name] : undefined;
   if (profile === undefined) throw new TypeError(`an unchecked network: ${name}`);
-  const hosts = profile.hosts.map((place) => {
-    const colon = place.lastIndexOf(':');
-    return { host: place.slice(0, colon), port: Number(place.slice(colon + 1)) };
+  const hosts = profile.hosts.map((hostAndPort) => {
+    const colon = hostAndPort.lastIndexOf(':');
+    return { host: hostAndPort.slice(0, colon), port: Number(hostAndPort.slice(colon + 1)) };
   });
   return { name, hosts, connections: profile.connections, maxBytes: profile.max_bytes };
 }

@@ -1,11 +1,19 @@
 import { digestJson } from '@idunn/kernel';
 import type { AnyPlan } from '../model/site.ts';
 
-/** Whether a service enters a region with nothing changed that a step sees. It then keeps the files that are live. */
+/** Whether a service enters a region while its build inputs stay the same. It can then reuse its live files. */
 export const onlyEntersRegion = (plan: AnyPlan, earlier: AnyPlan): boolean =>
-  plan.region !== undefined && earlier.region === undefined && buildInputsOf(plan) === buildInputsOf(earlier);
+  plan.region !== undefined && earlier.region === undefined && buildInputsDigest(plan) === buildInputsDigest(earlier);
 
-const buildInputsOf = ({ source, steps, artifacts, inputs, runners, launch, cacheClearedBy = '' }: AnyPlan): string =>
+const buildInputsDigest = ({
+  source,
+  steps,
+  artifacts,
+  inputs,
+  runners,
+  launch,
+  cacheClearedBy = '',
+}: AnyPlan): string =>
   digestJson([
     { ...source, selection: null },
     steps,
@@ -18,21 +26,25 @@ const buildInputsOf = ({ source, steps, artifacts, inputs, runners, launch, cach
 
 /** Whether a plan can reuse the files of an earlier one: only the service's variables differ, which no step sees. */
 export function differsOnlyInVariables(plan: AnyPlan, earlier: AnyPlan): boolean {
-  const isSame = plan.launch !== undefined && withoutVariables(plan) === withoutVariables(earlier);
+  const isSame = plan.launch !== undefined && digestWithoutVariables(plan) === digestWithoutVariables(earlier);
   return isSame && !asksForRebuild(plan, earlier);
 }
 
-/** A binding edit that changes no setting is how an operator forces a rebuild. In a staging, it may be `[copy]`. */
+/**
+ * Whether the binding was edited without changing any setting, which is how an operator forces a rebuild. A staging is
+ * exempt, because the edit may have been to its `[copy]` table.
+ */
 export const asksForRebuild = (plan: AnyPlan, earlier: AnyPlan): boolean =>
   earlier.filesFrom === undefined &&
   plan.stagingOf === undefined &&
   plan.bindingDigest !== earlier.bindingDigest &&
-  variablesOf(plan) === variablesOf(earlier) &&
-  withoutVariables(plan) === withoutVariables(earlier);
+  variablesDigest(plan) === variablesDigest(earlier) &&
+  digestWithoutVariables(plan) === digestWithoutVariables(earlier);
 
-const variablesOf = ({ launch }: AnyPlan): string => digestJson([launch?.environment ?? null, launch?.secrets ?? null]);
+const variablesDigest = ({ launch }: AnyPlan): string =>
+  digestJson([launch?.environment ?? null, launch?.secrets ?? null]);
 
-const withoutVariables = (plan: AnyPlan): string =>
+const digestWithoutVariables = (plan: AnyPlan): string =>
   digestJson({
     ...plan,
     launch: { ...plan.launch, environment: null, secrets: null },

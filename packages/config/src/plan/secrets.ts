@@ -17,7 +17,7 @@ export const withoutSecrets = <Word>(variables: Variables<Word>): Record<string,
     Object.entries(variables).filter((entry): entry is [string, Word] => !isSecretReference(entry[1])),
   );
 
-const referredBy = (variables: Variables<unknown>): readonly (readonly [variable: string, secret: string])[] =>
+const secretReferences = (variables: Variables<unknown>): readonly (readonly [variable: string, secret: string])[] =>
   Object.entries(variables).flatMap(([variable, value]) =>
     isSecretReference(value) ? [[variable, value.secret]] : [],
   );
@@ -28,11 +28,11 @@ export function compileSecrets(
   variables: Variables<unknown>,
   names: readonly string[] = [],
 ): readonly SecretGrant[] {
-  const references = referredBy(variables);
+  const references = secretReferences(variables);
   const referred = new Set(references.map(([, name]) => name).filter((name) => !names.includes(name)));
   return [...names, ...referred].map((name) => {
-    const own = references.filter(([, secret]) => secret === name).map(([variable]) => variable);
-    return { ...sourceOf(binding, name), ...(own.length === 0 ? {} : { variables: own }) };
+    const variableNames = references.filter(([, secret]) => secret === name).map(([variable]) => variable);
+    return { ...sourceOf(binding, name), ...(variableNames.length === 0 ? {} : { variables: variableNames }) };
   });
 }
 
@@ -40,7 +40,8 @@ export function sourceOf(binding: Binding, name: string): SecretGrant {
   const table = Object.hasOwn(binding.secret, name) ? binding.secret[name] : undefined;
   const carried = binding.region === undefined ? {} : { carriedFor: binding.target };
   if (table?.file !== undefined) return { name, file: table.file, ...carried };
-  // Only a server's grant sets `within`. A source's token is read before a plan could refuse it (I11).
+  // Require `within`, which is set only if the server grants access. The check cannot be left to planning, because a
+  // source's token is read before a plan exists (I11).
   if (table?.server && table.within)
     return { name, storedFor: table.server, storedAs: SERVER_PASSWORD, within: table.within };
   if (table?.command === undefined) return { name, storedFor: binding.target };
@@ -49,7 +50,10 @@ export function sourceOf(binding: Binding, name: string): SecretGrant {
   return { name, command, environment: withoutSecrets(environment), secrets, timeoutMs, ...carried };
 }
 
-/** The binding's login, if it is for this image's registry. The machine's logins are not for a repository (I11). */
+/**
+ * Returns the binding's login if it is for the image's registry. Otherwise, only a binding with `source.image` may use
+ * the machine's logins: an image that a repository names gets none (I11).
+ */
 export function registryLogin(binding: Binding, image: string): ImageProgram['login'] {
   const { registry, source } = binding;
   if (registry !== undefined && parseImageName(image)?.repository.startsWith(`${registry.host}/`))
@@ -60,23 +64,29 @@ export function registryLogin(binding: Binding, image: string): ImageProgram['lo
 /** Every secret that a binding names anywhere. */
 export function boundSecrets(binding: Binding): readonly SecretGrant[] {
   const holders = [binding, ...Object.values(binding.runner), ...Object.values(binding.secret)];
-  const referred = holders.flatMap(({ environment = {} }) => referredBy(environment).map(([, name]) => name));
+  const referred = holders.flatMap(({ environment = {} }) => secretReferences(environment).map(([, name]) => name));
   const origins = [binding.source, ...binding.source.submodule];
   const credentials = origins.flatMap(({ deploy_key: key, token }) => (key ?? token)?.secret ?? []);
-  const given = [
+  const otherSecrets = [
     ...binding.external_capability,
     ...(binding.credential ?? []),
     { secret: binding.registry?.token.secret },
     { secret: binding.forge?.token?.secret },
   ].flatMap(({ secret }) => secret ?? []);
   return compileSecrets(binding, {}, [
-    ...new Set([...Object.keys(binding.secret), ...referred, ...credentials, ...given, ...serverSecret(binding.state)]),
+    ...new Set([
+      ...Object.keys(binding.secret),
+      ...referred,
+      ...credentials,
+      ...otherSecrets,
+      ...serverSecret(binding.state),
+    ]),
   ]);
 }
 
 /** Whether a binding still offers the service a secret of an earlier plan, from the same source (I11). */
 export function stillGrantsSecret(binding: Binding, secret: SecretGrant): boolean {
-  const offered = [...Object.keys(binding.secret), ...referredBy(binding.environment).map(([, name]) => name)];
+  const offered = [...Object.keys(binding.secret), ...secretReferences(binding.environment).map(([, name]) => name)];
   const digestOf = (grant: SecretGrant): string => digestJson({ ...grant, variables: [] });
   return offered.includes(secret.name) && digestOf(sourceOf(binding, secret.name)) === digestOf(secret);
 }

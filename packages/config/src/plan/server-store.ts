@@ -17,7 +17,7 @@ import { isServerKind, type ServerKind, serverStoreOf } from '../traits.ts';
 import { sourceOf } from './secrets.ts';
 import { sharesWriters } from './shared-writers.ts';
 
-/** A role's name has at most 63 bytes, and also holds an activation and an epoch. */
+/** The longest state id. A database role's name has at most 63 bytes, and also holds an activation and an epoch. */
 const STATE_ID_LIMIT = 30;
 
 /** The fields of a binding's state that need one kind of store. */
@@ -29,7 +29,7 @@ const NEEDS_KIND = SERVER_STORE_KINDS.flatMap((kind) => {
 export const carriesLogin = (value: BoundVariable): boolean => slotsOfVariable(value).some(isLoginSlot);
 
 /** The variables of the service that carry its login. */
-function variablesOf({ service }: Recipe, binding: Binding): [name: string, text: string][] {
+function loginVariableTexts({ service }: Recipe, binding: Binding): [name: string, text: string][] {
   const { environment } = binding;
   return givenVariables(service?.required_environment ?? [], binding).flatMap((name): [string, string][] => {
     const value = Object.hasOwn(environment, name) ? environment[name] : undefined;
@@ -39,45 +39,53 @@ function variablesOf({ service }: Recipe, binding: Binding): [name: string, text
 }
 
 /** The recipe's store in a server and the binding's server must both be there, or neither (I11). */
-export function checkServerStore(asked: RecipeDocument, { binding, document }: BindingDocument): ConfigFault[] {
-  const { recipe } = asked;
+export function checkServerStore(
+  recipeDocument: RecipeDocument,
+  { binding, document }: BindingDocument,
+): ConfigFault[] {
+  const { recipe } = recipeDocument;
   const { state } = binding;
-  const unfenced = checkSilentFailover(recipe, { binding, document });
-  if (recipe.state === undefined || state === undefined || unfenced.length > 0) return unfenced;
+  const failoverFaults = checkSilentFailover(recipe, { binding, document });
+  if (recipe.state === undefined || state === undefined || failoverFaults.length > 0) return failoverFaults;
+
   const index = recipe.state.store.findIndex(({ kind }) => isServerKind(kind));
   const store = recipe.state.store[index];
   const at = ['state', 'store', index];
   const notAdmitted = (message: string, grant: Path): ConfigFault =>
-    faultAt(asked.document, at, 'not-admitted', message, document.place(grant));
+    faultAt(recipeDocument.document, at, 'not-admitted', message, document.place(grant));
   const invalid = (path: Path, message: string): ConfigFault => faultAt(document, path, 'invalid-value', message);
   const faults = NEEDS_KIND.flatMap(([field, kind]) => {
     const message = `state.${field} needs a [[state.store]] with kind = "${kind}" in the recipe`;
     return state[field] && store?.kind !== kind ? [faultAt(document, ['state', field], 'not-requested', message)] : [];
   });
+
   if (store === undefined || !isServerKind(store.kind)) return faults;
   const { kind } = store;
-  const what = `a ${SERVERS[kind].title} store`;
+  const storeLabel = `a ${SERVERS[kind].title} store`;
   if (state[kind] === undefined) {
-    return [notAdmitted(`${what} needs ${kind} = { secret = "${kind}" } in [state] of the binding`, ['state'])];
+    return [notAdmitted(`${storeLabel} needs ${kind} = { secret = "${kind}" } in [state] of the binding`, ['state'])];
   }
+
   // A cluster refuses the field by itself.
   const cell = refusedCell(kind, placesOfBinding(binding));
-  const where = `${what} ${cell?.place === 'region' ? 'in a region' : 'with replicas'}: not yet supported`;
-  faults.push(...cellFaults(cell, document, ['state', kind], 'feature-not-yet-supported', where));
+  const unsupportedText = `${storeLabel} ${cell?.place === 'region' ? 'in a region' : 'with replicas'}: not yet supported`;
+  faults.push(...cellFaults(cell, document, ['state', kind], 'feature-not-yet-supported', unsupportedText));
   const ownServer = binding.secret[state[kind].secret]?.server;
   if (ownServer !== undefined) {
     const message = `${ownServer} is a server that Idunn runs on this machine, and the service could move away from it`;
     const refused = refusedCell('server', binding.region === undefined ? [] : ['region']);
     faults.push(...cellFaults(refused, document, ['region'], 'service-immovable', message));
   }
+
   if ((state.id ?? binding.target).length > STATE_ID_LIMIT) {
     const message = `state.id names the database, and has at most ${STATE_ID_LIMIT} characters: set a shorter one`;
     faults.push(invalid(['state', 'id'], message));
   }
   if (state.transition === 'fresh-root') {
-    faults.push(invalid(['state', 'transition'], `${what} has no root to set aside: use "migrate"`));
+    faults.push(invalid(['state', 'transition'], `${storeLabel} has no root to set aside: use "migrate"`));
   }
-  const variables = variablesOf(recipe, binding);
+
+  const variables = loginVariableTexts(recipe, binding);
   if (variables.length === 0) {
     const message =
       `the program gets no login: write DATABASE_URL = "{state-url:${store.id}}" in [environment] of the binding, ` +
@@ -86,8 +94,9 @@ export function checkServerStore(asked: RecipeDocument, { binding, document }: B
     faults.push(notAdmitted(message, ['environment']));
   }
   for (const [name, text] of variables) {
-    const other = slotsOfVariable(text).find((slot) => !isLoginSlot(slot));
-    if (other !== undefined) faults.push(invalid(['environment', name], `${name} mixes a login with slot "${other}"`));
+    const otherSlot = slotsOfVariable(text).find((slot) => !isLoginSlot(slot));
+    if (otherSlot !== undefined)
+      faults.push(invalid(['environment', name], `${name} mixes a login with slot "${otherSlot}"`));
   }
   return faults;
 }
@@ -100,7 +109,7 @@ function checkSilentFailover({ state }: Recipe, bound: Pick<BindingDocument, 'bi
   return [faultAt(bound.document, ['region', 'failover_without_confirmation'], 'invalid-value', message)];
 }
 
-/** Omitted without a server, so the digests of other plans are unaffected. */
+/** Compiles the store in a database server. Without one it adds no field, so that other plans keep their digests. */
 export function compileServerStore(recipe: Recipe, binding: Binding): Pick<StateContract, ServerKind> {
   const stores = recipe.state?.store ?? [];
   const store = stores.find(({ kind }) => isServerKind(kind));
@@ -108,6 +117,7 @@ export function compileServerStore(recipe: Recipe, binding: Binding): Pick<State
   const server = serverStoreOf(state);
   if (store === undefined || state === undefined || server === undefined) return {};
   const [{ kind, secret }, pooler] = [server, state.postgres?.pooler];
+
   // `overlap` alone never lets two builds write files or SQLite (I1).
   const isAlone = stores.length === 1 && rollout.strategy !== 'stop-then-start';
   const overlap = (state.overlap === true && isAlone) || sharesWriters(binding);
@@ -116,7 +126,7 @@ export function compileServerStore(recipe: Recipe, binding: Binding): Pick<State
       id: store.id,
       secret: sourceOf(binding, secret),
       ...(pooler !== undefined && { pooler }),
-      variables: Object.fromEntries(variablesOf(recipe, binding)),
+      variables: Object.fromEntries(loginVariableTexts(recipe, binding)),
       ...(overlap && { overlap }),
       ...(binding.region && { inRegion: true }),
       ...(state.backup_on_deploy === true && { backupOnDeploy: true }),
@@ -137,8 +147,8 @@ export function boundServerState(binding: Binding): StateContract | null {
     ...(binding.region && { inRegion: true }),
     variables: {},
   };
-  const ofRecipe = { schema: target, accepts: [], stores: [], lease: 'file', fence: 'sessions-ended' } as const;
-  return { ...ofRecipe, stateId: state.id ?? target, root: state.root, [kind]: store };
+  const placeholders = { schema: target, accepts: [], stores: [], lease: 'file', fence: 'sessions-ended' } as const;
+  return { ...placeholders, stateId: state.id ?? target, root: state.root, [kind]: store };
 }
 
 export function boundPostgres(binding: Binding): (StateContract & { readonly postgres: PostgresStore }) | null {
@@ -146,17 +156,23 @@ export function boundPostgres(binding: Binding): (StateContract & { readonly pos
   return state?.postgres === undefined ? null : { ...state, postgres: state.postgres };
 }
 
-/** Idunn's own URL can open any role, so a program that had it could never be locked out (P1). */
-export function checkServerSecret({ binding, document }: BindingDocument, given: readonly string[]): ConfigFault[] {
+/** Refuses to give a program Idunn's own login. It opens any role, so the program could never be locked out (P1). */
+export function checkServerSecret(
+  { binding, document }: BindingDocument,
+  exposedSecrets: readonly string[],
+): ConfigFault[] {
   const server = serverStoreOf(binding.state);
   if (server === undefined) return [];
+
   // A server of the fleet has one password, which another secret or a link can name too.
-  const [{ kind, secret }, home] = [server, binding.secret[server.secret]?.server];
+  const [{ kind, secret }, serverService] = [server, binding.secret[server.secret]?.server];
   const slots = Object.values(binding.environment).flatMap(slotsOfVariable);
   const name =
-    given.find((one) => one === secret || (home && binding.secret[one]?.server === home)) ??
+    exposedSecrets.find(
+      (exposed) => exposed === secret || (serverService && binding.secret[exposed]?.server === serverService),
+    ) ??
     Object.entries(binding.link ?? {})
-      .flatMap(([link, { service }]) => (service === home ? `dependency-secret:${link}` : []))
+      .flatMap(([link, { service }]) => (service === serverService ? `dependency-secret:${link}` : []))
       .find((slot) => slots.includes(slot));
   if (name === undefined) return [];
   const message = `the secret "${name}" is Idunn's own login, and no program may get it: use "{state-url:ID}" instead`;

@@ -27,7 +27,7 @@ export function needsOfBinding(fleet: Fleet, bound: BindingDocument, node: strin
   const { interpreters, programs, secrets, mounts, devices = [] } = hostQuestions(fleet, bound);
   const referenced = Object.values(environment).flatMap((value) => (isSecretReference(value) ? value.secret : []));
   const isStored = (name: string): boolean => (secret[name]?.file ?? secret[name]?.command) === undefined;
-  const stored: Feature[] = [...referenced, ...Object.keys(secret)].some(isStored) ? ['stored-secret'] : [];
+  const secretFeatures: Feature[] = [...referenced, ...Object.keys(secret)].some(isStored) ? ['stored-secret'] : [];
   const site = isStaticBinding(binding) ? sitePlaces(fleet, { ...binding, node }) : null;
   const keyPairs = route?.tls === undefined ? [] : [route.tls, ...route.tls.more];
   const paths = [
@@ -41,7 +41,7 @@ export function needsOfBinding(fleet: Fleet, bound: BindingDocument, node: strin
   ];
   return {
     target,
-    features: [...featuresOfBinding(bound), ...stored],
+    features: [...featuresOfBinding(bound), ...secretFeatures],
     programs: [...interpreters, ...programs],
     paths: paths.filter((path) => path !== undefined),
     grants: compose?.grants ?? [],

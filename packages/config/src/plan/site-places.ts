@@ -1,3 +1,4 @@
+// Lists the paths that a service owns, such as a static site's releases and link, for the checks against overlap.
 import { posix } from 'node:path';
 import type { Binding } from '../binding/schema.ts';
 import { isStaticBinding } from '../binding/static.ts';
@@ -9,7 +10,7 @@ import { rootFolders } from '../roots/folders.ts';
 
 type SitePlaces = Pick<SiteContract, 'releaseRoot' | 'currentLink'>;
 
-/** The default place of static sites on an agent, which lets no binding name a path among its releases. */
+/** The default directory of static sites on an agent. An agent lets no binding name a path among its own releases. */
 const SITES_OF_AGENT = '/var/lib/idunn-sites';
 
 export function defaultPlaces({ directories }: Fleet, { target, node }: Binding): SitePlaces {
@@ -30,7 +31,7 @@ export interface OwnPlace {
   readonly kind: 'site' | 'link' | 'other';
 }
 
-/** Idunn deletes inside the folders of `[roots]`, as it does inside a site's. */
+/** The folders of `[roots]`. They get the kind `site`, because Idunn deletes files in them as it does in a site. */
 export const rootPlaces = ({ id }: Fleet, binding: Binding): readonly OwnPlace[] =>
   Object.entries(rootFolders(id, binding)).map(([kind, path]) => ({ field: ['roots', kind], path, kind: 'site' }));
 
@@ -47,7 +48,7 @@ function placesOf(fleet: Fleet, binding: Binding): readonly OwnPlace[] {
   return [...places.filter((place) => place !== false), ...rootPlaces(fleet, binding)];
 }
 
-/** The link itself is never followed, because it points to a release. */
+/** The directory to inspect for a place. For a link that is its parent, because the link points to a release. */
 export const directoryOf = ({ path, kind }: OwnPlace): string => (kind === 'link' ? posix.dirname(path) : path);
 
 /**
@@ -55,13 +56,13 @@ export const directoryOf = ({ path, kind }: OwnPlace): string => (kind === 'link
  * a static release or to `[roots]`.
  */
 export function pairsOf(fleet: Fleet, binding: Binding) {
-  const own = placesOf(fleet, binding);
+  const ownPlaces = placesOf(fleet, binding);
   const others =
-    own.length === 0 ? [] : [...fleet.bindings.values()].filter((one) => one.binding.target !== binding.target);
-  const theirs = others.flatMap((other) => placesOf(fleet, other.binding).map((place) => ({ place, other })));
-  return own.map((place, index) => ({
+    ownPlaces.length === 0 ? [] : [...fleet.bindings.values()].filter((one) => one.binding.target !== binding.target);
+  const otherPlaces = others.flatMap((other) => placesOf(fleet, other.binding).map((place) => ({ place, other })));
+  return ownPlaces.map((place, index) => ({
     place,
-    against: [...own.slice(0, index).map((earlier) => ({ place: earlier, other: null })), ...theirs].filter(
+    against: [...ownPlaces.slice(0, index).map((earlier) => ({ place: earlier, other: null })), ...otherPlaces].filter(
       (one) => place.kind !== 'other' || one.place.kind !== 'other',
     ),
   }));

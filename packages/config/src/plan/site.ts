@@ -12,25 +12,27 @@ import { sitePlaces } from './site-places.ts';
 const KEEP_ASSETS_MS = 24 * 3_600_000;
 
 /**
- * Either both recipe and binding describe a static release, or neither does. Any other fault would only follow from a
- * mismatch.
+ * Checks that recipe and binding agree on whether this is a static release. After a mismatch, any other fault would
+ * only be a consequence.
  */
-export function checkKind(asked: RecipeDocument, bound: BindingDocument): ConfigFault[] {
-  const isStatic = asked.recipe.static_release !== undefined;
+export function checkKind(recipeDocument: RecipeDocument, bound: BindingDocument): ConfigFault[] {
+  const isStatic = recipeDocument.recipe.static_release !== undefined;
   if (isStatic === isStaticBinding(bound.binding)) return [];
   const message = isStatic
     ? 'the recipe is a static release: the binding needs driver = "static-release" in [workload]'
     : 'the recipe is a service, and the binding has the driver "static-release", which starts no process';
   const related = bound.document.place(['workload', 'driver']);
-  return [faultAt(asked.document, [isStatic ? 'static_release' : 'service'], 'not-admitted', message, related)];
+  return [
+    faultAt(recipeDocument.document, [isStatic ? 'static_release' : 'service'], 'not-admitted', message, related),
+  ];
 }
 
 /** The carried file is stored next to the artifact, so it cannot have an artifact's name. */
-export function checkCarry(asked: RecipeDocument, { binding, document }: BindingDocument): ConfigFault[] {
-  const index = asked.recipe.artifact.findIndex(({ id }) => id === binding.workload.carry?.destination);
+export function checkCarry(recipeDocument: RecipeDocument, { binding, document }: BindingDocument): ConfigFault[] {
+  const index = recipeDocument.recipe.artifact.findIndex(({ id }) => id === binding.workload.carry?.destination);
   if (index === -1) return [];
   const message = 'workload.carry.destination: an artifact of the recipe has this name';
-  const related = asked.document.place(['artifact', index, 'id']);
+  const related = recipeDocument.document.place(['artifact', index, 'id']);
   return [faultAt(document, ['workload', 'carry', 'destination'], 'duplicate-name', message, related)];
 }
 

@@ -6,22 +6,25 @@ import { compileServerStore } from './server-store.ts';
 import { sharesWriters } from './shared-writers.ts';
 
 export function compileState(recipe: Recipe, binding: Binding): StateContract | null {
-  const { state: asked, health, process = [] } = recipe;
+  const { state: requested, health, process = [] } = recipe;
   const { state: granted, target } = binding;
-  if (asked === undefined || granted === undefined) return null;
-  const stores = asked.store.filter(({ kind }) => !isServerKind(kind));
-  const hasRows = health?.kind === 'idunn' && stores.some(({ kind }) => kind === 'sqlite');
-  // A companion does not check the lease row, even if the main program does.
-  const epochFences = hasRows && process.length === 0 && stores.every(({ kind }) => kind === 'sqlite');
-  const fenceOfStores = epochFences ? 'epoch-raised' : 'tree-empty';
-  // Scripts may copy the backup of a migration or of `backup_on_deploy` as a file, so that changes only on request.
+  if (requested === undefined || granted === undefined) return null;
+
+  const stores = requested.store.filter(({ kind }) => !isServerKind(kind));
+  const hasLeaseRows = health?.kind === 'idunn' && stores.some(({ kind }) => kind === 'sqlite');
+  // Raising the epoch fences only a service without companions, because a companion does not check the lease row.
+  const isFencedByEpoch = hasLeaseRows && process.length === 0 && stores.every(({ kind }) => kind === 'sqlite');
+  const fenceOfStores = isFencedByEpoch ? 'epoch-raised' : 'tree-empty';
+
+  // Without a release command, back up in parts only on request. Scripts may rely on the backup of a migration or of
+  // `backup_on_deploy` being a single file.
   const isInParts = granted.backup_in_parts ?? recipe.release_command !== undefined;
   const server = compileServerStore(recipe, binding);
   const state: StateContract = {
     // F20: the identity belongs to the target and outlives every release.
     stateId: granted.id ?? target,
-    schema: asked.schema,
-    accepts: [...new Set([asked.schema, ...asked.accepts])],
+    schema: requested.schema,
+    accepts: [...new Set([requested.schema, ...requested.accepts])],
     root: granted.root,
     stores: stores.map(({ id, kind, path }) => ({ id, kind, path })),
     ...server,
@@ -29,7 +32,7 @@ export function compileState(recipe: Recipe, binding: Binding): StateContract | 
     ...(isInParts && stores.some(({ kind }) => kind === 'files') && { backupInParts: true }),
     ...(granted.group === undefined ? {} : { group: granted.group }),
     ...(binding.preview_of !== undefined && { isolated: true }),
-    lease: hasRows ? 'rows' : 'file',
+    lease: hasLeaseRows ? 'rows' : 'file',
     fence: fenceOfStores,
   };
   return stores.length === 0 && traitsOf(state).isFencedByLogin ? { ...state, fence: 'sessions-ended' } : state;

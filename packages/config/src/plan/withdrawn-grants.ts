@@ -38,8 +38,9 @@ export function withdrawnGrants(
   bound: BindingDocument,
   host: HostFacts,
 ): readonly ConfigFault[] {
-  const unusable = checkIdentity(fleetOn(fleet, bound.binding.node), bound, host);
-  if (unusable.length > 0) return unusable;
+  const identityFaults = checkIdentity(fleetOn(fleet, bound.binding.node), bound, host);
+  if (identityFaults.length > 0) return identityFaults;
+
   const { binding, document } = bound;
   const grants = [
     ...(isStaticPlan(plan)
@@ -57,8 +58,9 @@ export function withdrawnGrants(
     ...routeGrants(plan, bound),
     ...controls(plan, binding),
   ];
-  const withdrawn = grants.flatMap(([path, holds, used]) =>
-    holds ? [] : faultAt(document, path, 'grant-withdrawn', `${path.join('.')}: the release ${used}`),
+
+  const withdrawn = grants.flatMap(([path, isGranted, used]) =>
+    isGranted ? [] : faultAt(document, path, 'grant-withdrawn', `${path.join('.')}: the release ${used}`),
   );
   return isStaticPlan(plan) ? withdrawn : [...withdrawn, ...checkComponent(plan, bound, 'grant-withdrawn')];
 }
@@ -68,14 +70,18 @@ function launchGrants(plan: Plan, fleet: Fleet, binding: Binding, host: HostFact
   const interpreters = Object.values(binding.interpreter);
   const { program: main } = launch;
   const compiler = main.kind === 'interpreter' && main.origin === 'host' ? main.path : undefined;
-  const mayCompile = interpreters.some((one) => one.compile === true && one.path === compiler);
-  const limit = (name: 'memory_bytes' | 'processes' | 'open_files' | 'cpu_millis', had: number | null): Grant => [
+  const mayCompile = interpreters.some((interpreter) => interpreter.compile === true && interpreter.path === compiler);
+  const limit = (
+    name: 'memory_bytes' | 'processes' | 'open_files' | 'cpu_millis',
+    plannedLimit: number | null,
+  ): Grant => [
     ['limits', name],
-    (had ?? Infinity) <= (binding.limits[name] ?? Infinity),
-    had === null ? 'has no such limit' : `has ${had}`,
+    (plannedLimit ?? Infinity) <= (binding.limits[name] ?? Infinity),
+    plannedLimit === null ? 'has no such limit' : `has ${plannedLimit}`,
   ];
   const isGiven = (name: string) => Object.hasOwn(binding.environment, name) || (name === 'PATH' && 'tools' in plan);
   const users = launch.identity?.users.map(({ name, uid }) => `${name} (${uid})`).join(' and ') ?? 'the daemon’s user';
+
   return [
     ...programsOf(launch).flatMap((program): Grant[] => {
       if (program.kind === 'image' && typeof program.image === 'string' && typeof program.login === 'object')
@@ -91,7 +97,7 @@ function launchGrants(plan: Plan, fleet: Fleet, binding: Binding, host: HostFact
       (secret): Grant => [
         ['secret', secret.name],
         stillGrantsSecret(binding, secret) || stillGrantsCredential(fleet, binding, plan, secret),
-        `reads it from ${sourceIn(secret)}`,
+        `reads it from ${secretSourceText(secret)}`,
       ],
     ),
     [['rehearsal', 'network'], binding.rehearsal.network === true || !plan.rehearsal?.network, 'is rehearsed with it'],
@@ -118,10 +124,10 @@ function launchGrants(plan: Plan, fleet: Fleet, binding: Binding, host: HostFact
 
 const graphGrants = ({ graph }: Plan, fleet: Fleet, binding: Binding): readonly Grant[] => [
   ...(graph?.dependencies ?? []).map(
-    (one): Grant => [
-      [one.link ? 'link' : 'uses'],
-      stillGrantsDependency(fleet, binding, one),
-      `needs ${one.capability} where it was then`,
+    (dependency): Grant => [
+      [dependency.link ? 'link' : 'uses'],
+      stillGrantsDependency(fleet, binding, dependency),
+      `needs ${dependency.capability} where it was then`,
     ],
   ),
   ...(graph?.conflicts ?? []).map(
@@ -129,7 +135,7 @@ const graphGrants = ({ graph }: Plan, fleet: Fleet, binding: Binding): readonly 
   ),
 ];
 
-const sourceIn = (secret: SecretGrant): string =>
+const secretSourceText = (secret: SecretGrant): string =>
   'file' in secret ? secret.file : 'command' in secret ? secret.command.join(' ') : 'the stored secrets';
 
 function projectGrants({ launch }: Plan, binding: Binding): readonly Grant[] {
@@ -162,7 +168,7 @@ function placeGrants({ machine, state, launch }: Plan, { ports, clusters }: Flee
   const used = state === null ? null : [state.root, state.stateId, state.group];
   const { from_port: from = ports.from, to_port: to = ports.to } = binding.endpoint ?? {};
   const [{ endpoint }, pods] = [launch, podContractOf(launch)];
-  const isWithin =
+  const isEndpointGranted =
     endpoint === null ||
     pods !== null ||
     (binding.endpoint?.host === endpoint.host && from <= endpoint.fromPort && endpoint.toPort <= to);
@@ -176,7 +182,7 @@ function placeGrants({ machine, state, launch }: Plan, { ports, clusters }: Flee
     ],
     [
       ['endpoint'],
-      isWithin,
+      isEndpointGranted,
       `listens at ${endpoint?.host} on a port from ${endpoint?.fromPort} to ${endpoint?.toPort}`,
     ],
   ];
@@ -206,13 +212,14 @@ function routeGrants({ route: used }: AnyPlan, bound: BindingDocument): readonly
   const { name, listen, protocol, names, tls, redirect, trustedProxies } = used;
   const hasNames = names.length === 0 ? route.names.length === 0 : names.every((one) => route.names.includes(one));
   const hasPrefixes = used.prefixes?.every((one) => route.prefixes?.includes(one)) ?? route.prefixes === undefined;
-  const files =
+  const certificatesText =
     tls?.acme === true ? 'certificates by ACME' : tls?.certificates.map(({ certificate }) => certificate).join(', ');
   const hasTls =
     tls === null
       ? route.tls === null
       : tls.acme === route.tls?.acme &&
         tls.certificates.every((pair) => route.tls?.certificates.some((one) => isEqual(one, pair)));
+
   return [
     [['route', 'name'], name === route.name, `calls its route ${name}`],
     [['route', 'listen'], isEqual(listen, route.listen), `listens on ${listen.host}:${listen.port}`],
@@ -221,7 +228,11 @@ function routeGrants({ route: used }: AnyPlan, bound: BindingDocument): readonly
     [['route', 'protocol'], protocol === route.protocol, `is routed as ${protocol}`],
     [['route', 'names'], hasNames, `answers for ${names.join(', ') || 'every name'}`],
     [['route', 'prefixes'], hasPrefixes, `answers under ${used.prefixes?.join(', ') ?? 'every path'}`],
-    [['route', 'tls'], hasTls, files === undefined ? 'is served without TLS' : `is served with ${files}`],
+    [
+      ['route', 'tls'],
+      hasTls,
+      certificatesText === undefined ? 'is served without TLS' : `is served with ${certificatesText}`,
+    ],
     [
       ['route', 'redirect'],
       redirect === null || isEqual(redirect, route.redirect),

@@ -1,3 +1,4 @@
+// Decides whether a service can be rolled out in stages, and which traffic its candidate can then receive.
 import { type Code, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { BindingDocument } from '../binding/parse.ts';
 import { refusedCell } from '../combinations/cells.ts';
@@ -22,59 +23,88 @@ export type ShareKind = 'clients' | 'connections' | 'reads' | 'none';
  * `null`, only the candidate's own plan is checked.
  */
 export function shareOf(plan: AnyPlan, incumbent: AnyPlan | null, replicas = 1): Outcome<ShareKind> {
-  const not = (code: Code, why: string, remedy?: string) =>
+  const refuseStages = (code: Code, why: string, remedy?: string) =>
     refused(refusal(code, `${plan.target} cannot have stages: ${why}.`, remedy === undefined ? {} : { remedy }));
-  if (isStaticPlan(plan)) return not('rollout-unsupported', 'a static release changes for all clients in one flip');
+  if (isStaticPlan(plan))
+    return refuseStages('rollout-unsupported', 'a static release changes for all clients in one flip');
   const { route, state } = plan;
   if (plan.rollout.strategy === 'stop-then-start') {
-    return not('rollout-cannot-overlap', 'its strategy is stop-then-start, so two builds never run side by side');
+    return refuseStages(
+      'rollout-cannot-overlap',
+      'its strategy is stop-then-start, so two builds never run side by side',
+    );
   }
-  if (route === null) return not('rollout-needs-route', 'it has no [route] whose traffic could be shared');
-  const byProxy = refusedCell('rollout', placesOfDrivers(route.proxy?.driver));
-  if (byProxy !== null) return not('route-cannot-share', `${route.proxy?.driver} carries its route`, byProxy.wayOut);
+  if (route === null) return refuseStages('rollout-needs-route', 'it has no [route] whose traffic could be shared');
+  const proxyRefusal = refusedCell('rollout', placesOfDrivers(route.proxy?.driver));
+  if (proxyRefusal !== null)
+    return refuseStages('route-cannot-share', `${route.proxy?.driver} carries its route`, proxyRefusal.wayOut);
   const cell = refusedCell('rollout', placesOfPlan(plan));
-  if (cell !== null) return not('rollout-unsupported', `it is a service of a ${PLACES[cell.place]}`, cell.wayOut);
+  if (cell !== null)
+    return refuseStages('rollout-unsupported', `it is a service of a ${PLACES[cell.place]}`, cell.wayOut);
+
   if (lacksSharedWriters(plan)) {
     const remedy = 'If two versions may write them at once, set shared_writers = true in [state] of the binding.';
-    return not('rollout-one-writer', 'only one version at a time may write the files beside its database', remedy);
+    return refuseStages(
+      'rollout-one-writer',
+      'only one version at a time may write the files beside its database',
+      remedy,
+    );
   }
   const hasOneWriter = state !== null && !traitsOf(state).allowsManyWriters;
   if (hasOneWriter && traitsOf(state).sharesFiles) {
     const why = 'shared_writers allows them only for files beside PostgreSQL, and not for SQLite';
-    return not('rollout-one-writer', why, 'Name a policy without [rollout].');
+    return refuseStages('rollout-one-writer', why, 'Name a policy without [rollout].');
   }
   if (hasOneWriter && state.fence === 'sessions-ended') {
     const reason = `${plan.target} cannot have stages: only one build at a time may use its database.`;
     return refused(refusal('rollout-one-writer', reason, { remedy: 'Set overlap = true in [state] of the binding.' }));
   }
   if (hasOneWriter && !readsBeforeGrant(plan)) {
-    return not(
+    return refuseStages(
       'rollout-one-writer',
       'it keeps state under a lease, and its new version answers nothing before the grant',
     );
   }
-  const most = Math.max(replicas, plan.replicas ?? 1);
-  if (lacksPort(plan, most) || (incumbent !== null && lacksPort(incumbent, replicas))) {
-    const range = most === 1 ? 'a range of two ports' : `fewer than ${2 * most + 1} ports for ${most} replicas`;
+
+  const maxReplicas = Math.max(replicas, plan.replicas ?? 1);
+  if (lacksPort(plan, maxReplicas) || (incumbent !== null && lacksPort(incumbent, replicas))) {
+    const range =
+      maxReplicas === 1
+        ? 'a range of two ports'
+        : `fewer than ${2 * maxReplicas + 1} ports for ${maxReplicas} replicas`;
     const why = `with ${range}, its old version could not be restarted beside the new version`;
-    return not('rollout-unsupported', `${why}; widen its [endpoint], and deploy once without stages`);
+    return refuseStages('rollout-unsupported', `${why}; widen its [endpoint], and deploy once without stages`);
   }
+
   if (incumbent !== null && !isAlike(plan, incumbent)) return ok('none');
   if (hasOneWriter) return ok('reads');
   return ok(route.protocol === 'tcp' ? 'connections' : 'clients');
 }
 
 /** A policy without stages suits any target. */
-export function checkStages(plan: AnyPlan, bound: BindingDocument, named: PolicyDocument | null): ConfigFault[] {
-  if (named?.policy.rollout === undefined) return [];
+export function checkStages(
+  plan: AnyPlan,
+  bound: BindingDocument,
+  policyDocument: PolicyDocument | null,
+): ConfigFault[] {
+  if (policyDocument?.policy.rollout === undefined) return [];
   const share = shareOf(plan, null);
   if (share.ok) return [];
   const { code, reason, remedy } = share.refusal;
-  const fault = faultAt(bound.document, ['policy'], code, reason.slice(0, -1), named.document.place(['rollout']));
+  const fault = faultAt(
+    bound.document,
+    ['policy'],
+    code,
+    reason.slice(0, -1),
+    policyDocument.document.place(['rollout']),
+  );
   return [{ ...fault, remedy }];
 }
 
-/** Each replica needs a second port for its restart (I9), and the candidate may keep a further one for days. */
+/**
+ * Whether the endpoint's port range is too small for a rollout. Each replica needs a second port for its restart (I9),
+ * and the candidate may occupy one more for days.
+ */
 function lacksPort(plan: AnyPlan, replicas: number): boolean {
   if (isStaticPlan(plan) || plan.rollout.strategy === 'stop-then-start') return false;
   const { endpoint } = plan.launch;
@@ -87,10 +117,10 @@ const readsBeforeGrant = ({ health, route }: Plan): boolean =>
 /** Whether both plans serve the same route and protocol, from the same state. */
 function isAlike(plan: Plan, incumbent: AnyPlan): boolean {
   if (isStaticPlan(incumbent)) return false;
-  const side = ({ route, state }: Plan): string =>
+  const routeAndState = ({ route, state }: Plan): string =>
     JSON.stringify([
       [route?.name, route?.protocol, route?.serviceProtocol, route?.proxy, route?.proxyProtocol, route?.stripPrefix],
       [state?.root, state?.schema],
     ]);
-  return side(plan) === side(incumbent);
+  return routeAndState(plan) === routeAndState(incumbent);
 }

@@ -14,7 +14,7 @@ const REMOVAL_MS = 60_000;
 export function asProjectPlan(plan: Plan, bound: BindingDocument, outline: ProjectOutline | undefined): Plan {
   if (outline === undefined || plan.state === null) return plan;
   const [{ deadlines, health }, { document, binding }] = [plan, bound];
-  const written = Object(document.value['deadlines']);
+  const writtenDeadlines = Object(document.value['deadlines']);
   const stopMs = outline.graceMs + REMOVAL_MS;
   // Drop `sharedWriters`, because the outline may come from an earlier plan. Today's binding decides.
   const { sharedWriters: _, ...project } = outline.state;
@@ -32,8 +32,8 @@ export function asProjectPlan(plan: Plan, bound: BindingDocument, outline: Proje
     },
     deadlines: {
       ...deadlines,
-      ...(!('stop_ms' in written) && { stopMs }),
-      ...(!('relinquish_ms' in written) && { relinquishMs: stopMs }),
+      ...(!('stop_ms' in writtenDeadlines) && { stopMs }),
+      ...(!('relinquish_ms' in writtenDeadlines) && { relinquishMs: stopMs }),
     },
   };
 }
@@ -44,7 +44,8 @@ function withBoundLimits(outline: ProjectContract, { compose }: Binding): Projec
   const limits = Object.entries(compose?.limits ?? {})
     .filter(([name]) => contract.services.some((service) => service.name === name))
     .map(
-      ([name, own]) => [name, { memoryBytes: own.memory_bytes ?? null, cpuMillis: own.cpu_millis ?? null }] as const,
+      ([name, limit]) =>
+        [name, { memoryBytes: limit.memory_bytes ?? null, cpuMillis: limit.cpu_millis ?? null }] as const,
     );
   return limits.length === 0 ? contract : { ...contract, limits: Object.fromEntries(limits) };
 }

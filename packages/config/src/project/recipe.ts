@@ -23,14 +23,17 @@ export function recipeFor(binding: Binding, bytes: Uint8Array, file: string): Ou
     const parsed = parseRecipe(bytes, file);
     return parsed.ok ? withHealthPath(parsed.value, binding) : parsed;
   }
-  const document = parseDocument(stringify(requestsOf(binding, binding.compose)), file);
+
+  const document = parseDocument(stringify(baseRecipe(binding, binding.compose)), file);
   if (isFault(document)) return refusedFaults([document]);
-  // The limits on a recipe's lists are for what a repository asks. These lists are the operator's own.
+  // Parse before adding the variables and secrets. They come from the operator, so the length limits on a repository's
+  // lists must not apply to them.
   const { sections, faults } = parseSections(recipeShape, document);
   if (faults.length > 0) return refusedFaults(faults);
+
   const { service, health } = sections as Recipe;
   const { untracked, health: path } = binding.compose;
-  const secrets = [...new Set(Object.values(untracked).flatMap((one) => ('secret' in one ? one.secret : [])))];
+  const secrets = [...new Set(Object.values(untracked).flatMap((entry) => ('secret' in entry ? entry.secret : [])))];
   const recipe: Recipe = {
     ...(sections as Recipe),
     service: service && { ...service, required_environment: Object.keys(binding.environment), secrets },
@@ -44,7 +47,7 @@ export function recipeFor(binding: Binding, bytes: Uint8Array, file: string): Ou
 export const hasWebsite = ({ compose, route }: Binding): boolean => (compose?.website ?? route) !== undefined;
 
 /** What every project asks of the planner. The rest of its plan comes from Compose. */
-function requestsOf(binding: Binding, { health: path = '/' }: ComposeBinding): object {
+function baseRecipe(binding: Binding, { health: path = '/' }: ComposeBinding): object {
   const { target, route } = binding;
   const protocol = hasWebsite(binding) ? (route?.protocol ?? 'http') : undefined;
   return {

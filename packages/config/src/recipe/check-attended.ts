@@ -11,7 +11,7 @@ export function checkAttended(document: Document, recipe: Sections<RecipeShape>)
   const { health, service } = recipe;
   if (health === undefined || health.kind === 'idunn') return [];
   return [
-    ...checkPace(document, health),
+    ...checkProbeTiming(document, health),
     ...(service === undefined
       ? []
       : [...checkEndpoint(document, health, service), ...checkRoute(document, health, service)]),
@@ -23,7 +23,7 @@ export function checkAttended(document: Document, recipe: Sections<RecipeShape>)
 }
 
 /** Two full probe cycles must fit into the freshness period, so one lost reading does not make the presence stale. */
-function checkPace(
+function checkProbeTiming(
   document: Document,
   { freshness_ms, interval_ms, timeout_ms }: AttendedHealth,
 ): readonly ConfigFault[] {
@@ -67,9 +67,9 @@ function checkRoute(
   if (service.protocol === 'h2c' && health.kind !== 'http') return [];
   // The same holds for an image whose HEALTHCHECK names no page.
   if (service.image !== undefined && health.kind === 'command') return [];
-  const serves =
+  const probeConfirmsRoute =
     health.kind === 'http' && health.method !== 'POST' && health.status.some((status) => status >= 200 && status < 300);
-  if (serves) return [];
+  if (probeConfirmsRoute) return [];
   const message =
     'health.route_path is missing: a routed service needs a path by which its route is seen to serve, ' +
     'one that answers GET with 2xx';
@@ -84,6 +84,7 @@ function checkCommand(
 ): readonly ConfigFault[] {
   if (program === undefined) return [];
   const isArtifact = typeof program !== 'string' && program.slot.startsWith('artifact:');
+  // A packaged program is a relative path that has a slash, no `.` or `..` segment, and no slash at its end.
   const isPackaged =
     typeof program === 'string' && /^(?!\/)(?!.*(?:^|\/)\.\.?(?:\/|$)).*[^/]$/.test(program) && program.includes('/');
   if (isArtifact || isPackaged || (program === service.interpreter && program !== undefined)) return [];
@@ -94,8 +95,9 @@ function checkCommand(
 }
 
 /**
- * I1: the fence is the exit of the program's process tree. A probe command runs outside that tree and could keep
- * writing. PostgreSQL locks it out with the program, because both have one role.
+ * Refuses a probe command for a program that keeps files (I1). Its fence is the exit of its process tree, but the probe
+ * runs outside that tree and could keep writing. A database server is safe, because probe and program share one role
+ * and are locked out together.
  */
 function checkCommandBesideState(document: Document, { state }: Sections<RecipeShape>): readonly ConfigFault[] {
   if (!Object.hasOwn(document.value, 'state') || state?.store.every(({ kind }) => isServerKind(kind))) return [];

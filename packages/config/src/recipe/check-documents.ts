@@ -12,21 +12,24 @@ export function checkDocuments(document: Document, recipe: Sections<RecipeShape>
   const faults: ConfigFault[] = [];
   const fault = (at: Path, message: string, code: ConfigFault['code'] = 'invalid-value'): void =>
     void faults.push(faultAt(document, at, code, message));
-  const kindOf = (id: string) => artifacts.find((one) => one.id === id)?.kind;
+  const artifactKind = (id: string) => artifacts.find((entry) => entry.id === id)?.kind;
+
   for (const [list, entries] of Object.entries({ contract, compiled })) {
     entries.forEach(({ artifact, path }, index) => {
-      if (kindOf(artifact) === undefined) {
+      if (artifactKind(artifact) === undefined) {
         fault([list, index, 'artifact'], `no [[artifact]] has the id "${artifact}"`, 'undefined-reference');
-      } else if (kindOf(artifact) === 'file' && path !== undefined) {
+      } else if (artifactKind(artifact) === 'file' && path !== undefined) {
         fault([list, index, 'path'], `${list}.path: the artifact is one file and has no paths`);
       }
     });
   }
+
   const ids = contract.map(({ id, kind }) => id ?? kind);
   ids.forEach((id, index) => {
     if (ids.indexOf(id) === index) return;
     fault(['contract', index], `two contracts are called "${id}": give each an id of its own`, 'duplicate-name');
   });
+
   if (service === undefined) return faults;
   const slots = [...(service.interpreter_args ?? []), ...service.args].flatMap(slotsOf);
   compiled.forEach(({ artifact, path, argv }, index) => {
@@ -34,8 +37,8 @@ export function checkDocuments(document: Document, recipe: Sections<RecipeShape>
       fault(['compiled', index, 'argv', 0], 'compiled.argv: it begins with service.interpreter, which runs the result');
     }
     const isEntry = artifact === service.artifact && path === service.path && service.module === undefined;
-    if (isEntry || kindOf(artifact) === undefined) return;
-    if (kindOf(artifact) === 'file' && slots.includes(`artifact:${artifact}`)) return;
+    if (isEntry || artifactKind(artifact) === undefined) return;
+    if (artifactKind(artifact) === 'file' && slots.includes(`artifact:${artifact}`)) return;
     fault(['compiled', index], 'compiled: it is neither the file of [service], nor a file artifact in its arguments');
   });
   return faults;

@@ -15,17 +15,18 @@ export function checkReleaseCommand(document: Document, recipe: Sections<RecipeS
     faultAt(document, ['release_command'], code, `[release_command] ${message}`, related),
   ];
   if (!Object.hasOwn(document.value, 'state')) {
-    const inServers = SERVER_STORE_KINDS.map((kind) => `"${kind}"`).join(', ');
+    const serverKinds = SERVER_STORE_KINDS.map((kind) => `"${kind}"`).join(', ');
     const message =
       'is rehearsed on a copy of the stores, and the recipe has none. Declare the data with [[state.store]], of kind ' +
-      `${inServers}, "sqlite" or "files". For another server: ${IN_START_SCRIPT}`;
+      `${serverKinds}, "sqlite" or "files". For another server: ${IN_START_SCRIPT}`;
     return fault('feature-not-yet-supported', message);
   }
   if (migrationProgram(command, service) === null) {
     return fault('missing-field', `names no program: give it ${service.image === undefined ? 'a path' : 'args'}`);
   }
-  const other = migration.findIndex(({ from }) => from === undefined);
-  if (other === -1) return [];
+
+  const everyReleaseIndex = migration.findIndex(({ from }) => from === undefined);
+  if (everyReleaseIndex === -1) return [];
   const message = 'and a [[migration]] without "from" both run in every deployment; keep one of them';
-  return fault('invalid-value', message, document.place(['migration', other]));
+  return fault('invalid-value', message, document.place(['migration', everyReleaseIndex]));
 }

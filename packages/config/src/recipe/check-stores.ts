@@ -8,13 +8,13 @@ import type { RecipeShape } from './schema.ts';
 /** A store in the state root has a path. A store in a server has none, and a service has at most one. */
 export function checkStores(document: Document, { state, health }: Sections<RecipeShape>): ConfigFault[] {
   const stores = state?.store ?? [];
-  const first = stores.findIndex(({ kind }) => isServerKind(kind));
+  const firstServerIndex = stores.findIndex(({ kind }) => isServerKind(kind));
   return stores.flatMap(({ kind, path, mount }, index) => {
     const fault = (field: string, code: ConfigFault['code'], text: string): ConfigFault[] => [
       faultAt(document, ['state', 'store', index, field], code, `state.store[${index}].${field}${text}`),
     ];
     if (!isServerKind(kind)) return path === '' ? fault('path', 'missing-field', ' is missing') : [];
-    if (index !== first)
+    if (index !== firstServerIndex)
       return fault('kind', 'invalid-value', `: a service has at most one store in a database server`);
     if (health?.kind === 'idunn') {
       return fault(

@@ -56,11 +56,11 @@ export function duplicates<Key extends string = 'id'>(
   entries: readonly { readonly [K in NoInfer<Key>]: string }[] | undefined,
   key: Key = 'id' as Key,
 ): readonly ConfigFault[] {
-  const first = new Map<string, number>();
+  const firstIndexByValue = new Map<string, number>();
   return (entries ?? []).flatMap((entry, index) => {
-    const earlier = first.get(entry[key]);
+    const earlier = firstIndexByValue.get(entry[key]);
     if (earlier === undefined || entry[key] === '') {
-      first.set(entry[key], index);
+      firstIndexByValue.set(entry[key], index);
       return [];
     }
     const message = `${key} "${entry[key]}" is used twice`;
@@ -81,19 +81,19 @@ function checkJobNames(document: Document, { job = [], process = [] }: Sections<
 }
 
 function checkProduct(document: Document, recipe: Sections<RecipeShape>): ConfigFault[] {
-  const asked = (field: string): boolean => Object.hasOwn(document.value, field);
-  if (asked('static_release')) {
-    return asked('service')
+  const hasTable = (field: string): boolean => Object.hasOwn(document.value, field);
+  if (hasTable('static_release')) {
+    return hasTable('service')
       ? [faultAt(document, ['static_release'], 'invalid-value', 'a recipe has [service] or [static_release], not both')]
       : checkStatic(document, recipe);
   }
   const faults: ConfigFault[] = [];
-  if (!asked('service')) faults.push(faultAt(document, ['service'], 'missing-field', '[service] is missing'));
+  if (!hasTable('service')) faults.push(faultAt(document, ['service'], 'missing-field', '[service] is missing'));
   // F23: a check that is switched off must never mean healthy.
-  if (!asked('health')) faults.push(faultAt(document, ['health'], 'no-health-contract', '[health] is missing'));
+  if (!hasTable('health')) faults.push(faultAt(document, ['health'], 'no-health-contract', '[health] is missing'));
   const { health, service } = recipe;
-  const requests = service?.routed === true && service.protocol !== 'tcp' && service.protocol !== 'h2c';
-  if (health?.kind === 'idunn' && requests && health.path === undefined) {
+  const isRoutedHttp = service?.routed === true && service.protocol !== 'tcp' && service.protocol !== 'h2c';
+  if (health?.kind === 'idunn' && isRoutedHttp && health.path === undefined) {
     const message = 'health.path is missing: a routed service needs a path by which its route is seen to serve';
     faults.push(faultAt(document, ['health'], 'missing-field', message, document.place(['service', 'routed'])));
   }
@@ -130,14 +130,15 @@ function checkService(document: Document, recipe: Sections<RecipeShape>): Config
   const { service, static_release, artifact } = recipe;
   if (artifact === undefined) return [];
   const faults: ConfigFault[] = [];
-  const reference = (path: Path, name: string): void => {
+  const checkReference = (path: Path, name: string): void => {
     if (artifact.some((entry) => entry.id === name)) return;
     faults.push(faultAt(document, path, 'undefined-reference', `no [[artifact]] has the id "${name}"`));
   };
-  if (static_release !== undefined) reference(['static_release', 'artifact'], static_release.artifact);
+  if (static_release !== undefined) checkReference(['static_release', 'artifact'], static_release.artifact);
   if (service === undefined) return faults;
-  const packaged = (at: Path, id: string, path: string | undefined): void => {
-    if (id !== '') reference([...at, 'artifact'], id);
+
+  const checkArtifactPath = (at: Path, id: string, path: string | undefined): void => {
+    if (id !== '') checkReference([...at, 'artifact'], id);
     const kind = artifact.find((entry) => entry.id === id)?.kind;
     const name = fieldName([...at, 'path']);
     if (kind === 'directory' && path === undefined) {
@@ -149,19 +150,22 @@ function checkService(document: Document, recipe: Sections<RecipeShape>): Config
       faults.push(faultAt(document, [...at, 'path'], 'invalid-value', message));
     }
   };
-  const unsaid = (at: Path, said: unknown, interpreter: string | undefined): void => {
-    if (said === undefined || interpreter !== undefined) return;
+  const checkNeedsInterpreter = (at: Path, value: unknown, interpreter: string | undefined): void => {
+    if (value === undefined || interpreter !== undefined) return;
     const interpreterAt = fieldName([...at.slice(0, -1), 'interpreter']);
     const message = `${fieldName(at)}: there is no ${interpreterAt} to pass it to`;
     faults.push(faultAt(document, at, 'invalid-value', message));
   };
-  for (const { at, becomes, ...asked } of programsAsked(recipe)) {
-    packaged(at, asked.artifact, asked.path);
-    if (becomes !== undefined) packaged([...at, 'becomes'], becomes.artifact ?? asked.artifact, becomes.path);
-    unsaid([...at, 'interpreter_args'], asked.interpreter_args, asked.interpreter);
-    unsaid([...at, 'module'], asked.module, asked.interpreter);
-    unsaid([...at, 'becomes', 'module'], becomes?.module, becomes?.interpreter);
+
+  for (const { at, becomes, ...program } of programsAsked(recipe)) {
+    checkArtifactPath(at, program.artifact, program.path);
+    if (becomes !== undefined)
+      checkArtifactPath([...at, 'becomes'], becomes.artifact ?? program.artifact, becomes.path);
+    checkNeedsInterpreter([...at, 'interpreter_args'], program.interpreter_args, program.interpreter);
+    checkNeedsInterpreter([...at, 'module'], program.module, program.interpreter);
+    checkNeedsInterpreter([...at, 'becomes', 'module'], becomes?.module, becomes?.interpreter);
   }
+
   if (service.socket === true && service.protocol === undefined) {
     faults.push(
       faultAt(document, ['service', 'socket'], 'missing-field', 'service.protocol is missing: a socket needs one'),
@@ -187,7 +191,8 @@ function checkSlots(document: Document, recipe: Sections<RecipeShape>): readonly
     port: service?.port,
     secrets: service?.secrets ?? 'unreadable',
   } as const;
-  const filled = (words: readonly TemplatePart[], at: Path): readonly ConfigFault[] =>
+
+  const checkWords = (words: readonly TemplatePart[], at: Path): readonly ConfigFault[] =>
     words.flatMap((word, index) =>
       slotsOf(word).flatMap((slot) => {
         const missing = isLoginSlot(slot) ? IN_VARIABLE : slotNeeds(slot, declared);
@@ -197,11 +202,11 @@ function checkSlots(document: Document, recipe: Sections<RecipeShape>): readonly
       }),
     );
   return [
-    ...programsAsked(recipe).flatMap(({ at, interpreter_args: own = [], args }) => [
-      ...filled(own, [...at, 'interpreter_args']),
-      ...filled(args, [...at, 'args']),
+    ...programsAsked(recipe).flatMap(({ at, interpreter_args: interpreterArgs = [], args }) => [
+      ...checkWords(interpreterArgs, [...at, 'interpreter_args']),
+      ...checkWords(args, [...at, 'args']),
     ]),
-    ...filled(health?.kind === 'command' ? health.argv : [], ['health', 'argv']),
+    ...checkWords(health?.kind === 'command' ? health.argv : [], ['health', 'argv']),
   ];
 }
 
@@ -225,6 +230,7 @@ export function slotNeeds(
     const kinds = SERVER_STORE_KINDS.map((one) => `"${one}"`).join(' or ');
     return `a [[state.store]] with the id "${name}" and kind = ${kinds}`;
   }
+
   switch (kind) {
     case 'state-root':
       return declared.state.length === 0 ? 'a [state] table in the recipe' : null;

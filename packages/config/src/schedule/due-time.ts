@@ -22,6 +22,7 @@ const invalid = (reason: string, remedy?: string): Outcome<never> =>
 export function resolveTime(text: string, timeZone: string, nowMs: number): Outcome<number> {
   if (!isTimeZone(timeZone))
     return invalid(`${timeZone} is no time zone.`, 'Give --time-zone, such as Europe/Oslo or UTC.');
+
   const [, date, hour = '', minute, second = '00', fraction = '', offset] =
     TIME.exec(text.trim().replace(/UTC$/, 'Z')) ?? [];
   const time = `${hour.padStart(2, '0')}:${minute}:${second}`;
@@ -29,24 +30,27 @@ export function resolveTime(text: string, timeZone: string, nowMs: number): Outc
   const tomorrow = new Date(Date.parse(today) + DAY_MS).toISOString().slice(0, 10);
   const local = `${date ?? (time > timeNow ? today : tomorrow)} ${time}`;
   const iso = local.replace(' ', 'T');
+
   // Date.parse would accept 30 February as a day in March.
   const isReal = localTime(Date.parse(`${iso}Z`), 'UTC') === local;
   if (!isReal) return invalid(`"${text}" is not a time.`);
   if (date === undefined && offset !== undefined) {
     return invalid(`"${text}" has an offset and no date.`, 'Add the date, or name the zone with --time-zone.');
   }
-  const found = offset === undefined ? instantOf(local, timeZone) : ok(Date.parse(`${iso}${fraction}${offset}`));
-  if (!found.ok) return found;
-  if (Number.isNaN(found.value)) return invalid(`"${text}" is not a time.`);
-  if (found.value <= nowMs) return invalid(`${text} is past: it is ${today} ${timeNow} in ${timeZone}.`);
-  const isFar = found.value > nowMs + AHEAD_LIMIT_DAYS * DAY_MS;
-  return isFar ? invalid(`${text} is more than ${AHEAD_LIMIT_DAYS} days ahead.`) : found;
+
+  const instant =
+    offset === undefined ? resolveLocalTime(local, timeZone) : ok(Date.parse(`${iso}${fraction}${offset}`));
+  if (!instant.ok) return instant;
+  if (Number.isNaN(instant.value)) return invalid(`"${text}" is not a time.`);
+  if (instant.value <= nowMs) return invalid(`${text} is past: it is ${today} ${timeNow} in ${timeZone}.`);
+  const isFar = instant.value > nowMs + AHEAD_LIMIT_DAYS * DAY_MS;
+  return isFar ? invalid(`${text} is more than ${AHEAD_LIMIT_DAYS} days ahead.`) : instant;
 }
 
-function instantOf(local: string, timeZone: string): Outcome<number> {
+function resolveLocalTime(local: string, timeZone: string): Outcome<number> {
   const iso = local.replace(' ', 'T');
   const nearMs = new Cron(iso, { timezone: timeZone }).getOnce()?.getTime() ?? Number.NaN;
-  // Clocks change by half an hour, one hour or two.
+  // Find every instant with this local time. Clocks change by 30, 60 or 120 minutes, so try those shifts.
   const [first, second] = [-120, -60, -30, 0, 30, 60, 120]
     .map((minutes) => nearMs + minutes * MINUTE_MS)
     .filter((atMs) => localTime(atMs, timeZone) === local);
@@ -54,6 +58,7 @@ function instantOf(local: string, timeZone: string): Outcome<number> {
     return invalid(`The clocks of ${timeZone} skip ${local}.`, 'Give a time before or after the change.');
   }
   if (second === undefined) return ok(first);
+
   const withOffset = (atMs: number): string => {
     const aheadMs = Date.parse(`${iso}Z`) - atMs;
     return `${iso}${aheadMs < 0 ? '-' : '+'}${new Date(Math.abs(aheadMs)).toISOString().slice(11, 16)}`;

@@ -72,7 +72,7 @@ function syntaxFault(cron: string): string | null {
 export const isTimeZone = (timeZone: string): boolean =>
   timeZone === 'UTC' || (timeZone !== '' && Cron.validate('0 0 * * *', { timezone: timeZone }).valid);
 
-/** How Idunn reads the parts of a checked schedule that mean something else in other tools. */
+/** Warns of the parts of a valid schedule that other tools would read differently than Idunn does. */
 export function scheduleWarnings({ cron, timeZone }: Schedule): readonly string[] {
   return [weekdayWarning(cron), zoneWarning(timeZone)].filter((warning) => warning !== null);
 }

@@ -14,22 +14,27 @@ export function checkServerUse({ binding, document }: BindingDocument, { uid }: 
     const message = `secret.${name}.server: ${server} must be ${needs}`;
     return server && !within ? faultAt(document, ['secret', name, 'server'], 'not-admitted', message) : [];
   });
+
   const { kind } = parseServer(binding.source.server) ?? {};
   if (kind === undefined || SERVERS[kind].store === null || uid !== 0 || binding.workload.user) return faults;
   const message = `${SERVERS[kind].title} never runs as root: name a user in [workload]`;
   return [...faults, faultAt(document, ['source', 'server'], 'missing-field', message)];
 }
 
-/** A server is asked whether it accepts clients. It is not rehearsed: a copy of its live files would be torn. */
+/**
+ * Adapts a plan for a server. Its probe asks whether it accepts clients. It gets no rehearsal, because a copy of its
+ * live files would be inconsistent.
+ */
 export function asServerPlan(plan: Plan, { source }: Binding): Plan {
   if (source.server === undefined || plan.health.kind !== 'attended') return plan;
   const probe = { kind: 'command', argv: [{ slot: READY_SLOT }] } as const;
   const { kind, version } = parseServer(source.server) ?? {};
-  // An app notices a lost database, but Redis would silently start empty without its log, or from version 7 on its
-  // manifest.
-  const log = Number.parseInt(version ?? '', 10) < 7 ? 'appendonly.aof' : 'appendonlydir/appendonly.aof.manifest';
-  const isAlone = kind !== undefined && SERVERS[kind].store === null;
-  const state = plan.state && { ...plan.state, ...(isAlone && { essential: `server/data/${log}` }) };
+
+  // Mark Redis's append-only log as essential, or from version 7 on the log's manifest. Redis would silently start
+  // empty without that file, whereas an app notices a lost database.
+  const appendLog = Number.parseInt(version ?? '', 10) < 7 ? 'appendonly.aof' : 'appendonlydir/appendonly.aof.manifest';
+  const needsAppendLog = kind !== undefined && SERVERS[kind].store === null;
+  const state = plan.state && { ...plan.state, ...(needsAppendLog && { essential: `server/data/${appendLog}` }) };
   return { ...plan, state, rehearsal: null, health: { ...plan.health, probe } };
 }
 

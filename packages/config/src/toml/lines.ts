@@ -3,18 +3,18 @@ import { pairNamed, splice, syntaxOf, wholeLines, withoutLastBlankLines } from '
 
 /** Removes a key that belongs to no table, with the comment on its line and the blank lines above it. */
 export function withoutTopLevel(text: string, name: string): string {
-  const own = pairNamed(text, name);
-  if (own === undefined) return text;
-  const [from, to] = wholeLines(text, own.range);
+  const pair = pairNamed(text, name);
+  if (pair === undefined) return text;
+  const [from, to] = wholeLines(text, pair.range);
   return withoutLastBlankLines(text.slice(0, from)) + text.slice(to);
 }
 
 /** Replaces the line of a key such as `state.root`. Returns `null` unless that line is exactly `expected`. */
 export function withLineReplaced(text: string, name: string, expected: string, replacement: string): string | null {
-  const own = pairNamed(text, name);
-  if (own === undefined) return null;
-  const line = text.slice(...wholeLines(text, own.range));
-  return line === expected || line === `${expected}\n` ? splice(text, own.range, replacement) : null;
+  const pair = pairNamed(text, name);
+  if (pair === undefined) return null;
+  const line = text.slice(...wholeLines(text, pair.range));
+  return line === expected || line === `${expected}\n` ? splice(text, pair.range, replacement) : null;
 }
 
 /** Removes each comment line that begins with `start`, and one blank line below it. */

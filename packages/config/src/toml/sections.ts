@@ -29,34 +29,36 @@ type Sections = readonly TomlSection[];
 const END = '#end';
 
 /** Throws if the text is not TOML. */
-export function sectionsOf(given: string): readonly TomlSection[] {
-  const text = given.replace(/\n?$/, '\n');
+export function sectionsOf(source: string): readonly TomlSection[] {
+  const text = source.replace(/\n?$/, '\n');
   const document = parse(text, { integersAsBigInt: 'asNeeded' });
-  let cut = 0;
-  const take = (range: AST.Range): readonly [lead: string, lines: string] => {
-    const before = cut;
+
+  let consumedUpTo = 0;
+  const consume = (range: AST.Range): readonly [lead: string, lines: string] => {
+    const before = consumedUpTo;
     const [begin, end] = wholeLines(text, range);
-    cut = end;
-    return [text.slice(before, begin), text.slice(begin, cut)];
+    consumedUpTo = end;
+    return [text.slice(before, begin), text.slice(begin, consumedUpTo)];
   };
   const entryOf = (table: readonly (string | number)[], pair: AST.TOMLKeyValue): TomlEntry => {
     const keys = keysOf(pair);
-    const [lead, lines] = take(pair.range);
+    const [lead, lines] = consume(pair.range);
     return { key: keys.join('.'), lead, text: lines, value: valueAt(document, [...table, ...keys]) };
   };
+
   const syntax = syntaxOf(text);
   const top = syntax.pairs.filter(isTopLevel).map(({ node }) => entryOf([], node));
   const tables = syntax.tables.map((node) => {
     const path = node.resolvedKey;
-    const parts = path.map((part, at) => {
+    const parts = path.map((part, index) => {
       if (typeof part === 'string') return `.${part}`;
-      const id = valueAt(document, [...path.slice(0, at + 1), 'id']);
+      const id = valueAt(document, [...path.slice(0, index + 1), 'id']);
       return `#${typeof id === 'string' ? id : part}`;
     });
-    const [lead, header] = take(node.key.range);
+    const [lead, header] = consume(node.key.range);
     return { name: parts.join('').slice(1), lead, header, entries: node.body.map((pair) => entryOf(path, pair)) };
   });
-  const end = { name: END, lead: text.slice(cut), header: '', entries: [] };
+  const end = { name: END, lead: text.slice(consumedUpTo), header: '', entries: [] };
   return [{ name: '', lead: '', header: '', entries: top }, ...tables, end];
 }
 
@@ -73,13 +75,18 @@ export const valueAt = (document: unknown, path: readonly (string | number)[]): 
   path.reduce((value, part) => (value as Record<string | number, unknown> | undefined)?.[part], document);
 
 export const textOfSections = (sections: readonly TomlSection[]): string =>
-  sections.map((one) => one.lead + one.header + one.entries.map(({ lead, text }) => lead + text).join('')).join('');
+  sections
+    .map((section) => section.lead + section.header + section.entries.map(({ lead, text }) => lead + text).join(''))
+    .join('');
 
-/** Puts a section after the one named, and after the tables below that one. Without such a one it goes last. */
+/**
+ * Inserts a section after the last one that `isBefore` matches, and after that one's subtables. If none matches, the
+ * section becomes the last table.
+ */
 export function withSection(sections: Sections, section: TomlSection, isBefore: (name: string) => boolean): Sections {
   const parent = sections.findLast(({ name }) => isBefore(name))?.name;
-  const at = sections.findLastIndex(({ name }) => name === parent || name.startsWith(`${parent}.`));
-  return sections.toSpliced(parent === undefined ? -1 : at + 1, 0, section);
+  const index = sections.findLastIndex(({ name }) => name === parent || name.startsWith(`${parent}.`));
+  return sections.toSpliced(parent === undefined ? -1 : index + 1, 0, section);
 }
 
 export const entryFor = (key: string, value: unknown, lead: string): TomlEntry => ({
@@ -93,7 +100,7 @@ export const isTable = (value: unknown): value is Readonly<Record<string, unknow
   typeof value === 'object' && value !== null && !Array.isArray(value);
 
 export const valueIn = (sections: Sections, section: string, key: string): unknown =>
-  sections.find(({ name }) => name === section)?.entries.find((one) => one.key === key)?.value;
+  sections.find(({ name }) => name === section)?.entries.find((entry) => entry.key === key)?.value;
 
 export const namesDefaults = (sections: Sections): boolean => valueIn(sections, '', 'defaults') !== undefined;
 
@@ -101,11 +108,11 @@ export const namesDefaults = (sections: Sections): boolean => valueIn(sections, 
 export function withKey(sections: Sections, name: string, key: string, value: unknown, reason: string): Sections {
   const section = sections.find((one) => one.name === name);
   if (section === undefined) return value === null ? sections : withTable(sections, name, { [key]: value }, reason);
-  const at = section.entries.findIndex((one) => one.key === key);
-  const { lead = '' } = section.entries[at] ?? {};
-  // The old reason was for the old value.
+  const index = section.entries.findIndex((one) => one.key === key);
+  const { lead = '' } = section.entries[index] ?? {};
+  // A new reason replaces the old comments, which explained the old value.
   const entry = value === null ? [] : [entryFor(key, value, reason === '' ? lead : reason)];
-  const entries = at === -1 ? [...section.entries, ...entry] : section.entries.toSpliced(at, 1, ...entry);
+  const entries = index === -1 ? [...section.entries, ...entry] : section.entries.toSpliced(index, 1, ...entry);
   return sections.with(sections.indexOf(section), { ...section, entries });
 }
 
@@ -125,4 +132,7 @@ export function withTable(sections: Sections, name: string, values: object, reas
 
 /** Removes what matches from the comments above each table, and at the end of the file. */
 export const withoutComment = (sections: Sections, pattern: RegExp): Sections =>
-  sections.map((one) => ({ ...one, lead: one.lead.replace(pattern, '').replace(/^\n$/, one.header && '\n') }));
+  sections.map((section) => ({
+    ...section,
+    lead: section.lead.replace(pattern, '').replace(/^\n$/, section.header && '\n'),
+  }));

@@ -21,17 +21,22 @@ export async function generateSecrets(
   target: string,
   needed: readonly SecretGrant[],
 ): Promise<Outcome<unknown>> {
-  // The password of a server is needed by its app's plan, which may come first.
-  const owned = needed.map((one) =>
-    'storedFor' in one ? { ...one, owner: one.storedFor, name: one.storedAs ?? one.name } : { ...one, owner: target },
+  // An app may be planned before its server, and needs the server's password. So a secret is generated for its owner,
+  // which may be another service.
+  const owned = needed.map((grant) =>
+    'storedFor' in grant
+      ? { ...grant, owner: grant.storedFor, name: grant.storedAs ?? grant.name }
+      : { ...grant, owner: target },
   );
   const marked = owned.filter(
     ({ owner, name, carriedFor }) =>
       fleet.last.fleet.bindings.get(owner)?.binding.secret[name]?.generate === true && carriedFor === undefined,
   );
-  for (const [owner, own] of Map.groupBy(marked, (one) => one.owner)) {
-    const used = await admittedSecrets(store, owner);
-    const names = new Set(own.map(({ name }) => name).filter((name) => used.every((one) => one.name !== name)));
+  for (const [owner, grants] of Map.groupBy(marked, (grant) => grant.owner)) {
+    const inUse = await admittedSecrets(store, owner);
+    const names = new Set(
+      grants.map(({ name }) => name).filter((name) => inUse.every((secret) => secret.name !== name)),
+    );
     const binding = fleet.last.fleet.bindings.get(owner)?.binding;
     const forms = [...names].map((name) => ({ name, form: (binding?.compose && generatedFormOf(name)) ?? USUAL_FORM }));
     const values = forms.flatMap(({ name, form }) =>

@@ -18,12 +18,12 @@ export type Printed = { readonly out: string; readonly err: string } | 'late';
  * loads no cluster client.
  */
 export async function readLadder(
-  named: Fleet['ladder'],
+  settings: Fleet['ladder'],
   clock: Pick<Clock, 'wallMs'>,
   run: (words: readonly string[]) => Promise<Printed>,
 ): Promise<Outcome<LadderAnswer>> {
-  if (named === undefined) return refused(refusal('ladder-not-named', 'fleet.toml names no ladder.'));
-  const { file, places } = named;
+  if (settings === undefined) return refused(refusal('ladder-not-named', 'fleet.toml names no ladder.'));
+  const { file, places } = settings;
   const words = ['ladder', 'graph', '--json', '--trusted-only', '--ladder', file];
   if (places !== null) words.push('--places', places);
   const observed = await run([...words, '--observe']);

@@ -31,33 +31,33 @@ type Listed = DeepReadonly<Releases['releases'][number]>;
 export function releaseParts(
   { store }: DaemonContext,
   drivers: Drivers,
-  lives: Pick<ReleasesApi, 'barred'>,
+  buildStates: Pick<ReleasesApi, 'barred'>,
 ): Pick<ApiParts, 'releases' | 'rollbackPlan' | 'compared' | 'stateChange' | 'sitePlan'> {
-  const sites = siteReleases(store, drivers, lives);
+  const sites = siteReleases(store, drivers, buildStates);
 
-  const on = ({ machine }: Plan) => drivers.hosts.on(machine);
+  const hostFor = ({ machine }: Plan) => drivers.hosts.on(machine);
   const choose = async (record: TargetRecord, to: string | null) =>
     chooseRelease(record, to, undefined, await readPlans(store, admissionsOf(record)));
 
   /** Runs the same checks as a rollback, so that no release is offered that would be refused (F13). */
-  async function planOf(record: TargetRecord, admission: Admission, signal: AbortSignal): Promise<Outcome<Plan>> {
+  async function planRollback(record: TargetRecord, admission: Admission, signal: AbortSignal): Promise<Outcome<Plan>> {
     const { release, incarnation } = admission;
-    const barred = whyNotPermitted(lives, admission.build, 'deploy');
+    const barred = whyNotPermitted(buildStates, admission.build, 'deploy');
     if (barred !== null) return refused(barred);
     const plan = (await dossierOf(store, incarnation))?.plan;
     if (plan === undefined) return refused(refusal('release-missing', `The plan of ${release} is not recorded.`));
     const checked = await drivers.release.plan({ target: record.target, retained: { plan, release } }, signal);
     if (!checked.ok) return checked;
-    const rows = plan.state === null ? absent : await on(plan).lease.read(plan.state);
+    const rows = plan.state === null ? absent : await hostFor(plan).lease.read(plan.state);
     if (rows.kind === 'unknown') return refused(unreadable(rows.because));
     const movedOn = whyStateMovedOn(record, admission, plan, rows);
     return movedOn === null ? ok(checked.value.plan) : refused(movedOn);
   }
 
-  async function listed(record: TargetRecord, admission: Admission, signal: AbortSignal): Promise<Listed> {
+  async function describeRelease(record: TargetRecord, admission: Admission, signal: AbortSignal): Promise<Listed> {
     const { build, revision: commit, release, incarnation, transaction } = admission;
-    const planned = await planOf(record, admission, signal).catch(asRefused);
-    const asked = await readRecord(store, 'transaction', transaction);
+    const planned = await planRollback(record, admission, signal).catch(asRefused);
+    const deployment = await readRecord(store, 'transaction', transaction);
     const source = (await dossierOf(store, incarnation))?.plan.source;
     return {
       build,
@@ -67,8 +67,8 @@ export function releaseParts(
       incarnation,
       role: roleOf(record, admission, await choose(record, null)),
       admittedAt: new Date(admission.admittedAt.wallMs).toISOString(),
-      actor: asked?.actor ?? null,
-      reason: asked?.reason ?? null,
+      actor: deployment?.actor ?? null,
+      reason: deployment?.reason ?? null,
       transaction,
       refusal: planned.ok ? null : planned.refusal,
     };
@@ -80,10 +80,10 @@ export function releaseParts(
       const releases: Listed[] = [];
       if (record !== null && flipsOf(record).length > 0) releases.push(...(await sites.list(record, signal)));
       else if (record !== null)
-        for (const one of admissionsOf(record)) releases.push(await listed(record, one, signal));
-      const withState = releases.map((one) => {
-        const state = lives.barred?.[one.build as Digest]?.state;
-        return state === undefined ? one : { ...one, state };
+        for (const admission of admissionsOf(record)) releases.push(await describeRelease(record, admission, signal));
+      const withState = releases.map((release) => {
+        const state = buildStates.barred?.[release.build as Digest]?.state;
+        return state === undefined ? release : { ...release, state };
       });
       return { schema: 'idunn.releases/v1', target, releases: withState };
     },
@@ -92,11 +92,11 @@ export function releaseParts(
       if (record === null) return refused(refusal('nothing-to-roll-back', `${target} was never deployed.`));
       if (flipsOf(record).length > 0) return sites.rollbackPlan(record, to, signal);
       const chosen = await choose(record, to);
-      return chosen.ok ? planOf(record, chosen.value, signal) : chosen;
+      return chosen.ok ? planRollback(record, chosen.value, signal) : chosen;
     },
     async sitePlan(target, release) {
       const record = await readRecord(store, 'target', target);
-      const flip = record === null ? undefined : flipsOf(record).find((one) => one.release === release);
+      const flip = record === null ? undefined : flipsOf(record).find((candidate) => candidate.release === release);
       return flip === undefined ? null : readStaticPlan(store, flip.plan);
     },
     async stateChange(plan) {
@@ -105,13 +105,13 @@ export function releaseParts(
       const last = (await servedLast(store, plan.target))?.plan;
       // The lease rows are in the state of the build that served last.
       const state = last?.state?.root === plan.state.root && last.machine === plan.machine ? last.state : plan.state;
-      const rows = await on(plan).lease.read(state);
+      const rows = await hostFor(plan).lease.read(state);
       if (rows.kind === 'unknown') return { migration: null, refusal: unreadable(rows.because) };
-      const found = rows.kind === 'seen' ? stateIn(state, rows.value) : null;
+      const currentState = rows.kind === 'seen' ? stateIn(state, rows.value) : null;
       const isOnDuty = record.admitted !== null && last !== undefined && isSamePlan(plan, last);
       const dataVersion = await readRecord(store, 'data-version', plan.target);
-      const isCurrent = hasMigrated(currentVersion({ target: record, dataVersion }), plan, isOnDuty, found);
-      const chosen = migrationFor(record, plan, found, isCurrent);
+      const isCurrent = hasMigrated(currentVersion({ target: record, dataVersion }), plan, isOnDuty, currentState);
+      const chosen = migrationFor(record, plan, currentState, isCurrent);
       if (!chosen.ok) return { migration: null, refusal: chosen.refusal };
       if (chosen.value === null) return { migration: null, refusal: null };
       const { kind, from, to, migrations } = chosen.value;
@@ -128,8 +128,9 @@ export function releaseParts(
       const { activation } = before.body.document;
       const changedSecrets: string[] = [];
       for (const secret of before.plan.machine === plan.machine ? plan.launch.secrets : []) {
-        const alone = { ...plan.launch, secrets: [secret] };
-        if (await on(plan).workload.secretsChanged?.(activation, alone)) changedSecrets.push(secret.name);
+        const launchWithOneSecret = { ...plan.launch, secrets: [secret] };
+        if (await hostFor(plan).workload.secretsChanged?.(activation, launchWithOneSecret))
+          changedSecrets.push(secret.name);
       }
       return { ...plan, difference: { ...changed, changedSecrets } };
     },

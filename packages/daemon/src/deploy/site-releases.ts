@@ -25,14 +25,14 @@ type Listed = DeepReadonly<Releases['releases'][number]>;
 export function siteReleases(
   store: RecordReader,
   drivers: Pick<Drivers, 'release' | 'hosts'>,
-  lives: Pick<ReleasesApi, 'barred'>,
+  buildStates: Pick<ReleasesApi, 'barred'>,
 ) {
   const siteOf = ({ machine }: StaticPlan): SitePort | undefined => drivers.hosts.on(machine).site;
 
   /** Runs the same checks as a rollback, so that no release is offered that would be refused (F13). */
-  async function planOf(record: TargetRecord, flip: SiteFlip, signal: AbortSignal): Promise<Outcome<StaticPlan>> {
+  async function planRollback(record: TargetRecord, flip: SiteFlip, signal: AbortSignal): Promise<Outcome<StaticPlan>> {
     const { directory: id, release } = flip;
-    const barred = whyNotPermitted(lives, flip.build, 'deploy');
+    const barred = whyNotPermitted(buildStates, flip.build, 'deploy');
     if (barred !== null) return refused(barred);
     const [newest = flip] = flipsOf(record);
     const [plan, served] = await Promise.all([readStaticPlan(store, flip.plan), readStaticPlan(store, newest.plan)]);
@@ -56,8 +56,8 @@ export function siteReleases(
       const listed: Listed[] = [];
       for (const [index, flip] of flipsOf(record).entries()) {
         const { directory, build, revision: commit, release, transaction, flippedAt } = flip;
-        const planned = await planOf(record, flip, signal).catch(asRefused);
-        const asked = await readRecord(store, 'transaction', transaction);
+        const planned = await planRollback(record, flip, signal).catch(asRefused);
+        const deployment = await readRecord(store, 'transaction', transaction);
         listed.push({
           build,
           commit,
@@ -66,8 +66,8 @@ export function siteReleases(
           incarnation: `${record.target}@${release}`,
           role: index === 0 ? newest : previous.ok && previous.value === flip ? 'previous' : 'earlier',
           admittedAt: new Date(flippedAt.wallMs).toISOString(),
-          actor: asked?.actor ?? null,
-          reason: asked?.reason ?? null,
+          actor: deployment?.actor ?? null,
+          reason: deployment?.reason ?? null,
           transaction,
           refusal: flip.unfinished ?? (planned.ok ? null : planned.refusal),
         });
@@ -76,7 +76,7 @@ export function siteReleases(
     },
     async rollbackPlan(record: TargetRecord, to: string | null, signal: AbortSignal): Promise<Outcome<StaticPlan>> {
       const chosen = chooseFlip(record, to, await readPlans(store, flipsOf(record)));
-      return chosen.ok ? planOf(record, chosen.value, signal).catch(asRefused) : chosen;
+      return chosen.ok ? planRollback(record, chosen.value, signal).catch(asRefused) : chosen;
     },
     async compared(plan: StaticPlan) {
       const record = await readRecord(store, 'target', plan.target);
@@ -85,9 +85,10 @@ export function siteReleases(
       if (flip === undefined || before === null) return plan;
       const changes = [...planChanges(before, plan)];
       const site = { id: flip.directory, plan: before, release: flip.release };
-      const now = before.site.carry === null ? null : await siteOf(before)?.check(site, new AbortController().signal);
-      if (now?.ok === true && now.value.carry !== flip.carried) {
-        changes.push({ setting: 'site file', before: flip.carried, after: now.value.carry });
+      const checked =
+        before.site.carry === null ? null : await siteOf(before)?.check(site, new AbortController().signal);
+      if (checked?.ok === true && checked.value.carry !== flip.carried) {
+        changes.push({ setting: 'site file', before: flip.carried, after: checked.value.carry });
       }
       const down = record?.down === undefined ? {} : ({ down: true } as const);
       const difference = { release: flip.release, commit: flip.revision, changes, changedSecrets: [], ...down };

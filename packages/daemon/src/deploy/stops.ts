@@ -20,20 +20,21 @@ interface StopPlace {
 export function stopChanger({ state: directory, uid, clock, ids }: StopPlace): ChangeStop {
   const change: ChangeStop = async ({ kind, target, state, reason = '', since }, by) => {
     const subject = target ?? WHOLE_FLEET;
-    const about = { file: stopFile(directory, kind, subject), kind, target: subject, ownerUid: uid };
+    const stopLocation = { file: stopFile(directory, kind, subject), kind, target: subject, ownerUid: uid };
     const answer = (record: StopRecord): Outcome<StopChangeAnswer> =>
       ok({ schema: 'idunn.stop-change/v1', kind, target, state, by, reason, since: record.since });
-    const before = await readStop(about);
+    const before = await readStop(stopLocation);
     const record = before.kind === 'seen' ? before.value.record : null;
     if (record?.state === state && record.by === by && record.reason === reason) return answer(record);
     if (since !== undefined && record?.state === 'engaged' && record.since !== since) {
       const why = `${record.by} engaged this ${kind} at ${record.since}: ${record.reason}`;
       return refused(refusal('stop-not-written', why, { remedy: 'Read that reason, then decide again.' }));
     }
-    const made = await makeStopDirectory(dirname(about.file));
+
+    const made = await makeStopDirectory(dirname(stopLocation.file));
     if (!made.ok) return made;
     const now = new Date(clock.wallMs()).toISOString();
-    const written = await writeStop(about, { state, by, reason, since: now, freshId: ids.fresh('draft') });
+    const written = await writeStop(stopLocation, { state, by, reason, since: now, freshId: ids.fresh('draft') });
     return written.ok ? answer(written.value) : written;
   };
   // Serialize the requests, so that the second of two reads what the first wrote.

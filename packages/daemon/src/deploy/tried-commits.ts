@@ -8,7 +8,7 @@ export interface TriedCommits {
   of(transaction: string): Promise<string | undefined>;
 }
 
-/** Notes the commit of each operation under way. Once one has failed, it names only the commit that still serves. */
+/** Remembers the commit of each running transaction, because a failed one names only the commit that still serves. */
 export function triedCommits(store: RecordReader, engine: Pick<EngineApi, 'transaction'>): TriedCommits {
   const recent = new Map<string, Promise<string | undefined>>();
   const of = (id: string) => recent.get(id) ?? Promise.resolve(undefined);

@@ -20,8 +20,8 @@ export async function admitDrivers(
     const remedy = `Put route.driver back. Or run idunn down ${target}, then idunn up ${target}.`;
     return refused(refusal('route-driver-changed', reason, { remedy }));
   }
-  const uses = (of: AnyPlan, runners: AnyPlan['runners']): readonly DriverUse[] =>
-    usesOf(host, of.launch?.manager?.driver, of.route, runners);
+  const uses = (forPlan: AnyPlan, runners: AnyPlan['runners']): readonly DriverUse[] =>
+    usesOf(host, forPlan.launch?.manager?.driver, forPlan.route, runners);
   // A driver that already serves the target exists on this machine, so skip its trial. If it is unreachable, the
   // deployment waits.
   const inUse = new Set(serving?.machine !== plan.machine ? [] : uses(serving, {}).map(({ driver }) => driver));

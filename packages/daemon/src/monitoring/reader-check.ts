@@ -7,8 +7,8 @@ import type { DaemonHost } from '../core/context.ts';
 /** Timeout for reading origins, in case a disk hangs. */
 const PATIENCE_MS = 10_000;
 /** The default Git reader account on a machine that has no dedicated one. */
-const SHARED = 'nobody';
-const OWN_ACCOUNT =
+const SHARED_ACCOUNT = 'nobody';
+const CREATE_ACCOUNT_REMEDY =
   'Run idunn setup, or useradd --system --shell /usr/sbin/nologin idunn-reader and restart the daemon.';
 
 type Git = Pick<GitSource, 'reader' | 'readable'>;
@@ -19,8 +19,8 @@ export async function readerCheck(
   { bindings }: Pick<Fleet, 'bindings'>,
   git: Git,
 ): Promise<DoctorCheck> {
-  const slow = new AbortController();
-  const cancel = timers.after(PATIENCE_MS, () => slow.abort());
+  const timeout = new AbortController();
+  const cancel = timers.after(PATIENCE_MS, () => timeout.abort());
   const check = 'git reader';
   const bad = (detail: string, remedy: string): DoctorCheck => ({ check, verdict: 'bad', detail, remedy });
   const sources = [...bindings.values()].map(({ binding }) => binding.source);
@@ -29,29 +29,43 @@ export async function readerCheck(
       // The name `git` makes this replace the CLI's own check for Git.
       return { check: 'git', verdict: 'good', detail: 'none is needed: no source is a repository', remedy: null };
     }
-    const reader = await git.reader(slow.signal);
+
+    const reader = await git.reader(timeout.signal);
     if (!reader.ok) return bad(reader.refusal.reason, reader.refusal.remedy);
     const { account } = reader.value;
     const who =
       account === null ? `${user.name}, the daemon's own user` : `${account.name}, user ${account.uid} of this machine`;
-    const read = await readAll(git, localOrigins(bindings, 'own'), slow.signal);
-    if (!read.ok) return bad(`repositories are read as ${who}: ${read.refusal.reason}`, read.refusal.remedy);
-    // A member gets the binding of every service of its region, and runs them without their repositories.
-    const carried = await readAll(git, localOrigins(bindings, 'of-region'), slow.signal);
-    if (!carried.ok) {
+    const ownOrigins = await countReadable(git, localOrigins(bindings, 'own'), timeout.signal);
+    if (!ownOrigins.ok)
+      return bad(`repositories are read as ${who}: ${ownOrigins.refusal.reason}`, ownOrigins.refusal.remedy);
+
+    // A region's member runs the region's services without their repositories, so an unreadable one is only a note.
+    const regionOrigins = await countReadable(git, localOrigins(bindings, 'of-region'), timeout.signal);
+    if (!regionOrigins.ok) {
       const remedy = 'Only idunn up needs it. Name an origin that every machine reaches, or deploy where this one is.';
-      return { check, verdict: 'note', detail: `repositories are read as ${who}: ${carried.refusal.reason}`, remedy };
+      return {
+        check,
+        verdict: 'note',
+        detail: `repositories are read as ${who}: ${regionOrigins.refusal.reason}`,
+        remedy,
+      };
     }
-    const count = read.value + carried.value;
+
+    const count = ownOrigins.value + regionOrigins.value;
     const detail = `repositories are read as ${who}; local origins of this fleet, all readable: ${count}`;
-    if (account?.name !== SHARED) return { check, verdict: 'good', detail, remedy: null };
-    return { check, verdict: 'note', detail: `${detail}; other programs may be that user too`, remedy: OWN_ACCOUNT };
+    if (account?.name !== SHARED_ACCOUNT) return { check, verdict: 'good', detail, remedy: null };
+    return {
+      check,
+      verdict: 'note',
+      detail: `${detail}; other programs may be that user too`,
+      remedy: CREATE_ACCOUNT_REMEDY,
+    };
   } finally {
     cancel();
   }
 }
 
-async function readAll(git: Git, origins: ReadonlySet<string>, signal: AbortSignal): Promise<Outcome<number>> {
+async function countReadable(git: Git, origins: ReadonlySet<string>, signal: AbortSignal): Promise<Outcome<number>> {
   for (const origin of origins) {
     const read = await git.readable(origin, signal);
     if (!read.ok) return read;

@@ -45,19 +45,19 @@ export interface FleetOptions {
 export function fleetOperations(options: FleetOptions): ReleaseOperations {
   const { client } = options;
   /** Maps each target to the transaction of the deployment that `setRelease` began. */
-  const begun = new Map<string, string>();
+  const transactions = new Map<string, string>();
 
-  const status = async (namespace: string) => {
+  const readStatus = async (namespace: string) => {
     const answer = outcomeOf(await client.status());
     if (!answer.ok || answer.value.fleet === namespace) return answer;
     return refused(refusal('fleet-refused', `The daemon is of the fleet ${answer.value.fleet}, not ${namespace}.`));
   };
 
   /** Reads the fleet's status, and refuses a static site, because its build cannot be exported. */
-  const withProcess = async (namespace: string, workload: string) => {
-    const read = await status(namespace);
-    const site = read.ok ? read.value.targets.find(({ target }) => target === workload)?.static : null;
-    if (!site) return read;
+  const statusUnlessStatic = async (namespace: string, workload: string) => {
+    const fleetStatus = await readStatus(namespace);
+    const site = fleetStatus.ok ? fleetStatus.value.targets.find(({ target }) => target === workload)?.static : null;
+    if (!site) return fleetStatus;
     const remedy = `Deploy its commit in each fleet: idunn up ${workload} --ref ${site.revision}`;
     return unsupported(`${workload} is a static site, and the ladder moves no build of one.`, remedy);
   };
@@ -66,21 +66,21 @@ export function fleetOperations(options: FleetOptions): ReleaseOperations {
     description: `the fleet behind ${client.socket}`,
 
     async currentRelease({ namespace, workload }): Promise<Evidence<string>> {
-      const read = await status(namespace);
-      if (!read.ok) return unknown(read.refusal.reason);
-      const target = read.value.targets.find((one) => one.target === workload);
+      const fleetStatus = await readStatus(namespace);
+      if (!fleetStatus.ok) return unknown(fleetStatus.refusal.reason);
+      const target = fleetStatus.value.targets.find((service) => service.target === workload);
       if (target === undefined) return unknown(`the fleet ${namespace} has no target ${workload}`);
       const live = target.admitted ?? target.static;
       return live === null ? absent : seen(live.build);
     },
 
     async workloads({ namespace }): Promise<Outcome<readonly Workload[]>> {
-      const read = await status(namespace);
-      if (!read.ok) return read;
+      const fleetStatus = await readStatus(namespace);
+      if (!fleetStatus.ok) return fleetStatus;
       const bound = outcomeOf(await client.fleet());
       if (!bound.ok) return bound;
       return ok(
-        read.value.targets.flatMap(({ target, admitted, static: site, replicas }) => {
+        fleetStatus.value.targets.flatMap(({ target, admitted, static: site, replicas }) => {
           const release = (admitted ?? site)?.build;
           return release !== undefined && bound.value.targets.includes(target)
             ? [{ name: target, release, replicas: replicas?.wanted ?? 1 }]
@@ -90,10 +90,10 @@ export function fleetOperations(options: FleetOptions): ReleaseOperations {
     },
 
     async stores({ namespace }) {
-      const read = await status(namespace);
-      if (!read.ok) return read;
+      const fleetStatus = await readStatus(namespace);
+      if (!fleetStatus.ok) return fleetStatus;
       const stores = [];
-      for (const service of read.value.targets) {
+      for (const service of fleetStatus.value.targets) {
         const { target: workload, admitted, down, machine, away } = service;
         const last = await lastRelease(client, service);
         if (!last.ok) return last;
@@ -110,16 +110,16 @@ export function fleetOperations(options: FleetOptions): ReleaseOperations {
     },
 
     async namespaces() {
-      const read = outcomeOf(await client.version());
-      return read.ok ? ok([read.value.fleet]) : read;
+      const version = outcomeOf(await client.version());
+      return version.ok ? ok([version.value.fleet]) : version;
     },
 
     // A fleet reports a route's name and address, but not the host names that lead to it.
     hostOwner: async () => unknown('a fleet does not tell the hosts of its routes'),
 
     async exported({ namespace, workload, release }) {
-      const here = await withProcess(namespace, workload);
-      if (!here.ok) return here;
+      const fleetStatus = await statusUnlessStatic(namespace, workload);
+      if (!fleetStatus.ok) return fleetStatus;
       const exported = outcomeOf(await client.exportBuild(release));
       if (!exported.ok) return exported;
       const { build, directory } = exported.value;
@@ -131,8 +131,8 @@ export function fleetOperations(options: FleetOptions): ReleaseOperations {
       if (source.kind !== 'build') {
         return refused(refusal('source-not-for-fleet', `A fleet takes builds, and was given ${source.kind}.`));
       }
-      const here = await status(namespace);
-      if (!here.ok) return here;
+      const fleetStatus = await readStatus(namespace);
+      if (!fleetStatus.ok) return fleetStatus;
       if (workload === undefined) return refused(refusal('source-not-for-fleet', 'A build is for one target.'));
       const taken = outcomeOf(await client.takeBuild(workload, source.export));
       if (!taken.ok) return taken;
@@ -141,27 +141,29 @@ export function fleetOperations(options: FleetOptions): ReleaseOperations {
     },
 
     async setRelease(_, { namespace, workload, release }) {
-      const here = await withProcess(namespace, workload);
-      if (!here.ok) return here;
+      const fleetStatus = await statusUnlessStatic(namespace, workload);
+      if (!fleetStatus.ok) return fleetStatus;
       const authorized = await authorize(options, namespace, workload, release);
       if (!authorized.ok) return authorized;
       const operationId = risingId(options.ids, options.clock, 'op');
-      const receipt = outcomeOf(await commanded(options, { operationId, target: workload, kind: 'up', ref: null }));
+      const receipt = outcomeOf(
+        await submitWithRetry(options, { operationId, target: workload, kind: 'up', ref: null }),
+      );
       if (!receipt.ok) return receipt;
-      begun.set(workload, receipt.value.transaction);
+      transactions.set(workload, receipt.value.transaction);
       return ok(undefined);
     },
 
     async awaitRollout({ namespace, workload, deadlineMs }, progress): Promise<RolloutEnd> {
-      const transaction = begun.get(workload);
+      const transaction = transactions.get(workload);
       if (transaction !== undefined) return followRollout(options, { workload, transaction, deadlineMs }, progress);
-      const read = await status(namespace);
-      if (!read.ok) return { kind: 'failed', because: read.refusal.reason };
-      const target = read.value.targets.find((one) => one.target === workload);
+      const fleetStatus = await readStatus(namespace);
+      if (!fleetStatus.ok) return { kind: 'failed', because: fleetStatus.refusal.reason };
+      const target = fleetStatus.value.targets.find((service) => service.target === workload);
       if (target?.static && target.static.linked.directory === target.static.directory) return { kind: 'ready' };
       if (!target?.admitted) return { kind: 'failed', because: `nothing of ${workload} is live` };
       const { admitted, incarnations } = target;
-      const view = incarnations.find((one) => one.activation === admitted.activation);
+      const view = incarnations.find((incarnation) => incarnation.activation === admitted.activation);
       if (view?.ready && view.present?.fresh === true) return { kind: 'ready' };
       return { kind: 'failed', because: `${workload} is live and not ready` };
     },
@@ -171,15 +173,17 @@ export function fleetOperations(options: FleetOptions): ReleaseOperations {
         const remedy = `Run idunn down ${target} in that fleet.`;
         return refused(refusal('fleet-refused', 'A service of a fleet has at least one replica.', { remedy }));
       }
-      const here = await status(namespace);
-      return here.ok ? carryOut(options, { kind: 'scale', target, replicas }, deadlineMs, progress) : here;
+      const fleetStatus = await readStatus(namespace);
+      return fleetStatus.ok
+        ? carryOut(options, { kind: 'scale', target, replicas }, deadlineMs, progress)
+        : fleetStatus;
     },
 
     controlOf: (target, deadlineMs) => ({
       async stop(_, { namespace }) {
-        const read = await status(namespace);
-        if (!read.ok) return read;
-        const admitted = read.value.targets.find((one) => one.target === target)?.admitted;
+        const fleetStatus = await readStatus(namespace);
+        if (!fleetStatus.ok) return fleetStatus;
+        const admitted = fleetStatus.value.targets.find((service) => service.target === target)?.admitted;
         const authorized = admitted ? await authorizeAgain(options, namespace, target, admitted.build) : null;
         if (authorized?.ok === false) return authorized;
         const down = await carryOut(options, { kind: 'down', target }, deadlineMs);
@@ -191,15 +195,15 @@ export function fleetOperations(options: FleetOptions): ReleaseOperations {
     }),
 
     async scrubbedCopy({ namespace, workload, owner }, settings) {
-      const here = await status(namespace);
-      if (!here.ok) return here;
+      const fleetStatus = await readStatus(namespace);
+      if (!fleetStatus.ok) return fleetStatus;
       const request = { ...settings, owner } as Parameters<Client['scrubCopy']>[1];
       return outcomeOf(await client.scrubCopy(workload, request));
     },
 
     async replaceData(_, order) {
-      const read = await status(order.namespace);
-      return read.ok ? restoreCopy(options, order, read.value.targets) : read;
+      const fleetStatus = await readStatus(order.namespace);
+      return fleetStatus.ok ? restoreCopy(options, order, fleetStatus.value.targets) : fleetStatus;
     },
 
     sleep: async () => NO_SLEEP,
@@ -231,6 +235,7 @@ async function restoreCopy(
   if (!last.ok) return last;
   const { build, state } = last.value;
   if (!build || !state) return failed(`${workload} has never served in ${namespace}, or keeps no data.`);
+
   const copy = await source({ target: workload, state });
   if (!copy.ok) return copy;
   try {
@@ -268,7 +273,7 @@ async function carryOut(
 ): Promise<Outcome<void>> {
   const operationId = risingId(options.ids, options.clock, 'op');
   const purpose = order.kind === 'scale' ? 'a ladder scales it' : 'a ladder replaces its data';
-  const receipt = outcomeOf(await commanded(options, { ...order, operationId, reason: purpose }));
+  const receipt = outcomeOf(await submitWithRetry(options, { ...order, operationId, reason: purpose }));
   if (!receipt.ok) return receipt;
   const { target: workload, kind } = order;
   const end = await followRollout(options, { workload, transaction: receipt.value.transaction, deadlineMs }, progress);
@@ -286,7 +291,7 @@ const REPEAT_MS = 500;
  * Sends a command, and repeats it with the same id if the answer is lost. The daemon answers a repeat with the first
  * receipt (F8, I12).
  */
-async function commanded({ client, timers }: FleetOptions, request: Parameters<Client['command']>[0]) {
+async function submitWithRetry({ client, timers }: FleetOptions, request: Parameters<Client['command']>[0]) {
   for (let repeat = 0; ; repeat += 1) {
     const answer = await client.command(request);
     if (answer.ok || answer.refusal.code !== 'daemon-unreachable' || repeat === REPEATS) return answer;
@@ -301,8 +306,10 @@ async function authorizeAgain(
   target: string,
   build: string,
 ): Promise<Outcome<unknown>> {
-  const known = await options.client.authorizations(target);
-  return known.ok && known.value.authorizers.length > 0 ? authorize(options, fleet, target, build) : ok(undefined);
+  const authorizations = await options.client.authorizations(target);
+  return authorizations.ok && authorizations.value.authorizers.length > 0
+    ? authorize(options, fleet, target, build)
+    : ok(undefined);
 }
 
 /** Signs and submits an authorization to deploy this build as this target of this fleet. */
@@ -316,9 +323,10 @@ async function authorize(
   const build = outcomeOf(await client.build(release));
   if (!build.ok) return build;
   if (authorizer === null) return ok(undefined);
-  const known = outcomeOf(await client.authorizations(target));
-  if (!known.ok) return known;
-  const before = known.value.authorizations.find(({ keyId }) => keyId === authorizer.keyId);
+
+  const authorizations = outcomeOf(await client.authorizations(target));
+  if (!authorizations.ok) return authorizations;
+  const previous = authorizations.value.authorizations.find(({ keyId }) => keyId === authorizer.keyId);
   const now = clock.wallMs();
   const envelope = signReleaseAuthorization(
     {
@@ -328,7 +336,7 @@ async function authorize(
       build: release,
       notBeforeMs: now,
       notAfterMs: now + AUTHORIZED_MS,
-      sequence: (before?.sequence ?? 0) + 1,
+      sequence: (previous?.sequence ?? 0) + 1,
       requestId: ids.fresh('auth'),
     },
     authorizer,

@@ -16,16 +16,17 @@ export async function followRollout(
   },
   progress: (step: RolloutProgress) => void,
 ): Promise<RolloutEnd> {
-  const gone = new AbortController();
-  const withdraw = timers.after(deadlineMs, () => gone.abort());
+  const stop = new AbortController();
+  const cancelDeadline = timers.after(deadlineMs, () => stop.abort());
   let last: RolloutProgress | null = null;
-  const tell = (waitingOn: string): void => {
+  const reportWaiting = (waitingOn: string): void => {
     last = { workload, updated: 0, ready: 0, wanted: 1, waitingOn };
     progress(last);
   };
   try {
-    for await (const received of client.events({ transaction, signal: gone.signal })) {
-      if (received.kind === 'lost') tell(`the daemon: ${received.refusal.reason}`);
+    for await (const received of client.events({ transaction, signal: stop.signal })) {
+      if (received.kind === 'lost') reportWaiting(`the daemon: ${received.refusal.reason}`);
+      // The result is in the snapshot if the deployment has already ended. Otherwise it arrives as an event.
       const result =
         received.kind === 'snapshot'
           ? received.transaction.result
@@ -34,13 +35,13 @@ export async function followRollout(
             : null;
       if (result !== null) return endOf(result);
       if (received.kind !== 'event') continue;
-      if (received.event.event === 'phase' && received.event.tookMs === null) tell(received.event.phase);
-      if (received.event.event === 'wait' && received.event.wait !== null) tell(received.event.wait.what);
+      if (received.event.event === 'phase' && received.event.tookMs === null) reportWaiting(received.event.phase);
+      if (received.event.event === 'wait' && received.event.wait !== null) reportWaiting(received.event.wait.what);
     }
     return { kind: 'deadline', last };
   } finally {
-    withdraw();
-    gone.abort();
+    cancelDeadline();
+    stop.abort();
   }
 }
 

@@ -11,7 +11,7 @@ import type { HostOptions } from '../options.ts';
 import { type Attendance, createSignedChannel, type SignedChannel } from '../runtime/signed-channel.ts';
 import { SetHealth } from './set-health.ts';
 
-/** Attends every set that the driver watches. No key enters the cluster. */
+/** Signs the presence of every set of pods that the driver watches. The daemon signs, so no key enters the cluster. */
 export function openSetChannel(context: ClusterContext, driver: SetDriver, host: HostOptions): SignedChannel {
   const { cluster, notes } = context;
   const { clock } = host;
@@ -37,14 +37,18 @@ export function openSetChannel(context: ClusterContext, driver: SetDriver, host:
 
   async function grant(handle: SetHandle, epoch: number): Promise<Outcome<unknown>> {
     const { activation } = handle;
-    const before = notes.of(activation)?.epoch ?? 0;
-    const found = setOf(cluster, handle);
-    const isGated = found !== null && annotationOf(found, 'gated') !== undefined;
-    if (isGated && before !== 0 && before !== epoch) {
-      return refused(refusal('gate-opened-otherwise', `The gate of ${activation} was opened for lease ${before}.`));
+    const previousEpoch = notes.of(activation)?.epoch ?? 0;
+    const set = setOf(cluster, handle);
+    const isGated = set !== null && annotationOf(set, 'gated') !== undefined;
+    if (isGated && previousEpoch !== 0 && previousEpoch !== epoch) {
+      return refused(
+        refusal('gate-opened-otherwise', `The gate of ${activation} was opened for lease ${previousEpoch}.`),
+      );
     }
-    if (epoch < before) return refused(refusal('presence-epoch-fell', `${activation} has lease ${before} already.`));
+    if (epoch < previousEpoch)
+      return refused(refusal('presence-epoch-fell', `${activation} has lease ${previousEpoch} already.`));
     const noted = await notes.add(activation, { epoch });
+    // Opening a set's gate means scaling it to one pod.
     return noted.ok && isGated ? driver.scale(handle, 1) : noted;
   }
 

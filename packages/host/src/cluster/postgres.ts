@@ -14,8 +14,8 @@ export function withDatabases<Whole extends Host>({ options }: ClusterContext, l
       state && traitsOf(state).hasServer && options.logins ? await checkAddresses(options.logins, state) : null;
     return checked?.ok === false && checked.refusal.code === 'postgres-local-only' ? checked.refusal : null;
   }
-  const changed: Partial<Host> = {
-    workload: { ...workload, rehearse: (...asked) => local.workload.rehearse(...asked) },
+  const overrides: Partial<Host> = {
+    workload: { ...workload, rehearse: (...args) => local.workload.rehearse(...args) },
     ...(exec && { exec: { start: (orders) => ((orders.psql && local.exec) || exec).start(orders) } }),
     release: {
       ...release,
@@ -33,5 +33,5 @@ export function withDatabases<Whole extends Host>({ options }: ClusterContext, l
       },
     },
   };
-  return { ...host, ...changed };
+  return { ...host, ...overrides };
 }

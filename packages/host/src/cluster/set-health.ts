@@ -49,6 +49,7 @@ export class SetHealth {
     this.#port = port;
   }
 
+  /** Returns `null` if nothing can be said: the cluster is detached, or the set is missing or was replaced. */
   async look(hasPassed: boolean): Promise<SetFinding | null> {
     const { cluster } = this.#context;
     const set = cluster.isAttached ? setOf(cluster, this.#handle) : null;
@@ -68,14 +69,14 @@ export class SetHealth {
   async #serving(pods: readonly KubePod[]): Promise<SetFinding> {
     const ready = pods.filter(isReady);
     if (ready.length === 0) return { ...this.#notReady(pods[0]), isVerdict: true };
-    let found = good(`the kubelet’s probe passes on ${ready.length} of ${pods.length} pods`);
-    if (isKubeletProbe(this.#health)) return { ...found, isVerdict: true };
+    let result = good(`the kubelet’s probe passes on ${ready.length} of ${pods.length} pods`);
+    if (isKubeletProbe(this.#health)) return { ...result, isVerdict: true };
     this.#turn = (this.#turn + 1) % ready.length;
     for (const pod of [...ready.slice(this.#turn), ...ready.slice(0, this.#turn)]) {
-      found = await this.#probe(pod);
-      if (found.good) break;
+      result = await this.#probe(pod);
+      if (result.good) break;
     }
-    return { ...found, againMs: this.#health.intervalMs };
+    return { ...result, againMs: this.#health.intervalMs };
   }
 
   /** A starting set is healthy once `least` pods are ready according to their kubelets, and pass Idunn's own probe. */
@@ -84,17 +85,19 @@ export class SetHealth {
     const resultOf = (pod: KubePod): ProbeResult | undefined => this.#probed.get(keyOf(pod));
     const unproven = pods.filter((pod) => containerOf(pod)?.state?.running && resultOf(pod)?.good !== true);
     // While no pod is ready, one is probed anyway to learn why. The kubelet does not say what its probe saw.
-    const asked = [...unproven.filter(isReady), ...(pods.some(isReady) ? [] : unproven.slice(0, 1))];
-    await Promise.all(asked.map(async (pod) => this.#probed.set(keyOf(pod), await this.#probe(pod))));
+    const toProbe = [...unproven.filter(isReady), ...(pods.some(isReady) ? [] : unproven.slice(0, 1))];
+    await Promise.all(toProbe.map(async (pod) => this.#probed.set(keyOf(pod), await this.#probe(pod))));
+
     const waiting = pods.filter((pod) => !isReady(pod) || resultOf(pod)?.good !== true);
     const passed = pods.length - waiting.length;
     if (passed >= least) {
       this.#probed.clear();
-      const counted = isKubeletProbe(this.#health)
+      const followUp = isKubeletProbe(this.#health)
         ? { isVerdict: true as const }
         : { againMs: this.#health.intervalMs };
-      return { ...good(`the probe passes on ${passed} of ${pods.length} pods`), ...counted };
+      return { ...good(`the probe passes on ${passed} of ${pods.length} pods`), ...followUp };
     }
+
     const failure = this.#failure(pods, least);
     if (failure !== null) return { ...failure, isFinal: true };
     const probed = waiting.map(resultOf).find((result) => result?.good === false);
@@ -106,15 +109,18 @@ export class SetHealth {
     const { cluster, options } = this.#context;
     const report = setReportOf(cluster, this.#handle);
     if (report === null) return null;
-    const ofSet = obstacleOfSet(report);
-    const found = [...pods.map(obstacleOf), ofSet].filter((one) => one !== null);
+    const setObstacle = obstacleOfSet(report);
+    const obstacles = [...pods.map(obstacleOf), setObstacle].filter((obstacle) => obstacle !== null);
     const nowMs = options.clock.monotonicMs();
-    this.#obstacleSinceMs = new Map(found.map((one) => [one, this.#obstacleSinceMs.get(one) ?? nowMs]));
-    const lasts = (one: StartObstacle | null): boolean =>
-      one !== null && nowMs - (this.#obstacleSinceMs.get(one) ?? nowMs) >= PATIENCE_MS[one];
-    const stuck = pods.filter((pod) => lasts(obstacleOf(pod)));
-    const possible = lasts(ofSet) ? pods.length : Math.max(report.wanted, least);
-    return possible - stuck.length < least ? this.#notReady(stuck[0]) : null;
+    this.#obstacleSinceMs = new Map(
+      obstacles.map((obstacle) => [obstacle, this.#obstacleSinceMs.get(obstacle) ?? nowMs]),
+    );
+    const isOverdue = (obstacle: StartObstacle | null): boolean =>
+      obstacle !== null && nowMs - (this.#obstacleSinceMs.get(obstacle) ?? nowMs) >= PATIENCE_MS[obstacle];
+    const stuck = pods.filter((pod) => isOverdue(obstacleOf(pod)));
+    // If the set itself is stuck, it will get no more pods than it has.
+    const possiblePods = isOverdue(setObstacle) ? pods.length : Math.max(report.wanted, least);
+    return possiblePods - stuck.length < least ? this.#notReady(stuck[0]) : null;
   }
 
   #notReady(pod: KubePod | undefined): ProbeResult {
@@ -128,9 +134,9 @@ export class SetHealth {
     const { method, path } = probe;
     const call = { method, path, headers: probeHeaders(probe, this.#port) };
     const reply = await askThrough(this.#context.cluster, ['pods', `${name}:${this.#port}`], call, timeoutMs);
-    const asked = `Pod ${name}: ${method} ${path}`;
-    if (typeof reply !== 'string') return judged(probe, `${asked} answered ${reply.status}`, reply, reply.text);
+    const description = `Pod ${name}: ${method} ${path}`;
+    if (typeof reply !== 'string') return judged(probe, `${description} answered ${reply.status}`, reply, reply.text);
     const hint = reply.includes('connection refused') ? `; the program must listen on 0.0.0.0:${this.#port}` : '';
-    return bad(`${asked} through the API server: ${reply}${hint}`);
+    return bad(`${description} through the API server: ${reply}${hint}`);
   }
 }

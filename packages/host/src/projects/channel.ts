@@ -6,7 +6,7 @@ import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { HostOptions } from '../options.ts';
 import { type Attendance, createSignedChannel, type SignedChannel } from '../runtime/signed-channel.ts';
 
-/** How often the reading of a start is renewed. The start itself probes much more often. */
+/** How often a starting project's status is reported. The start itself probes much more often. */
 const STARTING_MS = 1_000;
 
 export async function probeWebsite(health: HealthContract, website: NotedAddress): Promise<ProbeResult> {
@@ -24,6 +24,7 @@ export function openProjectChannel(driver: ProjectDriver, host: HostOptions): Si
   const { clock } = host;
   const sinceMs = clock.monotonicMs();
 
+  /** Reports a project's health according to its phase. `null` means that there is nothing to report now. */
   async function look({ activation }: ProjectHandle, hasPassed: boolean): Promise<SetFinding | null> {
     const note = notes.of(activation);
     switch (note?.phase) {
@@ -46,9 +47,10 @@ export function openProjectChannel(driver: ProjectDriver, host: HostOptions): Si
         // The probe has just passed at the end of the start, so the first report does not repeat it.
         if (!hasPassed) return { ...good('its containers are up'), isVerdict: true, againMs };
         if (!running?.website) return good('its containers run');
-        const found = await probeWebsite(health, running.website);
+        const result = await probeWebsite(health, running.website);
+        // Discard the result if the phase changed or a stop began during the probe.
         const isCurrent = notes.of(activation)?.phase === note.phase && !driver.isBeingStopped(activation);
-        return isCurrent ? { ...found, againMs } : null;
+        return isCurrent ? { ...result, againMs } : null;
       }
       default:
         return null;

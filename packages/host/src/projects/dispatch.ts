@@ -34,7 +34,7 @@ export interface ProjectDispatch {
  * Merges the evidence about programs with that about projects. Without a list of projects, `programs` is returned
  * unchanged: `absent` must not become an empty list, which would claim that nothing runs (I10).
  */
-function both<T>(
+function mergeEvidence<T>(
   programs: Evidence<readonly T[]>,
   projects: Evidence<readonly T[]> | undefined,
 ): Evidence<readonly T[]> {
@@ -59,19 +59,19 @@ export async function dispatchProjects(
   async function open(): Promise<ProjectRuntime> {
     const [loaded, { openProjectRuntime }] = await Promise.all([projects.load(), import('./runtime.ts')]);
     runtime = await openProjectRuntime(loaded, { host, options, ports, router });
-    runtime.driver.subscribe((event) => listeners.workload.forEach((tell) => tell(event)));
-    runtime.channel.subscribe((event) => listeners.channel.forEach((tell) => tell(event)));
+    runtime.driver.subscribe((event) => listeners.workload.forEach((listener) => listener(event)));
+    runtime.channel.subscribe((event) => listeners.channel.forEach((listener) => listener(event)));
     return runtime;
   }
-  const opened = (): Promise<ProjectRuntime> => (opening ??= open());
-  if (projects.hasAny()) await opened();
+  const openOnce = (): Promise<ProjectRuntime> => (opening ??= open());
+  if (projects.hasAny()) await openOnce();
 
   const noteOf = (activation: string) => runtime?.driver.notes.of(activation) ?? null;
   /**
    * Whether the activation belongs to a project. A reboot deletes the activation's directory, and then the target
    * decides: if it has become a project, none of its earlier programs has survived the reboot.
    */
-  const isOwn = (target: string, activation: string): boolean =>
+  const belongsToProject = (target: string, activation: string): boolean =>
     noteOf(activation) !== null ||
     (runtime !== undefined && projects.has(target) && !existsSync(runtime.driver.activationDirectory(activation)));
 
@@ -82,28 +82,30 @@ export async function dispatchProjects(
   const closePorts = async (target: string) => (projects.has(target) ? ports.remove(target) : ok('none'));
 
   function workload<Port extends WorkloadPort>(programs: Port): Port {
-    const either = (isProject: boolean): WorkloadPort => (isProject && runtime ? runtime.driver : programs);
-    const ofHandle = ({ driver }: WorkloadHandle) => either(driver === 'opaque');
-    const ofActivation = (activation: string) => either(noteOf(activation) !== null);
+    const driverFor = (isProject: boolean): WorkloadPort => (isProject && runtime ? runtime.driver : programs);
+    const driverOfHandle = ({ driver }: WorkloadHandle) => driverFor(driver === 'opaque');
+    const driverOfActivation = (activation: string) => driverFor(noteOf(activation) !== null);
     const dispatched: Partial<WorkloadPort> = {
-      mint: async (request) => (projectOf(request.launch) ? (await opened()).driver : programs).mint(request),
-      start: async (request) => (projectOf(request.launch) ? (await opened()).driver : programs).start(request),
-      find: (target, activation) => either(isOwn(target, activation)).find(target, activation),
-      retire: (target, activation) => either(isOwn(target, activation)).retire(target, activation),
-      running: async (target) => both(await programs.running(target), await runtime?.driver.running(target)),
-      launched: async () => both((await programs.launched?.()) ?? absent, await runtime?.driver.launched?.()),
-      observe: (handle, release) => ofHandle(handle).observe(handle, release),
-      confirm: (handle, release) => ofHandle(handle).confirm?.(handle, release) ?? programs.observe(handle, release),
-      disagreement: async (handle) => (await ofHandle(handle).disagreement?.(handle)) ?? { kind: 'absent' },
-      stop: (handle, ...rest) => ofHandle(handle).stop(handle, ...rest),
+      mint: async (request) => (projectOf(request.launch) ? (await openOnce()).driver : programs).mint(request),
+      start: async (request) => (projectOf(request.launch) ? (await openOnce()).driver : programs).start(request),
+      find: (target, activation) => driverFor(belongsToProject(target, activation)).find(target, activation),
+      retire: (target, activation) => driverFor(belongsToProject(target, activation)).retire(target, activation),
+      running: async (target) => mergeEvidence(await programs.running(target), await runtime?.driver.running(target)),
+      launched: async () => mergeEvidence((await programs.launched?.()) ?? absent, await runtime?.driver.launched?.()),
+      observe: (handle, release) => driverOfHandle(handle).observe(handle, release),
+      confirm: (handle, release) =>
+        driverOfHandle(handle).confirm?.(handle, release) ?? programs.observe(handle, release),
+      disagreement: async (handle) => (await driverOfHandle(handle).disagreement?.(handle)) ?? { kind: 'absent' },
+      stop: (handle, ...rest) => driverOfHandle(handle).stop(handle, ...rest),
       async stopKept(target, ...rest) {
-        if (projects.has(target)) return (await opened()).driver.stopKept(target, ...rest);
+        if (projects.has(target)) return (await openOnce()).driver.stopKept(target, ...rest);
         return { kind: 'gone', proof: 'tree-empty', forced: false };
       },
       startWarnings: async (activation) => noteOf(activation)?.running?.warnings ?? [],
-      watch: (handle) => ofHandle(handle).watch(handle),
-      lastExit: (activation) => ofActivation(activation).lastExit(activation),
-      wasOutOfMemory: async (activation) => (await ofActivation(activation).wasOutOfMemory?.(activation)) === true,
+      watch: (handle) => driverOfHandle(handle).watch(handle),
+      lastExit: (activation) => driverOfActivation(activation).lastExit(activation),
+      wasOutOfMemory: async (activation) =>
+        (await driverOfActivation(activation).wasOutOfMemory?.(activation)) === true,
       subscribe(listener) {
         programs.subscribe(listener);
         listeners.workload.push(listener);
@@ -113,18 +115,19 @@ export async function dispatchProjects(
   }
 
   function channel(programs: ChannelPort): ChannelPort {
-    const of = (activation: string): ChannelPort => (runtime && noteOf(activation) ? runtime.channel : programs);
+    const channelFor = (activation: string): ChannelPort =>
+      runtime && noteOf(activation) ? runtime.channel : programs;
     return {
       ...programs,
       open: (handle) => (runtime && handle.driver === 'opaque' ? runtime.channel : programs).open(handle),
-      presence: (activation) => of(activation).presence(activation),
-      listened: (activation) => of(activation).listened?.(activation) ?? null,
-      echo: (activation, ...rest) => of(activation).echo(activation, ...rest),
-      relinquish: (activation, ...rest) => of(activation).relinquish(activation, ...rest),
-      withdraw: (activation, ...rest) => of(activation).withdraw(activation, ...rest),
-      grant: (activation, grant) => of(activation).grant(activation, grant),
-      lastReading: async (activation) => (await of(activation).lastReading?.(activation)) ?? null,
-      close: (activation) => of(activation).close(activation),
+      presence: (activation) => channelFor(activation).presence(activation),
+      listened: (activation) => channelFor(activation).listened?.(activation) ?? null,
+      echo: (activation, ...rest) => channelFor(activation).echo(activation, ...rest),
+      relinquish: (activation, ...rest) => channelFor(activation).relinquish(activation, ...rest),
+      withdraw: (activation, ...rest) => channelFor(activation).withdraw(activation, ...rest),
+      grant: (activation, grant) => channelFor(activation).grant(activation, grant),
+      lastReading: async (activation) => (await channelFor(activation).lastReading?.(activation)) ?? null,
+      close: (activation) => channelFor(activation).close(activation),
       subscribe(listener) {
         programs.subscribe(listener);
         listeners.channel.push(listener);
@@ -144,7 +147,7 @@ export async function dispatchProjects(
     },
     async removeFiles(target, files) {
       if (!projects.has(target)) return programs.removeFiles(target, files);
-      const [{ driver, context }, running] = [await projects.load(), await opened()];
+      const [{ driver, context }, running] = [await projects.load(), await openOnce()];
       const removed = await driver.removeFromEngine(context, target);
       const closed = removed.ok ? await ports.remove(target) : removed;
       if (!closed.ok) return closed;

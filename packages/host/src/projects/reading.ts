@@ -11,10 +11,16 @@ export function projectReading(projects: Projects, cache: string): ProjectPort {
     async outline(order, stage, signal, unstaged) {
       const { driver, context } = await projects.load();
       await driver.writePlaceholders(treeOf(stage), unstaged);
-      const asked = await driver.unenforcedLimits(context);
+      const unenforced = await driver.unenforcedLimits(context);
       // Docker's answer matters only if the plan promises limits. Other plans can be made while Docker is down.
-      if (!asked.ok && (order.boundLimits || order.isPreview)) return asked;
-      const outline = await driver.outlineProject(context, order, treeOf(stage), signal, asked.ok ? asked.value : []);
+      if (!unenforced.ok && (order.boundLimits || order.isPreview)) return unenforced;
+      const outline = await driver.outlineProject(
+        context,
+        order,
+        treeOf(stage),
+        signal,
+        unenforced.ok ? unenforced.value : [],
+      );
       return outline.ok ? ok(await driver.withTakeOver(context, order, outline.value)) : outline;
     },
     async survey(order, stage, signal) {

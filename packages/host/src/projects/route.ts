@@ -18,32 +18,36 @@ export function withContainers<Port extends RoutePort>(
    * The stages that lack a container's address, by route name. A restart stages its route before its containers exist,
    * so `publish` stages such a route again.
    */
-  const early = new Map<string, { readonly stage: string; readonly request: Parameters<RoutePort['stage']> }>();
-  const isUnknown = (members: readonly RouteMember[]): boolean =>
+  const incompleteStages = new Map<
+    string,
+    { readonly stage: string; readonly request: Parameters<RoutePort['stage']> }
+  >();
+  const lacksAddress = (members: readonly RouteMember[]): boolean =>
     members.some(({ activation }) => backendOf(activation) === 'unknown');
-  const reached = (member: RouteMember): RouteMember => {
+  const withContainerAddress = (member: RouteMember): RouteMember => {
     const backend = backendOf(member.activation);
     return backend === null || backend === 'unknown' ? member : { ...member, backend };
   };
 
   const stage: RoutePort['stage'] = async (...request) => {
     const [target, contract, members] = request;
-    early.delete(contract.name);
+    incompleteStages.delete(contract.name);
     const closed = members.length === 0 ? await closePorts(target) : null;
     if (closed?.ok === false) return closed;
-    const isEarly = isUnknown(members);
-    const staged = await routes.stage(target, contract, members.map(reached));
-    if (staged.ok && isEarly) early.set(contract.name, { stage: staged.value.stage, request });
+    const isIncomplete = lacksAddress(members);
+    const staged = await routes.stage(target, contract, members.map(withContainerAddress));
+    if (staged.ok && isIncomplete) incompleteStages.set(contract.name, { stage: staged.value.stage, request });
     return staged;
   };
 
   const publish: RoutePort['publish'] = async (staged) => {
-    const found = [...early.values()].find((one) => one.stage === staged.stage);
-    if (found === undefined) return routes.publish(staged);
-    const [target, , members] = found.request;
-    if (isUnknown(members)) return refused(refusal('route-stage-unknown', `The website of ${target} is not up yet.`));
-    const again = await stage(...found.request);
-    return again.ok ? routes.publish(again.value) : again;
+    const incomplete = [...incompleteStages.values()].find((entry) => entry.stage === staged.stage);
+    if (incomplete === undefined) return routes.publish(staged);
+    const [target, , members] = incomplete.request;
+    if (lacksAddress(members))
+      return refused(refusal('route-stage-unknown', `The website of ${target} is not up yet.`));
+    const restaged = await stage(...incomplete.request);
+    return restaged.ok ? routes.publish(restaged.value) : restaged;
   };
 
   return { ...routes, stage, publish };

@@ -37,7 +37,7 @@ export interface RegionTraffic extends Traffic {
 
 interface Wanted {
   readonly edge: Edge;
-  /** The route of `edge.release`. Omitted until it is known. */
+  /** The route of `edge.release`: `undefined` until its package has been read, and `null` if the package has none. */
   contract?: RouteContract | null;
 }
 
@@ -45,18 +45,18 @@ interface Wanted {
 export function createTraffic({ router, member, address, key, routeOf, front }: TrafficOptions): RegionTraffic {
   const { call } = router.region;
   let identity = { member, address, key };
-  /** `null`: the edge is to be removed. */
+  /** The desired edge of each service. `null` means that the edge is to be removed. */
   const wanted = new Map<string, Wanted | null>();
   /** Services whose package could not be read. */
   const unread = new Map<string, TrafficProblem>();
-  const known = new Map<string, number>();
+  const highestStamps = new Map<string, number>();
   const listeners = new Set<Parameters<Traffic['subscribe']>[0]>();
   let peers: Parameters<Traffic['setPeers']>[0] | null = null;
   let hasLeft = false;
 
-  function hear({ service, stamp }: { readonly service: string; readonly stamp: number }): void {
-    if (stamp <= (known.get(service) ?? 0)) return;
-    known.set(service, stamp);
+  function noteStamp({ service, stamp }: { readonly service: string; readonly stamp: number }): void {
+    if (stamp <= (highestStamps.get(service) ?? 0)) return;
+    highestStamps.set(service, stamp);
     for (const listener of listeners) listener({ service, stamp });
   }
 
@@ -64,10 +64,11 @@ export function createTraffic({ router, member, address, key, routeOf, front }: 
     const joined = await call('region-join', identity);
     // Catch up on the stamps that the router learned while the daemon was disconnected.
     const read = await call('region-read', {});
-    if (read.ok) for (const [service, stamp] of Object.entries(read.value.stamps)) hear({ service, stamp });
+    if (read.ok) for (const [service, stamp] of Object.entries(read.value.stamps)) noteStamp({ service, stamp });
     return joined;
   }
 
+  /** Calls the router. If the router has no region, this joins it and calls once more. */
   async function inRegion<T>(act: () => Promise<Outcome<T>>): Promise<Outcome<T>> {
     const first = await act();
     if (first.ok || first.refusal.code !== 'router-without-region' || hasLeft) return first;
@@ -78,9 +79,9 @@ export function createTraffic({ router, member, address, key, routeOf, front }: 
   /** Always sends the latest desired edge, so that a late call undoes nothing. */
   function send(service: string): Promise<Outcome<'set' | 'removed'>> {
     return inRegion<'set' | 'removed'>(() => {
-      const wish = wanted.get(service) ?? null;
-      if (wish === null) return call('region-remove', { service });
-      const { edge, ...route } = wish;
+      const desired = wanted.get(service) ?? null;
+      if (desired === null) return call('region-remove', { service });
+      const { edge, ...route } = desired;
       return call('region-edge', { service, stamp: edge.stamp, home: edge.home, moving: edge.moving, ...route });
     });
   }
@@ -96,14 +97,14 @@ export function createTraffic({ router, member, address, key, routeOf, front }: 
 
   const sendPeers = (): Promise<Outcome<'set'>> => inRegion(() => call('region-peers', { peers: peers ?? [] }));
 
-  async function tellAgain(): Promise<void> {
+  async function resendAll(): Promise<void> {
     await join();
     await Promise.all([...(peers === null ? [] : [sendPeers()]), ...[...wanted.keys()].map(send)]);
   }
 
-  router.region.subscribe(hear);
+  router.region.subscribe(noteStamp);
   router.subscribe((event) => {
-    if (event.kind === 'link' && event.state === 'up' && !hasLeft) void tellAgain();
+    if (event.kind === 'link' && event.state === 'up' && !hasLeft) void resendAll();
   });
 
   return {
@@ -126,24 +127,27 @@ export function createTraffic({ router, member, address, key, routeOf, front }: 
       const { service, stamp, release } = edge;
       const before = wanted.get(service);
       if (stamp < (before?.edge.stamp ?? 0)) return ok('set');
-      const wish: Wanted = before?.edge.release === release ? { ...before, edge } : { edge };
-      wanted.set(service, wish);
-      known.set(service, Math.max(stamp, known.get(service) ?? 0));
+      const desired: Wanted = before?.edge.release === release ? { ...before, edge } : { edge };
+      wanted.set(service, desired);
+      highestStamps.set(service, Math.max(stamp, highestStamps.get(service) ?? 0));
+
       // Send the new home immediately, because its package may load slowly or the bucket may be unreachable.
       const sent = await send(service);
       if (!sent.ok) return sent;
-      if (wish.contract !== undefined) return ok('set');
+      if (desired.contract !== undefined) return ok('set');
+
       const route = await contractFor(edge);
       if (!route.ok) {
         unread.set(service, { service, refusal: route.refusal });
         return route;
       }
       unread.delete(service);
+      // Another call may have changed the edge while the package was read.
       const newest = wanted.get(service);
       if (newest?.edge.release !== release) return ok('set');
       newest.contract = route.value;
-      const again = await send(service);
-      return again.ok ? ok('set') : again;
+      const resent = await send(service);
+      return resent.ok ? ok('set') : resent;
     },
     async removeEdge(service) {
       wanted.set(service, null);

@@ -11,20 +11,26 @@ export const withImages = <Port extends ReleasePort>(containers: Containers, por
   async seal(plan, signal, progress) {
     const sealed = await port.seal(plan, signal, progress);
     const isInPods = podContractOf(plan.launch) !== null;
+    // A cluster's image is needed on this machine only for rehearsals, and so only if the service has a state.
     if (plan.launch === undefined || (isInPods && plan.state === null)) return sealed;
     const { program } = plan.launch;
     if (!sealed.ok || program.kind !== 'image' || projectOf(plan.launch) !== null) return sealed;
+
     progress({ step: 'image', text: typeof program.image === 'string' ? program.image : program.image.artifact });
-    const had = await (await containers.images()).ensure(sealed.value.release, inLocalContainer(plan).launch, signal);
-    if (had.ok && containerOf(plan.launch)?.root !== undefined) {
+    const fetched = await (await containers.images()).ensure(
+      sealed.value.release,
+      inLocalContainer(plan).launch,
+      signal,
+    );
+    if (fetched.ok && containerOf(plan.launch)?.root !== undefined) {
       const { images } = await containers.open();
-      let made = sealed.value;
-      const warn = (caveat: string): void => void (made = { ...made, caveat });
-      const runs = await images?.identity(plan.target, plan.launch, made.release, warn);
-      return runs?.ok === false ? runs : ok(made);
+      let result = sealed.value;
+      const warn = (caveat: string): void => void (result = { ...result, caveat });
+      const identity = await images?.identity(plan.target, plan.launch, result.release, warn);
+      return identity?.ok === false ? identity : ok(result);
     }
-    if (had.ok) return sealed;
-    return isInPods ? refused({ ...had.refusal, reason: `${REHEARSED_HERE} ${had.refusal.reason}` }) : had;
+    if (fetched.ok) return sealed;
+    return isInPods ? refused({ ...fetched.refusal, reason: `${REHEARSED_HERE} ${fetched.refusal.reason}` }) : fetched;
   },
   async collect(keep, before) {
     await port.collect(keep, before);

@@ -20,7 +20,9 @@ export interface Tools {
   readonly contracts: ContractPort;
   /** Also compiles, so that a compiler's refusal ends the deployment before anything starts (I7). */
   readonly seal: ReleasePort['seal'];
-  /** The checked files of a launch. If one cannot be compiled, the program gets the sealed file (I9). */
+  /**
+   * Returns a launch's compiled files, after checking them. If compiling fails, the program gets the sealed files (I9).
+   */
   readonly compiled: (request: LaunchRequest) => Promise<Readonly<Record<string, string>>>;
 }
 
@@ -33,7 +35,7 @@ export function createTools(
   const { releases } = directories;
   const stages = join(directories.cache, 'tools');
   const workbench = createWorkbench({ stages, releases, ids, runner: createBubblewrapRunner({ ...sandbox, stages }) });
-  const facts = async (): Promise<Json> => {
+  const machineFacts = async (): Promise<Json> => {
     const bubblewrap = sandbox.bubblewrap();
     const features = /^(?:flags|Features|features|isa)\s*:(.*)$/m.exec(await readFile('/proc/cpuinfo', 'utf8'))?.[1];
     return {
@@ -42,21 +44,30 @@ export function createTools(
       sandbox: bubblewrap === null ? null : await digests.digest(await realpath(bubblewrap)),
     };
   };
-  const cache = createCompiledCache({ releases, key: key.signingKey, clock, workbench, digests, machine: facts });
+  const cache = createCompiledCache({
+    releases,
+    key: key.signingKey,
+    clock,
+    workbench,
+    digests,
+    machine: machineFacts,
+  });
   return {
     contracts: createContractChecker(() => settings().checkers ?? {}, workbench, settingsFile),
     async seal(plan, signal, progress) {
       const sealed = await local.seal(plan, signal, progress);
       if (!sealed.ok || plan.launch?.compiled === undefined) return sealed;
       const begunMs = clock.monotonicMs();
-      const made = await cache(plan.launch, sealed.value, signal, (text) => progress({ step: 'compile', text }));
-      return made.ok ? ok({ ...sealed.value, stepsMs: sealed.value.stepsMs + clock.monotonicMs() - begunMs }) : made;
+      const compilation = await cache(plan.launch, sealed.value, signal, (text) => progress({ step: 'compile', text }));
+      return compilation.ok
+        ? ok({ ...sealed.value, stepsMs: sealed.value.stepsMs + clock.monotonicMs() - begunMs })
+        : compilation;
     },
     async compiled({ target, launch, release }) {
-      const say = (text: string): void => warn('compiled', text, target);
+      const warnTarget = (text: string): void => warn('compiled', text, target);
       const sealed = await local.installed(release);
-      const files = sealed.ok ? await cache(launch, sealed.value, new AbortController().signal, say) : sealed;
-      if (!files.ok) say(`it starts from the sealed files: ${files.refusal.reason}`);
+      const files = sealed.ok ? await cache(launch, sealed.value, new AbortController().signal, warnTarget) : sealed;
+      if (!files.ok) warnTarget(`it starts from the sealed files: ${files.refusal.reason}`);
       return files.ok ? files.value : {};
     },
   };

@@ -27,8 +27,10 @@ export function certificatePort(
     reload: async () => (router.isUsed() ? router.driver.reloadCertificates() : ok('reloaded')),
     async addresses() {
       try {
-        const all = Object.values(networkInterfaces()).flatMap((addresses) => addresses ?? []);
-        return all.flatMap(({ internal, address }) => (internal || address.startsWith('fe80:') ? [] : address));
+        const allAddresses = Object.values(networkInterfaces()).flatMap((addresses) => addresses ?? []);
+        return allAddresses.flatMap(({ internal, address }) =>
+          internal || address.startsWith('fe80:') ? [] : address,
+        );
       } catch {
         return []; // A service manager may forbid netlink sockets.
       }

@@ -19,18 +19,18 @@ interface UnitState {
   readonly triggers: readonly string[];
 }
 
-const unitOf = (name: string): string => `idunn-${name}.service`;
+const unitName = (name: string): string => `idunn-${name}.service`;
 
 type Manager = 'user' | 'system';
 
-const managerOf = (name: string): Manager => (existsSync(join(SYSTEM_UNITS, unitOf(name))) ? 'system' : 'user');
+const managerOf = (name: string): Manager => (existsSync(join(SYSTEM_UNITS, unitName(name))) ? 'system' : 'user');
 
 /** Quotes a word for a unit file. A `%` is doubled, because systemd would read it as a specifier. */
 const quoted = (word: string): string => JSON.stringify(word.replaceAll('%', '%%'));
 
 export const unitText = ({ name, argv, isSystem }: AgentStart, path: string): string =>
   [
-    `# Written by the agent's install. Change it with: systemctl ${isSystem ? '' : '--user '}edit ${unitOf(name)}`,
+    `# Written by the agent's install. Change it with: systemctl ${isSystem ? '' : '--user '}edit ${unitName(name)}`,
     '[Unit]',
     `Description=Idunn, the agent ${name}`,
     ...(isSystem ? ['Wants=network-online.target', 'After=network-online.target remote-fs.target'] : []),
@@ -74,8 +74,8 @@ export function userUnits(
     try {
       return ok(await outputOf('systemctl', [`--${manager}`, ...words], { env, limitMs: ANSWER_MS }));
     } catch (error) {
-      const said = (error as Partial<ProgramError>).stderr?.trim() || String(error);
-      const reason = `systemctl --${manager} ${words[0]} failed: ${said}`;
+      const message = (error as Partial<ProgramError>).stderr?.trim() || String(error);
+      const reason = `systemctl --${manager} ${words[0]} failed: ${message}`;
       const advice = manager === 'user' ? `start the user’s own. ${LINGER}` : 'run this as root.';
       const remedy = `Without systemd, use the agent’s run command. With it, ${advice}`;
       return refused(refusal('agent-install-failed', reason, { remedy }));
@@ -91,13 +91,13 @@ export function userUnits(
       unit,
     );
     if (!shown.ok) return shown;
-    const value = (name: string): string => new RegExp(`^${name}=(.*)$`, 'm').exec(shown.value)?.[1] ?? '';
-    const active = !/^(?:inactive|failed)$/.test(value('ActiveState'));
+    const property = (name: string): string => new RegExp(`^${name}=(.*)$`, 'm').exec(shown.value)?.[1] ?? '';
+    const active = !/^(?:inactive|failed)$/.test(property('ActiveState'));
     return ok({
-      enabled: !NOT_ENABLED.test(value('UnitFileState')),
+      enabled: !NOT_ENABLED.test(property('UnitFileState')),
       active,
-      missing: value('LoadState') === 'not-found',
-      triggers: value('LoadState') === 'loaded' ? (value('TriggeredBy').match(/\S+/g) ?? []) : [],
+      missing: property('LoadState') === 'not-found',
+      triggers: property('LoadState') === 'loaded' ? (property('TriggeredBy').match(/\S+/g) ?? []) : [],
     });
   }
 
@@ -116,8 +116,9 @@ export function userUnits(
     async install(start) {
       const manager = start.isSystem ? 'system' : managerOf(start.name);
       const [directory, isSystem] = [directories[manager], manager === 'system'];
-      const [unit, reached] = [unitOf(start.name), await systemctl(manager, 'show', '--property=Version')];
+      const [unit, reached] = [unitName(start.name), await systemctl(manager, 'show', '--property=Version')];
       if (!reached.ok) return reached;
+
       await mkdir(directory, { recursive: true });
       await writeFile(join(directory, unit), unitText({ ...start, isSystem }, environment['PATH'] ?? '/usr/bin:/bin'));
       for (const words of [['daemon-reload'], ['enable', unit], ['restart', unit]]) {
@@ -128,7 +129,7 @@ export function userUnits(
       return ok([`Installed and started the ${manager} unit ${unit}.`, ...(isSystem || lingers() ? [] : [lingering])]);
     },
     async uninstall(name) {
-      const [unit, manager] = [unitOf(name), managerOf(name)];
+      const [unit, manager] = [unitName(name), managerOf(name)];
       const directory = directories[manager];
       if (!existsSync(join(directory, unit))) return ok([`There is no user unit ${unit}.`]);
       const stopped = await systemctl(manager, 'disable', '--now', unit);
@@ -151,12 +152,12 @@ export function userUnits(
       return ok({ missing });
     },
     async checks(name): Promise<readonly AgentCheck[]> {
-      const state = name === null ? null : await stateOf(unitOf(name), managerOf(name));
+      const state = name === null ? null : await stateOf(unitName(name), managerOf(name));
       if (name === null || state?.ok !== true || !state.value.enabled) {
         const detail = 'no user unit starts the agent at boot';
         return [{ check: 'start', verdict: 'note', detail, remedy: 'Run the agent’s install command.' }];
       }
-      const detail = `${unitOf(name)} is enabled`;
+      const detail = `${unitName(name)} is enabled`;
       if (managerOf(name) === 'system' || lingers()) return [{ check: 'start', verdict: 'good', detail }];
       return [{ check: 'start', verdict: 'bad', detail: `${detail}, but ends at logout`, remedy: LINGER }];
     },

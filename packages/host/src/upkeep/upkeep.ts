@@ -54,8 +54,8 @@ export function createUpkeep(options: UpkeepOptions, drivers: UpkeepDrivers): Ho
     headroom: () => measureHeadroom(Object.values(directories)),
     load: () => measureLoad(directories.state),
     async attended(target) {
-      const all = await attendant.attended([target]);
-      return (all.kind === 'seen' ? all.value : []).map(({ activation, state, inARow, reading }) => {
+      const attendances = await attendant.attended([target]);
+      return (attendances.kind === 'seen' ? attendances.value : []).map(({ activation, state, inARow, reading }) => {
         if (reading === null) return { activation, state, inARow, reading };
         const { good, said, status, body, tookMs, ageMs } = reading;
         return { activation, state, inARow, reading: { good, said, status, body, tookMs, ageMs } };
@@ -66,17 +66,22 @@ export function createUpkeep(options: UpkeepOptions, drivers: UpkeepDrivers): Ho
       const files = { directory, release, plan, keys: [key.record], sealedAtMs };
       const checks = skipsFiles ? [] : await auditInThread(files, signal);
       if (isStaticPlan(plan) || activation === undefined) return { checks, entryPlace: null, companions: [] };
+
       const program = plan.launch.becomes ?? plan.launch.program;
       const entry = program.kind === 'interpreter' ? join(directory, program.entry.artifact, program.entry.path) : null;
       const file = entry === null ? null : await stat(entry, { bigint: true }).catch(() => null);
       const joined = (await workload.joined?.(activation)) ?? [];
-      const served = (await linux?.workload.processOf(activation)) ?? 'gone';
+      const mainProcess = (await linux?.workload.processOf(activation)) ?? 'gone';
       return {
         checks,
-        ...(served !== 'gone' && served.socket !== undefined && { socket: served.socket }),
+        ...(mainProcess !== 'gone' && mainProcess.socket !== undefined && { socket: mainProcess.socket }),
         entryPlace: file && { device: String(file.dev), inode: String(file.ino) },
         companions: await Promise.all(
-          joined.map(async (one) => ({ name: one.name, pid: one.pid, observed: await one.observe() })),
+          joined.map(async (companion) => ({
+            name: companion.name,
+            pid: companion.pid,
+            observed: await companion.observe(),
+          })),
         ),
       };
     },
@@ -111,12 +116,14 @@ export function createUpkeep(options: UpkeepOptions, drivers: UpkeepDrivers): Ho
       const cleared = await linux?.workload.clearManagers(target);
       if (cleared?.ok === false) return cleared;
       if (files.withDynamicUsers !== undefined) await linux?.workload.releaseUsers(target, files.withDynamicUsers);
+
       await removeTargetBuilds(options, drivers, target, files);
       await removeTree(grantFile(join(directories.state, 'migrations'), target));
       await removeTree(join(directories.state, 'pushes', target));
       const caches = await gitCachesOf(join(directories.cache, 'git'), target);
       const logs = [join(directories.logs, target), ...traffic.router.files.accessFiles(target)];
       for (const path of [...logs, ...caches]) await removeTree(path);
+
       const reset = await traffic.settings.apply(target, {});
       if (!reset.ok) return reset;
       await keyring.remove(target);

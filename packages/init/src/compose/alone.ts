@@ -12,24 +12,26 @@ const USE_INIT = 'To take over all of it, run idunn init in a clone of the repos
  * this proposes the app alone and names what is left out.
  */
 export function proposeAlone(facts: Facts, wishes: Wishes): Answer<AnyProposal> {
-  const whole = proposeWithParts(facts, wishes);
-  if (!whole.ok) return proposeAny(facts, wishes);
-  if (whole.value.kind === 'static') return whole;
-  const { target, parts = [], wiring: { ready, secrets = {} } = {} } = whole.value;
-  if (parts.length === 0 && !ready && Object.keys(secrets).length === 0) return whole;
+  const withParts = proposeWithParts(facts, wishes);
+  if (!withParts.ok) return proposeAny(facts, wishes);
+  if (withParts.value.kind === 'static') return withParts;
+  const { target, parts = [], wiring: { ready, secrets = {} } = {} } = withParts.value;
+  if (parts.length === 0 && !ready && Object.keys(secrets).length === 0) return withParts;
+
   const alone = proposeAny(facts, wishes);
   const app = alone.ok && alone.value.kind !== 'static' ? alone.value : null;
   // The page adds these servers by itself.
-  const added = app
+  const addedByPage = app
     ? [app.postgres && 'postgres', declaredServers(facts, app).find(({ kind }) => kind === 'redis')?.kind]
     : [];
-  const rest = [
+  const omitted = [
     ...(ready ? [`${target} as a ready image`] : []),
-    ...parts.flatMap((one) => (one.kind === 'server' && added.includes(one.wanted.kind) ? [] : one.target)),
+    ...parts.flatMap((part) => (part.kind === 'server' && addedByPage.includes(part.wanted.kind) ? [] : part.target)),
     ...Object.keys(secrets).map((name) => `the value of ${name}`),
   ];
-  if (rest.length === 0) return alone;
-  const what = `its deployment file also sets up ${rest.join(', ')}, which the page does not take over`;
+
+  if (omitted.length === 0) return alone;
+  const what = `its deployment file also sets up ${omitted.join(', ')}, which the page does not take over`;
   if (!alone.ok) return declined(alone.refusal.code, `${alone.refusal.reason}; ${what}`, USE_INIT);
   return answered({ ...alone.value, doubts: [{ what, remedy: USE_INIT }, ...alone.value.doubts] });
 }

@@ -40,55 +40,61 @@ const notCarried = (owner: string, keys: readonly string[], remedy = BY_HAND, is
   keys.length === 0 ? [] : [leftOut(`${owner}: not carried over: ${keys.join(', ')}`, remedy, isBlocking)];
 
 export function keyGaps({ name, written, missingEnvFiles, build, ...words }: ComposeService): readonly Doubt[] {
-  const inner = ['build', 'deploy', 'healthcheck'].flatMap((key) =>
-    Object.keys(tableOf(written[key])).map((one) => `${key}.${one}`),
+  const nestedKeys = ['build', 'deploy', 'healthcheck'].flatMap((key) =>
+    Object.keys(tableOf(written[key])).map((subkey) => `${key}.${subkey}`),
   );
+  // A start period of up to one minute needs no warning.
   const startsSoon = /^(?:[1-5]?\ds|60s|1m)$/.test(String(tableOf(written['healthcheck'])['start_period']));
-  const left = [...Object.keys(written), ...inner].filter(
+  const droppedKeys = [...Object.keys(written), ...nestedKeys].filter(
     (key) => !CARRIED.test(key) && written[key] !== 'false' && !(startsSoon && key === 'healthcheck.start_period'),
   );
   // A recipe can replace the image's entrypoint, but cannot take it away and keep the image's command.
-  if (words.entrypoint?.length === 0 && !words.command?.length) left.push('its empty entrypoint');
-  const outside = {
+  if (words.entrypoint?.length === 0 && !words.command?.length) droppedKeys.push('its empty entrypoint');
+
+  const commands = {
     command: [...(words.entrypoint ?? []), ...(words.command ?? [])],
     healthcheck: words.healthcheck ?? [],
   };
-  const args = [...(build?.args ?? [])].flatMap(([key, value]) => (publicValue(key, value) === null ? key : []));
-  const isNeeded = left.some((key) => NEEDED.test(key));
+  const missingArgs = [...(build?.args ?? [])].flatMap(([key, value]) => (publicValue(key, value) === null ? key : []));
+  const isNeeded = droppedKeys.some((key) => NEEDED.test(key));
   return [
-    ...notCarried(name, left, BY_HAND, isNeeded),
+    ...notCarried(name, droppedKeys, BY_HAND, isNeeded),
     ...missingEnvFiles.map((path) => {
       const what = `${name}: its env_file ${path} is missing, or outside the repository`;
       return gap(what, 'Put it here, and run idunn init --overwrite.', true);
     }),
-    ...Object.entries(outside).flatMap(([key, values]) => {
+    ...Object.entries(commands).flatMap(([key, values]) => {
       const what = `${name}: its ${key} lacks a password or a private value, which a recipe must not hold`;
       const remedy = `Complete it in its recipe, where \${NAME} or ${HIDDEN} may stand. Pass a secret in a variable.`;
       const isWhole = values.length === 0 || wholeCommand(values).length > 0;
       return isWhole ? [] : leftOut(what, remedy, key !== 'healthcheck');
     }),
-    ...(args.length === 0 ? [] : [leftOut(`${name}: its build lacks ${args.join(', ')}`, ARGS)]),
+    ...(missingArgs.length === 0 ? [] : [leftOut(`${name}: its build lacks ${missingArgs.join(', ')}`, ARGS)]),
   ];
 }
 
 export function portGaps(service: ComposeService, all: readonly ComposeService[], served?: number): readonly Doubt[] {
-  const called = all.flatMap(({ environment }) => mentionsOf(service, environment)).flatMap(({ port }) => port ?? []);
-  const own = service.ports.map(({ target, protocol }) => (protocol === 'tcp' ? target : `${target}/${protocol}`));
-  const lost = [...new Set([...called, ...own])].filter((port) => port !== served);
-  const what = `${service.name}: nothing leads to its port ${lost.join(', ')}`;
+  const calledPorts = all
+    .flatMap(({ environment }) => mentionsOf(service, environment))
+    .flatMap(({ port }) => port ?? []);
+  const declaredPorts = service.ports.map(({ target, protocol }) =>
+    protocol === 'tcp' ? target : `${target}/${protocol}`,
+  );
+  const unserved = [...new Set([...calledPorts, ...declaredPorts])].filter((port) => port !== served);
+  const what = `${service.name}: nothing leads to its port ${unserved.join(', ')}`;
   const remedy = 'A service has one TCP port, and a worker none. If it needs more, leave it to Compose.';
-  const isNeeded = called.some((port) => port !== served);
-  return lost.length === 0 ? [] : [leftOut(what, remedy, isNeeded)];
+  const isNeeded = calledPorts.some((port) => port !== served);
+  return unserved.length === 0 ? [] : [leftOut(what, remedy, isNeeded)];
 }
 
 /** Matches the paths at which the images of servers keep their data. */
 const SERVER_DATA = new RegExp(`^/(?:data|bitnami|var/lib/(?:${SERVER_STORE_KINDS.join('|')}))`);
 
-/** What the container of a database or Redis had, and Idunn's server has not. */
+/** Reports the settings of a database or Redis container that Idunn's own server will lack. */
 export function serverGaps(service: ComposeService, target: string): readonly Doubt[] {
   const { name, mounts, command = [], environment, ports, written } = service;
   const { kind = 'postgres', version } = serverIn(service) ?? {};
-  const { title, store, version: usual } = SERVERS[kind];
+  const { title, store, version: defaultVersion } = SERVERS[kind];
   const shell = store === null ? 'Write to it as the app does' : `Run them once with idunn ${store} shell`;
   const login =
     /_(?:USER(?:NAME)?|PASS(?:WORD)?|DB|DATABASE|HOST|PORT)(?:_FILE)?$|^(?:PGDATA|PGUSER|P[UG]ID)$|AUTH_METHOD/;
@@ -96,10 +102,10 @@ export function serverGaps(service: ComposeService, target: string): readonly Do
   const evicts = !command.some(({ text }) => text === 'noeviction');
   const settings = [
     ...command.flatMap(({ shown }) => shown.match(/(?<=^|\s)--[\w-]+|^[\w.]+(?==)/g) ?? []),
-    ...[...environment.keys()].filter((key) => prefixes.some((one) => key.startsWith(one)) && !login.test(key)),
+    ...[...environment.keys()].filter((key) => prefixes.some((prefix) => key.startsWith(prefix)) && !login.test(key)),
     ...Object.keys(written).filter((key) => key === 'entrypoint' || !CARRIED.test(key)),
   ].filter((key) => !HARMLESS.includes(key) && (evicts || key !== '--maxmemory-policy'));
-  const chosen = `${name}: ${service.image?.shown} becomes ${title} ${version ?? usual ?? 'from this machine'}`;
+  const chosen = `${name}: ${service.image?.shown} becomes ${title} ${version ?? defaultVersion ?? 'from this machine'}`;
   const isSame = version !== undefined && service.image?.text.includes(kind) === true;
   return [
     ...mounts.flatMap(({ type, source, target: at }) => {
@@ -112,13 +118,13 @@ export function serverGaps(service: ComposeService, target: string): readonly Do
     !isSame && gap(chosen, 'See that it has the extensions that the app needs, and is no older than your dump.'),
     ports.some(({ isPublished }) => isPublished) &&
       gap(`${name}: its port is no longer published`, `${target} listens on loopback; see [route] in its binding.`),
-  ].filter((one) => one !== false);
+  ].filter((doubt) => doubt !== false);
 }
 
 export function projectGaps({ files, top, inactive, services }: ComposeProject): readonly Doubt[] {
   const choose = 'To choose profiles, write COMPOSE_PROFILES=NAME into .env.';
   const takesAll = inactive.length === 0 && services.length > 1 && services.every(({ profiles }) => profiles[0]);
-  const others = Object.keys(top).filter(
+  const unknownKeys = Object.keys(top).filter(
     (key) => !/^(?:x-.*|version|name|volumes|networks|secrets|configs)$/.test(key),
   );
   return [
@@ -130,12 +136,12 @@ export function projectGaps({ files, top, inactive, services }: ComposeProject):
         return notCarried(`${kind}.${name}`, keys);
       }),
     ),
-    ...notCarried(files[0] ?? '', others),
-    ...services.flatMap((one) => {
-      const tools = new Set([...one.labels.keys()].map((label) => label.split('.', 2).join('.')));
-      const what = `${one.name}: its labels are not carried over: ${[...tools].join(', ')}`;
+    ...notCarried(files[0] ?? '', unknownKeys),
+    ...services.flatMap((service) => {
+      const tools = new Set([...service.labels.keys()].map((label) => label.split('.', 2).join('.')));
+      const what = `${service.name}: its labels are not carried over: ${[...tools].join(', ')}`;
       const remedy = 'For a proxy’s host names, paths and middlewares, see idunn domain and docs/guides/routes.md.';
-      return tools.size === 0 || isProxy(one) ? [] : gap(what, remedy);
+      return tools.size === 0 || isProxy(service) ? [] : gap(what, remedy);
     }),
   ];
 }

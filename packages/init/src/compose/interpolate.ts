@@ -1,4 +1,5 @@
-// The rules are those of https://github.com/compose-spec/compose-spec/blob/main/12-interpolation.md.
+// Interpolates variables and reads env files as Compose does, and tracks which values are private or unset. The rules
+// are those of https://github.com/compose-spec/compose-spec/blob/main/12-interpolation.md.
 
 /** A text of a compose file after interpolation. */
 export interface ComposeValue {
@@ -15,7 +16,8 @@ export interface ComposeValue {
 /** Values by variable name. A value may contain marks: see `MARK`. */
 export type ComposeVariables = ReadonlyMap<string, string>;
 
-// Until a text is complete, a mark stands for each private or unset variable. It survives splitting and merging.
+// Until a text is complete, a mark stands for each private or unset variable, and survives splitting and merging. A
+// mark has the variable's name, and then its private value in hex, `?` if it is unset, or `!` if it is also required.
 const MARK = /\uE000([^\uE001]*)\uE001([?!]|[\da-f]*)\uE002/g;
 const mark = (name: string, content: string): string => `\uE000${name}\uE001${content}\uE002`;
 export const unsetMark = (name: string): string => mark(name, '?');
@@ -34,24 +36,24 @@ export function valueOf(marked: string): ComposeValue {
   };
 }
 
-/** `null` for a value that comes from outside the repository. */
+/** Returns a value's text, or `null` if the value is missing or comes from outside the repository. */
 export const settled = (value: ComposeValue | undefined): string | null =>
   value === undefined || value.isPrivate || value.unset !== undefined ? null : value.text;
 
 export function interpolate(text: string, variables: ComposeVariables): string {
   const reference = /\$(?:\$|([A-Za-z_]\w*)|\{([A-Za-z_]\w*)(?:\}|(:?)([-+?]))|(\{))/g;
   let [result, at] = ['', 0];
-  for (let found = reference.exec(text); found !== null; found = reference.exec(text)) {
-    const [, bare, name = bare, colon, operator, broken] = found;
+  for (let match = reference.exec(text); match !== null; match = reference.exec(text)) {
+    const [, bare, name = bare, colon, operator, broken] = match;
     if (broken !== undefined) throw new Error('a ${ is not followed by a name and a }; write a plain $ as $$');
     const end = operator === undefined ? reference.lastIndex : closingBrace(text, reference.lastIndex) + 1;
-    const other = (): string => interpolate(text.slice(reference.lastIndex, end - 1), variables);
+    const operand = (): string => interpolate(text.slice(reference.lastIndex, end - 1), variables);
     const value = variables.get(name ?? '');
     const isSet = value !== undefined && (!colon || valueOf(value).text !== '');
-    result += text.slice(at, found.index);
+    result += text.slice(at, match.index);
     if (name === undefined) result += '$';
-    else if (operator === '+') result += isSet ? other() : '';
-    else result += isSet ? value : operator === '-' ? other() : mark(name, operator === '?' ? '!' : '?');
+    else if (operator === '+') result += isSet ? operand() : '';
+    else result += isSet ? value : operator === '-' ? operand() : mark(name, operator === '?' ? '!' : '?');
     if (result.length > VALUE_CHARACTERS) throw new Error(`a value is longer than ${VALUE_CHARACTERS} characters`);
     reference.lastIndex = at = end;
   }
@@ -88,15 +90,16 @@ export function envFileOf(
   isRaw = false,
   earlier: ComposeVariables = new Map(),
 ): ComposeVariables {
-  const own = new Map<string, string>();
+  const parsed = new Map<string, string>();
   const put = (name: string, value: string): void => {
     const { text: plain, unset } = valueOf(value);
     const hidden = mark(name, Buffer.from(plain).toString('hex')) + (unset ? unsetMark(name) : '');
-    own.set(name, (git.isTracked && !git.isChanged) || plain === '' || isPlainSetting(name, value) ? value : hidden);
+    parsed.set(name, (git.isTracked && !git.isChanged) || plain === '' || isPlainSetting(name, value) ? value : hidden);
   };
+
   if (isRaw) {
     for (const [, name = '', value = ''] of text.matchAll(/^[ \t]*([^\s#=]+)=(.*)/gm)) put(name, value);
-    return own;
+    return parsed;
   }
   for (let at = 0; text.slice(at).trim() !== ''; at = ASSIGNMENT.lastIndex) {
     ASSIGNMENT.lastIndex = at;
@@ -104,11 +107,12 @@ export function envFileOf(
     const line = (): number => text.slice(0, at + text.slice(at).search(/\S/)).split('\n').length;
     if (whole.trim() === '') throw new Error(`line ${line()} of ${path} is not NAME=VALUE, or its quote is not closed`);
     if (name === undefined) continue;
-    const written = double?.replaceAll(/\\(.)/g, (pair, one: string) => ESCAPES[one] ?? pair) ?? bare?.split(' #')[0];
-    const known = new Map([...earlier, ...own, ...outer]);
+    const written =
+      double?.replaceAll(/\\(.)/g, (pair, escaped: string) => ESCAPES[escaped] ?? pair) ?? bare?.split(' #')[0];
+    const inScope = new Map([...earlier, ...parsed, ...outer]);
     if (single !== undefined) put(name, single.replaceAll("\\'", "'"));
-    else if (written !== undefined) put(name, interpolate(bare === undefined ? written : written.trim(), known));
-    else if (known.has(name)) own.set(name, known.get(name) ?? '');
+    else if (written !== undefined) put(name, interpolate(bare === undefined ? written : written.trim(), inScope));
+    else if (inScope.has(name)) parsed.set(name, inScope.get(name) ?? '');
   }
-  return own;
+  return parsed;
 }

@@ -21,7 +21,7 @@ export const DATABASE_IMAGE = new RegExp(
     'mongo(?:db.*)?|redis(?:-stack.*)?|valkey|keydb|dragonfly|memcached|elasticsearch|opensearch|' +
     'clickhouse.*|cassandra|couchdb|cockroach|neo4j|rabbitmq|kafka|etcd)$',
 );
-/** These are run beside an app, and are not what its visitors come for. */
+/** Images of tools that run beside an app. Visitors do not come for them. */
 export const HELPER_IMAGE = new RegExp(
   '^(?:adminer|pgadmin4?|phpmyadmin|pgweb|mongo-express|redis-?(?:commander|insight)|mail(?:hog|pit|' +
     'catcher|dev)|minio|mc|localstack|meilisearch|kibana|grafana|prometheus|flower|watchtower)$',
@@ -37,32 +37,33 @@ const USUAL_PORTS: Readonly<Record<string, number>> = {
   'clickhouse-server': 8_123,
 };
 /** Well-known ports that carry no HTTP. */
-const STREAMS = [
+const NON_HTTP_PORTS = [
   21, 22, 25, 53, 389, 443, 587, 993, 1433, 1883, 3306, 4222, 4317, 5432, 5672, 6379, 9092, 11211, 25565, 27017, 50051,
 ];
 
 export const imageOf = ({ image }: ComposeService): string => image?.text ?? '';
-export const speaksHttp = (port: number | undefined): boolean => !STREAMS.includes(port ?? 80);
+export const speaksHttp = (port: number | undefined): boolean => !NON_HTTP_PORTS.includes(port ?? 80);
 /** The name of a service's ready-made image. Empty for a build, whose `image` only names the result. */
-const productOf = (one: ComposeService): string => (one.build === undefined ? nameOfImage(imageOf(one)) : '');
-export const isProxy = (one: ComposeService): boolean => PROXIES.includes(productOf(one));
+const readyImageName = (service: ComposeService): string =>
+  service.build === undefined ? nameOfImage(imageOf(service)) : '';
+export const isProxy = (service: ComposeService): boolean => PROXIES.includes(readyImageName(service));
 
 /** The server that a service runs, or `null`. `version` is the tag's major version, if Idunn supports it. */
 export function serverIn(service: ComposeService): NamedServer | null {
   const [, name, tag = ''] = (service.build === undefined && SERVER_IMAGE.exec(imageOf(service))) || [];
   if (name === undefined) return null;
-  const kind = SERVER_KINDS.find((one) => one === name) ?? 'postgres';
-  const wanted = Number.parseInt(name === 'pgvector' ? (tag.split('pg')[1] ?? '') : tag, 10);
-  return { kind, version: wanted >= (SERVERS[kind].oldestMajor ?? Infinity) ? String(wanted) : undefined };
+  const kind = SERVER_KINDS.find((candidate) => candidate === name) ?? 'postgres';
+  const major = Number.parseInt(name === 'pgvector' ? (tag.split('pg')[1] ?? '') : tag, 10);
+  return { kind, version: major >= (SERVERS[kind].oldestMajor ?? Infinity) ? String(major) : undefined };
 }
 
-export const mayBeApp = (one: ComposeService): boolean =>
-  !isProxy(one) &&
-  ![DATABASE_IMAGE, HELPER_IMAGE].some((names) => names.test(productOf(one))) &&
-  (one.ports.length === 0 || one.ports.some(({ target }) => speaksHttp(target)));
+export const mayBeApp = (service: ComposeService): boolean =>
+  !isProxy(service) &&
+  ![DATABASE_IMAGE, HELPER_IMAGE].some((names) => names.test(readyImageName(service))) &&
+  (service.ports.length === 0 || service.ports.some(({ target }) => speaksHttp(target)));
 
-const isCalled = (one: ComposeService, services: readonly ComposeService[]): boolean =>
-  isPublic(one) || services.some((other) => other !== one && mentionsOf(one, other.environment).length > 0);
+const isCalled = (service: ComposeService, services: readonly ComposeService[]): boolean =>
+  isPublic(service) || services.some((other) => other !== service && mentionsOf(service, other.environment).length > 0);
 
 const sourceOf = ({ build, image }: ComposeService): string =>
   build === undefined ? (image?.text ?? '') : JSON.stringify({ ...build, args: [...build.args] });
@@ -70,57 +71,64 @@ const sourceOf = ({ build, image }: ComposeService): string =>
 /** The services that run the build or image of `leader` with a command of their own, and that nobody calls. */
 export const tasksBeside = (leader: ComposeService, services: readonly ComposeService[]): readonly ComposeService[] =>
   services.filter(
-    (one) =>
-      one !== leader &&
-      !isCalled(one, services) &&
-      (one.command ?? one.entrypoint)?.[0] !== undefined &&
-      lineOf(one) !== lineOf(leader) &&
-      (sourceOf(one) === sourceOf(leader) || (!one.build && imageOf(one) === imageOf(leader))),
+    (service) =>
+      service !== leader &&
+      !isCalled(service, services) &&
+      (service.command ?? service.entrypoint)?.[0] !== undefined &&
+      commandLine(service) !== commandLine(leader) &&
+      (sourceOf(service) === sourceOf(leader) || (!service.build && imageOf(service) === imageOf(leader))),
   );
 
-const lineOf = ({ entrypoint = [], command = [] }: ComposeService): string =>
+const commandLine = ({ entrypoint = [], command = [] }: ComposeService): string =>
   [...entrypoint, ...command].map(({ text }) => text).join(' ');
 
 export const isPermanent = ({ restart, written }: ComposeService): boolean =>
   ['always', 'unless-stopped', 'any'].includes(restart) || (restart === '' && 'deploy' in written);
 
 /** The last command of a service's line. Only that counts, because a worker that first migrates is still a worker. */
-const lastCommand = (one: ComposeService): string =>
-  lineOf(one)
+const lastCommand = (service: ComposeService): string =>
+  commandLine(service)
     .trim()
     .split(/&&|[;\n](?!$)/)
     .at(-1) ?? '';
 
-export function runsOnce(one: ComposeService, services: readonly ComposeService[]): boolean {
-  if (services.some(({ dependsOn }) => dependsOn.get(one.name) === 'service_completed_successfully')) return true;
-  if (isPermanent(one) || one.ports.length > 0 || isCalled(one, services)) return false;
-  const isOff = ({ restart }: ComposeService): boolean => ['no', 'none', 'false'].includes(restart);
+export function runsOnce(service: ComposeService, services: readonly ComposeService[]): boolean {
+  if (services.some(({ dependsOn }) => dependsOn.get(service.name) === 'service_completed_successfully')) return true;
+  if (isPermanent(service) || service.ports.length > 0 || isCalled(service, services)) return false;
+  const neverRestarts = ({ restart }: ComposeService): boolean => ['no', 'none', 'false'].includes(restart);
   // `restart: no` marks a one-off task only if no public service has restarts turned off too.
-  return (isOff(one) && !services.filter(isPublic).some(isOff)) || migrates(lastCommand(one));
+  return (neverRestarts(service) && !services.filter(isPublic).some(neverRestarts)) || migrates(lastCommand(service));
 }
 
+/** Chooses the release command among the tasks that run once. A task that migrates is preferred. */
 export function releaseAmong(tasks: readonly ComposeService[], services: readonly ComposeService[]) {
-  const once = tasks.filter((one) => runsOnce(one, services));
-  return once.find((one) => migrates(lineOf(one))) ?? once[0];
+  const once = tasks.filter((task) => runsOnce(task, services));
+  return once.find((task) => migrates(commandLine(task))) ?? once[0];
 }
 
-/** The port that a proxy was told, by a label or a variable. */
+/** The port to which a proxy forwards, according to a label or a variable of the service. */
 function proxiedPort({ labels, environment }: ComposeService): number | undefined {
-  const told = [...labels, ...environment].find(([name]) => /server\.port$|reverse_proxy$|^VIRTUAL_PORT$/.test(name));
-  return Number(/\d+(?=\W*$)/.exec(told?.[1].text ?? '')?.[0]) || undefined;
+  const setting = [...labels, ...environment].find(([name]) =>
+    /server\.port$|reverse_proxy$|^VIRTUAL_PORT$/.test(name),
+  );
+  return Number(/\d+(?=\W*$)/.exec(setting?.[1].text ?? '')?.[0]) || undefined;
 }
 
-/** Visitors could reach it, by a port of the machine or through a proxy. */
+/** Whether visitors could reach the service, by a published port or through a proxy. */
 export const isPublic = ({ ports, labels, environment }: ComposeService): boolean =>
   ports.some(({ isPublished }) => isPublished) ||
   [...labels.keys(), ...environment.keys()].some((name) => /^traefik\..*\.rule$|^caddy|^VIRTUAL_HOST$/.test(name));
 
 /** Whether anything shows that the port speaks HTTP. A compose file seldom declares the protocol. */
-export function showsHttp(one: ComposeService, port: number | undefined, services: readonly ComposeService[]): boolean {
-  const check = one.healthcheck?.map(({ text }) => text).join(' ') ?? '';
-  const calls = services.flatMap(({ environment }) => mentionsOf(one, environment));
+export function showsHttp(
+  service: ComposeService,
+  port: number | undefined,
+  services: readonly ComposeService[],
+): boolean {
+  const check = service.healthcheck?.map(({ text }) => text).join(' ') ?? '';
+  const calls = services.flatMap(({ environment }) => mentionsOf(service, environment));
   return (
-    (port !== undefined && [...WEB_PORTS, proxiedPort(one)].includes(port)) ||
+    (port !== undefined && [...WEB_PORTS, proxiedPort(service)].includes(port)) ||
     (check.includes('http://') && check.includes(`:${port}`)) ||
     calls.some((call) => call.port === port && call.before.endsWith('http://'))
   );
@@ -128,18 +136,18 @@ export function showsHttp(one: ComposeService, port: number | undefined, service
 
 /** Sorts the services by how likely visitors come for them. Each criterion outweighs all the later ones. */
 export function byRank(services: readonly ComposeService[]): readonly ComposeService[] {
-  const rank = (one: ComposeService): number =>
+  const rank = (service: ComposeService): number =>
     [
-      mayBeApp(one) && !runsOnce(one, services),
-      isPublic(one),
-      one.ports.some(({ published }) => published === 80),
-      one.build !== undefined,
-      portsOf(one, []).some((port) => showsHttp(one, port, services)),
+      mayBeApp(service) && !runsOnce(service, services),
+      isPublic(service),
+      service.ports.some(({ published }) => published === 80),
+      service.build !== undefined,
+      portsOf(service, []).some((port) => showsHttp(service, port, services)),
       // A service that another public service depends on is a backend, and ranks lower.
-      !services.some((other) => isPublic(other) && !isProxy(other) && other.dependsOn.has(one.name)),
-      one.ports.length > 0,
-      one.command === undefined,
-    ].reduce((sum, holds) => sum * 2 + Number(holds), 0);
+      !services.some((other) => isPublic(other) && !isProxy(other) && other.dependsOn.has(service.name)),
+      service.ports.length > 0,
+      service.command === undefined,
+    ].reduce((sum, isMet) => sum * 2 + Number(isMet), 0);
   return services.toSorted((one, other) => rank(other) - rank(one));
 }
 
@@ -168,10 +176,10 @@ export function mentionsOf(to: ComposeService, environment: ComposeService['envi
     const text = comparable(value);
     // A bare name counts as a host only if the variable is named like an address: `DB_TYPE=postgres` is not.
     const isAddress = /HOST|SERVER|ADDR|ENDPOINT|UR[LI]$|NODES?$|SEEDS|UPSTREAM/i.test(variable);
-    const found = [...text.matchAll(pattern)].find(([, lead, , port]) => lead ?? port ?? isAddress);
-    if (found === undefined || /ALLOWED|TRUSTED|ORIGINS|NO_PROXY|EMAIL$/i.test(variable)) return [];
-    const [whole, , host = '', port] = found;
-    const [before, after] = [text.slice(0, found.index), text.slice(found.index + whole.length)];
+    const match = [...text.matchAll(pattern)].find(([, lead, , port]) => lead ?? port ?? isAddress);
+    if (match === undefined || /ALLOWED|TRUSTED|ORIGINS|NO_PROXY|EMAIL$/i.test(variable)) return [];
+    const [whole, , host = '', port] = match;
+    const [before, after] = [text.slice(0, match.index), text.slice(match.index + whole.length)];
     return { variable, host, port: Number(port) || (before === 'http://' ? 80 : undefined), before, after };
   });
 }
@@ -179,10 +187,10 @@ export function mentionsOf(to: ComposeService, environment: ComposeService['envi
 /** The TCP ports that the file names for its container, the likeliest first. */
 export function portsOf(service: ComposeService, callers: readonly ComposeService[]): readonly number[] {
   const called = callers.flatMap(({ environment }) => mentionsOf(service, environment)).map(({ port }) => port);
-  const own = service.ports.flatMap(({ target, protocol }) => (protocol === 'tcp' ? target : []));
-  const usual = own.find((port) => port === usualPortOf(service));
-  const all = [...called, proxiedPort(service), usual, ...own.filter(speaksHttp), ...own];
-  return [...new Set(all)].filter((port) => port !== undefined);
+  const declared = service.ports.flatMap(({ target, protocol }) => (protocol === 'tcp' ? target : []));
+  const usual = declared.find((port) => port === usualPortOf(service));
+  const candidates = [...called, proxiedPort(service), usual, ...declared.filter(speaksHttp), ...declared];
+  return [...new Set(candidates)].filter((port) => port !== undefined);
 }
 
-export const usualPortOf = (service: ComposeService): number | undefined => USUAL_PORTS[productOf(service)];
+export const usualPortOf = (service: ComposeService): number | undefined => USUAL_PORTS[readyImageName(service)];

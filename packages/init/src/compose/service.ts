@@ -31,29 +31,32 @@ const HOST = /^[\w.-]+$/;
 export const tableOf = (value: unknown): ComposeTable => (isTable(value) ? value : {});
 export const listed = (value: unknown): readonly unknown[] => [value ?? []].flat();
 const textOf = (value: unknown): string => valueOf(typeof value === 'string' ? value : '').text;
-const spelled = (value: unknown): string => (isTable(value) ? JSON.stringify(value) : String(value));
+const stringify = (value: unknown): string => (isTable(value) ? JSON.stringify(value) : String(value));
 
-/** `[A=b, C]` as `{ A: b, C: null }`. */
-const pairs = (value: unknown, bare: unknown = null): ComposeTable =>
+/** Converts the list `[A=b, C]` to the table `{ A: b, C: null }`. A table is returned unchanged. */
+const pairs = (value: unknown, defaultValue: unknown = null): ComposeTable =>
   Array.isArray(value)
-    ? Object.fromEntries(value.map(String).map((one) => [one.split('=', 1)[0], /=(.*)/s.exec(one)?.[1] ?? bare]))
+    ? Object.fromEntries(
+        value.map(String).map((entry) => [entry.split('=', 1)[0], /=(.*)/s.exec(entry)?.[1] ?? defaultValue]),
+      )
     : tableOf(value);
 
-/** Spells each key in the one way that can be merged. `at` resolves a path of the service's file. */
-export function longForm(service: ComposeTable, at: (path: unknown) => string): ComposeTable {
+/** Rewrites each key in its long form, which can be merged. `resolvePath` resolves a path in the service's file. */
+export function longForm(service: ComposeTable, resolvePath: (path: unknown) => string): ComposeTable {
   const forms: Readonly<Record<string, (value: unknown) => unknown>> = {
     environment: pairs,
     labels: pairs,
     networks: (value) => pairs(value, {}),
     depends_on: (value) => pairs(value, {}),
-    env_file: (value) => listed(value).map((one) => ({ ...tableOf(one), path: at(tableOf(one)['path'] ?? one) })),
-    volumes: (value) => listed(value).map((one) => mountForm(one, at)),
+    env_file: (value) =>
+      listed(value).map((file) => ({ ...tableOf(file), path: resolvePath(tableOf(file)['path'] ?? file) })),
+    volumes: (value) => listed(value).map((volume) => mountForm(volume, resolvePath)),
     build(value) {
       const { context, args, ...rest } = isTable(value) ? value : { context: value, args: null };
       const isRemote = /:\/\/|^git@/.test(textOf(context));
       return {
         ...rest,
-        ...(context ? { context: isRemote ? context : at(context) } : { home: at('.') }),
+        ...(context ? { context: isRemote ? context : resolvePath(context) } : { home: resolvePath('.') }),
         args: pairs(args),
       };
     },
@@ -64,7 +67,7 @@ export function longForm(service: ComposeTable, at: (path: unknown) => string): 
   );
 }
 
-function mountForm(written: unknown, at: (path: unknown) => string): ComposeTable {
+function mountForm(written: unknown, resolvePath: (path: unknown) => string): ComposeTable {
   const hasColon = typeof written === 'string' && written.includes(':');
   // A single variable may contain `source:target`, so a text without a colon is resolved before it is split.
   const [first, target, mode = ''] = isTable(written)
@@ -77,48 +80,55 @@ function mountForm(written: unknown, at: (path: unknown) => string): ComposeTabl
   const { text, shown, isPrivate, unset } = valueOf(String(source).replace(unsetMark('PWD'), '.'));
   const type = mount['type'] ?? (/^[./~]|^[A-Z]:/.test(text) && !unset ? 'bind' : 'volume');
   const path =
-    type === 'bind' && !/^[/~]|^[A-Z]:/.test(text) ? `./${at(text)}`.replace(/^\.\/(?=\.\.?(?:\/|$))/, '') : text;
+    type === 'bind' && !/^[/~]|^[A-Z]:/.test(text)
+      ? `./${resolvePath(text)}`.replace(/^\.\/(?=\.\.?(?:\/|$))/, '')
+      : text;
   const value = { text: path, shown: isPrivate || unset ? shown : path, isPrivate, ...(unset && { unset }) };
   return { ...mount, type, source: value, target: posix.join(textOf(mount['target']), '.') };
 }
 
 function portsOf(written: unknown, isPublished: boolean): readonly ComposePort[] {
-  const { target, protocol: own = 'tcp' } = tableOf(written);
-  const short = isTable(written) ? `${textOf(target)}/${textOf(own)}` : textOf(written);
+  const { target, protocol: writtenProtocol = 'tcp' } = tableOf(written);
+  const short = isTable(written) ? `${textOf(target)}/${textOf(writtenProtocol)}` : textOf(written);
   const [, from, to, protocol = 'tcp'] = /(?:^|:)(\d+)(?:-(\d+))?(?:\/(\w+))?$/.exec(short.trim()) ?? [];
   const published = Number(textOf(tableOf(written)['published']) || /(\d+):[^:]+$/.exec(short)?.[1]) || undefined;
   // Of a range, only the first and the last port are listed.
-  return [from ?? [], to ?? []].flat().map((one) => ({ target: Number(one), protocol, isPublished, published }));
+  return [from ?? [], to ?? []].flat().map((port) => ({ target: Number(port), protocol, isPublished, published }));
 }
 
 const wordsOf = (value: unknown): readonly ComposeValue[] | undefined =>
-  (typeof value === 'string' ? splitLine(value) : (value as unknown[] | undefined))?.map((one) => valueOf(String(one)));
+  (typeof value === 'string' ? splitLine(value) : (value as unknown[] | undefined))?.map((word) =>
+    valueOf(String(word)),
+  );
 
 const valuesOf = (table: unknown): ComposeValues =>
-  new Map(Object.entries(tableOf(table)).map(([name, one]) => [name, valueOf(spelled(one ?? unsetMark(name)))]));
+  new Map(Object.entries(tableOf(table)).map(([name, value]) => [name, valueOf(stringify(value ?? unsetMark(name)))]));
 
-/** `service` is in the long form. `further` are names that the rest of the file gives it. Throws for a wrong shape. */
-export function serviceOf(name: string, service: ComposeTable, further: readonly string[] = []) {
+/**
+ * Reads a service that is in the long form, and throws if it is malformed. `extraHosts` are the host names that the
+ * rest of the file gives it.
+ */
+export function serviceOf(name: string, service: ComposeTable, extraHosts: readonly string[] = []) {
   const { image, build, healthcheck, networks, container_name, hostname, deploy } = service;
   if (image === undefined && build === undefined) throw new Error(`${name} has neither an image nor a build`);
   if (!HOST.test(name)) throw new Error('the name of a service may have only letters, digits, and . _ -');
-  const wrong = ['image', 'command', 'entrypoint', 'ports'].find((key) => isTable(service[key]));
-  if (wrong !== undefined) throw new Error(`services.${name}.${wrong} is not as its format defines it`);
+  const malformedKey = ['image', 'command', 'entrypoint', 'ports'].find((key) => isTable(service[key]));
+  if (malformedKey !== undefined) throw new Error(`services.${name}.${malformedKey} is not as its format defines it`);
   const { home, context = home, dockerfile = 'Dockerfile', target, args } = tableOf(build);
   const { test, disable } = tableOf(healthcheck);
   const [form, ...check] = typeof test === 'string' ? ['CMD-SHELL', test] : listed(test);
-  const aliases = Object.values(tableOf(networks)).flatMap((one) => listed(tableOf(one)['aliases']));
-  const linked = further.filter((one) => !one.startsWith(`${name}.`));
+  const aliases = Object.values(tableOf(networks)).flatMap((network) => listed(tableOf(network)['aliases']));
+  const linked = extraHosts.filter((host) => !host.startsWith(`${name}.`));
   return {
     name,
-    /** The names by which the others reach it. */
-    hosts: [...new Set([name, ...[container_name, hostname, ...aliases, ...further].map(textOf)])].filter((one) =>
-      HOST.test(one),
+    /** The host names by which other services reach this one. */
+    hosts: [...new Set([name, ...[container_name, hostname, ...aliases, ...extraHosts].map(textOf)])].filter((host) =>
+      HOST.test(host),
     ),
     aliases: [container_name, ...aliases, ...linked].flatMap(
-      (one) => settled(valueOf(spelled(one ?? '')))?.match(HOST) ?? [],
+      (alias) => settled(valueOf(stringify(alias ?? '')))?.match(HOST) ?? [],
     ),
-    image: image === undefined ? undefined : valueOf(spelled(image)),
+    image: image === undefined ? undefined : valueOf(stringify(image)),
     build:
       build === undefined
         ? undefined
@@ -133,7 +143,7 @@ export function serviceOf(name: string, service: ComposeTable, further: readonly
     environment: valuesOf(service['environment']),
     /** The variables that are listed without a value. The service gets them only if they are set outside the file. */
     passed: listed(service['x-passed']),
-    missingEnvFiles: listed(service['env_file']).map((one) => String(tableOf(one)['path'])),
+    missingEnvFiles: listed(service['env_file']).map((file) => String(tableOf(file)['path'])),
     labels: valuesOf(service['labels']),
     profiles: listed(service['profiles']).map(textOf),
     networks: networks === undefined ? ['default'] : Object.keys(tableOf(networks)),
@@ -142,10 +152,10 @@ export function serviceOf(name: string, service: ComposeTable, further: readonly
     dependsOn: new Map(
       Object.entries(tableOf(service['depends_on'])).map(([other, how]) => [other, textOf(tableOf(how)['condition'])]),
     ),
-    ports: ['ports', 'expose'].flatMap((key) => listed(service[key]).flatMap((one) => portsOf(one, key === 'ports'))),
+    ports: ['ports', 'expose'].flatMap((key) => listed(service[key]).flatMap((port) => portsOf(port, key === 'ports'))),
     mounts: listed(service['volumes'])
       .map(tableOf)
-      .map((one) => ({ ...one, isReadOnly: one['read_only'] === 'true' }) as unknown as ComposeMount),
+      .map((mount) => ({ ...mount, isReadOnly: mount['read_only'] === 'true' }) as unknown as ComposeMount),
     /** `null` turns the image's check off. */
     healthcheck:
       disable === 'true' || form === 'NONE'

@@ -9,25 +9,25 @@ export function splitLine(line: string): readonly string[] {
   let word: string | null = null;
   let closing: string | null = null;
   for (let at = 0; at < line.length; at += 1) {
-    const sign = line.charAt(at);
-    if (closing === null && ';&|<>'.includes(sign)) {
+    const character = line.charAt(at);
+    if (closing === null && ';&|<>'.includes(character)) {
       // The 2 of `2>file` belongs to the operator.
-      if (sign === '>' && Number.isInteger(Number(word))) word = null;
+      if (character === '>' && Number.isInteger(Number(word))) word = null;
       break;
     }
-    if (closing === null && sign.trim() === '') {
+    if (closing === null && character.trim() === '') {
       if (word !== null) words.push(word);
       word = null;
       continue;
     }
     word ??= '';
-    if (sign === '\\' && closing !== "'") {
+    if (character === '\\' && closing !== "'") {
       at += 1;
       word += ESCAPES[line.charAt(at)] ?? line.charAt(at);
-    } else if (sign === closing || (closing === null && '"\'`('.includes(sign))) {
-      closing = sign === closing ? null : sign.replace('(', ')');
-      if (sign !== '"' && sign !== "'") word += sign;
-    } else word += sign;
+    } else if (character === closing || (closing === null && '"\'`('.includes(character))) {
+      closing = character === closing ? null : character.replace('(', ')');
+      if (character !== '"' && character !== "'") word += character;
+    } else word += character;
   }
   if (closing !== null) throw new Error(`a command lacks its closing ${closing}`);
   return word === null ? words : [...words, word];

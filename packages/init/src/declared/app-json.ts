@@ -19,9 +19,12 @@ export function readAppJson(file: string, text: string): DeploymentFile {
   const { env, addons, scripts, healthchecks, cron } = shaped(schema, JSON.parse(text));
   const predeploy = scripts?.dokku?.predeploy ?? scripts?.predeploy;
   // Heroku runs postdeploy only once, so only a migration in it may be repeated.
-  const after = [scripts?.postdeploy, scripts?.dokku?.postdeploy].flatMap((line) => line?.split(/ *(?:&&|;) */) ?? []);
-  const releaseCommand = predeploy ?? after.find((one) => migrates(one) && !/seed|load|setup/.test(one));
-  const left = after.filter((one) => one !== '' && one !== releaseCommand).join('; ');
+  const postdeployCommands = [scripts?.postdeploy, scripts?.dokku?.postdeploy].flatMap(
+    (line) => line?.split(/ *(?:&&|;) */) ?? [],
+  );
+  const releaseCommand =
+    predeploy ?? postdeployCommands.find((command) => migrates(command) && !/seed|load|setup/.test(command));
+  const dropped = postdeployCommands.filter((command) => command !== '' && command !== releaseCommand).join('; ');
   const remedy = 'If the app needs that, run it with idunn exec after the first deployment.';
   return {
     file,
@@ -36,6 +39,8 @@ export function readAppJson(file: string, text: string): DeploymentFile {
     doubts: notScheduled(
       file,
       cron.map(({ command }) => command),
-    ).concat(left === '' ? [] : { what: `${file} runs ${left} as postdeploy, which is not carried over`, remedy }),
+    ).concat(
+      dropped === '' ? [] : { what: `${file} runs ${dropped} as postdeploy, which is not carried over`, remedy },
+    ),
   };
 }

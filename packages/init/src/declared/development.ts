@@ -16,7 +16,7 @@ export function developmentDoubts(
   { target, variables, args, image }: Proposal,
   built?: Described | null,
 ): readonly Doubt[] {
-  const asking = (line: string, path: readonly string[], remedy: string): Doubt => ({
+  const doubtAbout = (line: string, path: readonly string[], remedy: string): Doubt => ({
     what: `is ${line} meant for a server? It looks like development, and ${target} gets it as written`,
     remedy,
     isUnsafe: true,
@@ -26,17 +26,21 @@ export function developmentDoubts(
   const doubts = [...new Map([...preset, ...variables].map(({ name, value }) => [name, value]))].flatMap(
     ([name, value]) =>
       typeof value === 'string' && selectsDevelopment(name, value)
-        ? asking(`${name}=${value}`, ['environment', name], `To change it, run idunn env set ${target} ${name}=VALUE.`)
+        ? doubtAbout(
+            `${name}=${value}`,
+            ['environment', name],
+            `To change it, run idunn env set ${target} ${name}=VALUE.`,
+          )
         : [],
   );
   const words = [...(image?.entrypoint ?? []), ...args].filter((word) => typeof word === 'string');
   const command = words.join(' ') || (built?.command?.value ?? '');
   if (image && watches(command))
-    doubts.push(asking(`the command ${command}`, ['service', 'args'], 'To change it, set args in its recipe.'));
+    doubts.push(doubtAbout(`the command ${command}`, ['service', 'args'], 'To change it, set args in its recipe.'));
   for (const [key, name] of Object.entries({ dockerfile: image?.dockerfile, stage: built?.stage }))
     if (FOR_DEVELOPMENT.test(name ?? ''))
       doubts.push(
-        asking(`the build of ${name}`, ['service', 'image', key], `To change it, set image.${key} in its recipe.`),
+        doubtAbout(`the build of ${name}`, ['service', 'image', key], `To change it, set image.${key} in its recipe.`),
       );
   return doubts;
 }

@@ -27,7 +27,7 @@ export interface FoundDockerfile {
   readonly stage: string | undefined;
   readonly args: ReadonlyMap<string, string>;
   readonly registries: readonly string[];
-  /** What it copies from its context. */
+  /** The paths that the build copies from its context. */
   readonly copied?: readonly string[];
   /** `null` if the file is malformed. */
   readonly image: Described | null;
@@ -38,29 +38,31 @@ export interface FoundDockerfile {
   readonly isOfApp: boolean;
   /** The Dockerfile's path marks it as for development, and no deployment file names it. */
   readonly isForDevelopment: boolean;
-  /** Why it gives no image for a server, as a sentence that begins with its path. */
+  /** Why the Dockerfile yields no image for production, as a sentence that begins with its path; `null` if it does. */
   readonly obstacle: string | null;
 }
 
 /** The repository's Dockerfiles, the best for a server first. */
 export function dockerfilesOf(facts: Facts, platform: DeploymentFile | null): readonly FoundDockerfile[] {
-  const named = posix.join('.', platform?.build?.dockerfile ?? 'Dockerfile');
+  const expectedPath = posix.join('.', platform?.build?.dockerfile ?? 'Dockerfile');
+  // Each criterion outweighs all the later ones.
   const score = ({ path, isOfApp, isForDevelopment, image }: FoundDockerfile): number =>
     [
-      platform?.build && path === named,
+      platform?.build && path === expectedPath,
       isOfApp,
       !isForDevelopment,
       FOR_PRODUCTION.test(path),
-      path === named,
+      path === expectedPath,
       image?.ports.length,
-    ].reduce<number>((sum, holds) => sum * 2 + Number(!!holds), 0);
+    ].reduce<number>((sum, isMet) => sum * 2 + Number(!!isMet), 0);
   return facts.texts
-    .filter(({ path }) => path === named || (DOCKERFILES.test(path) && !FOR_OTHERS.test(path)))
+    .filter(({ path }) => path === expectedPath || (DOCKERFILES.test(path) && !FOR_OTHERS.test(path)))
     .toSorted(
-      (one, other) => Number(other.path === named) - Number(one.path === named) || one.path.length - other.path.length,
+      (one, other) =>
+        Number(other.path === expectedPath) - Number(one.path === expectedPath) || one.path.length - other.path.length,
     )
     .slice(0, CANDIDATES)
-    .map(({ path, text }) => examine(facts, path, text, (path === named && platform?.build) || {}))
+    .map(({ path, text }) => examine(facts, path, text, (path === expectedPath && platform?.build) || {}))
     .toSorted((one, other) => score(other) - score(one));
 }
 
@@ -69,8 +71,8 @@ function examine(facts: Facts, path: string, text: string, build: DeclaredBuild)
     [...(build.args ?? [])].flatMap(([name, value]) => (value === null ? [] : [[name, value] as const])),
   );
   const folder = posix.dirname(path);
-  const isPlain = build.dockerfile !== undefined || folder === '.' || /^docker\/dockerfile$/i.test(path);
-  const found = {
+  const isNamedOrUsual = build.dockerfile !== undefined || folder === '.' || /^docker\/dockerfile$/i.test(path);
+  const basics = {
     path,
     text,
     args,
@@ -78,32 +80,36 @@ function examine(facts: Facts, path: string, text: string, build: DeclaredBuild)
     stage: build.stage,
     registries: [],
     image: null,
-    isOfApp: isPlain,
+    isOfApp: isNamedOrUsual,
     isForDevelopment: build.dockerfile === undefined && FOR_DEVELOPMENT.test(path),
   };
+
   try {
-    const read = readDockerfile(text, { stage: build.stage, args, architecture: process.arch });
-    const image = describe(read, path, args);
-    const copied = copiedBy(read, args);
-    const files = copied.filter((one) => !/^\.git(?:\/|$)/.test(one));
+    const parsed = readDockerfile(text, { stage: build.stage, args, architecture: process.arch });
+    const image = describe(parsed, path, args);
+    const copied = copiedBy(parsed, args);
+    const files = copied.filter((source) => !/^\.git(?:\/|$)/.test(source));
+    // Unless a context is declared, try the top and the Dockerfile's folder. Take the first that has every copied file.
     const fromTop = !hasManifest(facts, folder) && (hasManifest(facts, '.') || /docker/i.test(folder));
-    const usual = fromTop ? ['.', folder] : [folder, '.'];
-    const contexts = build.context === undefined ? usual : [posix.join(build.context, '.')];
-    const lacks = (context: string) => files.find((source) => !isInGit(facts, posix.join(context, source)));
-    const context = contexts.find((one) => lacks(one) === undefined) ?? contexts[0] ?? '.';
-    const bases = originsOf(read).flatMap((one) => (one.kind === 'image' ? one.image : []));
+    const likelyContexts = fromTop ? ['.', folder] : [folder, '.'];
+    const contexts = build.context === undefined ? likelyContexts : [posix.join(build.context, '.')];
+    const firstMissing = (context: string) => files.find((source) => !isInGit(facts, posix.join(context, source)));
+    const context = contexts.find((candidate) => firstMissing(candidate) === undefined) ?? contexts[0] ?? '.';
+
+    const bases = originsOf(parsed).flatMap((origin) => (origin.kind === 'image' ? origin.image : []));
     const [obstacle = null] = [
-      found.isForDevelopment && `${path} is for development`,
-      lacks(context) !== undefined && `${path} copies ${lacks(context)}, which is not in Git`,
+      basics.isForDevelopment && `${path} is for development`,
+      firstMissing(context) !== undefined && `${path} copies ${firstMissing(context)}, which is not in Git`,
       /\blitefs mount\b/.test(image.command?.value ?? '') && `${path} runs LiteFS, which needs Fly.io`,
-    ].filter((one) => one !== false);
-    const isOfApp = isPlain || (context === '.' && copied.some((one) => one === '.' || MANIFEST.test(one)));
+    ].filter((reason) => reason !== false);
+    const isOfApp =
+      isNamedOrUsual || (context === '.' && copied.some((source) => source === '.' || MANIFEST.test(source)));
     const registries = [...new Set(bases.map(({ registry }) => registry))];
-    const all = { ...found, context, registries, copied, image };
-    return { ...all, isOfApp, obstacle };
+    const examined = { ...basics, context, registries, copied, image };
+    return { ...examined, isOfApp, obstacle };
   } catch (error) {
     if (!(error instanceof DockerfileFault)) throw error;
-    return { ...found, obstacle: `${path}:${error.line}: ${error.message}` };
+    return { ...basics, obstacle: `${path}:${error.line}: ${error.message}` };
   }
 }
 
@@ -114,12 +120,18 @@ export const hasManifest = ({ tracked }: Facts, folder: string): boolean =>
 const copiedBy = ({ stages, globals }: Dockerfile, args: ReadonlyMap<string, string>): readonly string[] =>
   stages.flatMap(({ instructions }) => {
     const variables = new Map(globals);
-    return instructions.flatMap((one) => {
-      for (const [name, value] of ['ARG', 'ENV'].includes(one.keyword) ? assignments(one, variables) : []) {
+    return instructions.flatMap((instruction) => {
+      for (const [name, value] of ['ARG', 'ENV'].includes(instruction.keyword)
+        ? assignments(instruction, variables)
+        : []) {
         variables.set(name, args.get(name) ?? value ?? variables.get(name) ?? '');
       }
-      if (!['COPY', 'ADD'].includes(one.keyword) || one.flags.some(({ name }) => name === 'from')) return [];
-      const sources = (jsonWords(one.text) ?? expandWords(one.text, variables, one.line)).slice(0, -1);
+      if (!['COPY', 'ADD'].includes(instruction.keyword) || instruction.flags.some(({ name }) => name === 'from'))
+        return [];
+      const sources = (jsonWords(instruction.text) ?? expandWords(instruction.text, variables, instruction.line)).slice(
+        0,
+        -1,
+      );
       return sources
         .filter((word) => !/^<<|:/.test(word))
         .map((word) => posix.join('.', word.replace(/[^/]*[*?[$].*/, ''), '.'));

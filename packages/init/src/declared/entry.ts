@@ -44,6 +44,9 @@ const textOfCall = ({ words }: ShellCall): string =>
 /** The text of a command in a first-run block. The image's path is replaced by the variable that the block tests. */
 const byVariable = (call: ShellCall, [name, value] = call.firstRun?.variable ?? ['', '']): string =>
   textOfCall(call).replaceAll(` ${value}`, () => ` "$${name}"`);
+/**
+ * Whether a command also works outside the image: it runs in the foreground, and has no unknown word or absolute path.
+ */
 const isPortable = (call: ShellCall): boolean =>
   call.how === 'waits' &&
   !call.words.some(isUnknown) &&
@@ -56,91 +59,119 @@ export function entryOf(
   known: readonly (readonly [string, string])[] = [],
   directory = '/',
 ): DeclaredEntry {
-  const whole = facts.outer?.facts ?? facts;
-  const { calls: own, scripts, exported } = followShell(whole, line, known, directory);
-  const programs = supervisedBy(whole, own.map(textOfCall).join('\n')).map(
-    (one) => followShell(whole, one, [...known, ...exported], directory).calls,
+  const repository = facts.outer?.facts ?? facts;
+  const { calls: directCalls, scripts, exported } = followShell(repository, line, known, directory);
+  const programs = supervisedBy(repository, directCalls.map(textOfCall).join('\n')).map(
+    (command) => followShell(repository, command, [...known, ...exported], directory).calls,
   );
   const supervised = programs.flatMap((calls) => calls.slice(-1));
-  const works = (text: string): boolean => /celery|worker(?![-\w])/.test(text) || !SERVES.test(text);
-  const last = own.findLast(({ how }) => how !== 'background');
-  const isSupervisor = last?.words[0]?.endsWith('supervisord') === true;
+
+  const looksLikeWorker = (text: string): boolean => /celery|worker(?![-\w])/.test(text) || !SERVES.test(text);
+  const lastForeground = directCalls.findLast(({ how }) => how !== 'background');
+  const isSupervisor = lastForeground?.words[0]?.endsWith('supervisord') === true;
+  // The server is the first of these that exists: a program of supervisord that is no worker, a final `exec`, a server
+  // in the background, and the last command in the foreground.
   const server =
-    (isSupervisor ? supervised.find((one) => !works(textOfCall(one))) : undefined) ??
-    (last?.how === 'exec' ? last : undefined) ??
+    (isSupervisor ? supervised.find((call) => !looksLikeWorker(textOfCall(call))) : undefined) ??
+    (lastForeground?.how === 'exec' ? lastForeground : undefined) ??
     // A script may start its server in the background, and wait.
-    own.findLast(
-      (one) => one.how === 'background' && !works(textOfCall(one)) && !SERVES.test(last ? textOfCall(last) : ''),
+    directCalls.findLast(
+      (call) =>
+        call.how === 'background' &&
+        !looksLikeWorker(textOfCall(call)) &&
+        !SERVES.test(lastForeground ? textOfCall(lastForeground) : ''),
     ) ??
-    last;
-  const earlier = programs.flatMap((calls) => calls.slice(0, -1)).map((one) => ({ ...one, script: scripts[0] }));
-  const others = [...own, ...earlier].filter((one) => !server || textOfCall(one) !== textOfCall(server));
-  const isClear =
+    lastForeground;
+  const supervisedSetup = programs
+    .flatMap((calls) => calls.slice(0, -1))
+    .map((call) => ({ ...call, script: scripts[0] }));
+  const others = [...directCalls, ...supervisedSetup].filter(
+    (call) => !server || textOfCall(call) !== textOfCall(server),
+  );
+  const isServerCertain =
     server !== undefined &&
     server.how !== 'piped' &&
     !others.some(({ script, how }) => script === undefined && how === 'piped') &&
     (server.isCertain || (server.how === 'exec' && others.every(({ how }) => how !== 'exec')));
+
   // Joins commands into one line. If they run in a subfolder of the repository, the line begins with a `cd`, so that
   // they find their files.
-  const placed = (all: readonly ShellCall[]): string => {
-    const parts = (all[0]?.directory ?? '').split('/');
-    const has = (folder: string): boolean =>
-      all.some(({ words }) =>
+  const joinInFolder = (calls: readonly ShellCall[]): string => {
+    const parts = (calls[0]?.directory ?? '').split('/');
+    const hasNamedFile = (folder: string): boolean =>
+      calls.some(({ words }) =>
         words.some((word) => word.includes('.') && facts.tracked.includes(posix.join(folder, word))),
       );
-    const moved = posix.relative(directory, parts.join('/') || '/');
-    const isEntered = facts.tracked.some((path) => path.startsWith(`${moved}/`));
-    const folders = isEntered ? [moved] : has('.') ? [] : parts.map((_, at) => parts.slice(at + 1).join('/'));
-    const folder = folders.find((one) => isEntered || (one !== '' && has(one)));
-    const texts = all.map((one, at) => {
-      const { firstRun } = one;
-      if (!firstRun?.test || one === server) return textOfCall(one);
-      const opens = all[at - 1]?.firstRun === firstRun ? '' : `(${firstRun.test} || (`;
-      return `${opens}${byVariable(one)}${all[at + 1]?.firstRun === firstRun ? '' : '))'}`;
+    const relativeFolder = posix.relative(directory, parts.join('/') || '/');
+    const isEntered = facts.tracked.some((path) => path.startsWith(`${relativeFolder}/`));
+    const folders = isEntered
+      ? [relativeFolder]
+      : hasNamedFile('.')
+        ? []
+        : parts.map((_, at) => parts.slice(at + 1).join('/'));
+    const folder = folders.find((candidate) => isEntered || (candidate !== '' && hasNamedFile(candidate)));
+    const texts = calls.map((call, at) => {
+      const { firstRun } = call;
+      if (!firstRun?.test || call === server) return textOfCall(call);
+      const opens = calls[at - 1]?.firstRun === firstRun ? '' : `(${firstRun.test} || (`;
+      return `${opens}${byVariable(call)}${calls[at + 1]?.firstRun === firstRun ? '' : '))'}`;
     });
     return [...(folder === undefined ? [] : [`cd ${folder}`]), ...texts].join(' && ');
   };
+
   // One command that is not portable disqualifies its whole first-run block. The block must run whole or not at all,
   // because its last command may be what marks the first run as done.
-  for (const one of own) if (one.firstRun && !isPortable(one)) one.firstRun.test = null;
-  const before = others.filter(
+  for (const call of directCalls) if (call.firstRun && !isPortable(call)) call.firstRun.test = null;
+  const beforeServer = others.filter(
     ({ how, words, isCertain }) => (how === 'waits' || (how === 'exec' && isCertain)) && !words.some(isUnknown),
   );
-  const always = (one: ShellCall): boolean => one.isCertain && !one.maySkip;
-  const migrations = before.filter((one) => migrates(textOfCall(one)));
-  const migration = migrations.find((one) => one.isCertain) ?? migrations.find((one) => !one.firstRun) ?? migrations[0];
+  const alwaysRuns = (call: ShellCall): boolean => call.isCertain && !call.maySkip;
+  const migrations = beforeServer.filter((call) => migrates(textOfCall(call)));
+  const migration =
+    migrations.find((call) => call.isCertain) ?? migrations.find((call) => !call.firstRun) ?? migrations[0];
   const setsUp = (text: string): boolean => RUNS_A_PROGRAM.test(text) && SETS_UP.test(text);
-  const setup = before.filter(
-    (one) =>
-      one === migration ||
-      (always(one) && migrations.includes(one)) ||
-      (one.script && always(one) && setsUp(textOfCall(one))) ||
-      (one.firstRun?.test && own.some(({ firstRun, words }) => firstRun === one.firstRun && words[0] !== 'mkdir')),
+  // The setup has the likeliest migration, the migrations and scripted setup commands that always run, and each
+  // portable first-run block that does more than `mkdir`.
+  const setup = beforeServer.filter(
+    (call) =>
+      call === migration ||
+      (alwaysRuns(call) && migrations.includes(call)) ||
+      (call.script && alwaysRuns(call) && setsUp(textOfCall(call))) ||
+      (call.firstRun?.test &&
+        directCalls.some(({ firstRun, words }) => firstRun === call.firstRun && words[0] !== 'mkdir')),
   );
-  const inLine = before.filter((one) => one.script === undefined && one.isCertain && !setup.includes(one));
-  const beside = [...supervised, ...others.filter(({ how }) => how === 'background')].filter((one) => one !== server);
-  const workers = beside.filter((one) => {
-    const text = textOfCall(one);
-    return one.isCertain && RUNS_A_PROGRAM.test(text) && works(text) && !/\$…|migrat/.test(text);
+  const keptInCommand = beforeServer.filter(
+    (call) => call.script === undefined && call.isCertain && !setup.includes(call),
+  );
+
+  const besideServer = [...supervised, ...others.filter(({ how }) => how === 'background')].filter(
+    (call) => call !== server,
+  );
+  const workers = besideServer.filter((call) => {
+    const text = textOfCall(call);
+    return call.isCertain && RUNS_A_PROGRAM.test(text) && looksLikeWorker(text) && !/\$…|migrat/.test(text);
   });
-  const names = workers.map(
-    (one) => /([a-z][\w-]*)(?:\.\w+)?$/i.exec(textOfCall(one).replaceAll(/ -\S+(?: [^-\s]\S*)?/g, ''))?.[1],
+  // A worker is named after the last word of its command, without options and file extension.
+  const workerNames = workers.map(
+    (call) => /([a-z][\w-]*)(?:\.\w+)?$/i.exec(textOfCall(call).replaceAll(/ -\S+(?: [^-\s]\S*)?/g, ''))?.[1],
   );
-  const lost = [...new Set([...others, ...beside])]
-    .filter((one) => ![...setup, ...inLine, ...workers].includes(one))
+
+  const lost = [...new Set([...others, ...besideServer])]
+    .filter((call) => ![...setup, ...keptInCommand, ...workers].includes(call))
     .filter(
-      (one) =>
-        (beside.includes(one) && one.words[0] !== '<') ||
-        (one.firstRun && one.words[0] !== 'mkdir') ||
-        RUNS_A_PROGRAM.test(textOfCall(one)) ||
-        ['litestream', server?.words[0], posix.basename(server?.words[0] ?? '')].includes(one.words[0]),
+      (call) =>
+        (besideServer.includes(call) && call.words[0] !== '<') ||
+        (call.firstRun && call.words[0] !== 'mkdir') ||
+        RUNS_A_PROGRAM.test(textOfCall(call)) ||
+        ['litestream', server?.words[0], posix.basename(server?.words[0] ?? '')].includes(call.words[0]),
     );
+
   return {
-    command: isClear ? placed([...inLine, server]) : line,
-    setup: setup.length === 0 ? [] : placed(setup).split(' && '),
-    workers: workers.map((one, at) => [
-      names.indexOf(names[at]) === at ? (names[at] ?? 'worker') : `worker-${at}`,
-      placed([one]),
+    command: isServerCertain ? joinInFolder([...keptInCommand, server]) : line,
+    setup: setup.length === 0 ? [] : joinInFolder(setup).split(' && '),
+    workers: workers.map((call, at) => [
+      workerNames.indexOf(workerNames[at]) === at ? (workerNames[at] ?? 'worker') : `worker-${at}`,
+      joinInFolder([call]),
     ]),
     exported: [...exported].filter(([, value]) => !value.includes('$')),
     lost: [...new Set(lost.map(textOfCall))],

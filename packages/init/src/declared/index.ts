@@ -28,35 +28,39 @@ export interface ExistingDeployment extends DeploymentFiles {
 }
 
 /** Caches the result of `deploymentOf`, which most guesses call, so that the files are parsed only once. */
-const read = new WeakMap<Facts, ExistingDeployment>();
+const deploymentCache = new WeakMap<Facts, ExistingDeployment>();
 
 export function deploymentOf(facts: Facts): ExistingDeployment {
-  const known = read.get(facts);
-  if (known !== undefined) return known;
+  const cached = deploymentCache.get(facts);
+  if (cached !== undefined) return cached;
+
   const { server, platform, files, doubts } = deploymentFiles(facts);
   const dockerfiles = dockerfilesOf(facts, platform);
-  const own = dockerfiles.find((one) => one.isOfApp && one.context === '.' && !one.isForDevelopment);
+  const appDockerfile = dockerfiles.find(
+    (dockerfile) => dockerfile.isOfApp && dockerfile.context === '.' && !dockerfile.isForDevelopment,
+  );
   // A service that is built from another folder is another program.
-  const all = [
+  const appFiles = [
     ...files.filter(({ build }) => (build?.context ?? '.') === '.'),
-    ...(own ? [asDeploymentFile(own)] : []),
+    ...(appDockerfile ? [asDeploymentFile(appDockerfile)] : []),
   ];
-  const written = merged(all);
-  const moved = all.map((file) => onHost(facts, file, own?.image ?? null, written));
-  const plain = merged(moved);
+
+  const written = merged(appFiles);
+  const hostFiles = appFiles.map((file) => onHost(facts, file, appDockerfile?.image ?? null, written));
+  const forHost = merged(hostFiles);
   const { variables, doubts: unread } = withoutScriptVariables(
     facts,
-    own?.image?.command?.value ?? '',
-    plain.variables,
+    appDockerfile?.image?.command?.value ?? '',
+    forHost.variables,
   );
   const declared = {
-    ...plain,
+    ...forHost,
     variables,
-    releaseCommand: plain.releaseCommand ?? (server?.service ? null : migrationScript(facts)),
-    doubts: [...doubts, ...unread, ...moved.flatMap((file) => file.doubts ?? [])],
+    releaseCommand: forHost.releaseCommand ?? (server?.service ? null : migrationScript(facts)),
+    doubts: [...doubts, ...unread, ...hostFiles.flatMap((file) => file.doubts ?? [])],
   };
   const deployment = { server, platform, files, doubts, dockerfiles, declared };
-  read.set(facts, deployment);
+  deploymentCache.set(facts, deployment);
   return deployment;
 }
 
@@ -80,39 +84,40 @@ export const usedDockerfile = (facts: Facts): FoundDockerfile | undefined =>
 
 /** Merges the files. For each fact, the first file that has it wins. */
 export function merged(files: readonly DeploymentFile[]): Omit<DeclaredDeployment, 'doubts'> {
-  const all = <T>(pick: (file: DeploymentFile) => readonly T[] | T | undefined): readonly Stated<T>[] =>
+  const collect = <T>(pick: (file: DeploymentFile) => readonly T[] | T | undefined): readonly Stated<T>[] =>
     files.flatMap((file) => ([pick(file) ?? []].flat() as T[]).map((value) => ({ value, where: file.file })));
-  const once = <T>(list: readonly T[], key: (one: T) => string): readonly T[] =>
-    [...Map.groupBy(list, key).values()].flatMap((same) => same.slice(0, 1));
-  const { file: where = '', processes = [] } = files.find((one) => one.processes?.length) ?? {};
+  const uniqueBy = <T>(list: readonly T[], key: (one: T) => string): readonly T[] =>
+    [...Map.groupBy(list, key).values()].flatMap((group) => group.slice(0, 1));
+  const { file: where = '', processes = [] } = files.find((file) => file.processes?.length) ?? {};
   const variables = files.flatMap(({ file: where, variables = [], others = [] }) =>
-    variables.map((one) => {
+    variables.map((variable) => {
       // The address of another service of the file does not exist under Idunn, so the operator must supply one.
-      const hosts = /HOST|SERVER|ADDR|:\/\/|:\d/i.test(`${one.name} ${one.written}`)
-        ? one.written?.split(/[@/:,]/)
+      const hosts = /HOST|SERVER|ADDR|:\/\/|:\d/i.test(`${variable.name} ${variable.written}`)
+        ? variable.written?.split(/[@/:,]/)
         : [];
-      const isGone = others.some(({ name }) => hosts?.some((host) => `-${host}`.endsWith(`-${name}`)));
-      return { where, ...one, ...(isGone && { value: null, isRequired: true }) };
+      const namesOtherService = others.some(({ name }) => hosts?.some((host) => `-${host}`.endsWith(`-${name}`)));
+      return { where, ...variable, ...(namesOtherService && { value: null, isRequired: true }) };
     }),
   );
+
   // An example only names a variable, so any file that says more comes first.
-  const weight = (one: DeclaredVariable): number =>
-    one.isGenerated ? 0 : one.value !== null || one.isRequired ? 1 : 2;
+  const weight = (variable: DeclaredVariable): number =>
+    variable.isGenerated ? 0 : variable.value !== null || variable.isRequired ? 1 : 2;
   return {
-    start: all((file) => file.start)[0] ?? null,
-    releaseCommand: all((file) => file.releaseCommand)[0] ?? null,
+    start: collect((file) => file.start)[0] ?? null,
+    releaseCommand: collect((file) => file.releaseCommand)[0] ?? null,
     processes: processes.map(([name, value]) => ({ name, value, where })),
-    port: all((file) => file.ports).find(({ value }) => value !== 443 && value !== 22) ?? null,
-    healthPath: all((file) => file.healthPath ?? pathOf(file.healthcheck?.value ?? ''))[0] ?? null,
-    volumes: once(
-      all((file) => file.volumes),
+    port: collect((file) => file.ports).find(({ value }) => value !== 443 && value !== 22) ?? null,
+    healthPath: collect((file) => file.healthPath ?? pathOf(file.healthcheck?.value ?? ''))[0] ?? null,
+    volumes: uniqueBy(
+      collect((file) => file.volumes),
       ({ value }) => value,
     ).filter(({ value }) => !TEMPORARY.test(value) && !TOOL_CACHE.test(value)),
-    variables: once(
+    variables: uniqueBy(
       variables.toSorted((one, other) => weight(one) - weight(other)),
       ({ name }) => name,
     ),
-    servers: all((file) => file.others?.map(({ image }) => serverOf(image))),
+    servers: collect((file) => file.others?.map(({ image }) => serverOf(image))),
   };
 }
 
@@ -136,7 +141,8 @@ export function pathOf(written: string): string | undefined {
   const check = written.replaceAll(COMPUTED_PORT, '0');
   const urls = /\b(?:curl|wget|https?)\b/.test(check) ? [...check.matchAll(new RegExp(LOCAL_URL, 'g'))] : [];
   // A match with a path is preferred, because a header or an option may mention just the host.
-  const url = urls.find((one) => one[2]) ?? urls.find((one) => one[1] || /(?:\/\/| )$/.test(check.slice(0, one.index)));
+  const url =
+    urls.find((match) => match[2]) ?? urls.find((match) => match[1] || /(?:\/\/| )$/.test(check.slice(0, match.index)));
   const isWhole = url !== undefined && URL_END.test(check.slice(url.index + url[0].length));
   return isWhole && !/\bpath["']?:/.test(check) ? (url[2] ?? '/') : undefined;
 }

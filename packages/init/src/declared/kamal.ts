@@ -10,10 +10,11 @@ import type { DeploymentFile } from './model.ts';
 
 /** Stands for the value of an ERB tag. Its code is never run. */
 const COMPUTED = 'computed_by_erb';
-const known = optionalText.transform((text) => (text?.includes(COMPUTED) ? undefined : text));
+/** An optional text that counts as missing if ERB computes any part of it. */
+const literalText = optionalText.transform((text) => (text?.includes(COMPUTED) ? undefined : text));
 
 // The keys are those of `kamal docs`. A top-level `healthcheck` is from Kamal 1.
-const check = z.object({ path: known, port: known }).nullish();
+const check = z.object({ path: literalText, port: literalText }).nullish();
 const variables = z
   .union([
     z.strictObject({ clear: table, secret: several(z.string()), tags: z.unknown().optional() }),
@@ -22,32 +23,38 @@ const variables = z
   .prefault({});
 const accessory = z.looseObject({
   image: z.string().default(''),
-  service: known,
-  cmd: known,
-  port: known,
+  service: literalText,
+  cmd: literalText,
+  port: literalText,
   env: variables,
 });
-const role = z.object({ cmd: known, env: variables, options: z.unknown().optional() });
+const role = z.object({ cmd: literalText, env: variables, options: z.unknown().optional() });
 const schema = z.object({
   primary_role: z.string().default('web'),
   // A role may be just a list of hosts. It has no command then, and gets the defaults.
   servers: z.record(z.string(), role.catch(role.parse({}))).catch({}),
-  service: known,
+  service: literalText,
   env: variables,
   volumes: several(z.string()),
-  proxy: z.object({ app_port: known, healthcheck: check }).nullish().catch(null),
+  proxy: z.object({ app_port: literalText, healthcheck: check }).nullish().catch(null),
   healthcheck: check,
   builder: z
-    .object({ dockerfile: known, context: known, target: known, args: table, secrets: several(z.string()) })
+    .object({
+      dockerfile: literalText,
+      context: literalText,
+      target: literalText,
+      args: table,
+      secrets: several(z.string()),
+    })
     .nullish(),
   accessories: z.record(z.string(), accessory).nullish(),
 });
 
 export function readKamal(file: string, text: string, facts: Facts): DeploymentFile {
-  const plain = text.replaceAll(/<%(=?)(?:(?!<%)[^])*?%>/g, (_, prints) => (prints === '' ? '' : COMPUTED));
+  const withoutErb = text.replaceAll(/<%(=?)(?:(?!<%)[^])*?%>/g, (_, prints) => (prints === '' ? '' : COMPUTED));
   const { service, primary_role, servers, env, volumes, proxy, healthcheck, builder, accessories } = shaped(
     schema,
-    yamlOf(plain)[0],
+    yamlOf(withoutErb)[0],
   );
   const { scheduled = [], workers = [] } = Object.groupBy(
     Object.keys(servers).filter((name) => name !== primary_role && servers[name]?.cmd),
@@ -56,28 +63,35 @@ export function readKamal(file: string, text: string, facts: Facts): DeploymentF
   const destinations = facts.tracked.filter((path) => /^config\/deploy\.[\w-]+\.yml$/.test(path));
   const port = proxy?.app_port ?? healthcheck?.port;
   const args = environmentOf({ clear: builder?.args ?? new Map(), secret: builder?.secrets ?? [] });
+
   const serviceFor = (name: string, expose?: string) => {
-    const { env: own, ...rest } = servers[name] ?? role.parse({});
-    const both = { clear: new Map([...env.clear, ...own.clear]), secret: [...env.secret, ...own.secret] };
+    const { env: roleEnv, ...rest } = servers[name] ?? role.parse({});
+    const mergedEnv = { clear: new Map([...env.clear, ...roleEnv.clear]), secret: [...env.secret, ...roleEnv.secret] };
     return containerOf(name, name, {
       ...rest,
       build: { args },
       restart: 'unless-stopped',
       volumes,
       port: expose,
-      env: both,
+      env: mergedEnv,
     });
   };
   const roles = [serviceFor(primary_role, port), ...workers.map((name) => serviceFor(name))] as const;
-  const others = Object.entries(accessories ?? {}).map(([name, one]) => containerOf(name, `${service}-${name}`, one));
+  const others = Object.entries(accessories ?? {}).map(([name, settings]) =>
+    containerOf(name, `${service}-${name}`, settings),
+  );
   const project = { name: '', files: [file], sources: [], services: [...roles, ...others], inactive: [], top: {} };
   const app = describeService(file, project, roles, facts);
+
   const secrets = [...env.secret, ...(servers[primary_role]?.env.secret ?? [])].map(secretName);
   return {
     ...app,
     build: { ...app.build, dockerfile: builder?.dockerfile, context: builder?.context ?? '.', stage: builder?.target },
     healthPath: proxy?.healthcheck?.path ?? healthcheck?.path ?? '/up',
-    variables: (app.variables ?? []).map((one) => ({ ...one, isSecret: one.isSecret || secrets.includes(one.name) })),
+    variables: (app.variables ?? []).map((variable) => ({
+      ...variable,
+      isSecret: variable.isSecret || secrets.includes(variable.name),
+    })),
     others: Object.entries(accessories ?? {}).map(([name, { image }]) => ({ name, image })),
     doubts: [
       ...(app.doubts ?? []),
@@ -101,20 +115,20 @@ const environmentOf = ({ clear, secret }: z.infer<typeof variables>) =>
     ...secret.map((name) => [secretName(name), requiredMark(secretName(name))]),
   ]);
 
-/** A role or an accessory as the compose service that it amounts to. The app calls it by its container's name. */
+/** Converts a role or an accessory to a compose service. The app reaches that service by its container's name. */
 function containerOf(
   name: string,
   container: string,
   written: Partial<z.infer<typeof accessory>> & z.infer<typeof role>,
 ) {
   const { service, cmd, port, env, files, directories, volumes, options, ...rest } = written;
-  const mounts = (all: unknown, lead: string, mode = '') =>
-    listed(all).map((one) => {
-      const paths = isTable(one) ? [one['local'], one['remote']] : [one];
-      return `${lead}${paths.map(String).join(':')}${mode}`.replace(/^\.\/\//, '/');
+  const mounts = (entries: unknown, prefix: string, mode = '') =>
+    listed(entries).map((entry) => {
+      const paths = isTable(entry) ? [entry['local'], entry['remote']] : [entry];
+      return `${prefix}${paths.map(String).join(':')}${mode}`.replace(/^\.\/\//, '/');
     });
   const keys = Object.entries({ ...tableOf(options), ...rest }).filter(([key]) => !/^(?:host|role|tag)s?$/.test(key));
-  const whole = {
+  const composeForm = {
     ...Object.fromEntries(keys.map(([key, value]) => [key.replaceAll('-', '_'), value])),
     container_name: service ?? container,
     command: cmd ?? null,
@@ -124,6 +138,6 @@ function containerOf(
   };
   return serviceOf(
     name,
-    longForm(whole, (path) => posix.normalize(String(path))),
+    longForm(composeForm, (path) => posix.normalize(String(path))),
   );
 }

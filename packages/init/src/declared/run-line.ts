@@ -4,9 +4,9 @@ import { holds } from './shell-words.ts';
 
 /** One command of a shell line, with its variables replaced. */
 export interface RunCommand extends CommandLine {
-  /** As written. */
+  /** The command as it is written. */
   readonly text: string;
-  /** It needs no pipe, redirection or substitution, and no condition that only a shell can decide. */
+  /** The command needs no pipe, redirection or substitution, and no condition that only a shell can decide. */
   readonly isPlain: boolean;
   readonly mayFail: boolean;
 }
@@ -28,21 +28,21 @@ export function* commandsOf(line: string, variables: ReadonlyMap<string, string>
       ) ?? [];
     const text = rest.replace(IGNORES_FAILURE, '').trim();
     const words = expandWords(text, variables);
-    const last = branches.at(-1) ?? null;
+    const innermost = branches.at(-1) ?? null;
     if (/^(?:if|for|while|case)$/.test(keyword ?? ''))
       branches.push(/^\[+$/.test(words[0] ?? '') ? holds(words.slice(1, -1)) : null);
     else if (/^(?:fi|done|esac)$/.test(keyword ?? '')) branches.pop();
     else if (keyword === 'elif') branches.splice(-1, 1, null);
     else {
-      if (keyword === 'else') branches.splice(-1, 1, last === null ? null : !last);
+      if (keyword === 'else') branches.splice(-1, 1, innermost === null ? null : !innermost);
       const command = withoutVariables(words) ?? { argv: ['export', ...words], variables: [] };
       if (branches.includes(false) || text.startsWith('#')) continue;
       const isPlain =
         !branches.includes(null) && !/\$\(|`/.test(text) && !/[|<>&]/.test(text.replaceAll(/(["']).*?\1/g, ''));
-      const whole = { ...command, text, isPlain, mayFail: IGNORES_FAILURE.test(rest) };
-      if (opens) yield { ...whole, argv: ['('] };
-      yield whole;
-      if (closes) yield { ...whole, argv: [')'] };
+      const parsed = { ...command, text, isPlain, mayFail: IGNORES_FAILURE.test(rest) };
+      if (opens) yield { ...parsed, argv: ['('] };
+      yield parsed;
+      if (closes) yield { ...parsed, argv: [')'] };
     }
   }
 }

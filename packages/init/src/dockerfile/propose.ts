@@ -40,12 +40,14 @@ export function chooseBuilder(
 ): Answer<AnyProposal> {
   const deployment = deploymentOf(facts);
   const { platform, dockerfiles, declared } = deployment;
-  const isAsked = wishes.builder === 'dockerfile';
-  const ofApp = dockerfiles.filter(({ isOfApp }) => isOfApp);
-  const candidates = ofApp.length > 0 || (byStack.ok && !isAsked) ? ofApp : dockerfiles;
+  const wantsDockerfile = wishes.builder === 'dockerfile';
+  const appDockerfiles = dockerfiles.filter(({ isOfApp }) => isOfApp);
+  // Other Dockerfiles count only if the app has none, and the stack fails or the user asked for a Dockerfile.
+  const candidates = appDockerfiles.length > 0 || (byStack.ok && !wantsDockerfile) ? appDockerfiles : dockerfiles;
   const usable = candidates.filter(({ obstacle }) => obstacle === null);
   const dockerfile = usable[0] ?? candidates[0];
-  const stack = (guesses: readonly Guess[], doubts: readonly Doubt[] = []): Answer<AnyProposal> => {
+
+  const useStack = (guesses: readonly Guess[], doubts: readonly Doubt[] = []): Answer<AnyProposal> => {
     if (!byStack.ok) return byStack;
     const { value } = byStack;
     return answered({
@@ -60,42 +62,46 @@ export function chooseBuilder(
       ],
     });
   };
-  const mayUseStack = !isAsked && (byStack.ok || wishes.start.length > 0 || wishes.builder === 'stack');
+
+  const mayUseStack = !wantsDockerfile && (byStack.ok || wishes.start.length > 0 || wishes.builder === 'stack');
   if (dockerfile === undefined) {
     const [unusable] = deployment.doubts.filter(({ about }) => about?.unusableFile !== undefined);
-    if (mayUseStack || (!isAsked && unusable === undefined)) return stack([]);
+    if (mayUseStack || (!wantsDockerfile && unusable === undefined)) return useStack([]);
     if (unusable !== undefined) return declined('init-unrecognised', unusable.what, unusable.remedy);
     return declined('init-unrecognised', 'Git tracks no Dockerfile here', `Commit a Dockerfile.`);
   }
+
   const { path, image, obstacle } = dockerfile;
-  if (image === null || (obstacle !== null && !isAsked)) {
+  if (image === null || (obstacle !== null && !wantsDockerfile)) {
     const remedy = `To use a Dockerfile, commit one that builds the app for a server.`;
-    if (mayUseStack) return stack([], [{ what: `${obstacle}, so the app is not built as an image`, remedy }]);
+    if (mayUseStack) return useStack([], [{ what: `${obstacle}, so the app is not built as an image`, remedy }]);
     return declined('init-unrecognised', obstacle ?? '', `${remedy} Or do without: idunn init --builder stack.`);
   }
+
   const { socket = 'its socket', answers = false } = facts.engine ?? {};
-  const [, against] = (
+  const [, reasonAgainst] = (
     [
       [wishes.builder === 'stack', 'you said --builder stack'],
       [wishes.start.length > 0, 'you gave a start command'],
       [wishes.embedded, 'you said --embedded'],
     ] as const
-  ).find(([holds]) => holds) ?? [false, null];
-  if (against !== null && !isAsked) {
-    return stack([declaredFact(`${path} is not used`, `${against}; --builder dockerfile uses it`)]);
+  ).find(([applies]) => applies) ?? [false, null];
+  if (reasonAgainst !== null && !wantsDockerfile) {
+    return useStack([declaredFact(`${path} is not used`, `${reasonAgainst}; --builder dockerfile uses it`)]);
   }
-  if (!answers && byStack.ok && !isAsked) {
+  if (!answers && byStack.ok && !wantsDockerfile) {
     const what = `${path} is not used, as no container engine answers at ${socket}: this recipe is a translation of it`;
     const remedy =
       'With Docker or Podman, the app is built exactly as declared. Install one ' +
       '(apt-get install docker.io, as root), and run idunn init --overwrite.';
-    return stack([], [{ what, remedy }]);
+    return useStack([], [{ what, remedy }]);
   }
+
   const proposal = proposeImage(reachedBy(facts, []), wishes, target, dockerfile, image);
   const rivals = usable
     .slice(1)
-    .filter((one) => one.image?.ports.length)
-    .map((one) => one.path);
+    .filter((rival) => rival.image?.ports.length)
+    .map((rival) => rival.path);
   const why = byStack.ok ? '' : `, and the app cannot be built without one: ${byStack.refusal.reason}`;
   const doubts = [
     !answers && { what: `no container engine answers at ${socket}${why}`, remedy: START_ENGINE },
@@ -108,29 +114,30 @@ export function chooseBuilder(
         what: `is ${path} the Dockerfile of the app? It was taken, and not ${rivals.join(', ')}`,
         remedy: 'To build another one, correct image in the recipe.',
       },
-  ].filter((one) => one !== false);
-  const left = [...deployment.doubts, ...otherServices(deployment, proposal.postgres !== undefined)];
-  return answered({ ...proposal, doubts: [...doubts, ...proposal.doubts, ...left] });
+  ].filter((doubt) => doubt !== false);
+  const deploymentDoubts = [...deployment.doubts, ...otherServices(deployment, proposal.postgres !== undefined)];
+  return answered({ ...proposal, doubts: [...doubts, ...proposal.doubts, ...deploymentDoubts] });
 }
 
 /** Warns of the other services in the deployment files, which Idunn does not run unless their file is translated. */
 const otherServices = ({ platform, files }: ExistingDeployment, hasPostgres: boolean): readonly Doubt[] =>
   [...new Set([platform ?? [], files].flat())].flatMap(({ file, others = [] }) => {
-    const left = others.filter(({ image }) => !hasPostgres || serverOf(image) !== 'postgres');
-    const names = left.map(({ name, image }) => `${name} (${image})`).join(', ');
+    const notRun = others.filter(({ image }) => !hasPostgres || serverOf(image) !== 'postgres');
+    const names = notRun.map(({ name, image }) => `${name} (${image})`).join(', ');
     const what = `${file} also has ${names}, which Idunn does not run`;
     const remedy = 'Run those that the app needs yourself, and give it their addresses with idunn env set.';
-    return left.length === 0 ? [] : { what, remedy, about: { servicesOf: file } };
+    return notRun.length === 0 ? [] : { what, remedy, about: { servicesOf: file } };
   });
 
 /** The app's image as a service without parts. */
 function proposeImage(facts: Facts, wishes: Wishes, target: string, dockerfile: FoundDockerfile, image: Described) {
   const { server, files } = deploymentOf(facts);
-  // Beside a file that says how the image is run, a Procfile belongs to another deployment.
-  const own = server === null ? files.filter(({ file }) => file === 'app.json' || file === 'Procfile') : [server];
-  const declared = merged(own);
-  const run = server ?? own.find(({ file }) => file === 'app.json') ?? null;
+  // If a deployment file says how the image is run, a Procfile belongs to another deployment and is ignored.
+  const runFiles = server === null ? files.filter(({ file }) => file === 'app.json' || file === 'Procfile') : [server];
+  const declared = merged(runFiles);
+  const run = server ?? runFiles.find(({ file }) => file === 'app.json') ?? null;
   const container = proposeContainer(facts, wishes, target, run, dockerfile);
+
   const variables = declared.variables.flatMap(({ name, value, where, isGenerated }) => {
     if (isGenerated) return generatedSecret(name, MARKS.carried + where);
     return value === null || !isVariableName(name) ? [] : { name, value, why: MARKS.carried + where };
@@ -138,21 +145,25 @@ function proposeImage(facts: Facts, wishes: Wishes, target: string, dockerfile: 
   const asked = declared.variables
     .filter(({ value, isRequired, isGenerated }) => value === null && isRequired && !isGenerated)
     .map(({ name, where, isSecret }) => ({ name, why: `${where} requires it`, isSecret }));
+
   // Idunn chooses the login on a declared server, and the code shows which variables take it.
   const decided = decidePostgres(facts, { ...wishes, builder: 'dockerfile' }, []);
   const { postgres } = settingsOf(frameworksOf(facts), facts, decided);
   const servers = serverDoubts(facts, container.stores, postgres !== null, []);
   const doubts = [...container.doubts, ...servers];
-  const served = withDatabase({ ...container, variables, asked, doubts }, postgres, wishes);
+  const withServer = withDatabase({ ...container, variables, asked, doubts }, postgres, wishes);
   const hasServer = postgres !== null || wishes.hasServer === true;
   const hasState = hasServer || (container.stores.length > 0 && !servers.some(isDatabaseDoubt));
+
   const { project, service } = server ?? {};
   const member =
     project && service && memberOf([service, ...tasksBeside(service, project.services)], project, facts, target, true);
-  const whole = member ? withTasks(served, member, hasState) : withCommands(facts, served, declared, image, hasState);
+  const complete = member
+    ? withTasks(withServer, member, hasState)
+    : withCommands(facts, withServer, declared, image, hasState);
   return withQuestions(
     facts,
-    { ...whole, doubts: [...developmentDoubts(whole, image), ...whole.doubts] },
+    { ...complete, doubts: [...developmentDoubts(complete, image), ...complete.doubts] },
     wishes,
     image,
   );
@@ -173,28 +184,30 @@ function withCommands(
     language: null,
   });
   const start = image.command?.value ?? '';
-  const run = [
+  const startText = [
     start,
     ...start
       .split(' ')
       .flatMap((word) => fileBehind(facts, word) ?? [])
       .flatMap(linesOf),
   ].join('\n');
+
   // A worker that the image's own command already starts gets no process, or it would run twice.
   const workers = processes.filter(
-    ({ value, where }) => !run.includes(value) && !(where === 'Procfile' && RUNS_PROCFILE.test(run)),
+    ({ value, where }) => !startText.includes(value) && !(where === 'Procfile' && RUNS_PROCFILE.test(startText)),
   );
-  const further = guessProcesses(facts, inImage(start), workers, ({ value }) => inImage(value));
-  const found = line && { started: inImage(line.value), because: says('release', line) };
-  const { releaseCommand, guesses, doubts } = guessReleaseCommand(facts, found, hasState);
+  const guessed = guessProcesses(facts, inImage(start), workers, ({ value }) => inImage(value));
+
+  const declaredRelease = line && { started: inImage(line.value), because: says('release', line) };
+  const { releaseCommand, guesses, doubts } = guessReleaseCommand(facts, declaredRelease, hasState);
   // A platform's command replaces only CMD, so the entrypoint still runs. A Procfile's line is the whole command.
   const { server } = deploymentOf(facts);
   const entry = server !== null && server.isNative !== true && image.entrypoint !== null && { usesEntrypoint: true };
   return {
     ...proposal,
-    processes: further.processes.map((one) => ({ ...one, ...entry })),
+    processes: guessed.processes.map((worker) => ({ ...worker, ...entry })),
     ...(releaseCommand && { releaseCommand: { ...releaseCommand, ...entry } }),
-    guesses: [...proposal.guesses, ...guesses, ...further.guesses],
-    doubts: [...proposal.doubts, ...doubts, ...further.doubts],
+    guesses: [...proposal.guesses, ...guesses, ...guessed.guesses],
+    doubts: [...proposal.doubts, ...doubts, ...guessed.doubts],
   };
 }

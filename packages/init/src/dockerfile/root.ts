@@ -6,20 +6,20 @@ import { fileBehind } from '../declared/shell.ts';
 import type { Facts } from '../facts.ts';
 import { declaredFact, type Proposal } from '../model.ts';
 
-const OF_ROOT =
+const NEEDS_ROOT =
   /(?<![\w-])(gosu|su-exec|setpriv|runuser|su|chown|usermod|groupmod) (?!.*\|\| *(?:true|:))|^(\/init)\b/m;
-/** A script that checks its user is assumed to skip the commands of `OF_ROOT` when it is not root. */
-const ASKS_WHO = /\bid -u\b|\$\{?E?UID\b|\bwhoami\b/;
+/** A script that checks its user is assumed to skip the commands of `NEEDS_ROOT` when it is not root. */
+const CHECKS_USER = /\bid -u\b|\$\{?E?UID\b|\bwhoami\b/;
 
 /** The name of a command in the image's start that works only as root; `null` if none is known. */
 export function needOfRoot(facts: Facts, { user = 'root' }: Described, start: string): string | null {
   if (!/^(?:root|0)(?::|$)/.test(user)) return null;
   const scripts = [start, ...start.split(' ').map((word) => fileBehind(facts, word)?.text ?? '')]
     .map((text) => text.replaceAll(/^[ \t]*#.*/gm, ''))
-    .filter((text) => !ASKS_WHO.test(text));
-  const [, command, supervisor] = OF_ROOT.exec(scripts.join('\n')) ?? [];
-  const switches = facts.texts.some(({ path, text }) => SUPERVISOR_FILES.test(path) && /^user *=/m.test(text));
-  return command ?? supervisor ?? (switches && /supervisord/.test(scripts.join()) ? 'supervisord' : null);
+    .filter((text) => !CHECKS_USER.test(text));
+  const [, command, supervisor] = NEEDS_ROOT.exec(scripts.join('\n')) ?? [];
+  const switchesUser = facts.texts.some(({ path, text }) => SUPERVISOR_FILES.test(path) && /^user *=/m.test(text));
+  return command ?? supervisor ?? (switchesUser && /supervisord/.test(scripts.join()) ? 'supervisord' : null);
 }
 
 /** What `init` reports about a start that needs root. It is a doubt unless the container engine is known to map ids. */

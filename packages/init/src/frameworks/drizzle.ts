@@ -22,17 +22,17 @@ export const drizzle: Framework = {
     const prefix = dependsOn(facts, '@libsql/client') === null ? '' : 'file:';
     const isServer = dialect === 'postgresql' && !/\bdriver\s*:/.test(config) && (variable !== undefined || !literal);
     const server = isServer ? databaseAt(facts, [variable], file, wishes) : null;
-    const kept = dialect === 'sqlite' ? sqliteFile({ variable, literal, prefix, where: file }) : server;
-    if (kept === null && !wishes.hasServer) return { postgres: null, doubts: [elsewhere(file, dialect)] };
+    const database = dialect === 'sqlite' ? sqliteFile({ variable, literal, prefix, where: file }) : server;
+    if (database === null && !wishes.hasServer) return { postgres: null, doubts: [unknownDatabase(file, dialect)] };
     const out = /\bout\s*:\s*["'](?:\.\/)?([^"']+?)\/?["']/.exec(config)?.[1] ?? 'drizzle';
     if (!facts.tracked.some((path) => path.startsWith(`${out}/`)))
-      return { postgres: null, ...kept, doubts: [noMigrations(out)] };
+      return { postgres: null, ...database, doubts: [noMigrations(out)] };
     const argv = ['node', 'node_modules/drizzle-kit/bin.cjs', 'migrate'];
-    return { postgres: null, ...kept, releaseCommand: { argv, because: `${out}/ holds migrations of Drizzle` } };
+    return { postgres: null, ...database, releaseCommand: { argv, because: `${out}/ holds migrations of Drizzle` } };
   },
 };
 
-const elsewhere = (file: string, dialect = 'unknown'): Doubt => ({
+const unknownDatabase = (file: string, dialect = 'unknown'): Doubt => ({
   what: `${file} does not show where its database is (its dialect is ${dialect})`,
   remedy: 'Unless the recipe has a store and a release command for it, run drizzle-kit migrate in scripts.start.',
 });

@@ -17,9 +17,7 @@ import { rails } from './rails/rails.ts';
 import { springBoot } from './spring-boot/spring-boot.ts';
 import { svelteKit } from './sveltekit.ts';
 
-/**
- * If two disagree, the earlier wins. Frameworks of other languages precede Node's, which may only be building assets.
- */
+/** If two frameworks disagree, the earlier one wins. Node's come last, because Node may only build the assets. */
 export const FRAMEWORKS: readonly Framework[] = [
   django,
   fastApi,
@@ -38,7 +36,7 @@ export const FRAMEWORKS: readonly Framework[] = [
 ];
 
 export const frameworksOf = (facts: Facts): readonly Framework[] =>
-  FRAMEWORKS.filter((one) => one.detect(facts) !== null);
+  FRAMEWORKS.filter((framework) => framework.detect(facts) !== null);
 
 export type MergedSettings = Required<Omit<FrameworkSettings, 'health' | 'releaseCommand'>> & {
   readonly health: FrameworkSettings['health'] | undefined;
@@ -48,27 +46,28 @@ export type MergedSettings = Required<Omit<FrameworkSettings, 'health' | 'releas
 };
 
 export function settingsOf(frameworks: readonly Framework[], facts: Facts, wishes: Wishes): MergedSettings {
-  const all = frameworks.map((one) => one.settings(facts, wishes));
-  const { postgres = findDatabase(facts, wishes) } = all.find((one) => one.postgres !== undefined) ?? {};
+  const parts = frameworks.map((framework) => framework.settings(facts, wishes));
+  // A framework's `null` rules PostgreSQL out. The general search runs only if all leave it `undefined`.
+  const { postgres = findDatabase(facts, wishes) } = parts.find((part) => part.postgres !== undefined) ?? {};
   return {
     postgres,
-    variables: all.flatMap((one) => one.variables ?? []),
-    generatedSecrets: all.flatMap((one) => one.generatedSecrets ?? []),
-    asked: all.flatMap((one) => one.asked ?? []),
-    buildVariables: Object.fromEntries(all.toReversed().flatMap((one) => Object.entries(one.buildVariables ?? {}))),
-    steps: all.flatMap((one) => one.steps ?? []),
-    keepsDevelopmentPackages: all.some((one) => one.keepsDevelopmentPackages === true),
-    health: all.find((one) => one.health !== undefined)?.health,
-    releaseCommand: all.find((one) => one.releaseCommand !== undefined)?.releaseCommand,
-    scratch: [...new Set(all.flatMap((one) => one.scratch ?? []))],
-    buildCaches: all.flatMap((one) => one.buildCaches ?? []),
-    stores: all.flatMap((one) => one.stores ?? []),
-    knowsState: all.some((one) => one.knowsState === true),
-    serves: frameworks.some((one) => one.starts !== undefined),
+    variables: parts.flatMap((part) => part.variables ?? []),
+    generatedSecrets: parts.flatMap((part) => part.generatedSecrets ?? []),
+    asked: parts.flatMap((part) => part.asked ?? []),
+    buildVariables: Object.fromEntries(parts.toReversed().flatMap((part) => Object.entries(part.buildVariables ?? {}))),
+    steps: parts.flatMap((part) => part.steps ?? []),
+    keepsDevelopmentPackages: parts.some((part) => part.keepsDevelopmentPackages === true),
+    health: parts.find((part) => part.health !== undefined)?.health,
+    releaseCommand: parts.find((part) => part.releaseCommand !== undefined)?.releaseCommand,
+    scratch: [...new Set(parts.flatMap((part) => part.scratch ?? []))],
+    buildCaches: parts.flatMap((part) => part.buildCaches ?? []),
+    stores: parts.flatMap((part) => part.stores ?? []),
+    knowsState: parts.some((part) => part.knowsState === true),
+    serves: frameworks.some((framework) => framework.starts !== undefined),
     guesses: [
       ...frameworks.map(({ name, detect }) => declaredFact(`it uses ${name}`, detect(facts) ?? '')),
-      ...all.flatMap((one) => one.guesses ?? []),
+      ...parts.flatMap((part) => part.guesses ?? []),
     ],
-    doubts: all.flatMap((one) => one.doubts ?? []),
+    doubts: parts.flatMap((part) => part.doubts ?? []),
   };
 }

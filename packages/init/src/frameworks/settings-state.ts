@@ -19,14 +19,14 @@ export function withStore(
   because: string,
 ): Store {
   const { kind, mount } = store;
-  const holder = stores.find((one) => mount !== undefined && isWithin(mount, one.mount));
+  const holder = stores.find((other) => mount !== undefined && isWithin(mount, other.mount));
   if (holder !== undefined) return holder;
   const base =
     store.id || (kind === 'sqlite' ? 'data' : store.path.toLowerCase().replaceAll(/[^a-z0-9]/g, '') || 'files');
   // The PostgreSQL store's id is reserved, because that store is not in `stores` and may be added later.
-  const isTaken = base === POSTGRES_STORE || stores.some((one) => one.id === base);
+  const isTaken = base === POSTGRES_STORE || stores.some((other) => other.id === base);
   const id = isTaken ? `${base}-${stores.length + 1}` : base;
-  const path = stores.some((one) => one.path === store.path) ? `${id}-${store.path}` : store.path;
+  const path = stores.some((other) => other.path === store.path) ? `${id}-${store.path}` : store.path;
   const added = { ...store, id, path };
   stores.push(added);
   guesses.push(keptFact(added, because));

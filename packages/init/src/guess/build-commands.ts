@@ -13,9 +13,9 @@ export function withoutBuilds(line: string): { readonly line: string; readonly b
   const builds: BuildCommand[] = [];
   // A line with `cd`, `export` or `source` stays whole, because its later commands depend on that shell state.
   if (/(?:^|[;&]\s*)(?:cd|export|source|\.)\s/.test(line)) return { line, builds };
-  const rest = line.replace(/;$/, '').replaceAll(LEADING, (whole, command: string, after: string) => {
+  const rest = line.replace(/;$/, '').replaceAll(LEADING, (whole, command: string, separator: string) => {
     if (!BUILDS.test(command)) return whole;
-    builds.push({ command, mayFail: after === ';' });
+    builds.push({ command, mayFail: separator === ';' });
     return '';
   });
   return { line: builds.length === 0 ? line : rest, builds };
@@ -24,11 +24,11 @@ export function withoutBuilds(line: string): { readonly line: string; readonly b
 /** A step for each command that no existing step runs. `directories` hold the installed programs. */
 export function stepsOfBuilds(
   builds: readonly BuildCommand[],
-  known: readonly BuildStep[],
+  existingSteps: readonly BuildStep[],
   directories: readonly string[],
 ): { readonly steps: readonly BuildStep[]; readonly guesses: readonly Guess[] } {
-  const path = [...directories.map((one) => `$PWD/${one}`), '$PATH'].join(':');
-  const words = new Set(known.flatMap(({ argv }) => argv.join(' ').split(' ')));
+  const path = [...directories.map((directory) => `$PWD/${directory}`), '$PATH'].join(':');
+  const words = new Set(existingSteps.flatMap(({ argv }) => argv.join(' ').split(' ')));
   const steps = builds
     .filter(({ command }) => !words.has(BUILDS.exec(command)?.[0] ?? ''))
     .map(({ command, mayFail }, at) =>

@@ -18,43 +18,43 @@ const DEPTH = 8;
 export function startedBy(facts: Facts, { argv, variables }: CommandLine, depth = 0): Started | null {
   if (!argv[0] || depth > DEPTH) return null;
   const deeper = (line: CommandLine): Started | null => startedBy(facts, line, depth + 1);
-  const found = resolved(facts, argv, deeper);
-  return found === null ? null : { ...found, variables: [...variables, ...found.variables] };
+  const started = resolveCommand(facts, argv, deeper);
+  return started === null ? null : { ...started, variables: [...variables, ...started.variables] };
 }
 
 /** Like `startedBy`, for a shell line from `file`. */
 export const startedByLine = (facts: Facts, command: string, file: string): Started | null =>
-  lineOf(facts, command, file, (line) => startedBy(facts, line));
+  followLine(facts, command, file, (line) => startedBy(facts, line));
 
-function lineOf(facts: Facts, command: string, file: string, follow: Follow): Started | null {
+function followLine(facts: Facts, command: string, file: string, follow: Follow): Started | null {
   const { line: rest, builds } = withoutBuilds(command);
   const line = plainWords(rest);
   const started = line === null ? shellLine(facts, rest, file, follow) : follow(line);
   return started && { ...started, builds: [...builds, ...(started.builds ?? [])] };
 }
 
-function resolved(facts: Facts, argv: readonly string[], follow: Follow): Started | null {
+function resolveCommand(facts: Facts, argv: readonly string[], follow: Follow): Started | null {
   const inner = unwrapped(facts, argv);
   if (inner === 'unknown') return null;
   if (typeof inner === 'object' && inner !== null) {
-    return 'script' in inner ? lineOf(facts, inner.script, 'package.json', follow) : follow(inner);
+    return 'script' in inner ? followLine(facts, inner.script, 'package.json', follow) : follow(inner);
   }
   for (const stack of stacksOf(facts)) {
-    const own = stack.resolve?.(facts, argv, follow) ?? null;
-    if (own !== null) return own;
+    const byStack = stack.resolve?.(facts, argv, follow) ?? null;
+    if (byStack !== null) return byStack;
   }
   const [program = '', ...rest] = argv;
-  const found = programOf(facts, program, rest);
-  return found === null ? null : startScript(facts, found, follow);
+  const started = programOf(facts, program, rest);
+  return started === null ? null : startScript(facts, started, follow);
 }
 
 function programOf(facts: Facts, program: string, rest: readonly string[]): Started | null {
   const path = relative(program);
-  if (isTracked(facts, path)) return executed(facts, path, rest);
+  if (isTracked(facts, path)) return fromCommittedFile(facts, path, rest);
   if (isInterpreter(program)) return interpreted(facts, program, rest);
-  if (path.startsWith(LINKS)) return fromNpm(facts, path.slice(LINKS.length), rest);
+  if (path.startsWith(NPM_BIN)) return fromNpm(facts, path.slice(NPM_BIN.length), rest);
   if (program.includes('/')) return program.startsWith('/') ? null : binary(path, rest);
-  if (OF_THE_SYSTEM.has(program)) return null;
+  if (SYSTEM_COMMANDS.has(program)) return null;
   if (mayComeFromNpm(facts, program)) return fromNpm(facts, program, rest);
   return interpreted(facts, program, rest);
 }
@@ -63,12 +63,14 @@ function programOf(facts: Facts, program: string, rest: readonly string[]): Star
  * A committed file that is executed. A script runs under the interpreter in its shebang line, which the binding then
  * pins.
  */
-function executed(facts: Facts, path: string, args: readonly string[]): Started | null {
+function fromCommittedFile(facts: Facts, path: string, args: readonly string[]): Started | null {
   const [, line] = /^#![ \t]*(.*)/.exec(textOf(facts, path) ?? '') ?? [];
   if (line === undefined) return binary(path, args);
-  const [first = '', ...own] = line.trim().split(/\s+/);
-  const named = first.endsWith('/env') ? own.filter((word) => word !== '-S') : [first.replace(/^.*\//, ''), ...own];
-  const [interpreter = '', ...flags] = named;
+  const [first = '', ...shebangArgs] = line.trim().split(/\s+/);
+  const interpreterWords = first.endsWith('/env')
+    ? shebangArgs.filter((word) => word !== '-S')
+    : [first.replace(/^.*\//, ''), ...shebangArgs];
+  const [interpreter = '', ...flags] = interpreterWords;
   return interpreted(facts, interpreter, [...flags, path, ...args]);
 }
 
@@ -81,10 +83,10 @@ const binary = (path: string, args: readonly string[]): Started => ({
 });
 
 /** The directory where npm links the programs of dependencies. They are Node scripts. */
-const LINKS = 'node_modules/.bin/';
+const NPM_BIN = 'node_modules/.bin/';
 
 /** Shell builtins and system tools, which no npm package provides. A line that ends in one is run unchanged. */
-const OF_THE_SYSTEM: ReadonlySet<string> = new Set(
+const SYSTEM_COMMANDS: ReadonlySet<string> = new Set(
   (
     ': . [ cd echo eval exit export false kill printf pwd set test trap true unset wait awk cat chmod cp curl date ' +
     'find git grep ln ls make mkdir mv mysql psql redis-cli rm rsync sed sleep sqlite3 tail tar tee touch wget'
@@ -109,7 +111,7 @@ function localProgram(facts: Facts, name: string): string | null {
 
 const fromNpm = (facts: Facts, name: string, args: readonly string[]): Started => ({
   ...ALONE,
-  service: { artifact: 'app', path: localProgram(facts, name) ?? `${LINKS}${name}`, interpreter: 'node' },
+  service: { artifact: 'app', path: localProgram(facts, name) ?? `${NPM_BIN}${name}`, interpreter: 'node' },
   args,
   language: 'node',
   several: `it is unknown whether ${name} starts other processes`,

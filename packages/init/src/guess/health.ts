@@ -48,9 +48,9 @@ const HOSTS = /^\s*(?:ALLOWED_HOSTS\s*=\s*\[|config\.hosts\s*<<)\s*["']([a-z0-9]
 
 /** The host name that probes must use, if the program's settings restrict hosts. */
 export function guessHost(facts: Facts): { readonly host: string; readonly where: string } | null {
-  const found = evidence(
+  const setting = evidence(
     sources(facts).filter(({ path }) => !FOR_DEVELOPMENT.test(path) && !FOR_OTHERS.test(path)),
     HOSTS,
   );
-  return found === null ? null : { host: found.match[1] ?? '', where: found.where };
+  return setting === null ? null : { host: setting.match[1] ?? '', where: setting.where };
 }

@@ -5,8 +5,8 @@ import { type Facts, type Manifest, textOf } from '../facts.ts';
 const MANIFEST = 'package.json';
 
 export function manifestOf(facts: Facts, directory = '.'): Manifest | null {
-  const read = decodeJson(textOf(facts, posix.join(directory, MANIFEST)) ?? 'null');
-  return 'value' in read && typeof read.value === 'object' ? read.value : null;
+  const decoded = decodeJson(textOf(facts, posix.join(directory, MANIFEST)) ?? 'null');
+  return 'value' in decoded && typeof decoded.value === 'object' ? decoded.value : null;
 }
 
 export function nameOf(facts: Facts): string {
@@ -16,9 +16,9 @@ export function nameOf(facts: Facts): string {
 
 /** Where and why package.json is invalid JSON. `null` if it is valid or missing. */
 export function manifestFault(facts: Facts): string | null {
-  const read = decodeJson(textOf(facts, MANIFEST) ?? 'null');
-  if (!('fault' in read)) return null;
-  const { line, column, because } = read.fault;
+  const decoded = decodeJson(textOf(facts, MANIFEST) ?? 'null');
+  if (!('fault' in decoded)) return null;
+  const { line, column, because } = decoded.fault;
   return `${MANIFEST}:${line}:${column} is not JSON: ${because}`;
 }
 

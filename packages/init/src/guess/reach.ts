@@ -1,3 +1,4 @@
+// Finds the source files that an app's commands can reach, so that guesses ignore code that never runs on a server.
 import { posix } from 'node:path';
 import { DOCKERFILES } from '../declared/files.ts';
 import { type Facts, isShell, type SourceText, sources } from '../facts.ts';
@@ -27,7 +28,7 @@ const FILES = {
   rust: /\.rs$/,
 };
 const JS_ENDINGS = ['', '/index'].flatMap((name) =>
-  ['js', 'ts', 'mjs', 'cjs', 'mts', 'tsx', 'jsx'].map((one) => `${name}.${one}`),
+  ['js', 'ts', 'mjs', 'cjs', 'mts', 'tsx', 'jsx'].map((extension) => `${name}.${extension}`),
 );
 
 /**
@@ -35,39 +36,47 @@ const JS_ENDINGS = ['', '/index'].flatMap((name) =>
  * framework's program, a build's output, or code that loads a whole directory. Then all code outside `ASIDE` counts.
  */
 export function reachedBy(facts: Facts, commands: readonly Started[]): Facts {
-  const all = new Map(sources(facts).map((one) => [one.path, one]));
+  const sourcesByPath = new Map(sources(facts).map((source) => [source.path, source]));
   const language = commands[0]?.language ?? null;
   // If the image has no Python, the repository's Python files are maintainers' scripts, and do not count.
   const hasPython =
     commands.length > 0 || facts.texts.some(({ path, text }) => DOCKERFILES.test(path) && PYTHON.test(text));
   const isRun = (path: string) => (language ? FILES[language].test(path) : hasPython || !FILES.python.test(path));
-  const usual = [...all.values()].filter((one) => !ASIDE.test(one.path) && !isShell(one) && isRun(one.path));
-  const directories = Map.groupBy(all.keys(), (path) => posix.dirname(path));
-  const inside = (directory: string): readonly string[] => directories.get(directory) ?? [];
-  const named = commands.map(({ service: { path, module, becomes, interpreterArgs = [], cwd = '.' }, args }) =>
+  const appSources = [...sourcesByPath.values()].filter(
+    (source) => !ASIDE.test(source.path) && !isShell(source) && isRun(source.path),
+  );
+  const directories = Map.groupBy(sourcesByPath.keys(), (path) => posix.dirname(path));
+  const filesIn = (directory: string): readonly string[] => directories.get(directory) ?? [];
+  const namedFiles = commands.map(({ service: { path, module, becomes, interpreterArgs = [], cwd = '.' }, args }) =>
     namedIn([path, module, becomes?.path, becomes?.module, ...interpreterArgs, ...args].join(' '), cwd),
   );
-  const mains = usual.filter(({ text }) => language === 'go' && /^package main\b/m.test(text));
+  const mains = appSources.filter(({ text }) => language === 'go' && /^package main\b/m.test(text));
+
   const reached = new Set<string>();
   const follow = (paths: readonly string[]): void => {
-    const open = new Set(paths);
-    for (const path of open) {
-      const source = all.get(path);
+    const queue = new Set(paths);
+    for (const path of queue) {
+      const source = sourcesByPath.get(path);
       if (source === undefined || reached.has(path)) continue;
       reached.add(path);
-      for (const next of importsOf(facts, source, inside)) open.add(next);
+      for (const next of importsOf(facts, source, filesIn)) queue.add(next);
     }
   };
-  follow([...(named[0] ?? []), ...mains.map(({ path }) => path)]);
-  const code = [...reached].flatMap((path) => (/\.(?:[cm]?[jt]sx?|py|go)$/.test(path) ? (all.get(path) ?? []) : []));
-  const isFollowed = code.length > 0 && !code.some(({ text }) => LOADS_BUILD.test(text) || loadsDirectory(text));
+
+  follow([...(namedFiles[0] ?? []), ...mains.map(({ path }) => path)]);
+  const code = [...reached].flatMap((path) =>
+    /\.(?:[cm]?[jt]sx?|py|go)$/.test(path) ? (sourcesByPath.get(path) ?? []) : [],
+  );
+  const areImportsComplete =
+    code.length > 0 && !code.some(({ text }) => LOADS_BUILD.test(text) || loadsDirectory(text));
   // Sibling packages of a workspace always count, because they are imported by name and not by path.
-  const further = usual.filter(({ path }) => !isFollowed || LOADED.test(path) || path.startsWith('../'));
-  follow([...named.flat(), ...further.map(({ path }) => path)]);
+  const further = appSources.filter(({ path }) => !areImportsComplete || LOADED.test(path) || path.startsWith('../'));
+  follow([...namedFiles.flat(), ...further.map(({ path }) => path)]);
+
   // Settings classes for tests are blanked instead of removed, so that line numbers stay right.
   const texts = facts.texts.map(({ path, text }) => ({
     path,
-    text: path.endsWith('.py') ? text.replaceAll(FOR_TESTS, (all) => all.replaceAll(/.+/g, '')) : text,
+    text: path.endsWith('.py') ? text.replaceAll(FOR_TESTS, (testClass) => testClass.replaceAll(/.+/g, '')) : text,
   }));
   return { ...facts, texts, reached };
 }
@@ -95,7 +104,7 @@ const pythonFiles = (roots: readonly string[], module: string): readonly string[
         .flatMap((path) => [`${path}.py`, `${path}/__init__.py`, `${path}/__main__.py`]),
     );
 
-function importsOf(facts: Facts, source: SourceText, inside: (directory: string) => readonly string[]): string[] {
+function importsOf(facts: Facts, source: SourceText, filesIn: (directory: string) => readonly string[]): string[] {
   const { path, text } = source;
   const here = posix.dirname(path);
   if (isShell(source)) return [...namedIn(text, '.')];
@@ -103,8 +112,9 @@ function importsOf(facts: Facts, source: SourceText, inside: (directory: string)
     const module = `${goModuleOf(facts)}/`;
     const imported = [...text.matchAll(/"([\w./-]+)"/g)].filter(([, name]) => `${name}/`.startsWith(module));
     const packages = [here, ...imported.map(([, name = '']) => name.slice(module.length) || '.')];
-    return packages.flatMap(inside).filter((file) => FILES.go.test(file));
+    return packages.flatMap(filesIn).filter((file) => FILES.go.test(file));
   }
+
   if (path.endsWith('.py')) {
     const roots = ['.', 'src', here, posix.dirname(here), path.split('/')[0] ?? '.'];
     const imports = text.matchAll(/^[ \t]*(?:from (\.*)([\w.]*) )?import[ \t]+(\([^)]*\)|.*)/gm);
@@ -118,9 +128,10 @@ function importsOf(facts: Facts, source: SourceText, inside: (directory: string)
           pythonFiles(dots === '' ? roots : [posix.join(path, '../'.repeat(dots.length))], `${from}.${name}`),
         ),
       ),
-      ...strings.flatMap((file) => (file.endsWith('/__init__.py') ? inside(posix.dirname(file)) : file)),
+      ...strings.flatMap((file) => (file.endsWith('/__init__.py') ? filesIn(posix.dirname(file)) : file)),
     ];
   }
+
   return [...text.matchAll(/\b(?:from|import|require)\s*\(?\s*["'`]([^"'`\n]+)/g)].flatMap(([, name = '']) => {
     const roots = name.startsWith('.') ? [here] : ['.', 'src'];
     return roots.flatMap((root) => jsFiles(posix.join(root, name.replace(/^[@~#$]\/?/, ''))));

@@ -13,6 +13,7 @@ const QUOTED = /'([^']*)'|"([^"]*)"/g;
 export function plainWords(command: string): CommandLine | null {
   const filled = command.trim().replaceAll(FILLED, (_, braced, bare) => `{${String(braced ?? bare).toLowerCase()}}`);
   const unquoted = filled.replaceAll(/'[^']*'/g, '').replaceAll(PLACEHOLDER, '');
+  // Expansions also work inside double quotes. Operators and globs work only outside all quotes.
   if (/[$`\\]/.test(unquoted) || /[|&;<>()"'*?[\]#~{}!\n]/.test(unquoted.replaceAll(QUOTED, ''))) return null;
   const words = (filled.match(/(?:'[^']*'|"[^"]*"|[^\s'"])+/g) ?? []).map((word) =>
     word.replaceAll(QUOTED, (_, single, double) => String(single ?? double)),
@@ -22,11 +23,11 @@ export function plainWords(command: string): CommandLine | null {
 
 /** Separates the `NAME=value` assignments before the program, which set its environment. */
 export function withoutVariables(words: readonly string[]): CommandLine | null {
-  const begin = words.findIndex((word) => !/^[A-Za-z_][A-Za-z0-9_]*=/.test(word));
-  if (begin === -1) return null;
-  const variables = words.slice(0, begin).map((word): [string, string] => {
+  const programIndex = words.findIndex((word) => !/^[A-Za-z_][A-Za-z0-9_]*=/.test(word));
+  if (programIndex === -1) return null;
+  const variables = words.slice(0, programIndex).map((word): [string, string] => {
     const at = word.indexOf('=');
     return [word.slice(0, at), word.slice(at + 1)];
   });
-  return { argv: words.slice(begin), variables };
+  return { argv: words.slice(programIndex), variables };
 }

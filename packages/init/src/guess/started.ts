@@ -25,6 +25,7 @@ export interface Started {
   readonly builds?: readonly BuildCommand[];
 }
 
+/** The defaults of `Started` for a single process from the repository itself. */
 export const ALONE = { variables: [], several: null, brought: null, doubts: [] } as const;
 
 export const relative = (path: string): string => path.replace(/^\.\//, '');
@@ -40,6 +41,7 @@ const BUILT = /^(?:dist|build|out|output|target|bin|lib|\.next|\.output|\.svelte
 /** Python servers that use worker processes. */
 const PREFORKING: ReadonlySet<string> = new Set(['gunicorn', 'hypercorn', 'celery']);
 
+/** Returns the evidence that a Python server runs several processes, or `null`. */
 export const preforks = (name: string, args: readonly string[]): string | null =>
   PREFORKING.has(name) || args.some((word) => /^--workers\b/.test(word)) ? `${name} starts workers` : null;
 

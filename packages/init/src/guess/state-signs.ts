@@ -34,15 +34,15 @@ const SAVES_UPLOAD = anyOf(
   /[fF]ile\w*\.transferTo\(|\.SaveUploadedFile\(|\bsecure_filename\(/,
   /^[ \t]*(?!\w*TE?MP)[A-Z_]*UPLOAD[A-Z_]*_(?:FOLDER|DIR|PATH|DEST|ROOT) *=/,
 );
-const code = (facts: Facts): readonly SourceText[] => [
+const codeAndSettings = (facts: Facts): readonly SourceText[] => [
   ...sources(facts),
   ...facts.texts.filter(({ path }) => /(?:\.prisma|^alembic\.ini|^config\/database\.yml)$/.test(path)),
 ];
 
 /** The evidence that the program uses SQLite. */
 export function sqliteSign(facts: Facts): string | null {
-  const found = evidence(code(facts), SQLITE_CODE);
-  return found === null ? dependencySign(facts, SQLITE_PACKAGES) : `${found.where} uses SQLite`;
+  const use = evidence(codeAndSettings(facts), SQLITE_CODE);
+  return use === null ? dependencySign(facts, SQLITE_PACKAGES) : `${use.where} uses SQLite`;
 }
 
 /** go.mod also lists indirect dependencies. Such a driver counts only if a source imports it. */
@@ -75,18 +75,26 @@ export function serverSigns(facts: Facts): readonly { name: string; because: str
  * Warns of database servers that Idunn does not manage. A driver alone counts only if the program has no other place
  * for its data. A trial shows which other servers it connects to.
  */
-export function serverDoubts(facts: Facts, stores: readonly Store[], hasPostgres: boolean, said: readonly Doubt[]) {
+export function serverDoubts(
+  facts: Facts,
+  stores: readonly Store[],
+  hasPostgres: boolean,
+  existingDoubts: readonly Doubt[],
+) {
   const signs = serverSigns(facts).filter(({ name }) => !hasPostgres || name !== 'PostgreSQL');
-  const isOnly =
+  const hasNoOtherStorage =
     stores.every(({ id }) => id === 'uploads') &&
     !hasPostgres &&
     signs.filter(({ name }) => name !== 'Redis').length <= 1;
   const hasSqlite = stores.some(({ kind }) => kind === 'sqlite');
-  return signs
-    .filter(({ name }) => !said.some(({ about }) => about?.server === name))
-    .filter(({ name, isDeclared }) => isOnly || (isDeclared && !(hasSqlite && name.includes('SQL'))))
-    .map(serverDoubt)
-    .concat(hasPostgres ? extensionDoubts(facts) : []);
+  return (
+    signs
+      .filter(({ name }) => !existingDoubts.some(({ about }) => about?.server === name))
+      // Beside other storage, only a declared server gets a warning, and an SQL server gets none if the app has SQLite.
+      .filter(({ name, isDeclared }) => hasNoOtherStorage || (isDeclared && !(hasSqlite && name.includes('SQL'))))
+      .map(serverDoubt)
+      .concat(hasPostgres ? extensionDoubts(facts) : [])
+  );
 }
 
 function extensionDoubts(facts: Facts): readonly Doubt[] {

@@ -6,7 +6,7 @@ import { listens } from './health.ts';
 import { manifestOf } from './manifest.ts';
 import { astroAdapter, type SiteBuilder, siteBuilder } from './site-builders.ts';
 
-const PLACES = ['public', 'site', 'dist', 'build', '_site', 'www', 'docs'];
+const SITE_DIRECTORIES = ['public', 'site', 'dist', 'build', '_site', 'www', 'docs'];
 
 /** A static site, committed or built. `service` is the proposal that the repository would otherwise get. */
 export function guessSite(
@@ -16,7 +16,7 @@ export function guessSite(
 ): Omit<ProposedSite, 'target'> | null {
   const builder = siteBuilder(facts, wishes.stripped ?? []);
   if (service !== null && !onlyBuildsSite(facts, service, builder)) return null;
-  const index = firstTracked(facts, ['index.html', ...PLACES.map((place) => `${place}/index.html`)]);
+  const index = firstTracked(facts, ['index.html', ...SITE_DIRECTORIES.map((place) => `${place}/index.html`)]);
   if (builder === null && (index === null || astroAdapter(facts) !== null)) return null;
   const path = builder?.output ?? (index?.includes('/') ? (index.split('/')[0] ?? '.') : '.');
   const built: StackBuild = builder === null ? NO_STEPS : buildOf(facts, builder);
@@ -69,6 +69,7 @@ function onlyBuildsSite(
   if (kind !== 'node' || listens(facts) !== null) return false;
   const hasStart = manifestOf(facts)?.scripts?.['start'] !== undefined;
   if (!hasStart || !isDeclared) return true;
+  // The start script decides. Without a builder it must run a file server. With one, it must not run `node`.
   return builder === null
     ? /^node_modules\/.*\b(?:http-server|serve|sirv|live-server)\b/.test(service.path ?? '')
     : !/^(?:[A-Z_]+=\S+ )*node /.test(String(manifestOf(facts)?.scripts?.['start']));
@@ -78,12 +79,14 @@ function onlyBuildsSite(
 function buildOf(facts: Facts, { name, argv, guesses, doubts }: SiteBuilder): StackBuild {
   const packages = npmSteps(facts, 'output');
   const isBuilt = packages.steps.some(({ id }) => id === 'build');
-  const own = isBuilt ? [] : [buildStep('build', argv)];
-  const runs = own.map(() => declaredFact(`step "build" runs ${argv.join(' ')}`, `${name} builds the site`));
+  const addedSteps = isBuilt ? [] : [buildStep('build', argv)];
+  const stepFacts = addedSteps.map(() =>
+    declaredFact(`step "build" runs ${argv.join(' ')}`, `${name} builds the site`),
+  );
   return {
     ...packages,
-    steps: [...packages.steps, ...own],
-    guesses: [...packages.guesses, ...runs, ...guesses],
+    steps: [...packages.steps, ...addedSteps],
+    guesses: [...packages.guesses, ...stepFacts, ...guesses],
     doubts: [...packages.doubts, ...doubts],
   };
 }

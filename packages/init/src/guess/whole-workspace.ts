@@ -15,26 +15,34 @@ export function withWholeWorkspace(facts: Facts, proposal: Proposal): Proposal {
   if (member === undefined || proposal.artifacts[0]?.path !== '.') return proposal;
   const root = posix.relative(`/${member}`, '/');
   const hoists = isInstalled && packageManager(facts).hoists;
-  const placed = <P extends Packaged>(one: P): P =>
-    one.path === null || (hoists && one.path.startsWith('node_modules/')) || liesAtTop(facts, one.path)
-      ? one
-      : { ...one, path: posix.join(member, one.path) };
+
+  const withMemberPath = <P extends Packaged>(packaged: P): P =>
+    packaged.path === null || (hoists && packaged.path.startsWith('node_modules/')) || liesAtTop(facts, packaged.path)
+      ? packaged
+      : { ...packaged, path: posix.join(member, packaged.path) };
   const inArtifact = (value: string): string =>
     value.replaceAll(/(?<=\{artifact:app\}\/)[^:]*/g, (path) => posix.join(member, path));
-  const program = (one: ProposedService): ProposedService =>
-    placed(one.becomes === undefined ? one : { ...one, becomes: placed(one.becomes) });
+  const relocate = (original: ProposedService): ProposedService =>
+    withMemberPath(
+      original.becomes === undefined ? original : { ...original, becomes: withMemberPath(original.becomes) },
+    );
   const { releaseCommand, service } = proposal;
   const inMember = (path: string): string => posix.join(member, path);
   const what = `the whole workspace is installed into the release, and the program runs in ${member}`;
+
   return {
     ...proposal,
-    ...(releaseCommand && { releaseCommand: { ...releaseCommand, program: program(releaseCommand.program) } }),
-    stores: proposal.stores.map((one) => (one.mount === undefined ? one : { ...one, mount: inMember(one.mount) })),
+    ...(releaseCommand && { releaseCommand: { ...releaseCommand, program: relocate(releaseCommand.program) } }),
+    stores: proposal.stores.map((store) =>
+      store.mount === undefined ? store : { ...store, mount: inMember(store.mount) },
+    ),
     artifacts: [{ id: 'app', path: root, kind: 'directory' }],
-    service: { ...program(service), cwd: member, ...(service.scratch && { scratch: service.scratch.map(inMember) }) },
-    processes: proposal.processes.map((one) => ({ ...one, program: program(one.program) })),
-    variables: proposal.variables.map((one) =>
-      typeof one.value === 'string' && !isInstalled ? { ...one, value: inArtifact(one.value) } : one,
+    service: { ...relocate(service), cwd: member, ...(service.scratch && { scratch: service.scratch.map(inMember) }) },
+    processes: proposal.processes.map((worker) => ({ ...worker, program: relocate(worker.program) })),
+    variables: proposal.variables.map((variable) =>
+      typeof variable.value === 'string' && !isInstalled
+        ? { ...variable, value: inArtifact(variable.value) }
+        : variable,
     ),
     guesses: [...proposal.guesses, ...(isInstalled ? [declaredFact(what, `the workspace in ${root} lists it`)] : [])],
   };

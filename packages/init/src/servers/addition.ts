@@ -54,6 +54,7 @@ export interface ChosenServer {
   readonly moved?: { readonly from: string; readonly to: string; readonly owners: readonly string[] };
 }
 
+/** The value at a key path of a TOML text, with the defaults applied. */
 export const at = (text: string | undefined, ...path: readonly string[]): unknown =>
   valueAt(withDefaults(parse(text ?? '')).value, path);
 const entriesAt = (text: string, key: string): [string, unknown][] => Object.entries(Object(at(text, key)));
@@ -73,17 +74,19 @@ export function chooseServer(order: AdditionOrder): Answer<ChosenServer> {
     const reason = `a server goes only beside an app outside a region, and ${app} is none`;
     return declined('feature-not-yet-supported', reason, 'Name the app with --to, or use a hosted server.');
   }
+
   const serverOf = (target: string) => parseServer(String(at(bindings.get(target), 'source', 'server')));
   const links = entriesAt(binding, 'link').map(([link, to]) => ({ link, target: String(valueAt(to, ['service'])) }));
   const linked = links.find(({ target }) => serverOf(target)?.kind === kind);
   const { link, target } = linked ?? { link: kind, target: `${app}-${kind}` };
   const text = bindings.get(target) ?? null;
-  const { kind: own, version: named } = serverOf(target) ?? {};
-  const old = versionOfServer({ kind, version: named });
-  if (text !== null && (own !== kind || (!linked && at(text, 'part_of') !== app))) {
+  const { kind: existingKind, version: existingVersion } = serverOf(target) ?? {};
+  const oldVersion = versionOfServer({ kind, version: existingVersion });
+  if (text !== null && (existingKind !== kind || (!linked && at(text, 'part_of') !== app))) {
     return declined('init-exists', `${target} is another service already`, `Rename it, or run idunn remove ${target}.`);
   }
   if (text === null) return answered({ target, link, text });
+
   const [root, listen] = [String(at(text, 'state', 'root')), Object(at(text, 'route', 'listen'))];
   let changed = sectionsOf(text);
   if (version !== undefined) changed = withKey(changed, 'source', 'server', `${kind}:${version}`, '');
@@ -96,21 +99,27 @@ export function chooseServer(order: AdditionOrder): Answer<ChosenServer> {
     const reason = `${target} keeps its port ${listen.port}, at which its clients and restores look for it`;
     return declined('init-exists', reason, 'Leave out --port, which is for a server that has never run.');
   }
-  if (version === undefined || old === null) return answered({ target, link, text });
-  const [from, wanted] = [majorOfServer(kind, old), majorOfServer(kind, version)];
+
+  if (version === undefined || oldVersion === null) return answered({ target, link, text });
+  const [from, wanted] = [majorOfServer(kind, oldVersion), majorOfServer(kind, version)];
   // For MySQL, "8" is any of its major versions. Planning then compares the installed ones.
-  const isSame = `${from}.`.startsWith(`${wanted}.`) || wanted.startsWith(`${from}.`);
-  if (isSame) return answered({ target, link, text: textOfSections(changed) });
-  const naming = (table: string, key: string): string[] =>
-    [...bindings].flatMap(([name, its]) =>
-      entriesAt(its, table).some(([, one]) => valueAt(one, [key]) === target) ? name : [],
+  const isSameMajor = `${from}.`.startsWith(`${wanted}.`) || wanted.startsWith(`${from}.`);
+  if (isSameMajor) return answered({ target, link, text: textOfSections(changed) });
+
+  const servicesNamingServer = (table: string, key: string): string[] =>
+    [...bindings].flatMap(([name, bindingText]) =>
+      entriesAt(bindingText, table).some(([, entry]) => valueAt(entry, [key]) === target) ? name : [],
     );
-  const owners = naming('secret', 'server');
-  const user = [...owners, ...naming('link', 'service')].find((name) => running.includes(name));
-  if (!replace || user !== undefined) {
+  const owners = servicesNamingServer('secret', 'server');
+  const runningClient = [...owners, ...servicesNamingServer('link', 'service')].find((name) => running.includes(name));
+  if (!replace || runningClient !== undefined) {
     const { code, reason, remedy } = otherMajor({ app, target, kind, old: from, wanted });
     if (!replace) return declined(code, reason, remedy);
-    return declined(code, `${user} still runs on ${target}`, `Run idunn down ${user}, and this command again.`);
+    return declined(
+      code,
+      `${runningClient} still runs on ${target}`,
+      `Run idunn down ${runningClient}, and this command again.`,
+    );
   }
   // The server keeps its name, port and password, because a restore uses the login of the app's last plan.
   const moved = { from: root, to: `${root.replace(new RegExp(`-${from}$`), '')}-${wanted}`, owners };
@@ -143,17 +152,24 @@ export function addition(
   const { app, kind, tree, replace } = order;
   const [before = '', server, link] = [order.bindings.get(app), serverBinding(wanted), wanted.link];
   const { store, target, text } = server;
-  const other = Object.values(SERVERS).find(
-    (one) => one.store && one.store !== store && at(before, 'state', one.store),
+  const otherDatabase = Object.values(SERVERS).find(
+    (product) => product.store && product.store !== store && at(before, 'state', product.store),
   );
-  if (store !== null && other !== undefined) {
+  if (store !== null && otherDatabase !== undefined) {
     const remedy = 'Take that store out of its recipe and binding first.';
-    return declined('init-exists', `${app} has a ${other.title} store, and an app has one database server`, remedy);
+    return declined(
+      'init-exists',
+      `${app} has a ${otherDatabase.title} store, and an app has one database server`,
+      remedy,
+    );
   }
+
   const recipe = tree?.recipe ?? (at(before, 'source', 'fallback', 'recipe') as string | undefined);
   const stores = storesOf(recipe);
-  const id = stores.find((one) => one.kind === store)?.id ?? (stores.some((one) => one.id === 'db') ? kind : 'db');
+  const id =
+    stores.find((entry) => entry.kind === store)?.id ?? (stores.some((entry) => entry.id === 'db') ? kind : 'db');
   const { known, added, taken } = variablesOf(order, before, server, link, id);
+
   const secret = store && ((at(before, 'state', store, 'secret') as string | undefined) ?? store);
   const table = secret && at(before, 'secret', secret);
   const isNewDatabase = store !== null && valueAt(table, ['server']) !== target;
@@ -163,30 +179,36 @@ export function addition(
     const remedy = 'To use a new, empty server in its place, add --replace. Back up first: no data moves by itself.';
     return declined('init-exists', `${app} has a server already, in ${taken.join(' and ')}`, remedy);
   }
+
   const [bound, moving] = [entriesAt(before, 'environment'), Object.keys(added)];
-  const left = leaveSqlite({ ...order, recipe, bound, moving });
-  if (!left.ok) return left;
+  const afterSqlite = leaveSqlite({ ...order, recipe, bound, moving });
+  if (!afterSqlite.ok) return afterSqlite;
   const leavesFile = bound.some(([name, value]) => moving.includes(name) && isFileValue(value));
+  // Refuse a `--replace` that would replace nothing, because the user may expect it to empty the server.
   if (replace && taken.length === 0 && !leavesFile && wanted.text !== null && !wanted.unused && !wanted.moved) {
     const reason = `${target} would keep its data, because --replace empties a server only for another major version`;
     return declined('init-exists', reason, 'Leave out --replace.');
   }
+
   // An earlier run that could not edit the recipe has set its variables only in the binding.
-  const earlier = store === null || stores.some((one) => one.id === id) ? [] : bound;
+  const earlier = store === null || stores.some((entry) => entry.id === id) ? [] : bound;
   const logins = earlier.flatMap(([name, value]) =>
     new RegExp(`\\{state-\\w+:${id}}`).test(JSON.stringify(value)) ? name : [],
   );
   const names = [...new Set([...logins, ...moving])];
-  const kept = left.value.recipe;
-  const edited = kept === undefined || store === null ? kept : withServerStore(kept, server, names, id);
+  const baseRecipe = afterSqlite.value.recipe;
+  const edited =
+    baseRecipe === undefined || store === null ? baseRecipe : withServerStore(baseRecipe, server, names, id);
+
   const isFirst = store !== null && at(before, 'state', store) === undefined;
   let linked = withServer(before, server, added, stateRoot);
   // The release command is granted only from the operator's own work tree, which alone has `found`. A commit must not
   // grant itself anything (I11).
-  if (store !== null && tree?.found && edited !== kept) linked = withCommandGranted(linked, tree.recipe);
+  if (store !== null && tree?.found && edited !== baseRecipe) linked = withCommandGranted(linked, tree.recipe);
   const binding = tree === null && edited !== undefined ? withRecipe(linked, () => edited) : linked;
+
   const lines = `[[state.store]] with id = "${id}", kind = "${store}", and ${names.join()} in required_environment`;
-  const notes = [...left.value.notes, ...(isFirst ? notesOn(edited, binding, lines) : [])];
+  const notes = [...afterSqlite.value.notes, ...(isFirst ? notesOn(edited, binding, lines) : [])];
   const variables = [...new Set([...known, ...names])];
   return answered({ server: text, binding, recipe: tree && (edited ?? null), variables, notes, isNewDatabase });
 }
@@ -199,13 +221,19 @@ function variablesOf(order: AdditionOrder, binding: string, server: WrittenServe
   const [{ kind, tree }, { store }] = [order, server];
   const slots = store === null ? [`{dependency-host:${link}}`] : [`{state-url:${id}}`, `{state-host:${id}}`];
   const bound = new Map(entriesAt(binding, 'environment'));
-  const known = [...bound.keys()].filter((name) => slots.some((one) => JSON.stringify(bound.get(name)).includes(one)));
-  const found = known.length > 0 ? {} : (tree?.found ?? {});
-  const isUnnamed = known.length + order.variables.length + Object.keys(found).length === 0;
-  const given = (isUnnamed ? [server.variable] : order.variables).map((one) => [one, serverValue(kind, link, one)]);
-  const [usual, own] = store === null ? [kind, link] : ['db', id];
-  const values = Object.entries<string>({ ...found, ...Object.fromEntries(given) }).map(
-    ([name, value]) => [name, value.replaceAll(`:${usual}}`, `:${own}}`)] as const,
+  const known = [...bound.keys()].filter((name) =>
+    slots.some((slot) => JSON.stringify(bound.get(name)).includes(slot)),
+  );
+  const discovered = known.length > 0 ? {} : (tree?.found ?? {});
+  const isUnnamed = known.length + order.variables.length + Object.keys(discovered).length === 0;
+  const given = (isUnnamed ? [server.variable] : order.variables).map((variable) => [
+    variable,
+    serverValue(kind, link, variable),
+  ]);
+  // The values name the default link or store in their slots. Put this app's own name there.
+  const [defaultSlotName, slotName] = store === null ? [kind, link] : ['db', id];
+  const values = Object.entries<string>({ ...discovered, ...Object.fromEntries(given) }).map(
+    ([name, value]) => [name, value.replaceAll(`:${defaultSlotName}}`, `:${slotName}}`)] as const,
   );
   const taken = values.flatMap(([name, value]) =>
     (bound.get(name) ?? value) === value || isFileValue(bound.get(name)) ? [] : `the variable ${name}`,

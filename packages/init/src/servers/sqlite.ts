@@ -64,10 +64,12 @@ export function leaveSqlite(
   leaving: Leaving,
 ): Answer<{ readonly recipe: string | undefined; readonly notes: readonly string[] }> {
   const { app, replace, dataIn, bound, moving } = leaving;
-  const others = bound.flatMap(([name, value]) => (moving.includes(name) ? [] : [value]));
+  const otherValues = bound.flatMap(([name, value]) => (moving.includes(name) ? [] : [value]));
   const notes = new Set<string>();
   let { recipe } = leaving;
-  for (const [name, value] of bound.filter(([one, its]) => moving.includes(one) && isFileValue(its))) {
+  for (const [name, value] of bound.filter(
+    ([variable, current]) => moving.includes(variable) && isFileValue(current),
+  )) {
     const file = fileNamedBy(value, storesOf(leaving.recipe));
     if (file === null || recipe === undefined) {
       if (replace) continue;
@@ -75,6 +77,7 @@ export function leaveSqlite(
       const inRepository = recipe === undefined ? `Run this command in the repository of ${app}. ` : '';
       return declined('init-exists', reason, `${inRepository}To start with an empty database, add --replace.`);
     }
+
     const data = dataIn(file.path);
     if (data !== null && !replace) {
       const remedy =
@@ -82,7 +85,7 @@ export function leaveSqlite(
         'The file stays, and is still backed up.';
       return declined('init-exists', `${app} uses the SQLite file ${file.path}, which ${data}`, remedy);
     }
-    if (data === null) recipe = withoutStore(recipe, file.store, others);
+    if (data === null) recipe = withoutStore(recipe, file.store, otherValues);
     else notes.add(`The old data stays in the SQLite file ${file.path}, which ${name} no longer names.`);
     if (!storesOf(recipe).some(({ id }) => id === file.store.id))
       notes.add(`The SQLite file ${file.path} has no data, so the recipe no longer keeps it.`);

@@ -12,16 +12,16 @@ import { LOGIN_AND_PLACE, type LoginPart, loginPartOf, loginSlot, loginsOf, part
 type Variables = Readonly<Record<string, string>>;
 
 /** By package: the variable in which a queue's own worker command looks for Redis. No source of the app names it. */
-const OF_WORKERS: ReadonlyMap<string, string> = new Map([
+const WORKER_VARIABLES: ReadonlyMap<string, string> = new Map([
   ['rq', 'RQ_REDIS_URL'],
   ['sidekiq', 'REDIS_URL'],
   ['resque', 'REDIS_URL'],
 ]);
 
-/** A part of the login at a server, in slots. */
+/** The slot text that stands for one part of a server's login. */
 export function serverSlot(kind: ServerProduct, link: string, part: LoginPart): string {
   if (SERVERS[kind].store !== null) return loginSlot(part);
-  const [host, port, password] = ['host', 'port', 'secret'].map((one) => `{dependency-${one}:${link}}`);
+  const [host, port, password] = ['host', 'port', 'secret'].map((field) => `{dependency-${field}:${link}}`);
   const url = `redis://:${password}@${host}:${port}`;
   return { url, host, port, password, user: 'default', database: '0' }[part] ?? url;
 }
@@ -43,20 +43,23 @@ export function serverVariables(facts: Facts, kind: ServerProduct, link: string)
     return Object.fromEntries(
       loginsOf(facts).flatMap(({ name, value }) => (typeof value === 'string' ? [[name, value]] : [])),
     );
+
   const declared = declaredOf(facts).variables.map(({ name, written }) => ({ name, fallback: written }));
   const ownPrefix = new RegExp(`^(?:${variablePrefixes})_`);
-  const named = [...readVariables(facts), ...declared].filter(({ name, fallback }) => {
+  const matching = [...readVariables(facts), ...declared].filter(({ name, fallback }) => {
     if (name.includes('TEST')) return false;
     const scheme = /^(\w+)[\w+]*:\/\//.exec(fallback ?? '')?.[1];
     if (scheme !== undefined) return scheme.startsWith(store ?? 'redis');
     if (store === null) return /(?:REDIS|VALKEY)_(?:UR[LI]|HOST|PORT|PASSWORD)$|^CELERY_BROKER_URL$/.test(name);
     return !/^(?:PG|POSTGRES)/.test(name) && loginPartOf(name.replace(ownPrefix, 'DB_')) !== null;
   });
-  const workers = store === null ? dependenciesOf(facts).flatMap(({ name }) => OF_WORKERS.get(name) ?? []) : [];
+
+  const workers = store === null ? dependenciesOf(facts).flatMap(({ name }) => WORKER_VARIABLES.get(name) ?? []) : [];
   // The worker must use the database number that the app does.
-  const app = named.find(({ name }) => name === 'REDIS_URL') ?? named[0] ?? { name: 'REDIS_URL', fallback: null };
-  const all = [...workers.flatMap((name) => [app, { ...app, name }]), ...named];
-  return Object.fromEntries(all.map(({ name, fallback }) => [name, serverValue(kind, link, name, fallback)]));
+  const appVariable = matching.find(({ name }) => name === 'REDIS_URL') ??
+    matching[0] ?? { name: 'REDIS_URL', fallback: null };
+  const variables = [...workers.flatMap((name) => [appVariable, { ...appVariable, name }]), ...matching];
+  return Object.fromEntries(variables.map(({ name, fallback }) => [name, serverValue(kind, link, name, fallback)]));
 }
 
 /** The MySQL and Redis servers for which an app has both a driver and variables. postgres/ handles PostgreSQL. */

@@ -44,8 +44,8 @@ function starts(facts: Facts): readonly StartCandidate[] {
       : ['rackup', '--host', '{host}', '--port', '{port}'];
     return [{ argv, because: 'config.ru is an application of Rack' }];
   }
-  const named = firstTracked(facts, ['app.rb', 'server.rb', 'main.rb']);
-  return named === null ? [] : [{ argv: ['ruby', named], because: `${named} is there` }];
+  const mainFile = firstTracked(facts, ['app.rb', 'server.rb', 'main.rb']);
+  return mainFile === null ? [] : [{ argv: ['ruby', mainFile], because: `${mainFile} is there` }];
 }
 
 function resolve(facts: Facts, argv: readonly string[], follow: Follow): Started | null {

@@ -6,14 +6,14 @@ const FIRST_UNPRIVILEGED_PORT = 1024;
 const NAMES_PORT = /(?:^|_)(?:PORT|ADDR|ADDRESS|LISTEN|BIND)$/;
 const FLAG = /["'](?:--?)?((?:http[-.]|web[-.]|server[-.]|listen[-.])?(?:port|addr|address|listen|bind|http))["']/i;
 
-/** Whether the app listens where Idunn tells it to. */
+/** Reports whether the app listens on the port that Idunn gives it. */
 export function portFindings(start: TrialStart): readonly TrialFinding[] {
   const { seen, recipe } = start;
   const port = seen.askedPort ?? seen.listening[0]?.port;
   if (port === undefined || seen.givenPort === null) return [];
   // An open port alone proves nothing. A failing program may have one, as gunicorn does while its workers die.
   if (!hasAnswered(seen)) return [];
-  if (seen.listening.some((one) => one.port === seen.givenPort)) {
+  if (seen.listening.some((listener) => listener.port === seen.givenPort)) {
     return [{ id: 'listens', kind: 'seen', what: 'it starts, and listens on the port that Idunn gives it' }];
   }
   const fixed: TrialAttempt = {
@@ -60,11 +60,11 @@ function waysToTell(start: TrialStart, port: number): readonly TrialAttempt[] {
     return { change: `the argument ${value}`, edits: [{ kind: 'item', section: 'service', key: 'args', value }] };
   });
   const prefix = prefixOf(start);
-  const named = namesIn(lines, NAMES_PORT).filter((name) => !name.startsWith('DEFAULT'));
-  const anywhere = namesIn(linesWith(start, '_PORT'), /^(?:\w+_)?(?:HTTP|SERVER|APP|WEB|LISTEN|API)_PORT$/);
-  const usual = [`${prefix}_PORT`, ...anywhere.slice(0, 2), 'SERVER_PORT', `${prefix}_SERVER_PORT`];
-  const others = [...new Set(usual)].filter((name) => !named.includes(name));
+  const namesNearPort = namesIn(lines, NAMES_PORT).filter((name) => !name.startsWith('DEFAULT'));
+  const namesElsewhere = namesIn(linesWith(start, '_PORT'), /^(?:\w+_)?(?:HTTP|SERVER|APP|WEB|LISTEN|API)_PORT$/);
+  const usual = [`${prefix}_PORT`, ...namesElsewhere.slice(0, 2), 'SERVER_PORT', `${prefix}_SERVER_PORT`];
+  const others = [...new Set(usual)].filter((name) => !namesNearPort.includes(name));
   const given = start.recipe.service?.required_environment ?? [];
-  const untried = named.filter((name) => !given.includes(name)).slice(0, 3);
+  const untried = namesNearPort.filter((name) => !given.includes(name)).slice(0, 3);
   return [...untried.map(variable), ...flags.slice(0, 2), ...others.map(variable)];
 }

@@ -15,7 +15,7 @@ const OTHER_SERVERS: Readonly<Record<number, string>> = {
 
 /** The name of what usually listens on a port. */
 const serverOn = (port: number): string | undefined =>
-  Object.values(DATABASES).find((one) => one.port === port)?.title ?? OTHER_SERVERS[port];
+  Object.values(DATABASES).find((database) => database.port === port)?.title ?? OTHER_SERVERS[port];
 /** Names of variables with a server's address. Redis is left out, because a trial may provide one. */
 const SERVER_ADDRESS =
   /(?:DATA(?:BASE|SOURCE)|DB|SQL|PG|POSTGRES|MONGO|AMQP|RABBIT|ELASTIC|S3)\w*(?:UR[LI]|DSN|HOST|SERVER|ENDPOINT)/i;
@@ -45,9 +45,10 @@ export function serverFindings(start: TrialStart): readonly TrialFinding[] {
       kind: 'fault',
       what: 'it looks for PostgreSQL at an address of its own',
       remedy: `Set the variable that it reads to "{state-url:${database.id}}" in the binding.`,
-      attempts: logins(start, database.id),
+      attempts: loginAttempts(start, database.id),
     };
   });
+
   const names = [...new Set(seen.lookedUp.map(({ name }) => name))];
   if (names.length === 0) return dialled;
   const remedy =
@@ -68,14 +69,14 @@ export const untriedServers = ({ dialled, lookedUp, placeholders }: TrialStart['
 const partOf = (name: string): LoginPart | null => partNamed(/CONNECTION_STRING$|[A-Z]*$/.exec(name)?.[0] ?? '');
 
 /** Attempts to give the app its database login: first in the sources' URL variables, then in those for its parts. */
-function logins(start: TrialStart, store: string): readonly TrialAttempt[] {
+function loginAttempts(start: TrialStart, store: string): readonly TrialAttempt[] {
   const lines = ['DATABASE', 'DB_', 'POSTGRES'].flatMap((part) => linesWith(start, part));
   const names = namesIn(lines, /^(?!.*(?:TEST|REDIS|MYSQL|MONGO))(?:\w+_)?(?:DATABASE|DB|POSTGRES(?:QL)?)_\w+$/);
   const given = start.recipe.service?.required_environment ?? [];
   const urls = names.filter((name) => partOf(name) === 'url' && !given.includes(name));
   const prefix = names.find((name) => partOf(name) === 'host')?.replace(/[A-Z]+$/, '');
   const edits = LOGIN_PARTS.flatMap((part) => {
-    const name = names.find((one) => one.replace(/[A-Z]+$/, '') === prefix && partOf(one) === part);
+    const name = names.find((candidate) => candidate.replace(/[A-Z]+$/, '') === prefix && partOf(candidate) === part);
     return name === undefined ? [] : setting(name, `{state-${part}:${store}}`).edits;
   });
   return [

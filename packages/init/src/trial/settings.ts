@@ -51,10 +51,13 @@ export function settingsCommands(start: Omit<TrialStart, 'seen'>): NonNullable<T
   return isFlask && typeof app === 'string' ? [{ name: 'Flask', args: ['-c', `${flask(app)}\n${REPORT}`] }] : [];
 }
 
+/**
+ * The settings that the trial's command printed. `null` if no command ran; without `value` if its output is unreadable.
+ */
 function settingsOf({ seen }: TrialStart): { readonly of: string; readonly value?: z.infer<typeof reported> } | null {
   const run = seen.runs.find(({ kind }) => kind === 'command');
   if (run === undefined) return null;
-  const line = run.output.split('\n').findLast((one) => one.startsWith(MARK)) ?? '';
+  const line = run.output.split('\n').findLast((text) => text.startsWith(MARK)) ?? '';
   try {
     return { of: run.name, value: reported.parse(JSON.parse(line.slice(MARK.length))) };
   } catch {
@@ -71,22 +74,25 @@ export function uploadsOf(start: TrialStart): readonly ObservedWrite[] {
 }
 
 export function settingsFindings(start: TrialStart): readonly TrialFinding[] {
-  const { of, value } = settingsOf(start) ?? {};
-  if (of === undefined) return [];
+  const { of: framework, value } = settingsOf(start) ?? {};
+  if (framework === undefined) return [];
   if (value === undefined) {
     const remedy = 'Check yourself that debug mode is off, and that the secret key is not in the repository.';
-    return [{ id: 'no settings', kind: 'question', what: `${of} did not tell its settings`, remedy }];
+    return [{ id: 'no settings', kind: 'question', what: `${framework} did not tell its settings`, remedy }];
   }
+
   const switches = namesIn(linesWith(start, 'DEBUG'), /^(?:\w+_)?DEBUG$/).slice(0, 2);
   const debug: TrialFinding = value.debug
     ? {
         id: 'debug',
         kind: 'fault',
-        what: `${of} runs in debug mode, which shows code and settings to everybody`,
+        what: `${framework} runs in debug mode, which shows code and settings to everybody`,
         remedy: 'Turn it off in the settings, and commit.',
         attempts: ['False', '0', ''].flatMap((off) => switches.map((name) => setting(name, off))),
       }
-    : { id: 'no debug', kind: 'seen', what: `${of} says that debug mode is off` };
+    : { id: 'no debug', kind: 'seen', what: `${framework} says that debug mode is off` };
+
+  // An empty key means that the app has none. `null` means that a variable supplied it.
   if (value.key === '') return [debug];
   if (value.key === null) return [debug, { id: 'key', kind: 'seen', what: 'its secret key comes from a variable' }];
   const lines = linesWith(start, value.key);

@@ -27,13 +27,13 @@ export type StartOnce = (
 export interface TrialResult {
   readonly commit: string;
   readonly starts: number;
-  /** `isNeeded`: without it the app would fail, lose data or be unsafe. */
+  /** A correction has `isNeeded` if the app would fail, lose data or be unsafe without it. */
   readonly corrections: readonly (TrialCorrection & { readonly isNeeded: boolean })[];
   /** The findings of the last start, which had exactly these corrections. */
   readonly findings: readonly TrialFinding[];
   /** The variables that the operator must give. */
   readonly asked: readonly Pick<AskedVariable, 'name' | 'isSecret'>[];
-  /** The servers that it ran without. */
+  /** The servers that the app had to run without. */
   readonly untried: readonly string[];
   readonly buildFailure?: TrialObservation['buildFailure'];
 }
@@ -81,63 +81,71 @@ export async function runTrial(
   startOnce: StartOnce,
 ): Promise<Answer<TrialResult>> {
   let starts = 0;
-  let kept: readonly Tried[] = [];
+  let accepted: readonly Tried[] = [];
   const start = async (added: readonly Tried[]): Promise<Answer<Judged>> => {
     starts += 1;
-    const all = [...kept, ...added];
-    const text = patchedRecipe(recipe, all);
-    const from = { recipe: readable(text), facts };
-    const request = { recipe: text, variables: trialVariables(all), paths: USUAL_HEALTH_PATHS };
+    const corrections = [...accepted, ...added];
+    const text = patchedRecipe(recipe, corrections);
+    const inputs = { recipe: parseOrEmpty(text), facts };
+    const request = { recipe: text, variables: trialVariables(corrections), paths: USUAL_HEALTH_PATHS };
     const seen = await startOnce(
-      { ...request, commands: settingsCommands(from) },
+      { ...request, commands: settingsCommands(inputs) },
       added.map(({ change }) => change),
     );
-    return seen.ok ? answered({ seen: seen.value, findings: findingsOf({ ...from, seen: seen.value }) }) : seen;
+    return seen.ok ? answered({ seen: seen.value, findings: findingsOf({ ...inputs, seen: seen.value }) }) : seen;
   };
+
   const first = await start([]);
   if (!first.ok) return first;
-  let [last, isExact, atOnce] = [first.value, true, Infinity];
-  const spent = new Set<string>();
+  // `isExact` says that `best` ran with exactly the accepted corrections. If it did not, a final start is needed.
+  let [best, isExact, attemptsPerStart] = [first.value, true, Infinity];
+  const triedKeys = new Set<string>();
   const keyOf = ({ id, change }: Pick<Tried, 'id' | 'change'>): string => `${id}: ${change}`;
   const mayStart = (): boolean => starts < STARTS_LIMIT;
   while (mayStart()) {
-    const added = last.findings
+    const added = best.findings
       .flatMap(({ id, kind, what, attempts = [] }) => {
-        const attempt = attempts.find(({ change }) => !spent.has(keyOf({ id, change })));
+        const attempt = attempts.find(({ change }) => !triedKeys.has(keyOf({ id, change })));
         return attempt === undefined
           ? []
           : [{ ...attempt, id, what, isNeeded: kind !== 'hint' || id.startsWith('variable ') }];
       })
-      .filter((one, at, all) => !all.slice(0, at).some((other) => clash(one, other)))
-      .slice(0, atOnce);
+      .filter((attempt, at, candidates) => !candidates.slice(0, at).some((other) => clash(attempt, other)))
+      .slice(0, attemptsPerStart);
     if (added.length === 0) break;
+
     const next = await start(added);
     if (!next.ok && !isAboutFiles(next.refusal.code)) return next;
-    const isWorse = !next.ok || progressOf(next.value.seen) < progressOf(last.seen);
-    const step = next.ok && !isBuilt(next.value.seen) && added.find(({ id }) => id.startsWith('step '));
-    if (step) spent.add(keyOf(step));
+    const isWorse = !next.ok || progressOf(next.value.seen) < progressOf(best.seen);
+    // If the build broke and an attempt concerned a build step, only that attempt is given up.
+    const failedStep = next.ok && !isBuilt(next.value.seen) && added.find(({ id }) => id.startsWith('step '));
+    if (failedStep) triedKeys.add(keyOf(failedStep));
     // It is not known which of several attempts did harm, so each gets a start of its own.
-    else if (isWorse && added.length > 1) atOnce = 1;
-    else for (const one of added) spent.add(keyOf(one));
+    else if (isWorse && added.length > 1) attemptsPerStart = 1;
+    else for (const attempt of added) triedKeys.add(keyOf(attempt));
     if (!next.ok || isWorse) continue;
-    const helped = added.filter((one) => next.value.findings.every(({ id }) => id !== one.id));
+
+    const helped = added.filter((attempt) => next.value.findings.every(({ id }) => id !== attempt.id));
     if (helped.length === 0) continue;
-    [kept, last, isExact] = [[...kept, ...helped], next.value, helped.length === added.length];
+    [accepted, best, isExact] = [[...accepted, ...helped], next.value, helped.length === added.length];
   }
-  const final = isExact ? answered(last) : await start([]);
+
+  const final = isExact ? answered(best) : await start([]);
   if (!final.ok) return final;
   const { seen, findings } = final.value;
-  const required = kept.flatMap(({ edits }) => edits.flatMap((edit) => (edit.kind === 'asked' ? edit.name : [])));
+  const required = accepted.flatMap(({ edits }) => edits.flatMap((edit) => (edit.kind === 'asked' ? edit.name : [])));
   const resorts = findings.flatMap(({ what, lastResort }) =>
     lastResort ? { ...lastResort, what, isNeeded: true } : [],
   );
   return answered({
     commit: seen.commit,
     starts,
-    corrections: [...kept, ...resorts],
+    corrections: [...accepted, ...resorts],
     findings: findings
       .filter(({ kind }) => kind !== 'hint')
-      .map((one) => (one.lastResort ? { id: one.id, kind: 'question', ...one.lastResort.cost } : one)),
+      .map((finding) =>
+        finding.lastResort ? { id: finding.id, kind: 'question', ...finding.lastResort.cost } : finding,
+      ),
     asked: [...new Set([...required, ...seen.placeholders])].map((name) => ({ name, isSecret: holdsSecret(name) })),
     untried: untriedServers(seen),
     buildFailure: seen.buildFailure,
@@ -148,7 +156,7 @@ export async function runTrial(
 const isAboutFiles = (code: string): boolean => !/^(?:daemon-|host-|try-|interrupted)/.test(code);
 
 /** Parses the recipe. Invalid TOML gives an empty one, because the daemon reports that error with its line. */
-function readable(text: string): TriedRecipe {
+function parseOrEmpty(text: string): TriedRecipe {
   try {
     return withDefaults(parse(text)).value as unknown as TriedRecipe;
   } catch {

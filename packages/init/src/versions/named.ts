@@ -65,12 +65,13 @@ export function namedVersions(facts: Facts, tool: ToolName, directories: readonl
   const searched = [...new Set([...directories, '.', root?.path ?? '.', top])];
   const { pins: pinned, ranges } = versionsAsked(tool, searched, read);
   const locks = tool === 'pnpm' ? searched.map((directory) => posix.join(directory, 'pnpm-lock.yaml')) : [];
+
   const tag = tool === 'node' ? String.raw`(\d+(?:\.\d+){0,2}|${Object.keys(NODE_LINES).join('|')})` : version;
   const image = new RegExp(
     String.raw`^(?:(?:FROM\s+(?:--\S+\s+)?|COPY\s.*--from=)(?:\S+/)?${name}:|ARG ${name}_VERSION="?)${tag}`,
     'im',
   );
-  const used = [
+  const builtWith = [
     ...deploymentOf(facts).dockerfiles.flatMap(({ path: file, text, isOfApp, isForDevelopment }) => {
       const range = isOfApp && !isForDevelopment ? image.exec(withArguments(text))?.[1] : undefined;
       const line = NODE_LINES[range ?? ''];
@@ -83,24 +84,28 @@ export function namedVersions(facts: Facts, tool: ToolName, directories: readonl
       return format === undefined ? [] : { range: PNPM_OF_LOCK[format] ?? '>=9', file };
     }),
   ];
+
   // The version that the app is really built with takes precedence over a range that includes it. Go is exempt, because
   // any newer Go builds the same program.
   const narrows = ({ range }: NamedVersion): boolean =>
     tool !== 'go' &&
     /^\d/.test(range) &&
-    ranges.every((one) => !singleVersion(one.range)?.includes('.') && satisfies(`${range}.9999`, one.range));
-  const narrowed = used.filter(narrows).map((one) => ({ ...one, within: ranges[0]?.range }));
+    ranges.every(
+      (declared) => !singleVersion(declared.range)?.includes('.') && satisfies(`${range}.9999`, declared.range),
+    );
+  const narrowed = builtWith.filter(narrows).map((built) => ({ ...built, within: ranges[0]?.range }));
+
   // If all ranges are lower bounds, the frameworks' bounds are added, and the highest then comes first.
-  const lowest = ({ range }: NamedVersion): string => /^>= ?([\d.]+)$/.exec(range)?.[1] ?? '';
-  const floors = ranges.every(lowest) ? floorsOf(facts, tool) : [];
+  const lowerBound = ({ range }: NamedVersion): string => /^>= ?([\d.]+)$/.exec(range)?.[1] ?? '';
+  const floors = ranges.every(lowerBound) ? floorsOf(facts, tool) : [];
   const bounds = [...ranges, ...floors];
-  if (floors.length > 0) bounds.sort((one, other) => compareToolVersions(lowest(other), lowest(one)));
+  if (floors.length > 0) bounds.sort((one, other) => compareToolVersions(lowerBound(other), lowerBound(one)));
   // A pom's Java level is dropped if a framework needs more. It only sets the class files' format, which a newer JDK
   // can write too.
   const pins = pinned.filter(
     ({ file, range }) => !file.endsWith('pom.xml') || floors.every((floor) => satisfies(range, floor.range)),
   );
-  return [...pins, ...narrowed, ...bounds, ...used];
+  return [...pins, ...narrowed, ...bounds, ...builtWith];
 }
 
 /** A Dockerfile whose `FROM` lines have the defaults of its arguments filled in. */

@@ -36,7 +36,7 @@ const RUNS_ON: Readonly<Record<string, ToolName>> = {
 
 /** The tool that provides a program. Servers are excluded, so that calling `psql` does not install PostgreSQL. */
 export const toolOf = (program: string): ToolName | undefined =>
-  TOOL_NAMES.find((name) => !(name in SERVERS) && TOOL_PROGRAMS[name].some((one) => one === program));
+  TOOL_NAMES.find((name) => !(name in SERVERS) && TOOL_PROGRAMS[name].some((provided) => provided === program));
 
 export function startedPrograms(proposal: AnyProposal): readonly ProposedService[] {
   if (proposal.kind === 'static') return [];
@@ -48,9 +48,9 @@ export function startedPrograms(proposal: AnyProposal): readonly ProposedService
 export function programsOf(proposal: AnyProposal): readonly string[] {
   const commands = [
     ...proposal.steps.map(({ argv }) => argv),
-    ...startedPrograms(proposal).flatMap((one) => [
-      [one.interpreter ?? '', ...(one.interpreterArgs ?? [])],
-      [one.becomes?.interpreter ?? ''],
+    ...startedPrograms(proposal).flatMap((program) => [
+      [program.interpreter ?? '', ...(program.interpreterArgs ?? [])],
+      [program.becomes?.interpreter ?? ''],
     ]),
   ];
   const firstWords = (line: string) =>
@@ -78,24 +78,29 @@ export function withTools<P extends AnyProposal>(proposal: P, facts: Facts): P {
   const used = [...programsOf(proposal), ...behindScripts(facts, proposal)];
   const tools: Partial<Record<ToolName, string>> = {};
   const [guesses, doubts] = [[...proposal.guesses], [...proposal.doubts]];
-  for (const name of TOOL_NAMES.filter((one) => used.some((word) => toolOf(word) === one || RUNS_ON[word] === one))) {
-    const named = namedVersions(
+  for (const name of TOOL_NAMES.filter((tool) =>
+    used.some((word) => toolOf(word) === tool || RUNS_ON[word] === tool),
+  )) {
+    const requested = namedVersions(
       facts,
       name,
       proposal.steps.flatMap(({ cwd }) => cwd ?? []),
     );
     const isBerry = name === 'yarn' && packageManager(facts).whole.includes('--immutable');
-    const [first = isBerry ? { range: '>=2', file: 'yarn.lock' } : undefined] = named;
-    const lack =
-      whyNotOwn(facts, name, used, first?.range, proposal) ?? whyNotOwn(facts, name, used, named[0]?.within, proposal);
-    if (lack === null) continue;
+    const [first = isBerry ? { range: '>=2', file: 'yarn.lock' } : undefined] = requested;
+    const whyInstall =
+      whyMachineToolUnfit(facts, name, used, first?.range, proposal) ??
+      whyMachineToolUnfit(facts, name, used, requested[0]?.within, proposal);
+    if (whyInstall === null) continue;
+
     const lines = (LINES[name] ?? '').split(' ');
-    const wanted = [...named.flatMap(({ range }) => singleVersion(range) ?? []), ...lines];
+    const candidates = [...requested.flatMap(({ range }) => singleVersion(range) ?? []), ...lines];
     // Go itself fetches a newer toolchain if go.mod needs one.
     const version =
-      name === 'go' && first?.file.endsWith('go.mod') ? lines.join(' ') : chosen(first?.range ?? '', wanted);
+      name === 'go' && first?.file.endsWith('go.mod') ? lines.join(' ') : chooseVersion(first?.range ?? '', candidates);
     tools[name] = version;
-    const because = first === undefined ? lack : `${first.file} asks for ${first.range}, and ${lack}`;
+    const because = first === undefined ? whyInstall : `${first.file} asks for ${first.range}, and ${whyInstall}`;
+    // `LINE.9999` stands for the newest release of a line.
     if (lines.some((line) => compareToolVersions(`${line}.9999`, version) >= 0)) {
       const newer = name === 'go' ? ', which fetches a newer Go if go.mod needs one' : '';
       const nearest = version.split('.').length > 2 ? ', or the nearest that can be had' : newer;
@@ -105,22 +110,23 @@ export function withTools<P extends AnyProposal>(proposal: P, facts: Facts): P {
       doubts.push({ what: `${name} ${version} is newer than any that Idunn knows; ${because}`, remedy });
     }
   }
+
   if (Object.keys(tools).length === 0) return proposal;
   // If Idunn installs Node, drop npm_config_nodedir, which points to the headers of the machine's Node.
   const variables = Object.entries(proposal.buildVariables ?? {}).filter(
-    ([one]) => !tools.node || one !== 'npm_config_nodedir',
+    ([variable]) => !tools.node || variable !== 'npm_config_nodedir',
   );
   if (tools.go) variables.push(['GOTOOLCHAIN', 'auto']);
   return { ...proposal, tools, guesses, doubts, buildVariables: Object.fromEntries(variables) };
 }
 
-function chosen(range: string, candidates: readonly string[]): string {
-  const fitting = candidates.find((one) => satisfies(`${one}.9999`, range));
+function chooseVersion(range: string, candidates: readonly string[]): string {
+  const fitting = candidates.find((line) => satisfies(`${line}.9999`, range));
   return singleVersion(range) ?? fitting ?? /\d+(?:\.\d+)?/.exec(range)?.[0] ?? '';
 }
 
 /** Why the machine's own program will not do, or `null` if it will. */
-function whyNotOwn(
+function whyMachineToolUnfit(
   facts: Facts,
   name: ToolName,
   used: readonly string[],
@@ -129,8 +135,12 @@ function whyNotOwn(
 ) {
   const [main] = TOOL_PROGRAMS[name];
   const compiler = name === 'java' && steps.length > 0 ? ['javac'] : [];
-  const needed = [main, ...compiler, ...used.filter((one) => toolOf(one) === name && one in facts.programs)];
-  const missing = needed.find((one) => typeof facts.programs[one] !== 'string');
+  const needed = [
+    main,
+    ...compiler,
+    ...used.filter((program) => toolOf(program) === name && program in facts.programs),
+  ];
+  const missing = needed.find((program) => typeof facts.programs[program] !== 'string');
   if (missing !== undefined) return `this machine has no ${missing}`;
   const { version, lacks } = facts.installed?.[name] ?? {};
   if (lacks === 'pip' && steps.some(({ argv }) => /^python3 -m (?:pip|venv) /.test(argv.join(' ')))) {

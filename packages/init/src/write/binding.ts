@@ -45,23 +45,26 @@ export function bindingText(
   const isStream = service ? protocolOf(service.health) === 'tcp' : false;
   const { cluster } = place;
   const missing = new Set<string>();
-  const where = (name: string): string => {
-    const found = facts.programs[name] ?? null;
-    if (found === null) missing.add(name);
-    return found ?? `/usr/bin/${name}`;
+  const locate = (name: string): string => {
+    const location = facts.programs[name] ?? null;
+    if (location === null) missing.add(name);
+    return location ?? `/usr/bin/${name}`;
   };
   const tools = Object.keys(proposal.tools ?? {});
-  const isOwn = (name: string): boolean => !tools.includes(toolOf(name) ?? '');
+  const comesFromMachine = (name: string): boolean => !tools.includes(toolOf(name) ?? '');
   const programs = [...new Set(steps.map(({ argv }) => argv[0]))]
-    .filter(isOwn)
-    .map((name) => [name, where(name)] as const);
+    .filter(comesFromMachine)
+    .map((name) => [name, locate(name)] as const);
   const interpreters = [
     ...new Set(
-      startedPrograms(proposal).flatMap((one) => [one.becomes?.interpreter ?? [], one.interpreter ?? []].flat()),
+      startedPrograms(proposal).flatMap((program) =>
+        [program.becomes?.interpreter ?? [], program.interpreter ?? []].flat(),
+      ),
     ),
   ];
-  const path = searchPath(facts, [...interpreters, 'node', ...programsOf(proposal)].filter(isOwn));
+  const path = searchPath(facts, [...interpreters, 'node', ...programsOf(proposal)].filter(comesFromMachine));
   const environment = [['PATH', path] as const, ...facts.network, ...Object.entries(proposal.buildVariables ?? {})];
+
   const text = paragraphs([
     comment(
       `What ${target} may use on this machine: its source, its programs, its state, its ports.\n` +
@@ -95,12 +98,12 @@ export function bindingText(
         ),
     service?.image === undefined ? null : imageRunnerText(service.image, facts),
     ...interpreters
-      .filter(isOwn)
+      .filter(comesFromMachine)
       .map((name) =>
         [
           '# The file that runs the program. The release records its hash, so deploy again after you upgrade it.',
           `[interpreter.${keyOf(name)}]`,
-          `path = ${quoted(where(name))}`,
+          `path = ${quoted(locate(name))}`,
         ].join('\n'),
       ),
     stores.length === 0 && service?.postgres === undefined

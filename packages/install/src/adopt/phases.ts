@@ -1,3 +1,4 @@
+// The state machine of `idunn adopt`, which moves a service from its systemd unit to Idunn, or back.
 import type { AdoptedStore, RefusalAnswer } from '@idunn/client';
 import type { Listen, UnitName } from './service.ts';
 
@@ -55,15 +56,16 @@ export function afterStep(adoption: Adoption, step: Step, result: StepResult): N
     return { kind: 'record', adoption: { ...adoption, phase: FOLLOWS[step], stamp: result.stamp ?? adoption.stamp } };
   }
   const { refusal } = result;
-  const back = (phase: AdoptionPhase): Next => ({
+  const revertAt = (phase: AdoptionPhase): Next => ({
     kind: 'record',
     adoption: { ...adoption, phase, failure: adoption.failure ?? refusal },
   });
-  // The target was started manually. Before the copy its data is not the unit's, so the operator must choose.
-  const runs = refusal.code === 'adopt-target-busy';
-  if (step === 'stop' || (step === 'copy' && !runs)) return back('resume');
-  if (step === 'start') return back(result.unwritten === true ? 'release' : 'return');
-  return step === 'release' && runs ? back('return') : { kind: 'stuck', refusal };
+  // A busy target was started by hand. At `copy`, its data is not the unit's, so the adoption is stuck until the
+  // operator chooses.
+  const isTargetRunning = refusal.code === 'adopt-target-busy';
+  if (step === 'stop' || (step === 'copy' && !isTargetRunning)) return revertAt('resume');
+  if (step === 'start') return revertAt(result.unwritten === true ? 'release' : 'return');
+  return step === 'release' && isTargetRunning ? revertAt('return') : { kind: 'stuck', refusal };
 }
 
 /**

@@ -45,19 +45,22 @@ export async function prepare(context: InstallContext, seen: Look, target: strin
     const remedy = `Set route.listen in the binding to the unit’s address, so that clients find the service.`;
     return decline('adopt-unsupported', reason, remedy);
   }
+
   const stores = matchStores(state?.stores ?? [], data, named);
   if (!stores.ok) return stores;
   const controlGroup = properties['ControlGroup'] ?? '';
   const holders = holdersOf(data.databases, stores.value);
-  const own = processesIn(controlGroup);
-  const stranger = holders.find(({ pid }) => !own.includes(pid));
-  if (stranger !== undefined) return decline('adopt-state-in-use', `${stranger.says}.`);
+  const unitPids = processesIn(controlGroup);
+  const foreignHolder = holders.find(({ pid }) => !unitPids.includes(pid));
+  if (foreignHolder !== undefined) return decline('adopt-state-in-use', `${foreignHolder.says}.`);
+
   const status = await statusOf(context, target);
   const [freeze] = status.ok ? (status.value?.freezes ?? []) : [];
   if (freeze !== undefined) {
     const remedy = `Clear the freeze first: ${freeze.clearedBy}`;
     return decline('adopt-target-busy', `${freeze.by} has frozen ${target}: ${freeze.reason}.`, remedy);
   }
+
   if (!context.json) environment.err.write(`Building ${target} and rehearsing the move; ${unit.name} keeps serving.\n`);
   const rehearsal = await client.adopt({ action: 'rehearse', target, commit, stores: [...stores.value] });
   if (!rehearsal.ok) return rehearsal;
@@ -78,6 +81,7 @@ export async function prepare(context: InstallContext, seen: Look, target: strin
     stamp: null,
     failure: null,
   };
+
   const notes = [
     ...leftBehind(data, stores.value).map((path) => `${path} lies beside the database, and does not move.`),
     ...(seen.facts.ok && seen.facts.value.commit !== commit ? [`The unit’s work tree is at another commit.`] : []),

@@ -49,6 +49,7 @@ export function proposeFor(seen: Seen, wishes: AdoptWishes): Answer<Proposal> {
     const remedy = 'Pass it in a variable, or give the command without it: idunn adopt UNIT -- PROGRAM ARGUMENT…';
     return unsupported(`In the command of ${name}, ${secret} looks secret; a recipe is public.`, remedy);
   }
+
   const stores = moved.stores.map(({ id, kind, path }) => ({ id, kind, path }));
   const guessed = propose(facts, { ...wishes, start, stores, embedded: false, asItIs: true });
   if (!guessed.ok) {
@@ -58,10 +59,11 @@ export function proposeFor(seen: Seen, wishes: AdoptWishes): Answer<Proposal> {
   const base = guessed.value;
   const variables = variablesOf(seen, base);
   const configured = [...base.args, ...variables.map(({ value }) => value)].map(textOf).join(' ');
-  const untold = base.health.kind === 'idunn' ? null : whatIsUntold(seen, configured);
-  if (untold !== null) return untold;
+  const unconfigurable = base.health.kind === 'idunn' ? null : refuseFixedPortOrPath(seen, configured);
+  if (unconfigurable !== null) return unconfigurable;
+
   // Drop the notes from `init` about these variables and about files to copy manually, because they are resolved here.
-  const settled = [...variables, ...base.variables].map((one) => one.name).concat(facts.untracked);
+  const settled = [...variables, ...base.variables].map((variable) => variable.name).concat(facts.untracked);
   const stale = new Set(unreached({ ...base, args: [], variables: [] }, [], stores).map(({ what }) => what));
   const isOpen = (subject: string | undefined): boolean => subject === undefined || !settled.includes(subject);
   const because = `${name} keeps it there`;
@@ -69,11 +71,11 @@ export function proposeFor(seen: Seen, wishes: AdoptWishes): Answer<Proposal> {
     ...base,
     stores,
     variables,
-    open: base.open.filter((one) => !variables.some((variable) => variable.name === one.name)),
+    open: base.open.filter((unset) => !variables.some((variable) => variable.name === unset.name)),
     guesses: [
       ...base.guesses.filter(({ variable }) => isOpen(variable)),
       ...moved.stores.map(({ id, original }) => declaredFact(`the store ${id} is ${original}`, because)),
-      ...variables.map((one) => declaredFact(`${one.name} is ${describe(one)}`, one.why)),
+      ...variables.map((variable) => declaredFact(`${variable.name} is ${describe(variable)}`, variable.why)),
     ],
     doubts: [
       ...base.doubts.filter(({ what, about }) => !stale.has(what) && isOpen(about?.unsettled)),
@@ -88,7 +90,8 @@ export function proposeFor(seen: Seen, wishes: AdoptWishes): Answer<Proposal> {
 
 const describe = ({ value, isSecret }: Variable): string => (isSecret === true ? 'a stored secret' : textOf(value));
 
-function whatIsUntold({ service, moved }: Seen, configured: string): Answer<never> | null {
+/** Refuses unless an argument or variable sets the port and each store's path, because Idunn must choose those. */
+function refuseFixedPortOrPath({ service, moved }: Seen, configured: string): Answer<never> | null {
   const { name } = service.unit;
   if (!configured.includes('{endpoint-port}')) {
     const reason = `No variable or argument of ${name} sets its port ${moved.listen.port}, and Idunn must choose it.`;
@@ -105,7 +108,7 @@ function whatIsUntold({ service, moved }: Seen, configured: string): Answer<neve
 /** The unit's own variables, then unset ones whose default must change, then the build's. */
 function variablesOf(seen: Seen, base: Proposal): readonly Variable[] {
   const { service, moved, facts, directory } = seen;
-  const own = [...withoutVirtualenv(seen)].map(([name, { value, file, isPrivate, unread }]): Variable => {
+  const fromUnit = [...withoutVirtualenv(seen)].map(([name, { value, file, isPrivate, unread }]): Variable => {
     const why = `set by ${file ?? service.unit.name}`;
     // A secret without a value blocks the adoption until the user sets it.
     if (unread !== undefined) return { name, value: '', why: `${why}; ${unread}`, isSecret: true };
@@ -114,31 +117,37 @@ function variablesOf(seen: Seen, base: Proposal): readonly Variable[] {
     if (value !== '' && (isPrivate || looksSecret(name, value))) return { name, value: '', why, isSecret: true };
     const inTree = value.startsWith('/') && !value.includes(':') && isWithin(value, directory);
     const path = inTree ? relative(directory, value) : null;
-    const isSource = path !== null && facts.tracked.some((one) => path === '' || isWithin(one, path));
+    const isSource = path !== null && facts.tracked.some((trackedPath) => path === '' || isWithin(trackedPath, path));
     return { name, value: isSource ? `{artifact:app}${value.slice(directory.length)}` : value, why };
   });
+
   const read = readVariables(facts).filter(({ name }) => !service.environment.has(name));
   const defaults = read.flatMap((variable): Variable[] => {
     const value = defaultOf(variable, seen);
     return value === null ? [] : [{ name: variable.name, value, why: `read in ${variable.where}` }];
   });
-  const usual = base.variables.filter(({ name }) => !read.some((one) => one.name === name && one.purpose !== 'known'));
+  const proposed = base.variables.filter(
+    ({ name }) => !read.some((variable) => variable.name === name && variable.purpose !== 'known'),
+  );
   // Package paths come from the build, regardless of where the unit had its packages.
-  const built = usual.filter(({ value }) => textOf(value).includes('{artifact:'));
-  const all = [...built, ...own, ...defaults, ...usual];
-  return all.filter(({ name }, index) => all.findIndex((one) => one.name === name) === index);
+  const built = proposed.filter(({ value }) => textOf(value).includes('{artifact:'));
+  const byPriority = [...built, ...fromUnit, ...defaults, ...proposed];
+  return byPriority.filter(({ name }, index) => byPriority.findIndex((variable) => variable.name === name) === index);
 }
 
-/** The build has its own packages. The unit's packages are not sealed, and are deleted with the unit. */
+/**
+ * The unit's environment without its virtual environment. The build has its own packages, while the unit's are not
+ * sealed, and are deleted with the unit.
+ */
 function withoutVirtualenv({ service: { environment }, directory }: Seen): Service['environment'] {
-  const kept = new Map(environment);
-  kept.delete('VIRTUAL_ENV');
+  const cleaned = new Map(environment);
+  cleaned.delete('VIRTUAL_ENV');
   const path = environment.get('PATH');
   const places = [directory, environment.get('VIRTUAL_ENV')?.value ?? directory];
   const entries = path?.value.split(':').filter((entry) => !places.some((place) => isWithin(entry, place))) ?? [];
-  if (path === undefined || entries.length === 0) kept.delete('PATH');
-  else kept.set('PATH', { ...path, value: entries.join(':') });
-  return kept;
+  if (path === undefined || entries.length === 0) cleaned.delete('PATH');
+  else cleaned.set('PATH', { ...path, value: entries.join(':') });
+  return cleaned;
 }
 
 /** The value for a variable that the program reads and the unit does not set; `null` if its default may stay. */
@@ -147,8 +156,9 @@ function defaultOf({ name, purpose, fallback, where }: ReadVariable, { data, mov
   if (filled !== fallback) return filled;
   if (name === 'PORT') return '{endpoint-port}';
   const [database, ...others] = data.databases;
-  const isIt = database !== undefined && others.length === 0 && fallback?.endsWith(basename(database)) !== false;
-  const slot = isIt ? slotOf(database, moved.stores) : null;
+  const mayNameOnlyDatabase =
+    database !== undefined && others.length === 0 && fallback?.endsWith(basename(database)) !== false;
+  const slot = mayNameOnlyDatabase ? slotOf(database, moved.stores) : null;
   if (slot === null || purpose === 'state-path') return slot;
   return purpose === 'state-url' ? `${where.includes('.py') ? 'sqlite:///' : 'file:'}${slot}` : null;
 }

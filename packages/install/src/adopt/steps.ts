@@ -32,8 +32,10 @@ export class AdoptionSteps {
     await bar(dropInOf(environment, unit), unit, target);
     if (processesIn(controlGroup).length > 0) this.stoppedAtMs = environment.nowMs();
     await systemctl(unit, 'stop', '--', unit.name);
-    const left = processesIn(controlGroup);
-    return left.length === 0 ? DONE : decline('adopt-step-failed', `Process ${left.join(', ')} outlived ${unit.name}.`);
+    const survivors = processesIn(controlGroup);
+    return survivors.length === 0
+      ? DONE
+      : decline('adopt-step-failed', `Process ${survivors.join(', ')} outlived ${unit.name}.`);
   }
 
   /**
@@ -54,12 +56,13 @@ export class AdoptionSteps {
       if (status.value?.transaction?.kind !== 'restore') break;
       await pause(context);
     }
+
     const packed = await context.client.adopt({ action: 'pack', target, commit, stores: [...stores], unit: unit.name });
     if (!packed.ok) return packed;
     // The daemon recognizes the adoption's own commands by the adoption's id.
     const operationId = `${context.environment.freshId('op')}:${id}`;
-    const asked = { operationId, target, reason: `adopting ${unit.name}` };
-    const restored = expect(await transact(context, { ...asked, kind: 'restore', file: packed.value.file }), 'done');
+    const request = { operationId, target, reason: `adopting ${unit.name}` };
+    const restored = expect(await transact(context, { ...request, kind: 'restore', file: packed.value.file }), 'done');
     if (!restored.ok) return restored;
     if (stampOf(databases) === stamp) return { ok: true, stamp };
     return decline('adopt-state-in-use', `Another process wrote to ${databases.join(' or ')} during the copy.`);
@@ -71,15 +74,16 @@ export class AdoptionSteps {
     const untilMs = context.environment.nowMs() + adoption.expectedDowntimeMs + OVERDUE_MS;
     const waited: string[] = [];
     // Nothing serves meanwhile, so do not wait for a freeze. After its fence, a deployment has its own deadlines.
-    const giveUp = async ({ id: transaction, waitingOn, freezes }: TransactionAnswer): Promise<void> => {
+    const cancelIfBlocked = async ({ id: transaction, waitingOn, freezes }: TransactionAnswer): Promise<void> => {
       const isFrozen = freezes.at(-1)?.admittedAt === null;
       if (waited.length > 0 || !(isFrozen || context.environment.nowMs() > untilMs)) return;
       // A freeze is recorded slightly before the wait is.
       waited.push(waitingOn?.what ?? (isFrozen ? `the freeze of ${target}` : 'its phase'));
       await context.client.command({ kind: 'cancel', operationId: `${id}:cancel`, transaction });
     };
+
     const up = { kind: 'up', operationId: `${id}:up`, target, ref: commit, reason: `adopting ${unit.name}` } as const;
-    const ended = await patiently(context, () => transact(context, up, giveUp));
+    const ended = await patiently(context, () => transact(context, up, cancelIfBlocked));
     const admitted = expect(ended, 'admitted', 'unchanged');
     if (!admitted.ok) {
       const neverRan =
@@ -88,6 +92,7 @@ export class AdoptionSteps {
       const why = gaveUp ? decline('adopt-step-failed', `The deployment waited on ${waited[0]}.`) : admitted;
       return { ...why, unwritten: neverRan };
     }
+
     this.servedAtMs = context.environment.nowMs();
     const status = await patiently(context, () => statusOf(context, target));
     const pids = status.ok ? (status.value?.admitted?.processes ?? []).map(({ pid }) => pid) : [];
@@ -123,8 +128,8 @@ export class AdoptionSteps {
 
   async #down({ target, unit }: Adoption): Promise<StepResult> {
     const context = this.#context;
-    const asked = { operationId: context.environment.freshId('op'), target, reason: reasonToLeave(unit) };
-    const ended = await patiently(context, () => transact(context, { ...asked, kind: 'down' }));
+    const request = { operationId: context.environment.freshId('op'), target, reason: reasonToLeave(unit) };
+    const ended = await patiently(context, () => transact(context, { ...request, kind: 'down' }));
     // A target that was removed, with its binding, does not run either.
     return !ended.ok && ended.refusal.code === 'target-unknown' ? DONE : expect(ended, 'done', 'unchanged');
   }
@@ -158,7 +163,7 @@ export class AdoptionSteps {
   }
 }
 
-/** The originals are read or replaced only while nothing else can write them (I1). */
+/** Refuses if anything else could write the unit's original files, which must then not be read or replaced (I1). */
 export async function whyInUse({ unit, target, databases, stores }: Adoption): Promise<Declined | null> {
   if (!isBarred(await show(unit))) {
     const reason = `${unit.name} or Idunn’s drop-in for it is gone, so its data may have writes of its own.`;

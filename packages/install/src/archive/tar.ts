@@ -13,13 +13,13 @@ const CHUNK_BYTES = 4_194_304;
 
 /** The files at or below these names, relative to `root` and sorted. A missing name is left out. */
 export async function filesIn(root: string, names: readonly string[]): Promise<string[]> {
-  const found = names.toSorted().map(async (name) => {
+  const listings = names.toSorted().map(async (name) => {
     const status = await stat(join(root, name)).catch(() => null);
     if (status?.isDirectory() !== true) return status === null ? [] : [name];
     const inside = (await readdir(join(root, name))).map((entry) => `${name}/${entry}`);
     return filesIn(root, inside);
   });
-  return (await Promise.all(found)).flat();
+  return (await Promise.all(listings)).flat();
 }
 
 /**

@@ -24,9 +24,14 @@ export const accountsOf = ({ target, users, group, stateRoot }: BoundNeeds): Wan
 /** Every account that a root daemon with these bindings needs, each once. */
 export function wantedAccounts(bindings: readonly BoundNeeds[]): WantedAccount[] {
   const purposes = ['reads repositories', 'runs build steps'];
-  const own = OWN_ACCOUNTS.map((name, index) => ({ name, purpose: purposes[index] ?? '', group: null, state: null }));
-  const all = [...own, ...bindings.flatMap(accountsOf)];
-  return all.filter(({ name }, index) => all.findIndex((other) => other.name === name) === index);
+  const idunnAccounts = OWN_ACCOUNTS.map((name, index) => ({
+    name,
+    purpose: purposes[index] ?? '',
+    group: null,
+    state: null,
+  }));
+  const accounts = [...idunnAccounts, ...bindings.flatMap(accountsOf)];
+  return accounts.filter(({ name }, index) => accounts.findIndex((other) => other.name === name) === index);
 }
 
 export function createAccount({ name, purpose, group }: WantedAccount): SetupChange {

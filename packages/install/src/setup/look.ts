@@ -13,8 +13,8 @@ import { environmentFile, type SetupFacts, type SetupRecord, type UnitState } fr
 import type { SetupPlace } from './place.ts';
 import { STAMP } from './unit-text.ts';
 
-/** These belong to one login session. systemd gives the daemon its own values. */
-const OF_SESSION: ReadonlySet<string> = new Set(['HOME', 'TMPDIR', 'XDG_RUNTIME_DIR', 'NODE_COMPILE_CACHE']);
+/** Variables that belong to one login session. They are not copied, because systemd gives the daemon its own values. */
+const SESSION_VARIABLES: ReadonlySet<string> = new Set(['HOME', 'TMPDIR', 'XDG_RUNTIME_DIR', 'NODE_COMPILE_CACHE']);
 
 /** Gathers the facts for setup. Read-only. */
 export async function lookAtSetup(environment: InstallEnvironment, place: SetupPlace): Promise<Answer<SetupFacts>> {
@@ -24,7 +24,7 @@ export async function lookAtSetup(environment: InstallEnvironment, place: SetupP
   const recordFile = recordFileOf(environment, fleet.id);
   const record = await readRecord(recordFile);
   if (!record.ok) return record;
-  const made = record.value?.accounts ?? [];
+  const createdAccounts = record.value?.accounts ?? [];
   const bindings = await boundNeeds(fleet.directory);
   const state = await unitState(unit);
   const daemon = await runningDaemon(place, unit);
@@ -32,7 +32,7 @@ export async function lookAtSetup(environment: InstallEnvironment, place: SetupP
   const command = await currentCommand({ located: fleet, directories }, fleet.id);
   const paths = [command, environmentFile(fleet.directory), ...Object.values(directories)];
   const units = await readdir(dirname(unit.file)).catch(() => []);
-  const variables = KEPT_VARIABLES.filter((name) => !OF_SESSION.has(name)).flatMap((name) => {
+  const variables = KEPT_VARIABLES.filter((name) => !SESSION_VARIABLES.has(name)).flatMap((name) => {
     const value = environment.variable(name);
     return value === undefined ? [] : [[name, value] as const];
   });
@@ -50,8 +50,8 @@ export async function lookAtSetup(environment: InstallEnvironment, place: SetupP
     recordFile,
     record: record.value,
     variables: Object.fromEntries(variables),
-    accounts: await existingAccounts([...wantedAccounts(bindings), ...made].map(({ name }) => name)),
-    paths: await existingPaths([...paths, ...made.flatMap((account) => account.state ?? [])]),
+    accounts: await existingAccounts([...wantedAccounts(bindings), ...createdAccounts].map(({ name }) => name)),
+    paths: await existingPaths([...paths, ...createdAccounts.flatMap((account) => account.state ?? [])]),
     lingers: await exists(`/var/lib/systemd/linger/${user.name}`),
     lowestPort: await lowestPort(),
     daemon: daemon.value,
@@ -59,7 +59,10 @@ export async function lookAtSetup(environment: InstallEnvironment, place: SetupP
   });
 }
 
-/** Stored outside the fleet's directories, so that it stays behind when a fleet moves to another machine. */
+/**
+ * The path of setup's record. It is outside the fleet's directories, so it stays behind when the fleet moves to another
+ * machine.
+ */
 export const recordFileOf = ({ root, home }: InstallEnvironment, id: string): string =>
   join(root ? '/var/lib/idunn' : join(home, '.local/state/idunn'), `${id}.setup.json`);
 
@@ -85,16 +88,16 @@ const existingPaths = async (paths: readonly string[]): Promise<ReadonlySet<stri
   new Set((await Promise.all(paths.map(async (path) => ((await exists(path)) ? [path] : [])))).flat());
 
 export async function unitState(unit: Unit): Promise<UnitState | null> {
-  const said = await properties(unit, unit.name, 'NeedDaemonReload,UnitFileState,ActiveState,MainPID,KillMode');
-  if (said === null) return null;
-  const pid = Number(said['MainPID']);
-  const stamped = (await proc(pid, 'environ')).split('\0').find((line) => line.startsWith(`${STAMP}=`));
+  const values = await properties(unit, unit.name, 'NeedDaemonReload,UnitFileState,ActiveState,MainPID,KillMode');
+  if (values === null) return null;
+  const pid = Number(values['MainPID']);
+  const stamped = (await readProc(pid, 'environ')).split('\0').find((line) => line.startsWith(`${STAMP}=`));
   return {
-    stale: said['NeedDaemonReload'] === 'yes',
-    enabled: said['UnitFileState'] === 'enabled',
-    active: said['ActiveState'] ?? 'unknown',
+    stale: values['NeedDaemonReload'] === 'yes',
+    enabled: values['UnitFileState'] === 'enabled',
+    active: values['ActiveState'] ?? 'unknown',
     pid,
-    killMode: said['KillMode'] ?? 'unknown',
+    killMode: values['KillMode'] ?? 'unknown',
     stamp: stamped?.slice(STAMP.length + 1) ?? null,
   };
 }
@@ -112,7 +115,7 @@ async function runningDaemon({ directories }: SetupPlace, unit: Unit): Promise<A
   const status = await client.status();
   const idle =
     status.ok &&
-    status.value.targets.every((one) => one.target === OBSERVER || /^(?:down|never-run)$/.test(one.health));
+    status.value.targets.every((service) => service.target === OBSERVER || /^(?:down|never-run)$/.test(service.health));
   return answered({ pid, idle, keptBy: await keeperOf(pid, unit) });
 }
 
@@ -121,7 +124,7 @@ async function runningDaemon({ directories }: SetupPlace, unit: Unit): Promise<A
  * fleet's.
  */
 async function keeperOf(pid: number, unit: Unit): Promise<string | null> {
-  const group = /^0::(.*\.service)(?:\/idunn-daemon)?$/m.exec(await proc(pid, 'cgroup'))?.[1];
+  const group = /^0::(.*\.service)(?:\/idunn-daemon)?$/m.exec(await readProc(pid, 'cgroup'))?.[1];
   if (group === undefined || basename(group) === unit.name) return null;
   const manager = group.includes('/user@') ? 'user' : 'system';
   const main = (await properties({ ...unit, manager }, basename(group), 'MainPID'))?.['MainPID'];
@@ -130,6 +133,7 @@ async function keeperOf(pid: number, unit: Unit): Promise<string | null> {
 }
 
 const parentOf = async (pid: number): Promise<number> =>
-  Number(/^PPid:\s*(\d+)$/m.exec(await proc(pid, 'status'))?.[1] ?? 0);
+  Number(/^PPid:\s*(\d+)$/m.exec(await readProc(pid, 'status'))?.[1] ?? 0);
 
-const proc = (pid: number, file: string): Promise<string> => readFile(`/proc/${pid}/${file}`, 'utf8').catch(() => '');
+const readProc = (pid: number, file: string): Promise<string> =>
+  readFile(`/proc/${pid}/${file}`, 'utf8').catch(() => '');

@@ -37,10 +37,10 @@ export async function placeInFleet(
 ): Promise<Answer<FleetPlacement>> {
   const { directory: from, home, root } = environment;
   const variable = (name: string): string | undefined => environment.variable(name);
-  const named = options.fleet === undefined ? null : resolve(from, options.fleet);
-  const fresh = named !== null && !(await exists(join(named, FLEET_FILE)));
-  let directory = named;
-  if (directory === null || !fresh) {
+  const namedDirectory = options.fleet === undefined ? null : resolve(from, options.fleet);
+  const isNewFleet = namedDirectory !== null && !(await exists(join(namedDirectory, FLEET_FILE)));
+  let directory = namedDirectory;
+  if (directory === null || !isNewFleet) {
     const located = await locateFleet({
       option: options.fleet,
       directory: from,
@@ -59,18 +59,21 @@ export async function placeInFleet(
     }
     directory = located.value.directory;
   }
+
   const trusted = await checkFleetTrusted(directory);
   if (!trusted.ok) return trusted;
   const port = options.port ?? (await freePort(join(directory, 'bindings')));
-  const open = await openDirectoryOf(directory, environment.root);
-  const runtime = open === null ? runtimeOf(directory, environment.user.uid) : join(open, 'run');
-  const existing = fresh ? null : await fleetDirectories(directory, { root, home, variable });
+  const openDirectory = await openDirectoryOf(directory, environment.root);
+  const runtime = openDirectory === null ? runtimeOf(directory, environment.user.uid) : join(openDirectory, 'run');
+  const existing = isNewFleet ? null : await fleetDirectories(directory, { root, home, variable });
   return answered({
     directory,
-    text: fresh ? fleetText(idOf(directory), runtime, open === null ? undefined : join(open, 'releases')) : null,
+    text: isNewFleet
+      ? fleetText(idOf(directory), runtime, openDirectory === null ? undefined : join(openDirectory, 'releases'))
+      : null,
     served: existing?.ok === true ? [dirname(existing.value.runtime), dirname(existing.value.releases)] : [],
     flag: options.fleet === undefined ? null : directory,
-    stateRoot: stateRootOf(open ?? directory, target),
+    stateRoot: stateRootOf(openDirectory ?? directory, target),
     port,
   });
 }
@@ -83,6 +86,7 @@ export function idOf(directory: string): string {
   return name === '' || name.length > 63 ? 'home' : name;
 }
 
+/** A new fleet's runtime directory: `run` inside the fleet, or one in /tmp if socket paths would get too long there. */
 function runtimeOf(directory: string, uid: number): string {
   if (Buffer.byteLength(join(directory, 'run')) <= LONGEST_RUNTIME_BYTES) return 'run';
   return `/tmp/idunn-${uid}-${shortDigest(directory)}`;

@@ -42,8 +42,10 @@ export async function placeSetup(
   if (located.ok) return existing(environment, await realpath(located.value.directory), standard);
   const place = named === undefined ? standard : resolve(directory, named);
   // A pointer file that leads nowhere is a mistake, not a machine without a fleet.
-  const bare = located.refusal.code === 'fleet-not-found' && (named !== undefined || !(await hasPointer(directory)));
-  if (!bare || (await exists(join(place, FLEET_FILE)))) return located;
+  const hasNoFleet =
+    located.refusal.code === 'fleet-not-found' && (named !== undefined || !(await hasPointer(directory)));
+  if (!hasNoFleet || (await exists(join(place, FLEET_FILE)))) return located;
+
   const trusted = await checkFleetTrusted(place);
   if (!trusted.ok) return trusted;
   const id = place === standard ? STANDARD_ID : idOf(place);
@@ -57,7 +59,7 @@ export async function placeSetup(
   }
   const caller = sudoCaller(environment);
   const text = fleetText(id, directories, caller === null ? [] : [caller.name]);
-  return answered({ fleet: { id, directory: await resolved(place), text }, directories });
+  return answered({ fleet: { id, directory: await futureRealPath(place), text }, directories });
 }
 
 async function existing(
@@ -73,19 +75,20 @@ async function existing(
       `Run sudo idunn setup, or create a fleet of your own with idunn setup --fleet ${standard}.`,
     );
   }
-  const here = await fleetDirectories(directory, { root, home, variable: (name) => environment.variable(name) });
-  if (!here.ok) return here;
-  const there = await fleetDirectories(directory, underSystemd(environment));
-  if (!there.ok) return there;
-  if (here.value.runtime !== there.value.runtime) {
+
+  const inShell = await fleetDirectories(directory, { root, home, variable: (name) => environment.variable(name) });
+  if (!inShell.ok) return inShell;
+  const inUnit = await fleetDirectories(directory, underSystemd(environment));
+  if (!inUnit.ok) return inUnit;
+  if (inShell.value.runtime !== inUnit.value.runtime) {
     return declined(
       'setup-conflict',
-      `the runtime directory is ${here.value.runtime} in this shell, and would be ${there.value.runtime} under systemd`,
+      `the runtime directory is ${inShell.value.runtime} in this shell, and would be ${inUnit.value.runtime} under systemd`,
       `Name the one that is in use in ${join(directory, FLEET_FILE)}: runtime = "…" under [directories].`,
     );
   }
   const id = (await fleetIdIn(directory)) ?? '';
-  if (/^[\w.-]{1,200}$/.test(id)) return answered({ fleet: { id, directory, text: null }, directories: here.value });
+  if (/^[\w.-]{1,200}$/.test(id)) return answered({ fleet: { id, directory, text: null }, directories: inShell.value });
   return declined('fleet-pointer-invalid', `${quoted(id)} is no id of a fleet`, `Correct ${FLEET_FILE}.`);
 }
 
@@ -99,8 +102,8 @@ const hasPointer = async (at: string): Promise<boolean> =>
   (await exists(join(at, POINTER_FILE))) || (dirname(at) !== at && hasPointer(dirname(at)));
 
 /** The real path that a directory will have once it exists. */
-const resolved = (path: string): Promise<string> =>
-  realpath(path).catch(async () => join(await resolved(dirname(path)), basename(path)));
+const futureRealPath = (path: string): Promise<string> =>
+  realpath(path).catch(async () => join(await futureRealPath(dirname(path)), basename(path)));
 
 /** The directories are explicit, so that every shell finds the daemon, even after `su` and under cron. */
 const fleetText = (id: string, directories: FleetDirectories, owners: readonly string[]): string =>

@@ -25,14 +25,15 @@ export function planSetup(facts: SetupFacts, allowPort: number | null): Answer<S
   const system = unit.manager === 'system';
   const accounts = system ? wantedAccounts(facts.bindings).filter(({ name }) => !facts.accounts.has(name)) : [];
   const port = forbiddenPort(facts, allowPort);
-  const linger = !system && !facts.lingers;
-  const environment = !facts.paths.has(environmentFile(fleet.directory));
+  const needsLinger = !system && !facts.lingers;
+  const needsEnvironmentFile = !facts.paths.has(environmentFile(fleet.directory));
   const record: SetupRecord = {
     ...withAccounts(before, accounts),
-    environment: before.environment || environment,
-    linger: before.linger || linger,
+    environment: before.environment || needsEnvironmentFile,
+    linger: before.linger || needsLinger,
     lowestPortBefore: before.lowestPortBefore ?? (port === null ? null : facts.lowestPort.now),
   };
+
   const changes: SetupChange[] = [
     ...(fleet.text === null ? [] : [createFleet(fleet.directory, fleet.id, fleet.text)]),
     ...(JSON.stringify(record) === JSON.stringify(before)
@@ -40,8 +41,8 @@ export function planSetup(facts: SetupFacts, allowPort: number | null): Answer<S
       : [{ what: 'record what is made, for setup --remove', actions: [writeRecord(facts.recordFile, record)] }]),
     ...accounts.map(createAccount),
     ...(port === null ? [] : [allowPorts(Math.min(port, facts.lowestPort.atBoot), facts.lowestPort.now)]),
-    ...(linger ? [enableLinger(user.name)] : []),
-    ...(environment ? [writeEnvironment(facts)] : []),
+    ...(needsLinger ? [enableLinger(user.name)] : []),
+    ...(needsEnvironmentFile ? [writeEnvironment(facts)] : []),
     ...unitChanges(facts),
     ...daemonChanges(facts),
   ];
@@ -76,8 +77,8 @@ function obstacleIn(facts: SetupFacts): Answer<never> | null {
 }
 
 /** The lowest port of the routes, if this user may not listen on it now or after a boot. */
-export function forbiddenPort({ unit, bindings, lowestPort }: SetupFacts, also: number | null): number | null {
-  const lowest = Math.min(also ?? Infinity, ...bindings.flatMap(({ ports }) => ports));
+export function forbiddenPort({ unit, bindings, lowestPort }: SetupFacts, extraPort: number | null): number | null {
+  const lowest = Math.min(extraPort ?? Infinity, ...bindings.flatMap(({ ports }) => ports));
   return unit.manager === 'user' && lowest < Math.max(lowestPort.now, lowestPort.atBoot) ? lowest : null;
 }
 

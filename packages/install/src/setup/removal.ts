@@ -19,12 +19,12 @@ export function planRemoval(facts: SetupFacts): SetupPlan {
   // If the unit belongs to another fleet with the same id, so does the record, and nothing is removed.
   if (isForeign(facts)) return { changes: [], kept: [] };
   const { fleet, daemon, state, user, record } = facts;
-  const ends = facts.written !== null && daemon?.idle === true && daemon.pid === state?.pid;
-  const running = facts.scopeActive && !ends;
+  const endsFleet = facts.written !== null && daemon?.idle === true && daemon.pid === state?.pid;
+  const running = facts.scopeActive && !endsFleet;
   const changes: SetupChange[] = [];
   const kept: { what: string; because: string }[] = [];
   const add = (what: string, ...actions: SetupAction[]): void => void changes.push({ what, actions });
-  if (ends) add('end the daemon and its helpers, since no service runs', { kind: 'end-fleet' });
+  if (endsFleet) add('end the daemon and its helpers, since no service runs', { kind: 'end-fleet' });
   changes.push(...removeUnit(facts));
   if (running) {
     kept.push({ what: 'running services', because: 'idunn daemon --detach watches them, idunn fleet down ends them' });
@@ -38,17 +38,19 @@ export function planRemoval(facts: SetupFacts): SetupPlan {
   if (record.environment && facts.paths.has(environment)) {
     add('delete the daemon’s environment', { kind: 'delete', path: environment });
   }
+
   const accounts = record.accounts.filter(({ name }) => facts.accounts.has(name));
-  const needed = new Map(accounts.map((account) => [account.name, needOf(account, facts, running)]));
+  const reasonsToKeep = new Map(accounts.map((account) => [account.name, whyKeepAccount(account, facts, running)]));
   // Delete an alternate user before the user whose group it shares.
   for (const { name } of accounts.toReversed()) {
-    const because = needed.get(name) ?? null;
+    const because = reasonsToKeep.get(name) ?? null;
     if (because === null) add(`delete the user ${name}`, { kind: 'run', argv: ['userdel', name] });
     else kept.push({ what: `the user ${name}`, because });
   }
-  const shared = running ? 'services still run' : facts.otherFleets ? 'another fleet is set up' : null;
+
+  const whyStillNeeded = running ? 'services still run' : facts.otherFleets ? 'another fleet is set up' : null;
   const [ports, linger] = [record.lowestPortBefore, record.linger && facts.lingers];
-  if (ports !== null && shared !== null) kept.push({ what: PORTS.file, because: shared });
+  if (ports !== null && whyStillNeeded !== null) kept.push({ what: PORTS.file, because: whyStillNeeded });
   else if (ports !== null) {
     add(
       `let only root listen on ports below ${ports}`,
@@ -56,20 +58,21 @@ export function planRemoval(facts: SetupFacts): SetupPlan {
       { kind: 'run', root: true, argv: ['sysctl', '--write', `${PORTS.key}=${ports}`] },
     );
   }
-  if (linger && shared !== null) kept.push({ what: `linger of ${user.name}`, because: shared });
+  if (linger && whyStillNeeded !== null) kept.push({ what: `linger of ${user.name}`, because: whyStillNeeded });
   else if (linger) {
     const argv = ['loginctl', '--no-ask-password', 'disable-linger', user.name] as const;
     add(`end the units of ${user.name} at log-out`, { kind: 'run', root: true, argv });
   }
-  const left: SetupRecord = {
+
+  const remaining: SetupRecord = {
     ...NOTHING_MADE,
-    accounts: accounts.filter(({ name }) => needed.get(name) !== null),
-    ...(shared === null ? {} : { linger, lowestPortBefore: ports }),
+    accounts: accounts.filter(({ name }) => reasonsToKeep.get(name) !== null),
+    ...(whyStillNeeded === null ? {} : { linger, lowestPortBefore: ports }),
   };
-  if (JSON.stringify(left) === JSON.stringify(NOTHING_MADE)) {
+  if (JSON.stringify(remaining) === JSON.stringify(NOTHING_MADE)) {
     add('delete the record of the setup', { kind: 'delete', path: facts.recordFile });
-  } else if (JSON.stringify(left) !== JSON.stringify(record)) {
-    add('record what stays, for the next setup --remove', writeRecord(facts.recordFile, left));
+  } else if (JSON.stringify(remaining) !== JSON.stringify(record)) {
+    add('record what stays, for the next setup --remove', writeRecord(facts.recordFile, remaining));
   }
   return { changes, kept };
 }
@@ -89,7 +92,7 @@ export function removeUnit({ unit, written, state }: Pick<SetupFacts, 'unit' | '
 }
 
 /** Why an account must be kept. The next new account would get a deleted account's uid, and with it the files. */
-function needOf({ name, state }: SetupAccount, facts: SetupFacts, running: boolean): string | null {
+function whyKeepAccount({ name, state }: SetupAccount, facts: SetupFacts, running: boolean): string | null {
   const bound = facts.bindings.find(({ users }) => users.includes(name));
   if (bound !== undefined) return `the binding of ${bound.target} names it`;
   if (state !== null && facts.paths.has(state)) return `it has files in ${state}`;

@@ -52,13 +52,16 @@ export const journalctl = ({ manager, name }: Unit): [string, ...string[]] => [
 
 const SHOWN_LINES = '20';
 
-/** Affects only the daemon. A start or restart returns once the daemon responds, or else with its last log lines. */
+/**
+ * Starts, stops or restarts the daemon alone. A start returns once the daemon responds, or fails with its last log
+ * lines.
+ */
 export async function controlUnit(unit: Unit, verb: 'start' | 'stop' | 'restart'): Promise<Answer<'done'>> {
   const words = systemctl(unit, verb, unit.name);
   const ran = await runSystemProgram([...words, '--no-ask-password']);
   if (ran.code === 0) return answered('done');
-  const [said] = ran.said.split('\n');
-  const reason = `${words.join(' ')} failed: ${said}`;
+  const [firstLine] = ran.said.split('\n');
+  const reason = `${words.join(' ')} failed: ${firstLine}`;
   if (verb === 'stop') return declined('unit-failed', reason, `Run ${systemctl(unit, 'status', unit.name).join(' ')}.`);
   const journal = await runSystemProgram([...journalctl(unit), '--quiet', '--output=cat', '--lines', SHOWN_LINES]);
   const remedy = `Correct the cause that ${journalctl(unit).join(' ')} shows; systemd keeps trying meanwhile.`;

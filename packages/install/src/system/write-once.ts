@@ -13,10 +13,11 @@ export async function writeOnce(
   text: string,
   owner?: { readonly uid: number; readonly gid: number },
 ): Promise<void> {
-  const first = (await mkdir(dirname(path), { recursive: true, mode: 0o755 })) ?? path;
+  const firstCreated = (await mkdir(dirname(path), { recursive: true, mode: 0o755 })) ?? path;
   await writeFile(path, text, { flag: 'wx', mode: 0o644 });
   if (owner === undefined) return;
-  for (let made = path; made.length >= first.length; made = dirname(made)) await lchown(made, owner.uid, owner.gid);
+  for (let made = path; made.length >= firstCreated.length; made = dirname(made))
+    await lchown(made, owner.uid, owner.gid);
 }
 
 /** Creates a directory that by default only its owner may enter. An existing directory is left unchanged. */

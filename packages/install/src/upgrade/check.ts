@@ -44,8 +44,8 @@ export interface MoveCheck {
 }
 
 /**
- * Prefers the daemon's list, because a full disk may have kept a revocation from being copied. The copies are used only
- * without a daemon.
+ * Lists the revoked builds. The copies of the revocations on disk are used only if the daemon does not answer, because
+ * a full disk may have kept one from being written.
  */
 async function revokedBuilds({ client, directories }: InstallContext): Promise<readonly string[]> {
   const lives = await client.lives();
@@ -61,11 +61,11 @@ async function revokedBuilds({ client, directories }: InstallContext): Promise<r
 export async function checkFloor(
   { client }: InstallContext,
   version: IdunnVersion,
-  ask: () => Promise<Pick<FleetCheck, 'regionFormat'> | null>,
+  askFormat: () => Promise<Pick<FleetCheck, 'regionFormat'> | null>,
 ): Promise<Answer<null>> {
   const region = await client.region();
   const floor = (region.ok ? region.value.floor : undefined) ?? 1;
-  if (floor === 1 || ((await ask())?.regionFormat ?? 1) >= floor) return answered(null);
+  if (floor === 1 || ((await askFormat())?.regionFormat ?? 1) >= floor) return answered(null);
   const remedy = 'Stay on this version. Or take this machine out first: idunn drain MACHINE, then idunn region leave.';
   return decline('no-way-back', `${nameOf(version)} is too old for this machine’s region.`, { remedy });
 }
@@ -76,24 +76,28 @@ export async function checkMove(
   versions: string,
   { to, back }: VersionMove,
 ): Promise<Answer<MoveCheck>> {
-  const asked = await askVersion(context, versions, to);
-  if (!asked.ok) return asked;
-  const check = asked.value;
+  const answer = await askVersion(context, versions, to);
+  if (!answer.ok) return answer;
+  const check = answer.value;
   const allowed = await checkFloor(context, to, async () => check);
   if (!allowed.ok) return allowed;
+
   // A version that reports `newerUses` has done the whole check itself. For an older one, this version does it.
   const read = check?.newerUses === undefined ? await maintain(context.located.directory, 'check', null) : null;
-  const own = read?.ok === true ? read.value : null;
+  const ownCheck = read?.ok === true ? read.value : null;
+  // A version that does not report a feature does not know it. This lists what uses that feature.
   const unknownTo = (use: 'elsewhere' | 'inRoots' | 'inLayers'): readonly string[] =>
-    check?.[use] === undefined ? (own?.[use] ?? []) : [];
-  const tooOld = whyTooOld(nameOf(to), own?.newerUses);
+    check?.[use] === undefined ? (ownCheck?.[use] ?? []) : [];
+  const tooOld = whyTooOld(nameOf(to), ownCheck?.newerUses);
   if (tooOld !== null) return tooOld;
+
   // A binding that is already faulty does not block an upgrade.
-  const now = await context.client.fleet();
+  const currentFleet = await context.client.fleet();
   const files = (check?.faulty ?? [])
-    .filter(({ file }) => now.ok && !now.value.faults.some((fault) => fault.file === file))
+    .filter(({ file }) => currentFleet.ok && !currentFleet.value.faults.some((fault) => fault.file === file))
     .map(({ file, line, message }) => `${file}:${line}: ${message}`);
   if (files.length > 0) return unfit(to, 'finds faults in files that the daemon accepts.', { files });
+
   const revoked = check?.knowsRevocations === true ? [] : await revokedBuilds(context);
   if (revoked.length > 0) {
     const remedy = 'Stay on this version. To accept that these builds may run again, admit them: idunn release admit';
@@ -101,17 +105,20 @@ export async function checkMove(
       remedy,
     });
   }
+
   const elsewhere = unknownTo('elsewhere');
   if (elsewhere.length > 0) {
     const remedy = 'Stay on this version. Or end each with idunn remove, which keeps its state.';
     const reason = `${nameOf(to)} knows no other machines, and would look here for: ${elsewhere.join(', ')}.`;
     return decline('no-way-back', reason, { remedy });
   }
+
   const inRoots = unknownTo('inRoots');
   if (inRoots.length > 0) {
     const remedy = 'Stay on this version. Or take [roots] out of each binding, and deploy it with idunn up.';
     return decline('no-way-back', `${nameOf(to)} would not find the files of: ${inRoots.join(', ')}.`, { remedy });
   }
+
   const inLayers = unknownTo('inLayers');
   if (inLayers.length > 0) {
     const remedy =
@@ -119,6 +126,9 @@ export async function checkMove(
       '(docs/reference/defaults.md), leave out service.image.seal, and deploy it.';
     return decline('no-way-back', `${nameOf(to)} could not load the images of: ${inLayers.join(', ')}.`, { remedy });
   }
+
+  // `unreadable: null` means that the version can read the records. A `check` of `null` means that it is too old to
+  // say.
   if (check?.unreadable === null) return answered({ check, lost: null });
   if (back) return checkEarlierRecords(context, to, check);
   return check === null ? answered({ check, lost: null }) : unfit(to, `cannot read the records: ${check.unreadable}`);
@@ -132,8 +142,8 @@ async function checkEarlierRecords(
 ): Promise<Answer<MoveCheck>> {
   const lost = await maintain(context.located.directory, 'recordedSince', { build: to.build });
   if (!lost.ok) return lost;
-  const moved = whyRecordsStay(nameOf(to), lost.value ?? []);
-  if (moved !== null) return moved;
+  const refusal = whyRecordsStay(nameOf(to), lost.value ?? []);
+  if (refusal !== null) return refusal;
   const started = check === null ? (lost.value ?? []).filter((line) => / (?:continuity|target)\./.test(line)) : [];
   if (started.length > 0) {
     const targets = [...new Set(started.map((line) => line.split(' ')[0]))].join(', ');

@@ -27,6 +27,8 @@ export function chooseMove({ pending, previous, ...now }: Standing, wish: Wish):
   const back = wish.kind === 'back';
   // The target of an unfinished upgrade is a fallback only if it is serving. It may have served for weeks.
   const { from, fallback } = pending === null || (now.answers && !back) ? now : pending;
+  // Going back leads to the previous version. After a killed command, it continues that way back, or undoes that
+  // upgrade.
   const to = wish.kind !== 'back' ? wish.version : pending === null ? previous : pending.back ? pending.to : fallback;
   if (to === null) {
     const reason =

@@ -24,12 +24,12 @@ async function processOf(pid: number): Promise<SeenProcess | null> {
 }
 
 export async function processes(): Promise<readonly SeenProcess[]> {
-  const found: SeenProcess[] = [];
-  for (const name of (await readdir('/proc')).filter((one) => /^\d+$/.test(one))) {
-    const one = await processOf(Number(name));
-    if (one !== null) found.push(one);
+  const visible: SeenProcess[] = [];
+  for (const name of (await readdir('/proc')).filter((entry) => /^\d+$/.test(entry))) {
+    const inspected = await processOf(Number(name));
+    if (inspected !== null) visible.push(inspected);
   }
-  return found;
+  return visible;
 }
 
 const identityOf = (path: string): Promise<{ readonly file: string; readonly uid: number } | null> =>
@@ -43,14 +43,14 @@ const identityOf = (path: string): Promise<{ readonly file: string; readonly uid
  * does not match.
  */
 async function runningOn(program: RegExp, option: string, directory: string): Promise<readonly number[]> {
-  const own = await identityOf(directory);
+  const expected = await identityOf(directory);
   const pids: number[] = [];
   for (const { pid, words } of await processes()) {
     const at = words.findIndex((word) => program.test(word));
     if (at === -1 || words[at + 1] !== option) continue;
-    const its = await identityOf(`/proc/${pid}/root${resolve(words[at + 2] ?? '')}`);
+    const actual = await identityOf(`/proc/${pid}/root${resolve(words[at + 2] ?? '')}`);
     const owner = (await identityOf(`/proc/${pid}`))?.uid;
-    if (own !== null && its?.file === own.file && owner === process.geteuid?.()) pids.push(pid);
+    if (expected !== null && actual?.file === expected.file && owner === process.geteuid?.()) pids.push(pid);
   }
   return pids;
 }
@@ -62,7 +62,7 @@ export const daemonsOf = (fleet: string): Promise<readonly number[]> => runningO
 export async function endObserver({ state, runtime }: FleetDirectories): Promise<void> {
   for (const pid of await runningOn(/\/observer\/dist\/main\.js$/, '--store', join(state, 'observer'))) {
     const environment = await readFile(`/proc/${pid}/environ`, 'utf8').catch(() => '');
-    const line = environment.split('\0').find((one) => one.startsWith('IDUNN_ACTIVATION_DIRECTORY='));
+    const line = environment.split('\0').find((variable) => variable.startsWith('IDUNN_ACTIVATION_DIRECTORY='));
     const name = /\/([0-9a-f]+)$/.exec(line ?? '')?.[1];
     // Delete the files first. If this command is killed in between, a rerun still finds the process, and through it the
     // files.
@@ -109,8 +109,9 @@ export interface RunningDaemon {
 export async function examine({ pid, build, startedAt }: Version): Promise<RunningDaemon> {
   const { words = [], executable = '' } = (await processOf(pid)) ?? {};
   const main = words.find((word) => DAEMON.test(word)) ?? '';
-  const [found, status] = [installationOf(main), await stat(main).catch(() => null)];
-  const isSame = build === undefined ? (status?.ctimeMs ?? Infinity) < Date.parse(startedAt) : build === found?.build;
-  const installation = isSame && !executable.endsWith(' (deleted)') ? found : null;
+  const [onDisk, status] = [installationOf(main), await stat(main).catch(() => null)];
+  // If the daemon reports no build, its files count as unchanged if the main file is older than the daemon's start.
+  const isSame = build === undefined ? (status?.ctimeMs ?? Infinity) < Date.parse(startedAt) : build === onDisk?.build;
+  const installation = isSame && !executable.endsWith(' (deleted)') ? onDisk : null;
   return { installation, node: executable, isDetached: words.includes('--ready-descriptor') };
 }

@@ -29,8 +29,8 @@ export const refusalIn = ({ out }: CommandRun): Problem['refusal'] | null =>
 export async function startThrough(command: string, fleet: string): Promise<Answer<'started'>> {
   const ran = await runCommand(command, ['--fleet', fleet, 'daemon', '--detach', '--json']);
   if (ran.ok) return answered('started');
-  const said = refusalIn(ran);
-  if (said !== null) return { ok: false, refusal: said };
+  const refusal = refusalIn(ran);
+  if (refusal !== null) return { ok: false, refusal };
   const remedy = 'Remove the cause, or move the fleet to a version that runs: idunn upgrade.';
   const detail = { lastOutput: ran.lastOutput };
   return decline('daemon-start-failed', `${command} did not start the daemon.`, { remedy, detail });

@@ -1,4 +1,4 @@
-// The syntax is that of https://docs.docker.com/reference/dockerfile/.
+// Splits a Dockerfile into its instructions. The syntax is that of https://docs.docker.com/reference/dockerfile/.
 
 export interface Heredoc {
   readonly name: string;
@@ -70,17 +70,19 @@ export function parseInstructions(source: string): ParsedDockerfile {
     if (name === undefined) break;
     directives.set(name.toLowerCase(), value);
   }
-  const mark = directives.get('escape') === '`' ? '`' : '\\';
+
+  const escapeCharacter = directives.get('escape') === '`' ? '`' : '\\';
   const instructions: Instruction[] = [];
   for (let at = 0; at < lines.length; ) {
     const line = at + 1;
     let joined = lines[at++] ?? '';
     if (isSkipped(joined)) continue;
-    while (joined.trimEnd().endsWith(mark)) {
+    while (joined.trimEnd().endsWith(escapeCharacter)) {
       while (at < lines.length && isSkipped(lines[at] ?? '')) at += 1;
       joined = joined.trimEnd().slice(0, -1) + (lines[at++] ?? '');
     }
     const head = split(joined.trim(), line);
+
     const heredocs: Heredoc[] = [];
     const takesHeredocs = ['RUN', 'COPY', 'ADD'].includes(head.keyword) && jsonWords(head.text) === null;
     for (const [, dash, quote, name] of takesHeredocs ? head.text.matchAll(HEREDOC) : []) {
@@ -93,15 +95,15 @@ export function parseInstructions(source: string): ParsedDockerfile {
     }
     instructions.push({ ...head, line, heredocs });
   }
-  return { escape: mark, syntax: directives.get('syntax') ?? null, instructions };
+  return { escape: escapeCharacter, syntax: directives.get('syntax') ?? null, instructions };
 }
 
 function split(joined: string, line: number): Pick<Instruction, 'keyword' | 'flags' | 'text'> {
   const [, word = '', flags = '', text = ''] = /^(\S*)((?:\s+--(?:[^\s"]|"[^"]*")+)*)\s*(.*)$/s.exec(joined) ?? [];
   const keyword = word.toUpperCase();
   if (!KEYWORDS.has(keyword)) throw new DockerfileFault(line, `${word.slice(0, 40)} is no instruction`);
-  const named = [...flags.matchAll(/--([^\s=]+)=?((?:[^\s"]|"[^"]*")*)/g)];
-  return { keyword, flags: named.map(([, name = '', value = '']) => ({ name, value })), text };
+  const flagMatches = [...flags.matchAll(/--([^\s=]+)=?((?:[^\s"]|"[^"]*")*)/g)];
+  return { keyword, flags: flagMatches.map(([, name = '', value = '']) => ({ name, value })), text };
 }
 
 /** The words of the form `["a", "b"]`; `null` for any other text. */

@@ -43,23 +43,27 @@ export function readDockerfile(source: string, { stage, args, architecture }: Do
   const { instructions, ...directives } = parseInstructions(source);
   const globals = platformVariables(architecture);
   const drafts: { readonly from: Instruction; readonly name: string; readonly instructions: Instruction[] }[] = [];
-  for (const one of instructions) {
-    if (drafts.length > MAX_STAGES) throw new DockerfileFault(one.line, `it has more than ${MAX_STAGES} stages`);
-    if (one.keyword === 'FROM') drafts.push({ from: one, name: nameOf(one, drafts), instructions: [] });
-    else if (drafts.length > 0) drafts.at(-1)?.instructions.push(one);
-    else if (one.keyword !== 'ARG') throw new DockerfileFault(one.line, `${one.keyword} stands before the first FROM`);
+  for (const instruction of instructions) {
+    if (drafts.length > MAX_STAGES)
+      throw new DockerfileFault(instruction.line, `it has more than ${MAX_STAGES} stages`);
+    if (instruction.keyword === 'FROM')
+      drafts.push({ from: instruction, name: nameOf(instruction, drafts), instructions: [] });
+    else if (drafts.length > 0) drafts.at(-1)?.instructions.push(instruction);
+    else if (instruction.keyword !== 'ARG')
+      throw new DockerfileFault(instruction.line, `${instruction.keyword} stands before the first FROM`);
     else {
-      for (const [name, value] of assignments(one, globals)) {
+      for (const [name, value] of assignments(instruction, globals)) {
         const chosen = args.get(name) ?? value;
         if (chosen !== null) globals.set(name, chosen);
       }
     }
   }
+
   const stages = new Map<number, BuildStage>();
   const entered = new Set<number>();
-  const origin = (written: string, line: number, named: typeof drafts): FromSource => {
+  const resolveSource = (written: string, line: number, visibleStages: typeof drafts): FromSource => {
     const word = expandWords(written, globals, line).join(' ');
-    const at = named.findIndex(({ name }, index) => [name, String(index)].includes(word.toLowerCase()));
+    const at = visibleStages.findIndex(({ name }, index) => [name, String(index)].includes(word.toLowerCase()));
     if (at !== -1) return { kind: 'stage', stage: stageAt(at, line) };
     if (word === 'scratch') return { kind: 'scratch' };
     const image = imageName(word);
@@ -67,23 +71,27 @@ export function readDockerfile(source: string, { stage, args, architecture }: Do
     const shown = word === written ? word : `${written}, which is "${word}",`;
     throw new DockerfileFault(line, `${shown} names no stage and no image of a registry`);
   };
+
   const stageAt = (at: number, line: number): BuildStage => {
     const [known, draft] = [stages.get(at), drafts[at]];
     if (known !== undefined) return known;
     if (draft === undefined) throw new DockerfileFault(line, `there is no ${stage ? `stage ${stage}` : 'FROM'}`);
     if (entered.has(at)) throw new DockerfileFault(line, `the stage ${draft.name} needs itself`);
     entered.add(at);
-    const base = origin(draft.from.text.split(/\s+/)[0] ?? '', draft.from.line, drafts.slice(0, at));
+    // `FROM` sees only earlier stages. `--from` also sees later ones, but not the name of its own stage.
+    const base = resolveSource(draft.from.text.split(/\s+/)[0] ?? '', draft.from.line, drafts.slice(0, at));
     const others = drafts.with(at, { ...draft, name: '' });
-    const sources = draft.instructions.flatMap((one) =>
-      sourcesOf(one).map((written) => [written, origin(written, one.line, others)] as const),
+    const sources = draft.instructions.flatMap((instruction) =>
+      sourcesOf(instruction).map((written) => [written, resolveSource(written, instruction.line, others)] as const),
     );
-    const made = { ...draft, base, sources: new Map(sources) };
-    stages.set(at, made);
-    return made;
+    const resolved = { ...draft, base, sources: new Map(sources) };
+    stages.set(at, resolved);
+    return resolved;
   };
-  const last = stage === undefined ? drafts.length - 1 : drafts.findIndex(({ name }) => name === stage.toLowerCase());
-  const wanted = stageAt(last, 1);
+
+  const wantedIndex =
+    stage === undefined ? drafts.length - 1 : drafts.findIndex(({ name }) => name === stage.toLowerCase());
+  const wanted = stageAt(wantedIndex, 1);
   const preamble = instructions.filter(({ line }) => line < (drafts[0]?.from.line ?? 0));
   return { ...directives, globals, preamble, stages: [...stages.values()], wanted };
 }
@@ -101,7 +109,7 @@ const sourcesOf = ({ flags }: Instruction): readonly string[] =>
 function nameOf({ text, line }: Instruction, earlier: readonly { readonly name: string }[]): string {
   const [whole, name] = /^\S+(?:\s+as\s+([a-z][a-z0-9._-]*))?$/.exec(text.toLowerCase()) ?? [];
   if (whole === undefined) throw new DockerfileFault(line, 'write FROM IMAGE, or FROM IMAGE AS NAME');
-  if (earlier.some((one) => one.name === name)) throw new DockerfileFault(line, `two stages have the name ${name}`);
+  if (earlier.some((stage) => stage.name === name)) throw new DockerfileFault(line, `two stages have the name ${name}`);
   return name ?? String(earlier.length);
 }
 

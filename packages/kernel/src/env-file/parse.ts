@@ -46,54 +46,56 @@ export function parseEnvFile(bytes: Uint8Array, given?: EnvFormat): EnvFile {
   const leftSide = format === 'docker' || format === 'systemd' ? WITHOUT_EXPORT : LEFT_SIDE;
   const entries: EnvEntry[] = [];
   const faults: EnvFault[] = [];
-  const above = new Map<string, string>();
+  const earlierValues = new Map<string, string>();
   let [rest, line] = [decoded.text, 1];
-  const pass = (length: number): void => {
+  const advance = (length: number): void => {
     line += rest.slice(0, length).split('\n').length - 1;
     rest = rest.slice(length);
   };
-  const passLine = (why?: string): void => {
+  const skipLine = (why?: string): void => {
     if (why !== undefined) faults.push({ line, why });
-    pass(rest.indexOf('\n') + 1 || rest.length);
+    advance(rest.indexOf('\n') + 1 || rest.length);
   };
+
   while (rest.length > 0) {
     const [left = '', name] = leftSide.exec(rest) ?? [];
-    if (BLANK.test(rest) || (format === 'systemd' && /^[ \t]*;/.test(rest))) passLine();
-    else if (name === undefined) passLine('expected NAME=VALUE; a value of several lines needs quotes');
-    else if (!NAME.test(name)) passLine('a name has letters, digits, dots, dashes and underscores');
+    if (BLANK.test(rest) || (format === 'systemd' && /^[ \t]*;/.test(rest))) skipLine();
+    else if (name === undefined) skipLine('expected NAME=VALUE; a value of several lines needs quotes');
+    else if (!NAME.test(name)) skipLine('a name has letters, digits, dots, dashes and underscores');
     else {
-      const [first, whys, doubts] = [line, [] as string[], [] as string[]];
-      const found = read(rest.slice(left.length), assignment(above, whys, doubts));
-      if (found === null) {
+      const [firstLine, faultReasons, doubts] = [line, [] as string[], [] as string[]];
+      const parsed = read(rest.slice(left.length), assignment(earlierValues, faultReasons, doubts));
+      if (parsed === null) {
         return { format, entries, faults: [...faults, { line, name, why: 'the quote is never closed' }] };
       }
-      pass(left.length + found.length);
-      const isFollowed = (format === 'shell' || format === 'dokku') && /^[ \t]+\w+=/.test(rest);
-      if (!isFollowed && !BLANK.test(rest)) whys.push('there is text after the value or its closing quote');
-      if (/-----BEGIN /.test(found.value) && !/-----END /.test(found.value)) whys.push(CUT_KEY);
-      if (!isFollowed) passLine();
-      const [[why], [doubt]] = [whys, doubts];
+      advance(left.length + parsed.length);
+      const hasNextAssignment = (format === 'shell' || format === 'dokku') && /^[ \t]+\w+=/.test(rest);
+      if (!hasNextAssignment && !BLANK.test(rest))
+        faultReasons.push('there is text after the value or its closing quote');
+      if (/-----BEGIN /.test(parsed.value) && !/-----END /.test(parsed.value)) faultReasons.push(CUT_KEY);
+      if (!hasNextAssignment) skipLine();
+      const [[why], [doubt]] = [faultReasons, doubts];
       if (why === undefined) {
-        entries.push({ line: first, name, value: found.value, ...(doubt !== undefined && { doubt }) });
-        above.set(name, found.value);
-      } else faults.push({ line: first, name, why });
+        entries.push({ line: firstLine, name, value: parsed.value, ...(doubt !== undefined && { doubt }) });
+        earlierValues.set(name, parsed.value);
+      } else faults.push({ line: firstLine, name, why });
     }
   }
   return { format, entries, faults };
 }
 
-function assignment(above: ReadonlyMap<string, string>, whys: string[], doubts: string[]): Assignment {
+function assignment(earlierValues: ReadonlyMap<string, string>, faultReasons: string[], doubts: string[]): Assignment {
   let expanded = 0;
   const fault = (why: string): '' => {
-    whys.push(why);
+    faultReasons.push(why);
     return '';
   };
   return {
     fault,
     doubt: (why) => void doubts.push(why),
-    isSet: (name) => above.has(name),
+    isSet: (name) => earlierValues.has(name),
     variable(name) {
-      const value = above.get(name) ?? fault('it refers to a variable that no line above it sets');
+      const value = earlierValues.get(name) ?? fault('it refers to a variable that no line above it sets');
       expanded += value.length;
       return expanded > SECRET_LIMIT_BYTES ? fault('its references make it too large') : value;
     },

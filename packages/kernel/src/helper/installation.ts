@@ -15,9 +15,9 @@ export interface IdunnInstallation {
 
 /** The installation that this process runs from, as it is on the disk now. */
 export function ownInstallation(): IdunnInstallation {
-  const own = installationOf(fileURLToPath(import.meta.url));
-  if (own === null) throw new TypeError('this program lies in no installation of Idunn');
-  return own;
+  const installation = installationOf(fileURLToPath(import.meta.url));
+  if (installation === null) throw new TypeError('this program lies in no installation of Idunn');
+  return installation;
 }
 
 /** Returns the installation that contains a module of Idunn, or `null` if there is none or it was removed. */
@@ -37,7 +37,7 @@ function bundleIn(directory: string): IdunnInstallation | null {
   const { version, build } = JSON.parse(readFileSync(file, 'utf8')) as IdunnInstallation;
   return existsSync(join(directory, `node_modules/node-linux-${process.arch}/bin/node`))
     ? { version, build, kind: 'package', root: resolve(directory, '..') }
-    : { version, build: short([directory, build]), kind: 'bundle', root: directory };
+    : { version, build: buildId([directory, build]), kind: 'bundle', root: directory };
 }
 
 /** Identifies the build by each package's `.tsbuildinfo`, which the compiler rewrites whenever the package changes. */
@@ -50,7 +50,7 @@ function cloneIn(root: string): IdunnInstallation | null {
     .map(
       (name) => statSync(join(root, 'packages', name, 'dist/.tsbuildinfo'), { throwIfNoEntry: false })?.mtimeMs ?? 0,
     );
-  return { version, build: short([root, ...stamps]), kind: 'clone', root };
+  return { version, build: buildId([root, ...stamps]), kind: 'clone', root };
 }
 
-const short = (facts: readonly (string | number)[]): string => digestJson([...facts]).slice(7, 19);
+const buildId = (facts: readonly (string | number)[]): string => digestJson([...facts]).slice(7, 19);

@@ -29,8 +29,8 @@ const VERBS = { read: 'read', write: 'changed', replace: 'replaced' } as const;
 
 export function ownSid(): string {
   const user = Buffer.alloc(TOKEN.bytes);
-  const told = security().GetTokenInformation(TOKEN.own, TOKEN.user, user, user.length, Buffer.alloc(4));
-  if (told === 0) throw new Error('Windows does not tell the user of this process');
+  const succeeded = security().GetTokenInformation(TOKEN.own, TOKEN.user, user, user.length, Buffer.alloc(4));
+  if (succeeded === 0) throw new Error('Windows does not tell the user of this process');
   return sidAt(user, TOKEN.sidAt);
 }
 
@@ -56,15 +56,15 @@ export function makePrivate(path: string): void {
  * Checks whether a file's Windows access list gives another user a right. An unreadable list counts as giving it (I10).
  */
 export function sharedWith(path: string, right: FileRight = 'read'): Untrusted | null {
-  const [descriptor, own] = [Buffer.alloc(DESCRIPTOR_LIMIT_BYTES), ownSid()];
+  const [descriptor, userSid] = [Buffer.alloc(DESCRIPTOR_LIMIT_BYTES), ownSid()];
   const name = toNamespacedPath(path);
   const isRead = security().GetFileSecurityW(name, OWNER | LIST, descriptor, descriptor.length, Buffer.alloc(4)) !== 0;
-  const other = isRead ? otherWhoMay(descriptor, right, own) : 'whom its unreadable access list names';
+  const other = isRead ? otherWhoMay(descriptor, right, userSid) : 'whom its unreadable access list names';
   if (other === null) return null;
   const inherited = statSync(path, { throwIfNoEntry: false })?.isDirectory() === true ? '(OI)(CI)' : '';
-  const close = `run icacls "${path}" /reset, then icacls "${path}" /inheritance:r /grant "*${own}:${inherited}F"`;
+  const restrict = `run icacls "${path}" /reset, then icacls "${path}" /inheritance:r /grant "*${userSid}:${inherited}F"`;
   // Every user may change a directory that was created in the root of a drive.
-  const mend = right === 'replace' ? `move it out of ${path} or, if no other user needs that, ${close}` : close;
+  const mend = right === 'replace' ? `move it out of ${path} or, if no other user needs that, ${restrict}` : restrict;
   return { because: `${path} can be ${VERBS[right]} by ${other}`, mend, needsMove: right === 'replace' };
 }
 
@@ -75,8 +75,8 @@ export function sharedWith(path: string, right: FileRight = 'read'): Untrusted |
 export function untrustedByLists(path: string): Untrusted | null {
   const isThere = existsSync(path);
   const above = [...new Set([path, isThere ? realpathSync.native(path) : path].flatMap(directoriesAbove))];
-  const onTheWay = above.filter((directory) => existsSync(directory)).map((one) => sharedWith(one, 'replace'));
-  return onTheWay.find((found) => found !== null) ?? (isThere ? sharedWith(path, 'write') : null);
+  const onTheWay = above.filter((directory) => existsSync(directory)).map((parent) => sharedWith(parent, 'replace'));
+  return onTheWay.find((problem) => problem !== null) ?? (isThere ? sharedWith(path, 'write') : null);
 }
 
 /** Excludes the root of the drive, which cannot be renamed. */

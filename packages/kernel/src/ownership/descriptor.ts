@@ -39,29 +39,30 @@ export function sidAt(bytes: Buffer, at: number): string {
 }
 
 /**
- * Returns a user other than `own` and the administrators who has a right under a self-relative security descriptor
+ * Returns a user other than `userSid` and the administrators who has a right under a self-relative security descriptor
  * (MS-DTYP 2.4.6), or `null`. It ignores deny entries, so it may report a false positive.
  */
-export function otherWhoMay(descriptor: Buffer, right: FileRight, own: string): string | null {
-  const [owner, list] = [descriptor.readUInt32LE(4), descriptor.readUInt32LE(16)];
+export function otherWhoMay(descriptor: Buffer, right: FileRight, userSid: string): string | null {
+  const [ownerOffset, listOffset] = [descriptor.readUInt32LE(4), descriptor.readUInt32LE(16)];
   // A file system without access lists, such as FAT, lets everybody do everything.
-  const holders = [owner === 0 || list === 0 ? EVERYONE : sidAt(descriptor, owner)];
-  const count = list === 0 ? 0 : descriptor.readUInt16LE(list + 4);
-  for (let index = 0, at = list + 8; index < count; index++, at += descriptor.readUInt16LE(at + 2)) {
+  const holders = [ownerOffset === 0 || listOffset === 0 ? EVERYONE : sidAt(descriptor, ownerOffset)];
+  const count = listOffset === 0 ? 0 : descriptor.readUInt16LE(listOffset + 4);
+  // An entry has its type at byte 0, its flags at 1, its size at 2, its access mask at 4 and its SID at 8.
+  for (let index = 0, at = listOffset + 8; index < count; index++, at += descriptor.readUInt16LE(at + 2)) {
     const applies = ALLOWING.includes(descriptor.readUInt8(at)) && (descriptor.readUInt8(at + 1) & INHERIT_ONLY) === 0;
     if (applies && (descriptor.readUInt32LE(at + 4) & RIGHTS[right]) !== 0) holders.push(sidAt(descriptor, at + 8));
   }
-  const other = holders.find((sid) => sid !== own && !TRUSTED.includes(sid));
+  const other = holders.find((sid) => sid !== userSid && !TRUSTED.includes(sid));
   return other === undefined ? null : (NAMES[other] ?? other);
 }
 
 /**
- * Whether a self-relative security descriptor names `own`, SYSTEM or the administrators as the owner. Windows gives
+ * Whether a self-relative security descriptor names `userSid`, SYSTEM or the administrators as the owner. Windows gives
  * every object an owner. Wine, which has one user, leaves it out unless the creator names one.
  */
-export function isOwnedBy(descriptor: Buffer, own: string): boolean {
-  const owner = descriptor.readUInt32LE(4);
-  return owner === 0 || [own, ...TRUSTED.slice(0, 2)].includes(sidAt(descriptor, owner));
+export function isOwnedBy(descriptor: Buffer, userSid: string): boolean {
+  const ownerOffset = descriptor.readUInt32LE(4);
+  return ownerOffset === 0 || [userSid, ...TRUSTED.slice(0, 2)].includes(sidAt(descriptor, ownerOffset));
 }
 
 /** FILE_ALL_ACCESS, and the flags by which files and directories inherit an entry. */
@@ -73,8 +74,8 @@ const [HEADER_BYTES, REVISION] = [20, 2];
 const words = (...values: readonly number[]): Buffer => Buffer.from(Uint32Array.from(values).buffer);
 
 /** A descriptor whose list gives all rights to this user, SYSTEM and the administrators, and none to anybody else. */
-export function privateDescriptor(own: string): Buffer {
-  const entries = [own, ...TRUSTED.slice(0, 2)].map((sid) => {
+export function privateDescriptor(userSid: string): Buffer {
+  const entries = [userSid, ...TRUSTED.slice(0, 2)].map((sid) => {
     const [authority = 0, ...parts] = sid.split('-').slice(2).map(Number);
     const head = (INHERITED << 8) | ((16 + 4 * parts.length) << 16);
     return words(head, ALL, 1 | (parts.length << 8), authority << 24, ...parts);

@@ -50,24 +50,29 @@ const DESCRIPTORS_PER_TURN = 64;
 export async function listenerOf(program: ExpectedListener, port: number): Promise<Listener> {
   if (ON_WINDOWS) return windowsListener(program, port);
   const onPort = await listeningOn(port);
-  const taken = TAKES_LOOPBACK.find((pattern) => onPort.some(({ address }) => pattern.test(address)));
-  if (taken === undefined) return { kind: 'unknown' };
-  const sockets = onPort.filter(({ address }) => taken.test(address));
-  const first = await socketAmong(program.pid, sockets);
-  if (first !== null) return { kind: 'own', held: first };
+  const bestAddress = TAKES_LOOPBACK.find((pattern) => onPort.some(({ address }) => pattern.test(address)));
+  if (bestAddress === undefined) return { kind: 'unknown' };
+  const sockets = onPort.filter(({ address }) => bestAddress.test(address));
+  const heldByMain = await socketAmong(program.pid, sockets);
+  if (heldByMain !== null) return { kind: 'own', held: heldByMain };
+
   const uid = await userOf(program.pid);
   const mayBecome = await usersOpenTo(program.pid, uid);
   const foreign = sockets.find((socket) => !mayBecome(socket.uid));
   if (foreign !== undefined) return { kind: 'other', who: `a process of user ${foreign.uid}` };
-  let other: number | null = null;
+
+  let foreignPid: number | null = null;
   const family = await familyOf(program.pid);
   for (const pid of new Set([...family.slice(1), ...(await processes())])) {
     const held = await socketAmong(pid, sockets);
     if (held === null) continue;
     if (await belongs(pid, program)) return { kind: 'own', held };
-    other = pid;
+    foreignPid = pid;
   }
-  if (other !== null) return { kind: 'other', who: `process ${other}, which is not part of the program` };
+  if (foreignPid !== null) return { kind: 'other', who: `process ${foreignPid}, which is not part of the program` };
+
+  // No visible process has the socket. Accept it if its user matches and the kernel hides one of the program's
+  // processes.
   const isOfUser = sockets.every((socket) => socket.uid === uid);
   return isOfUser && (await Promise.all(family.map(isHidden))).includes(true)
     ? { kind: 'own', held: null }
@@ -85,15 +90,15 @@ export const listedInProc = sharedRead(
 /** Stops at the first connection: the kernel lists listeners first, and 100,000 connections may follow. */
 async function listeningIn(table: string): Promise<readonly ListeningSocket[]> {
   await using file = await open(`/proc/net/${table}`).catch(() => null);
-  const found: ListeningSocket[] = [];
+  const listeners: ListeningSocket[] = [];
   for await (const row of file?.readLines({ autoClose: false }) ?? []) {
     const [number, local = '', , state, , , , uid, , inode] = row.trim().split(/\s+/);
     if (number === 'sl') continue;
     if (state !== LISTENS) break;
     const [address = '', port = ''] = local.split(':');
-    found.push({ socket: `socket:[${inode}]`, address, port: Number.parseInt(port, 16), uid: Number(uid) });
+    listeners.push({ socket: `socket:[${inode}]`, address, port: Number.parseInt(port, 16), uid: Number(uid) });
   }
-  return found;
+  return listeners;
 }
 
 /** Returns one of these sockets that the process holds, or `null`. */
@@ -108,7 +113,7 @@ export async function socketAmong(
     if (at % DESCRIPTORS_PER_TURN === DESCRIPTORS_PER_TURN - 1) await setImmediate();
     const descriptor = `/proc/${pid}/fd/${number}`;
     const socket = linkOf(descriptor);
-    if (sockets.some((one) => one.socket === socket)) return { descriptor, socket };
+    if (sockets.some((candidate) => candidate.socket === socket)) return { descriptor, socket };
   }
   return null;
 }
@@ -126,18 +131,18 @@ function linkOf(descriptor: string): string {
 }
 
 async function belongs(pid: number, program: ExpectedListener): Promise<boolean> {
-  let above = pid;
-  for (let steps = 0; steps < ANCESTORS_LIMIT && above > 1; steps += 1) {
-    if (above === program.pid) return true;
-    above = await parentOf(above);
+  let ancestor = pid;
+  for (let steps = 0; steps < ANCESTORS_LIMIT && ancestor > 1; steps += 1) {
+    if (ancestor === program.pid) return true;
+    ancestor = await parentOf(ancestor);
   }
   // The user must match first, because anybody can put an activation's id into their environment.
   if ((await userOf(pid)) !== (await userOf(program.pid))) return false;
-  const environment = await text(`/proc/${pid}/environ`);
+  const environment = await readOrEmpty(`/proc/${pid}/environ`);
   if (environment.split('\0').includes(`IDUNN_ACTIVATION=${program.activation}`)) return true;
-  const group = await text(`/proc/${program.pid}/cgroup`);
-  const isGrouped = group !== '' && group !== (await text('/proc/self/cgroup'));
-  return isGrouped && group === (await text(`/proc/${pid}/cgroup`));
+  const group = await readOrEmpty(`/proc/${program.pid}/cgroup`);
+  const isGrouped = group !== '' && group !== (await readOrEmpty('/proc/self/cgroup'));
+  return isGrouped && group === (await readOrEmpty(`/proc/${pid}/cgroup`));
 }
 
 /**
@@ -152,7 +157,7 @@ const isHidden = (pid: number): Promise<boolean> =>
 
 /** Returns `NaN`, which equals no uid, if the process has exited. */
 const userOf = async (pid: number): Promise<number> =>
-  Number(/^Uid:\s+(\d+)/m.exec(await text(`/proc/${pid}/status`))?.[1]);
+  Number(/^Uid:\s+(\d+)/m.exec(await readOrEmpty(`/proc/${pid}/status`))?.[1]);
 
 /**
  * Returns a test for the users whose processes this one can start. Root can start any, the root of a user namespace
@@ -160,21 +165,23 @@ const userOf = async (pid: number): Promise<number> =>
  */
 async function usersOpenTo(pid: number, uid: number): Promise<(other: number) => boolean> {
   if (uid === 0) return () => true;
-  const map = await text(`/proc/${pid}/uid_map`);
+  const map = await readOrEmpty(`/proc/${pid}/uid_map`);
   // Ignore the map if the process is in our own namespace. It then lists the parent namespace's ids, not ours.
-  const rows = map === (await text('/proc/self/uid_map')) ? [] : [...map.matchAll(/(\d+) +(\d+) +(\d+)/g)];
+  const rows = map === (await readOrEmpty('/proc/self/uid_map')) ? [] : [...map.matchAll(/(\d+) +(\d+) +(\d+)/g)];
   const ranges = rows.map(([, inside, first, count]) => ({ inside, first: Number(first), count: Number(count) }));
   if (!ranges.some(({ inside, first }) => inside === '0' && first === uid)) return (other) => other === uid;
   return (other) => ranges.some(({ first, count }) => first <= other && other < first + count);
 }
 
-const parentOf = async (pid: number): Promise<number> => Number(statFields(await text(`/proc/${pid}/stat`))[1] ?? 0);
+const parentOf = async (pid: number): Promise<number> =>
+  Number(statFields(await readOrEmpty(`/proc/${pid}/stat`))[1] ?? 0);
 
 /** A process and the descendants that the kernel lists. These are the most likely listeners. */
 async function familyOf(first: number): Promise<readonly number[]> {
   const family = new Set([first]);
   for (const pid of family) {
-    for (const [child] of (await text(`/proc/${pid}/task/${pid}/children`)).matchAll(/\d+/g)) family.add(Number(child));
+    for (const [child] of (await readOrEmpty(`/proc/${pid}/task/${pid}/children`)).matchAll(/\d+/g))
+      family.add(Number(child));
   }
   return [...family];
 }
@@ -182,4 +189,4 @@ async function familyOf(first: number): Promise<readonly number[]> {
 const processes = async (): Promise<readonly number[]> => (await readdir('/proc')).map(Number).filter(Number.isInteger);
 
 /** Returns an empty string if the process has exited or we may not read it. */
-const text = (file: string): Promise<string> => readFile(file, 'latin1').catch(() => '');
+const readOrEmpty = (file: string): Promise<string> => readFile(file, 'latin1').catch(() => '');

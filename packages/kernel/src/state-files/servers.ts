@@ -30,11 +30,11 @@ const SERVERS: readonly Server[] = [
 
 /** If this file marks a database server's data directory, returns a warning with a remedy. Otherwise `null`. */
 export function serverOf(name: string, size: number): string | null {
-  const own = basename(name);
+  const fileName = basename(name);
   // MongoDB empties its lock file when it shuts down.
-  if (own === 'mongod.lock' && size === 0) return null;
+  if (fileName === 'mongod.lock' && size === 0) return null;
   const server = SERVERS.find(
-    ({ file, beside }) => file.test(own) && (beside === undefined || existsSync(join(dirname(name), beside))),
+    ({ file, beside }) => file.test(fileName) && (beside === undefined || existsSync(join(dirname(name), beside))),
   );
   if (server === undefined) return null;
   const remedy = `${server.tool === undefined ? '' : `use ${server.tool}, or `}run idunn down before the backup`;

@@ -34,8 +34,8 @@ export function encodeBatch(codec: RecordCodec, batch: Batch): EncodedBatch {
   if (batch.mutations.length > MAX_BATCH || history.length > MAX_BATCH) {
     throw new TypeError(`a batch has at most ${MAX_BATCH} mutations and as many history entries`);
   }
-  const named = new Set(batch.mutations.map(({ key }) => `${key.space}/${key.kind}/${key.id}`));
-  if (named.size !== batch.mutations.length) throw new TypeError('a batch names a record once');
+  const distinctKeys = new Set(batch.mutations.map(({ key }) => `${key.space}/${key.kind}/${key.id}`));
+  if (distinctKeys.size !== batch.mutations.length) throw new TypeError('a batch names a record once');
   if (history.some((draft) => Buffer.byteLength(canonicalJson(draft)) > MAX_VALUE_BYTES)) {
     throw new TypeError('a history entry is too long');
   }

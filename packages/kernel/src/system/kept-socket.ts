@@ -10,7 +10,7 @@ const LOOK_MS = 1_000;
  * Call this right after listening. Returns a function that stops the polling.
  */
 export function keepSocket(path: string, timers: Timers, relisten: () => Promise<void>): () => void {
-  let own = fileAt(path);
+  let socketIdentity = fileIdentity(path);
   let ended = false;
   let cancel = timers.after(LOOK_MS, look);
 
@@ -19,9 +19,9 @@ export function keepSocket(path: string, timers: Timers, relisten: () => Promise
   }
 
   async function checkSocket(): Promise<void> {
-    if (own === null || fileAt(path) !== own) {
-      own = await relisten().then(
-        () => fileAt(path),
+    if (socketIdentity === null || fileIdentity(path) !== socketIdentity) {
+      socketIdentity = await relisten().then(
+        () => fileIdentity(path),
         () => null,
       );
     }
@@ -34,7 +34,7 @@ export function keepSocket(path: string, timers: Timers, relisten: () => Promise
   };
 }
 
-function fileAt(path: string): string | null {
-  const found = lstatSync(path, { bigint: true, throwIfNoEntry: false });
-  return found === undefined ? null : `${found.dev}:${found.ino}:${found.birthtimeNs}`;
+function fileIdentity(path: string): string | null {
+  const stats = lstatSync(path, { bigint: true, throwIfNoEntry: false });
+  return stats === undefined ? null : `${stats.dev}:${stats.ino}:${stats.birthtimeNs}`;
 }

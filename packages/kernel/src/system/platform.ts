@@ -39,12 +39,12 @@ export function killGroup(child: ChildProcess): void {
     if (child.exitCode !== null || child.signalCode !== null) return;
     const taskkill = join(windowsDirectory(), 'System32', 'taskkill.exe');
     // Hold a handle so that the pid is not reused before taskkill has used it (F12).
-    const held = kernel32().OpenProcess(SYNCHRONIZE, 0, child.pid);
+    const handle = kernel32().OpenProcess(SYNCHRONIZE, 0, child.pid);
     // Loaded lazily, because every program of Idunn loads this file.
     const { execFile } = process.getBuiltinModule('node:child_process');
     execFile(taskkill, ['/T', '/F', '/PID', String(child.pid)], { windowsHide: true }, () => {
       child.kill();
-      kernel32().CloseHandle(held);
+      kernel32().CloseHandle(handle);
     });
     return;
   }

@@ -22,16 +22,18 @@ export interface MemoryTaken {
 
 /** Returns a function to call every `LOOK_EVERY_MS`. It calls `release` once the program has grown and is at rest. */
 export function releasingAtRest(read: () => MemoryTaken, release: () => void): () => void {
-  let [lastCpuMs, keptBytes, looksAtRest] = [read().cpuMs, 0, 0];
+  let [lastCpuMs, baselineBytes, looksAtRest] = [read().cpuMs, 0, 0];
   return () => {
     const { cpuMs, residentBytes } = read();
     looksAtRest = cpuMs - lastCpuMs < RESTING_SHARE * LOOK_EVERY_MS ? looksAtRest + 1 : 0;
     const isResting = looksAtRest >= LOOKS_AT_REST;
     lastCpuMs = cpuMs;
-    keptBytes = Math.min(keptBytes, residentBytes);
-    if (!isResting || residentBytes - keptBytes < Math.max(GROWTH.bytes, GROWTH.share * keptBytes)) return;
+
+    // Growth is measured from the lowest memory use since the last release.
+    baselineBytes = Math.min(baselineBytes, residentBytes);
+    if (!isResting || residentBytes - baselineBytes < Math.max(GROWTH.bytes, GROWTH.share * baselineBytes)) return;
     release();
-    keptBytes = read().residentBytes;
+    baselineBytes = read().residentBytes;
   };
 }
 
@@ -44,11 +46,11 @@ export function returnSpareMemory(): void {
     const { user, system } = process.cpuUsage();
     return { cpuMs: (user + system) / 1_000, residentBytes: process.memoryUsage.rss() };
   };
-  const look = releasingAtRest(read, () => {
-    (collect ??= collector())?.({ type: 'major', execution: 'sync', flavor: 'last-resort' });
-    (trim ??= trimmer())(0n);
+  const releaseIfAtRest = releasingAtRest(read, () => {
+    (collect ??= loadGc())?.({ type: 'major', execution: 'sync', flavor: 'last-resort' });
+    (trim ??= loadMallocTrim())(0n);
   });
-  setInterval(look, LOOK_EVERY_MS).unref();
+  setInterval(releaseIfAtRest, LOOK_EVERY_MS).unref();
 }
 
 let collect: NodeJS.GCFunction | undefined;
@@ -58,7 +60,7 @@ let trim: ((padBytes: bigint) => void) | undefined;
  * Gets V8's `gc` function by setting `--expose-gc` briefly. If the flag stayed set, Node would compile each of its
  * built-in modules again. Threads share the flags, so the result is `undefined` if another thread has just unset it.
  */
-function collector(): NodeJS.GCFunction | undefined {
+function loadGc(): NodeJS.GCFunction | undefined {
   const v8 = process.getBuiltinModule('node:v8');
   v8.setFlagsFromString('--expose-gc');
   const gc = process.getBuiltinModule('node:vm').runInNewContext('globalThis.gc') as NodeJS.GCFunction | undefined;
@@ -67,7 +69,7 @@ function collector(): NodeJS.GCFunction | undefined {
 }
 
 /** Returns `malloc_trim`. Only glibc has it, so elsewhere the returned function does nothing. */
-function trimmer(): (padBytes: bigint) => void {
+function loadMallocTrim(): (padBytes: bigint) => void {
   try {
     const calls = openLibc({ malloc_trim: { arguments: ['uint64'], return: 'int32' } });
     return (calls as { malloc_trim: (padBytes: bigint) => void } | null)?.malloc_trim ?? (() => undefined);

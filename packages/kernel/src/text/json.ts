@@ -8,14 +8,14 @@ export function decodeJson(source: string | Uint8Array): DecodedJson {
   const decoded = decodeText(source);
   if ('fault' in decoded) return decoded;
   const { text } = decoded;
-  const failure = failureOf(text);
-  if (typeof failure !== 'string') return failure;
-  const { fault } = faultAt(text, placeOf(text, failure), failure.replace(/(?:,| in JSON) .*$/s, ''));
+  const result = parseOrMessage(text);
+  if (typeof result !== 'string') return result;
+  const { fault } = faultAt(text, errorOffset(text, result), result.replace(/(?:,| in JSON) .*$/s, ''));
   return { fault: { ...fault, because: fault.because + lookalikeAt(text, fault) } };
 }
 
 /** Returns the value, or the error message of `JSON.parse`. */
-function failureOf(text: string): { readonly value: unknown } | string {
+function parseOrMessage(text: string): { readonly value: unknown } | string {
   try {
     return { value: JSON.parse(text) as unknown };
   } catch (error) {
@@ -23,22 +23,22 @@ function failureOf(text: string): { readonly value: unknown } | string {
   }
 }
 
-const TOKEN = 'Unexpected token';
+const UNEXPECTED_TOKEN = 'Unexpected token';
 
 /**
- * The parser reports its position, except for an unexpected token. For that, search for the shortest prefix that gives
- * the error.
+ * Finds the offset of a syntax error. The message of `JSON.parse` omits it for an unexpected token, so a binary search
+ * then finds the shortest prefix of the text that gives that error.
  */
-function placeOf(text: string, failure: string): number {
-  const said = /at position (\d+)/.exec(failure)?.[1];
-  if (said !== undefined) return Number(said);
-  if (!failure.startsWith(TOKEN)) return text.length;
-  let [without, within] = [0, text.length];
-  while (within - without > 1) {
-    const middle = (without + within) >>> 1;
-    const found = failureOf(text.slice(0, middle));
-    if (typeof found === 'string' && found.startsWith(TOKEN)) within = middle;
-    else without = middle;
+function errorOffset(text: string, message: string): number {
+  const reportedOffset = /at position (\d+)/.exec(message)?.[1];
+  if (reportedOffset !== undefined) return Number(reportedOffset);
+  if (!message.startsWith(UNEXPECTED_TOKEN)) return text.length;
+  let [cleanLength, failingLength] = [0, text.length];
+  while (failingLength - cleanLength > 1) {
+    const middle = (cleanLength + failingLength) >>> 1;
+    const result = parseOrMessage(text.slice(0, middle));
+    if (typeof result === 'string' && result.startsWith(UNEXPECTED_TOKEN)) failingLength = middle;
+    else cleanLength = middle;
   }
-  return without;
+  return cleanLength;
 }

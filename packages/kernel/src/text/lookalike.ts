@@ -8,18 +8,18 @@ const LOOKALIKES: readonly (readonly [RegExp, string, string])[] = [
   [/[\u2010-\u2015\u2212]/, 'a typographic dash', 'type -'],
   [/[\uFF01-\uFF5E]/, 'a full-width character', 'type the plain one'],
 ];
-const ANY = new RegExp(LOOKALIKES.map(([{ source }]) => source).join('|'));
+const ANY_LOOKALIKE = new RegExp(LOOKALIKES.map(([{ source }]) => source).join('|'));
 
 /**
  * A hint to append to a parse error. It names the first character in `piece` that only looks like the intended one.
  * Empty if there is none.
  */
 export function lookalikeIn(piece: string): string {
-  const found = ANY.exec(piece)?.[0];
-  const known = LOOKALIKES.find(([characters]) => found !== undefined && characters.test(found));
-  if (found === undefined || known === undefined) return '';
-  const code = found.charCodeAt(0).toString(16).toUpperCase().padStart(4, '0');
-  return ` (${known[1]}, U+${code}: ${known[2]})`;
+  const character = ANY_LOOKALIKE.exec(piece)?.[0];
+  const lookalike = LOOKALIKES.find(([characters]) => character !== undefined && characters.test(character));
+  if (character === undefined || lookalike === undefined) return '';
+  const code = character.charCodeAt(0).toString(16).toUpperCase().padStart(4, '0');
+  return ` (${lookalike[1]}, U+${code}: ${lookalike[2]})`;
 }
 
 /**
@@ -30,9 +30,9 @@ export function lookalikeAt(
   text: string,
   { line, column }: { readonly line: number; readonly column: number },
 ): string {
-  const whole = text.split('\n')[line - 1] ?? '';
-  const rest = whole.slice(column - 1);
-  if (rest.trim() === '' && whole.split('"').length % 2 === 0)
+  const lineText = text.split('\n')[line - 1] ?? '';
+  const rest = lineText.slice(column - 1);
+  if (rest.trim() === '' && lineText.split('"').length % 2 === 0)
     return ' (a quote is opened in this line and never closed)';
   if (/^(?:```|~~~)/.test(rest)) return ' (a code fence, as pages and chats put around text: delete the line)';
   return lookalikeIn(/^[^][^ \t,=#]*/u.exec(rest)?.[0] ?? '');

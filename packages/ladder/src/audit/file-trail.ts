@@ -28,10 +28,11 @@ export function openFileTrail(file: string): FileTrail {
   return {
     async append(draft) {
       try {
+        // This database stores nothing. Its write transaction is the lock between processes.
         lock ??= new DatabaseSync(`${file}.lock`, { timeout: LOCK_WAIT_MS });
         lock.exec('BEGIN IMMEDIATE');
         try {
-          return appended(file, draft);
+          return appendLine(file, draft);
         } finally {
           lock.exec('ROLLBACK');
         }
@@ -44,17 +45,19 @@ export function openFileTrail(file: string): FileTrail {
   };
 }
 
-function appended(file: string, draft: AuditDraft): Outcome<AuditLine> {
+function appendLine(file: string, draft: AuditDraft): Outcome<AuditLine> {
   const flags = constants.O_RDWR | constants.O_CREAT | constants.O_APPEND | constants.O_NOFOLLOW;
   const log = openSync(file, flags, 0o600);
   try {
-    const end = endOf(log);
+    const end = readLogEnd(log);
     if (end === null) return refused(refusal('audit-broken', `The last lines of ${file} are not what was written.`));
+
     const { head, torn, unfinished } = end;
-    const recovery = torn === null ? null : chained(head, recovered(draft, torn));
+    const recovery = torn === null ? null : chained(head, recoveryEntry(draft, torn));
     const line = chained(recovery ?? head, draft);
     const text = asLine(line);
     if (Buffer.byteLength(text) > LINE_LIMIT_BYTES) return unwritable(file, 'the line is too long');
+
     const lines = [...(recovery === null ? [] : [asLine(recovery)]), text];
     const bytes = Buffer.from(`${unfinished ? '\n' : ''}${lines.join('\n')}\n`);
     for (let at = 0; at < bytes.length; ) at += writeSync(log, bytes, at);
@@ -73,12 +76,15 @@ interface End {
   readonly head: Head;
   /** What a crash left after the last complete line, or `null`. */
   readonly torn: string | null;
-  /** Whether that text lacks its final newline. */
+  /** Whether the file lacks its final newline. */
   readonly unfinished: boolean;
 }
 
-/** Finds the last complete line and what follows it. Returns `null` if there must be such a line and none is found. */
-function endOf(log: number): End | null {
+/**
+ * Finds the last valid line and what follows it. Returns `null` if the log shrinks during the read, or if it is longer
+ * than `TAIL_BYTES` and that tail has no valid line.
+ */
+function readLogEnd(log: number): End | null {
   const { size } = fstatSync(log);
   const tail = Buffer.alloc(Math.min(size, TAIL_BYTES));
   for (let at = 0; at < tail.length; ) {
@@ -86,18 +92,19 @@ function endOf(log: number): End | null {
     if (read === 0) return null;
     at += read;
   }
+
   const text = tail.toString('utf8');
   const unfinished = text !== '' && !text.endsWith('\n');
   const lines = text === '' ? [] : (unfinished ? text : text.slice(0, -1)).split('\n');
-  const last = lines.findLastIndex((line) => readLine(line) !== null);
-  const whole = last < 0 ? null : readLine(lines[last] ?? '');
-  if (whole === null && size > TAIL_BYTES) return null;
-  const behind = lines.slice(last + 1);
-  return { head: whole ?? EMPTY_LOG, torn: behind.length === 0 ? null : behind.join('\n'), unfinished };
+  const lastValidIndex = lines.findLastIndex((line) => readLine(line) !== null);
+  const lastValid = lastValidIndex < 0 ? null : readLine(lines[lastValidIndex] ?? '');
+  if (lastValid === null && size > TAIL_BYTES) return null;
+  const tornLines = lines.slice(lastValidIndex + 1);
+  return { head: lastValid ?? EMPTY_LOG, torn: tornLines.length === 0 ? null : tornLines.join('\n'), unfinished };
 }
 
 /** The entry that records a line truncated by a crash, so that it is not silently lost. */
-const recovered = (draft: AuditDraft, torn: string): AuditDraft => ({
+const recoveryEntry = (draft: AuditDraft, torn: string): AuditDraft => ({
   actor: draft.actor,
   tenant: draft.tenant,
   from: draft.from,

@@ -29,17 +29,19 @@ export interface Loaded {
 
 /**
  * Replaces a slot's data: quiesce, load, neutralise, resume. After a failed load, the slot restarts with its old data.
- * This package's kinds of data neutralise the copy before it replaces anything. Any other copy that could not be
- * neutralised is not started, because it would send its queued mail.
  */
 export async function loadInto(request: LoadRequest): Promise<Outcome<Loaded>> {
   const { data, clearance, slot } = request;
   const step = <T>(what: string, change: () => Promise<Outcome<T>>): Promise<Outcome<T>> =>
     guardedChange(request.auditing, requireSlot(clearance, slot), `${what} the data of`, slot.namespace, change);
+
   const stopped = await step('quiesce', () => data.quiesce(clearance, slot));
   if (!stopped.ok) return stopped;
   const token = stopped.value;
   const outcome = await loadAndNeutralise(request, token, step);
+
+  // This package's kinds of data neutralise the copy before it replaces anything. With any other kind, the copy is
+  // already in place when neutralising fails. The slot then stays stopped, because it would send the queued mail.
   const holdsRealData = !outcome.ok && outcome.refusal.code === 'copy-not-neutralised' && !neutralisingLoadOf(data);
   if (holdsRealData) return outcome;
   const resumed = await step('resume', () => data.resume(clearance, slot, token));
@@ -53,13 +55,17 @@ async function loadAndNeutralise(
   token: Quiesced,
   step: Step,
 ): Promise<Outcome<Loaded>> {
-  const stands = await agreed?.();
-  if (stands?.ok === false) return stands;
+  const agreement = await agreed?.();
+  if (agreement?.ok === false) return agreement;
+
   const loadNeutralised = neutralisingLoadOf(data);
   if (loadNeutralised !== undefined) {
-    const both = await step('load', () => step('neutralise', () => loadNeutralised(clearance, slot, staging, token)));
-    return both.ok ? ifWhole(both.value) : both;
+    const loadedAndNeutralised = await step('load', () =>
+      step('neutralise', () => loadNeutralised(clearance, slot, staging, token)),
+    );
+    return loadedAndNeutralised.ok ? refuseIncomplete(loadedAndNeutralised.value) : loadedAndNeutralised;
   }
+
   const loaded = await step('load', () => data.load(clearance, slot, staging, token));
   if (!loaded.ok) return loaded;
   const { parts } = loaded.value;
@@ -71,10 +77,10 @@ async function loadAndNeutralise(
       refusal('copy-not-neutralised', `${slot.name} holds the copy and was not started: ${reason}`, { detail }),
     );
   }
-  return ifWhole({ parts, neutralised: neutralised.value });
+  return refuseIncomplete({ parts, neutralised: neutralised.value });
 }
 
-function ifWhole(loaded: Loaded): Outcome<Loaded> {
-  const whole = requireComplete(loaded.parts);
-  return whole.ok ? ok(loaded) : whole;
+function refuseIncomplete(loaded: Loaded): Outcome<Loaded> {
+  const complete = requireComplete(loaded.parts);
+  return complete.ok ? ok(loaded) : complete;
 }

@@ -8,6 +8,7 @@ type LoadArguments = Parameters<AppData['load']>;
 type LoadResult = Promise<Outcome<LoadReport & { readonly neutralised: readonly string[] }>>;
 type Load = (...request: LoadArguments) => LoadResult;
 
+/** Maps each plain `load` function to its neutralising variant. `after` is the same kind's `neutraliseAfterLoad`. */
 const loads = new WeakMap<object, { readonly after: object; readonly load: Load }>();
 
 /** Builds an `AppData` from a kind whose `load` can also neutralise. `neutralisingLoadOf` finds that variant later. */
@@ -27,8 +28,8 @@ export function withNeutralisingLoad(
  * `neutraliseAfterLoad`, because those must then be called.
  */
 export function neutralisingLoadOf(data: Record<'load' | 'neutraliseAfterLoad', object>): Load | undefined {
-  const known = loads.get(data.load);
-  return known?.after === data.neutraliseAfterLoad ? known.load : undefined;
+  const registered = loads.get(data.load);
+  return registered?.after === data.neutraliseAfterLoad ? registered.load : undefined;
 }
 
 export const copyDiscarded = (slot: Slot, { code, reason }: Refusal): Outcome<never> =>

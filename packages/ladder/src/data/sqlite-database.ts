@@ -45,13 +45,14 @@ export async function copyDatabase(from: string, to: string): Promise<void> {
 export async function replaceDatabase(from: string, to: string): Promise<void> {
   const pragma = (file: string, name: string): unknown =>
     reading(file, (database) => database.prepare(`PRAGMA ${name}`).get()?.[name]);
-  const there = existsSync(to);
-  const leaves = there && pragma(to, 'journal_mode') === 'wal' && pragma(to, 'page_size') !== pragma(from, 'page_size');
-  if (leaves) setJournal(to, 'DELETE');
+  const destinationExists = existsSync(to);
+  const mustLeaveWal =
+    destinationExists && pragma(to, 'journal_mode') === 'wal' && pragma(to, 'page_size') !== pragma(from, 'page_size');
+  if (mustLeaveWal) setJournal(to, 'DELETE');
   try {
     await copyDatabase(from, to);
   } finally {
-    if (leaves) setJournal(to, 'WAL');
+    if (mustLeaveWal) setJournal(to, 'WAL');
   }
 }
 
@@ -73,9 +74,12 @@ export function damageOf(database: DatabaseSync): string | null {
 
 /** Reads the watermark from the tables that the application names. */
 export function watermarkOf(database: DatabaseSync, { mark, count }: SqliteWatermark): Watermark {
-  const one = (statement: string): unknown => database.prepare(statement).get()?.['value'];
-  const newest = mark && one(`SELECT CAST(max(${quoted(mark.column)}) AS TEXT) AS value FROM ${quoted(mark.table)}`);
-  const counts = count.map((table) => [table, Number(one(`SELECT count(*) AS value FROM ${quoted(table)}`))] as const);
+  const selectValue = (statement: string): unknown => database.prepare(statement).get()?.['value'];
+  const newest =
+    mark && selectValue(`SELECT CAST(max(${quoted(mark.column)}) AS TEXT) AS value FROM ${quoted(mark.table)}`);
+  const counts = count.map(
+    (table) => [table, Number(selectValue(`SELECT count(*) AS value FROM ${quoted(table)}`))] as const,
+  );
   return { mark: typeof newest === 'string' ? newest : null, magnitude: Object.fromEntries(counts) };
 }
 

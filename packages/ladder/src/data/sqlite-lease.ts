@@ -3,23 +3,24 @@ import { DatabaseSync } from 'node:sqlite';
 import { reading } from './sqlite-database.ts';
 
 /**
- * A copy carries its source's write lease. Before any process can open it, the row is replaced with the destination
- * slot's, under the next epoch and with no holder (I1). Earlier grants are then refused, and the slot's authority
- * grants again. A slot that has no row gets none.
+ * Gives the database `copy` the write lease of `file`, the slot's database that it will replace. A copy arrives with
+ * its source's lease row. Before any process can open the copy, that row is replaced by the slot's row, with the next
+ * epoch and no holder (I1). Earlier grants are then refused, and the slot's authority grants again. If the slot has no
+ * lease row, the copy is left without one.
  */
 export function keepLease(copy: string, file: string): void {
   const database = new DatabaseSync(copy);
   try {
     if (!hasLease(database)) return;
-    const own = existsSync(file)
+    const slotLease = existsSync(file)
       ? reading(file, (target) => (hasLease(target) ? leaseOf(target) : undefined))
       : undefined;
     const schema = leaseOf(database)?.['state_schema'];
     database.exec('BEGIN IMMEDIATE; DELETE FROM idunn_lease; DELETE FROM idunn_nonce');
-    if (own !== undefined) {
-      const { state_id: state, epoch } = own;
+    if (slotLease !== undefined) {
+      const { state_id: state, epoch } = slotLease;
       const row = database.prepare('INSERT INTO idunn_lease (id, state_id, epoch, state_schema) VALUES (1, ?, ?, ?)');
-      row.run(String(state), Number(epoch) + 1, String(schema ?? own['state_schema']));
+      row.run(String(state), Number(epoch) + 1, String(schema ?? slotLease['state_schema']));
     }
     database.exec('COMMIT');
   } finally {

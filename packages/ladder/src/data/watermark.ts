@@ -37,8 +37,8 @@ export function wouldDiscard(bundle: Watermark | null, target: Evidence<Watermar
   const byMagnitude = discardByMagnitude(bundle.magnitude, target.value.magnitude);
   // A certain loss takes priority over `unknown`, and both over `nothing`.
   for (const kind of ['newer-writes', 'removed-rows', 'unknown'] as const) {
-    const found = [byMark, byMagnitude].find((one) => one.kind === kind);
-    if (found !== undefined) return found;
+    const loss = [byMark, byMagnitude].find((discard) => discard.kind === kind);
+    if (loss !== undefined) return loss;
   }
   return { kind: 'nothing' };
 }
@@ -57,25 +57,28 @@ function discardByMagnitude(bundle: Watermark['magnitude'], target: Watermark['m
   if (bundle === null || target === null) return unknown(`the ${bundle === null ? 'bundle' : 'slot'} has no counts`);
   const buckets = [...new Set([...Object.keys(bundle), ...Object.keys(target)])];
   if (buckets.length === 0) return unknown('nothing was counted');
-  const less = buckets.filter((bucket) => (target[bucket] ?? 0) < (bundle[bucket] ?? 0) && bucket in target);
-  const more = buckets.find((bucket) => (target[bucket] ?? 0) > (bundle[bucket] ?? 0) && bucket in bundle);
-  if (more !== undefined) {
-    return { kind: 'newer-writes', bundle: `${bundle[more]} ${more}`, target: `${target[more]} ${more}` };
+  const shrunk = buckets.filter((bucket) => (target[bucket] ?? 0) < (bundle[bucket] ?? 0) && bucket in target);
+  const grown = buckets.find((bucket) => (target[bucket] ?? 0) > (bundle[bucket] ?? 0) && bucket in bundle);
+  if (grown !== undefined) {
+    return { kind: 'newer-writes', bundle: `${bundle[grown]} ${grown}`, target: `${target[grown]} ${grown}` };
   }
-  if (less.length > 0) return { kind: 'removed-rows', buckets: less };
-  const alone = buckets.find((bucket) => !(bucket in bundle && bucket in target));
-  return alone === undefined ? { kind: 'nothing' } : unknown(`${alone} was counted on one side only`);
+  if (shrunk.length > 0) return { kind: 'removed-rows', buckets: shrunk };
+  const oneSided = buckets.find((bucket) => !(bucket in bundle && bucket in target));
+  return oneSided === undefined ? { kind: 'nothing' } : unknown(`${oneSided} was counted on one side only`);
 }
 
 const INSTANT = /^(\d{4}-\d{2}-\d{2}T\d{2}:\d{2}:\d{2})(?:\.(\d+))?Z$/;
 
-/** Negative when `a` is earlier; `null` when the two are not of one kind. */
+/** Returns a negative number if `a` is earlier. Returns `null` unless the marks are both numbers or both instants. */
 function compareMarks(a: string, b: string): number | null {
   if (/^\d+$/.test(a) && /^\d+$/.test(b))
     return Number(BigInt(a) - BigInt(b) > 0n) - Number(BigInt(a) - BigInt(b) < 0n);
-  const [one, other] = [INSTANT.exec(a), INSTANT.exec(b)];
-  if (one === null || other === null) return null;
-  const digits = Math.max(one[2]?.length ?? 0, other[2]?.length ?? 0);
-  const [x, y] = [one, other].map((match) => `${match[1]}.${(match[2] ?? '').padEnd(digits, '0')}`) as [string, string];
+  const [instantA, instantB] = [INSTANT.exec(a), INSTANT.exec(b)];
+  if (instantA === null || instantB === null) return null;
+  const digits = Math.max(instantA[2]?.length ?? 0, instantB[2]?.length ?? 0);
+  const [x, y] = [instantA, instantB].map((match) => `${match[1]}.${(match[2] ?? '').padEnd(digits, '0')}`) as [
+    string,
+    string,
+  ];
   return x < y ? -1 : Number(x > y);
 }

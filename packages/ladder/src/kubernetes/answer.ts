@@ -1,3 +1,5 @@
+// Sends requests to the Kubernetes API server, and turns its responses into results or refusals.
+
 import { messageOf, type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
 import { z } from 'zod';
 import type { KubeAnswer, KubeApi, KubeRequest } from './api.ts';
@@ -44,24 +46,25 @@ export async function ask(api: KubeApi, request: KubeRequest): Promise<Asked> {
     const why = messageOf(error);
     return { kind: 'refused', refusal: refusal('cluster-unreachable', `${api.server} gave no answer: ${why}.`) };
   }
-  return sort(request, answer);
+  return classify(request, answer);
 }
 
-function sort(request: KubeRequest, { status, body }: KubeAnswer): Asked {
+function classify(request: KubeRequest, { status, body }: KubeAnswer): Asked {
   if (status >= 200 && status < 300) return { kind: 'object', body };
-  const said = statusSchema.safeParse(body);
-  const message = said.success && said.data.message !== '' ? said.data.message : `status ${status}`;
-  const words = mayQuote(request, status) ? message : withoutValues(status, said.data);
-  const what = `${request.method} ${request.path}: ${words}`;
+  const parsedStatus = statusSchema.safeParse(body);
+  const message =
+    parsedStatus.success && parsedStatus.data.message !== '' ? parsedStatus.data.message : `status ${status}`;
+  const safeMessage = mayQuote(request, status) ? message : withoutValues(status, parsedStatus.data);
+  const what = `${request.method} ${request.path}: ${safeMessage}`;
   switch (status) {
     case 404:
       return { kind: 'absent' };
     case 409: {
-      const causes = (said.success ? said.data.details?.causes : undefined) ?? [];
+      const causes = (parsedStatus.success ? parsedStatus.data.details?.causes : undefined) ?? [];
       const owned = causes.filter(({ reason }) => reason === 'FieldManagerConflict');
       return {
         kind: 'conflict',
-        owned: owned.map(({ field, message: said }) => ({ field, manager: /"([^"]+)"/.exec(said)?.[1] ?? said })),
+        owned: owned.map(({ field, message: cause }) => ({ field, manager: /"([^"]+)"/.exec(cause)?.[1] ?? cause })),
         refusal: refusal(owned.length === 0 ? 'cluster-conflict' : 'field-owned-elsewhere', `${what}.`),
       };
     }
@@ -71,7 +74,7 @@ function sort(request: KubeRequest, { status, body }: KubeAnswer): Asked {
     case 403:
       return { kind: 'refused', refusal: refusal('cluster-access-refused', `${what}.`) };
     default: {
-      const busy = (status === 429 || status >= 500) && !MISFIT.test(message);
+      const busy = (status === 429 || status >= 500) && !SCHEMA_MISMATCH.test(message);
       return {
         kind: 'refused',
         refusal: refusal(busy ? 'cluster-unreachable' : 'cluster-request-refused', `${what}.`),
@@ -81,23 +84,28 @@ function sort(request: KubeRequest, { status, body }: KubeAnswer): Asked {
 }
 
 /** The start of the server's status 500 message for an applied object that does not fit its schema. */
-const MISFIT = /^failed to (?:create typed patch|convert new) object /;
+const SCHEMA_MISMATCH = /^failed to (?:create typed patch|convert new) object /;
 
 /** Whether the server's message may be shown. A message about a rejected Secret may contain its values (F30). */
 const mayQuote = ({ path }: KubeRequest, status: number): boolean =>
   !/\/secrets(?:\/|$)/.test(path) || [401, 403, 404, 409, 410].includes(status);
 
-function withoutValues(status: number, said: z.infer<typeof statusSchema> | undefined): string {
-  const fields = (said?.details?.causes ?? []).map(({ field }) => field);
-  const misfit = MISFIT.test(said?.message ?? '') ? (/\): (\.[\w.-]+)/.exec(said?.message ?? '')?.[1] ?? '') : '';
-  return [`status ${status}`, said?.reason ?? '', ...fields, misfit].filter((word) => word !== '').join(', ');
+/** Describes a failure by its status, reason and field names only, so that no value of a Secret is shown. */
+function withoutValues(status: number, statusBody: z.infer<typeof statusSchema> | undefined): string {
+  const fields = (statusBody?.details?.causes ?? []).map(({ field }) => field);
+  const mismatchedField = SCHEMA_MISMATCH.test(statusBody?.message ?? '')
+    ? (/\): (\.[\w.-]+)/.exec(statusBody?.message ?? '')?.[1] ?? '')
+    : '';
+  return [`status ${status}`, statusBody?.reason ?? '', ...fields, mismatchedField]
+    .filter((word) => word !== '')
+    .join(', ');
 }
 
 /** Parses the result of a read or a change. The object must exist and match the shape. */
-export function objectOf<T>(asked: Asked, shape: z.ZodType<T>, what: string): Outcome<T> {
-  switch (asked.kind) {
+export function objectOf<T>(result: Asked, shape: z.ZodType<T>, what: string): Outcome<T> {
+  switch (result.kind) {
     case 'object': {
-      const read = shape.safeParse(asked.body);
+      const read = shape.safeParse(result.body);
       if (read.success) return ok(read.data);
       const fields = read.error.issues.map(({ path }) => path.join('.')).join(', ');
       return refused(refusal('cluster-answer-unreadable', `${what} was answered without a usable ${fields}.`));
@@ -108,6 +116,6 @@ export function objectOf<T>(asked: Asked, shape: z.ZodType<T>, what: string): Ou
       return refused(refusal('cluster-conflict', `${what} changed while it was read.`));
     case 'conflict':
     case 'refused':
-      return refused(asked.refusal);
+      return refused(result.refusal);
   }
 }

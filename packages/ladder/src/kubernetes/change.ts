@@ -1,3 +1,5 @@
+// The two ways to change a Kubernetes object: a server-side apply, and a patch that depends on the version read.
+
 import { type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
 import { type Asked, ask } from './answer.ts';
 import type { KubeApi, PatchType } from './api.ts';
@@ -18,7 +20,7 @@ const isOurs = (manager: string): boolean => Object.values<string>(MANAGERS).inc
 /** How many times a change is attempted on an object that keeps changing. */
 const ATTEMPTS = 5;
 
-/** `refuse`: a field that another manager owns is left alone. `take`: it becomes ours. */
+/** What to do about a field that another manager owns: `refuse` leaves the field alone, and `take` takes it over. */
 export type FieldConflicts = 'refuse' | 'take';
 
 /** A server-side apply of exactly these fields. A repeat after a lost answer is harmless. */
@@ -40,11 +42,11 @@ export async function applyFields(
       },
       body: { type: 'application/apply-patch+yaml', value: fields },
     });
-  const asked = await apply(options.conflicts === 'take');
+  const result = await apply(options.conflicts === 'take');
   // If only our own managers own the fields, force the apply. The later change is the one that the guard cleared.
-  const ours =
-    asked.kind === 'conflict' && asked.owned.length > 0 && asked.owned.every(({ manager }) => isOurs(manager));
-  return ours ? apply(true) : asked;
+  const conflictsOnlyWithUs =
+    result.kind === 'conflict' && result.owned.length > 0 && result.owned.every(({ manager }) => isOurs(manager));
+  return conflictsOnlyWithUs ? apply(true) : result;
 }
 
 /**
@@ -58,7 +60,7 @@ export async function patchOver<T extends { readonly metadata: { readonly resour
   read: () => Promise<Outcome<T>>,
   change: (object: T) => Outcome<object | null>,
 ): Promise<Outcome<void>> {
-  let last: Refusal = refusal('cluster-conflict', `${path} was not changed.`);
+  let lastConflict: Refusal = refusal('cluster-conflict', `${path} was not changed.`);
   for (let attempt = 0; attempt < ATTEMPTS; attempt += 1) {
     const object = await read();
     if (!object.ok) return object;
@@ -67,17 +69,17 @@ export async function patchOver<T extends { readonly metadata: { readonly resour
     if (patch.value === null) return ok(undefined);
     const type: PatchType = 'application/merge-patch+json';
     const value = withVersion(patch.value, object.value.metadata.resourceVersion);
-    const asked = await ask(api, {
+    const result = await ask(api, {
       method: 'PATCH',
       path,
       query: { fieldManager: MANAGERS.scale },
       body: { type, value },
     });
-    if (asked.kind === 'object') return ok(undefined);
-    if (asked.kind !== 'conflict') return accepted(asked, path);
-    last = asked.refusal;
+    if (result.kind === 'object') return ok(undefined);
+    if (result.kind !== 'conflict') return accepted(result, path);
+    lastConflict = result.refusal;
   }
-  return refused(last);
+  return refused(lastConflict);
 }
 
 function withVersion(patch: object, resourceVersion: string): object {
@@ -86,8 +88,8 @@ function withVersion(patch: object, resourceVersion: string): object {
 }
 
 /** Converts the result of a change request to an outcome. */
-export function accepted(asked: Asked, what: string): Outcome<void> {
-  switch (asked.kind) {
+export function accepted(result: Asked, what: string): Outcome<void> {
+  switch (result.kind) {
     case 'object':
       return ok(undefined);
     case 'absent':
@@ -95,10 +97,10 @@ export function accepted(asked: Asked, what: string): Outcome<void> {
     case 'expired':
       return refused(refusal('cluster-conflict', `${what} was modified concurrently.`));
     case 'conflict': {
-      const { refusal: why, owned } = asked;
-      return refused(owned.length === 0 ? why : { ...why, detail: { owned: owned.map((one) => ({ ...one })) } });
+      const { refusal: why, owned } = result;
+      return refused(owned.length === 0 ? why : { ...why, detail: { owned: owned.map((field) => ({ ...field })) } });
     }
     case 'refused':
-      return refused(asked.refusal);
+      return refused(result.refusal);
   }
 }

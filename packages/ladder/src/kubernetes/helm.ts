@@ -42,7 +42,7 @@ export async function installedCharts(api: KubeApi, namespace: string): Promise<
   const path = `/api/v1/namespaces/${encodeURIComponent(namespace)}/secrets`;
   const listed = await listAll(api, path, secretSchema, { labelSelector: 'owner=helm,status=deployed' });
   if (!listed.ok) return listed;
-  const found: InstalledChart[] = [];
+  const charts: InstalledChart[] = [];
   for (const { metadata, data } of listed.value.items.filter(({ type }) => type === 'helm.sh/release.v1')) {
     const release = unpack(data['release'] ?? '');
     if (release === null) {
@@ -50,9 +50,15 @@ export async function installedCharts(api: KubeApi, namespace: string): Promise<
       return refused(refusal('cluster-answer-unreadable', reason));
     }
     const { name: chart, version: chartVersion } = release.chart.metadata;
-    found.push({ chart, chartVersion, release: release.name, revision: release.version, values: release.config ?? {} });
+    charts.push({
+      chart,
+      chartVersion,
+      release: release.name,
+      revision: release.version,
+      values: release.config ?? {},
+    });
   }
-  return ok(found);
+  return ok(charts);
 }
 
 /**
@@ -66,12 +72,12 @@ export async function storedReleaseValues(
 ): Promise<Evidence<StoredRelease>> {
   const installed = await installedCharts(api, namespace);
   if (!installed.ok) return unknown(installed.refusal.reason);
-  const found = installed.value.filter((one) => one.chart === chart);
-  const [only] = found;
+  const releases = installed.value.filter((entry) => entry.chart === chart);
+  const [only] = releases;
   if (only === undefined) return absent;
   const { chart: _, ...stored } = only;
-  if (found.length === 1) return seen(stored);
-  return unknown(`${found.map(({ release }) => release).join(' and ')} in ${namespace} are both of chart ${chart}`);
+  if (releases.length === 1) return seen(stored);
+  return unknown(`${releases.map(({ release }) => release).join(' and ')} in ${namespace} are both of chart ${chart}`);
 }
 
 /** A secret's value is base64. Inside it, Helm stores JSON that is gzipped and base64-encoded again. */
@@ -117,15 +123,17 @@ export interface ChartDrift {
 
 /** Compares two namespaces' charts by chart name, because a release usually has a different name in each slot. */
 export function chartDrift(from: readonly InstalledChart[], to: readonly InstalledChart[]): readonly ChartDrift[] {
-  const several = (chart: string): boolean =>
-    [from, to].some((side) => side.filter((one) => one.chart === chart).length > 1);
-  const named = (side: readonly InstalledChart[]) =>
-    new Map(side.map((one) => [several(one.chart) ? `${one.chart} (${one.release})` : one.chart, one]));
-  const [here, there] = [named(from), named(to)];
-  return [...new Set([...here.keys(), ...there.keys()])].toSorted().map((chart) => {
-    const [one, other] = [here.get(chart), there.get(chart)];
-    const values = one === undefined || other === undefined ? [] : valueDrift(one.values, other.values);
-    return { chart, from: one?.chartVersion ?? null, to: other?.chartVersion ?? null, values };
+  const hasSeveralReleases = (chart: string): boolean =>
+    [from, to].some((side) => side.filter((entry) => entry.chart === chart).length > 1);
+  const indexByName = (side: readonly InstalledChart[]) =>
+    new Map(
+      side.map((entry) => [hasSeveralReleases(entry.chart) ? `${entry.chart} (${entry.release})` : entry.chart, entry]),
+    );
+  const [fromCharts, toCharts] = [indexByName(from), indexByName(to)];
+  return [...new Set([...fromCharts.keys(), ...toCharts.keys()])].toSorted().map((chart) => {
+    const [fromChart, toChart] = [fromCharts.get(chart), toCharts.get(chart)];
+    const values = fromChart === undefined || toChart === undefined ? [] : valueDrift(fromChart.values, toChart.values);
+    return { chart, from: fromChart?.chartVersion ?? null, to: toChart?.chartVersion ?? null, values };
   });
 }
 

@@ -12,30 +12,35 @@ export type RolloutStanding =
  * is available, and no old replica is left. A status from an older generation is ignored (I10).
  */
 export function standingOf(ref: WorkloadRef, { metadata, spec, status }: KubeWorkload): RolloutStanding {
-  const daemon = ref.kind === 'daemonset';
-  const wanted = daemon ? status.desiredNumberScheduled : spec.replicas;
-  const updated = daemon ? status.updatedNumberScheduled : status.updatedReplicas;
-  const ready = daemon ? status.numberAvailable : availableOf(ref, status);
-  const going = (waitingOn: string): RolloutStanding => ({
+  const isDaemonSet = ref.kind === 'daemonset';
+  const wanted = isDaemonSet ? status.desiredNumberScheduled : spec.replicas;
+  const updated = isDaemonSet ? status.updatedNumberScheduled : status.updatedReplicas;
+  const ready = isDaemonSet ? status.numberAvailable : availableOf(ref, status);
+  const waitingFor = (waitingOn: string): RolloutStanding => ({
     kind: 'going',
     progress: { workload: `${ref.kind}/${ref.name}`, updated, ready, wanted, waitingOn },
   });
-  if (status.observedGeneration < metadata.generation) return going('its controller to see the change');
-  const barred = whatBars(ref, spec);
-  if (barred !== null) return { kind: 'failed', because: barred };
-  const changed = changedAt(metadata);
-  const late = status.conditions.find(
-    ({ type, reason, lastUpdateTime: said = '' }) =>
-      type === 'Progressing' && reason === 'ProgressDeadlineExceeded' && (said === '' || said > changed),
+  if (status.observedGeneration < metadata.generation) return waitingFor('its controller to see the change');
+  const obstacle = whyNeverRollsOut(ref, spec);
+  if (obstacle !== null) return { kind: 'failed', because: obstacle };
+
+  const specChangedAt = changedAt(metadata);
+  const timeout = status.conditions.find(
+    ({ type, reason, lastUpdateTime: reportedAt = '' }) =>
+      type === 'Progressing' &&
+      reason === 'ProgressDeadlineExceeded' &&
+      (reportedAt === '' || reportedAt > specChangedAt),
   );
-  if (late !== undefined) return { kind: 'failed', because: late.message || 'its progress deadline passed' };
+  if (timeout !== undefined) return { kind: 'failed', because: timeout.message || 'its progress deadline passed' };
+
+  // A partition keeps that many replicas on the old template, so they need no update.
   const partition = spec.updateStrategy?.rollingUpdate?.partition ?? 0;
-  if (updated < wanted - partition) return going(`${wanted - partition - updated} of ${wanted} to be updated`);
-  if (!daemon && status.replicas > wanted) return going(`${status.replicas - wanted} of the old ones to end`);
-  if (ready < wanted) return going(`${wanted - ready} of ${wanted} to become available`);
+  if (updated < wanted - partition) return waitingFor(`${wanted - partition - updated} of ${wanted} to be updated`);
+  if (!isDaemonSet && status.replicas > wanted) return waitingFor(`${status.replicas - wanted} of the old ones to end`);
+  if (ready < wanted) return waitingFor(`${wanted - ready} of ${wanted} to become available`);
   const { currentRevision, updateRevision } = status;
   if (ref.kind === 'statefulset' && partition === 0 && wanted > 0 && currentRevision !== updateRevision) {
-    return going(`revision ${updateRevision ?? 'unknown'} to become the current one`);
+    return waitingFor(`revision ${updateRevision ?? 'unknown'} to become the current one`);
   }
   return { kind: 'ready' };
 }
@@ -50,14 +55,14 @@ export function countStanding(
   { metadata, spec, status }: KubeWorkload,
 ): RolloutStanding {
   const [ready, updated] = [availableOf(ref, status), status.updatedReplicas];
-  const going = (waitingOn: string): RolloutStanding => ({
+  const waitingFor = (waitingOn: string): RolloutStanding => ({
     kind: 'going',
     progress: { workload: `${ref.kind}/${ref.name}`, updated, ready, wanted, waitingOn },
   });
   if (spec.replicas !== wanted) return { kind: 'failed', because: `another writer set the count to ${spec.replicas}` };
-  if (status.observedGeneration < metadata.generation) return going('its controller to see the change');
-  if (status.replicas > wanted) return going(`${status.replicas - wanted} of ${status.replicas} to end`);
-  return ready < wanted ? going(`${wanted - ready} of ${wanted} to become available`) : { kind: 'ready' };
+  if (status.observedGeneration < metadata.generation) return waitingFor('its controller to see the change');
+  if (status.replicas > wanted) return waitingFor(`${status.replicas - wanted} of ${status.replicas} to end`);
+  return ready < wanted ? waitingFor(`${wanted - ready} of ${wanted} to become available`) : { kind: 'ready' };
 }
 
 /**
@@ -73,7 +78,7 @@ const availableOf = (ref: WorkloadRef, status: KubeWorkload['status']): number =
   ref.kind === 'statefulset' ? Math.min(status.readyReplicas, status.availableReplicas) : status.availableReplicas;
 
 /** Why the cluster would never roll out this workload by itself, or `null`. */
-function whatBars(ref: WorkloadRef, { paused, updateStrategy }: KubeWorkload['spec']): string | null {
+function whyNeverRollsOut(ref: WorkloadRef, { paused, updateStrategy }: KubeWorkload['spec']): string | null {
   if (paused) return `the rollout of ${ref.kind}/${ref.name} is paused`;
   if (updateStrategy?.type === 'OnDelete') return `${ref.kind}/${ref.name} is updated only when its pods are deleted`;
   return null;

@@ -23,6 +23,7 @@ export function readDocument(source: string | Uint8Array, file: string): LadderD
     const { line, column, shown, because } = decoded.fault;
     return [{ file, line, column, text: shown, code: 'ladder-syntax', field: '', message: because }];
   }
+
   const { text } = decoded;
   const lines = text.split('\n');
   const counter = new LineCounter();
@@ -30,30 +31,34 @@ export function readDocument(source: string | Uint8Array, file: string): LadderD
     const { line, col } = counter.linePos(offset);
     return { file, line, column: col, text: lines[line - 1] ?? '' };
   };
-  const syntax = (offset: number, message: string): LadderFault => {
+  const syntaxFault = (offset: number, message: string): LadderFault => {
     const place = placeAt(offset);
     return { ...place, code: 'ladder-syntax', field: '', message: message + lookalikeAt(text, place) };
   };
+
   if (Buffer.byteLength(text) > LADDER_LIMIT_BYTES) {
-    return [{ ...syntax(0, `the file is larger than ${LADDER_LIMIT_BYTES} bytes`), line: 1, column: 1 }];
+    return [{ ...syntaxFault(0, `the file is larger than ${LADDER_LIMIT_BYTES} bytes`), line: 1, column: 1 }];
   }
-  const document = parsed(text, counter);
-  if (document === null) return [{ ...syntax(0, 'the file is nested too deeply'), line: 1, column: 1 }];
+  const document = parseYaml(text, counter);
+  if (document === null) return [{ ...syntaxFault(0, 'the file is nested too deeply'), line: 1, column: 1 }];
+
   const faults = [...document.errors, ...document.warnings].map(({ pos, message }) =>
-    syntax(pos[0], (message.split('\n')[0] ?? '').replace(/ at line .*$/, '')),
+    syntaxFault(pos[0], (message.split('\n')[0] ?? '').replace(/ at line .*$/, '')),
   );
   visit(document, (_, node) => {
-    if (isAlias(node)) faults.push(syntax(node.range?.[0] ?? 0, 'an alias: write the value where it belongs'));
-    if (isScalar(node) && node.value === '__proto__') faults.push(syntax(node.range?.[0] ?? 0, '__proto__ is no word'));
+    if (isAlias(node)) faults.push(syntaxFault(node.range?.[0] ?? 0, 'an alias: write the value where it belongs'));
+    if (isScalar(node) && node.value === '__proto__')
+      faults.push(syntaxFault(node.range?.[0] ?? 0, '__proto__ is no word'));
   });
   if (faults.length > 0) return faults;
+
   const offset = (path: LadderPath): number => offsetOf(document.contents, path);
   const value: unknown = document.toJS();
-  return { value, place: (path) => placeAt(offset(path)), lookalike: (path) => lookalikeIn(written(value, path)) };
+  return { value, place: (path) => placeAt(offset(path)), lookalike: (path) => lookalikeIn(textAt(value, path)) };
 }
 
 /** The text at a path: the value if it is a string, and otherwise the key. */
-function written(value: unknown, path: LadderPath): string {
+function textAt(value: unknown, path: LadderPath): string {
   const at = path.reduce<unknown>((from, part) => (isRecord(from) ? from[part] : undefined), value);
   return typeof at === 'string' ? at : String(path.at(-1) ?? '');
 }
@@ -61,7 +66,8 @@ function written(value: unknown, path: LadderPath): string {
 const isRecord = (value: unknown): value is Readonly<Record<string | number, unknown>> =>
   typeof value === 'object' && value !== null;
 
-function parsed(text: string, lineCounter: LineCounter) {
+/** Returns `null` if the text is nested so deeply that the parser overflows the stack. */
+function parseYaml(text: string, lineCounter: LineCounter) {
   try {
     return parseDocument(text, { version: '1.2', uniqueKeys: true, strict: true, lineCounter, prettyErrors: true });
   } catch (error) {

@@ -30,6 +30,7 @@ export function cycleIn(edges: Edges): readonly string[] | null {
 /** A shortest path, including both ends. Ties go to the edge declared first. Returns `null` if there is no path. */
 export function shortestPath(edges: Edges, from: string, to: string): readonly string[] | null {
   const cameFrom = new Map<string, string | null>([[from, null]]);
+  // The map is also the queue of this breadth-first search, because its iterator visits new entries.
   for (const node of cameFrom.keys()) {
     if (node === to) return backFrom(to, cameFrom);
     for (const next of edges.get(node) ?? []) if (!cameFrom.has(next)) cameFrom.set(next, node);
@@ -45,14 +46,14 @@ function backFrom(end: string, cameFrom: ReadonlyMap<string, string | null>): re
 
 /** The number of edges in the longest path to each name. The graph must be acyclic. */
 export function depths(edges: Edges): ReadonlyMap<string, number> {
-  const before = new Map([...edges.keys()].map((node) => [node, [] as string[]]));
-  for (const [node, nexts] of edges) for (const next of nexts) before.get(next)?.push(node);
-  const known = new Map<string, number>();
+  const predecessors = new Map([...edges.keys()].map((node) => [node, [] as string[]]));
+  for (const [node, successors] of edges) for (const next of successors) predecessors.get(next)?.push(node);
+  const depthByNode = new Map<string, number>();
   const depthOf = (node: string): number => {
-    const depth = known.get(node) ?? Math.max(-1, ...(before.get(node) ?? []).map(depthOf)) + 1;
-    known.set(node, depth);
+    const depth = depthByNode.get(node) ?? Math.max(-1, ...(predecessors.get(node) ?? []).map(depthOf)) + 1;
+    depthByNode.set(node, depth);
     return depth;
   };
   for (const node of edges.keys()) depthOf(node);
-  return known;
+  return depthByNode;
 }

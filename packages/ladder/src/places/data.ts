@@ -21,7 +21,7 @@ export function dataAt(place: DataPlace, operations: ReleaseOperations | null): 
         standing,
         locate: () => place.path,
         neutralise: place.neutralise,
-        ...(place.watermark === undefined ? {} : { watermark: marks(place.watermark) }),
+        ...(place.watermark === undefined ? {} : { watermark: watermarkOptions(place.watermark) }),
       });
     case 'directory':
       return directoryData({ description, standing, locate: () => place.path });
@@ -33,7 +33,7 @@ export function dataAt(place: DataPlace, operations: ReleaseOperations | null): 
         standing,
         locate: () => connection,
         neutralise: place.neutralise,
-        ...(place.watermark === undefined ? {} : { watermark: marks(place.watermark) }),
+        ...(place.watermark === undefined ? {} : { watermark: watermarkOptions(place.watermark) }),
       });
     }
   }
@@ -41,14 +41,15 @@ export function dataAt(place: DataPlace, operations: ReleaseOperations | null): 
 
 type Marks = NonNullable<Extract<DataPlace, { kind: 'sqlite' }>['watermark']>;
 
-const marks = ({ mark, count }: Marks) => ({ count, ...(mark === undefined ? {} : { mark }) });
+const watermarkOptions = ({ mark, count }: Marks) => ({ count, ...(mark === undefined ? {} : { mark }) });
 
+/** Chooses how to stop the app for a load: only the named target if the driver can, and otherwise the whole slot. */
 function controlOf({ standstill, target }: DataPlace, operations: ReleaseOperations | null): AppControl {
   if (standstill !== 'sleep' || operations === null) return NOTHING_RUNS;
-  return (target === undefined ? null : operations.controlOf?.(target, STANDSTILL_MS)) ?? asleep(operations);
+  return (target === undefined ? null : operations.controlOf?.(target, STANDSTILL_MS)) ?? sleepControl(operations);
 }
 
-const asleep = (operations: ReleaseOperations): AppControl => ({
+const sleepControl = (operations: ReleaseOperations): AppControl => ({
   async stop(clearance, { namespace }) {
     const slept = await operations.sleep(clearance, { namespace, deadlineMs: STANDSTILL_MS });
     return slept.ok ? ok(null) : slept;

@@ -8,7 +8,7 @@ import { readBytes, readBytesIfAny, realPath } from './files.ts';
 /** Where the stored baselines of ladders, called floors, are kept. Editing a ladder file does not affect them. */
 export interface Floors {
   /**
-   * Each holds a ladder file's stored baseline (its floor) under that file's own path, as in
+   * Each directory stores a ladder file's baseline under the ladder file's full path, as in
    * `<directory>/srv/shop/ladder.yaml`.
    */
   readonly directories: readonly [first: string, ...others: string[]];
@@ -24,15 +24,20 @@ export interface Floor {
 }
 
 /** Loads the baseline that the places file names, and any baseline stored for the ladder file. */
-export async function floorOf(ladder: string, named: string | undefined, floors?: Floors): Promise<Outcome<Floor>> {
+export async function floorOf(
+  ladder: string,
+  baselineFile: string | undefined,
+  floors?: Floors,
+): Promise<Outcome<Floor>> {
   const baselines: Baseline[] = [];
-  if (named !== undefined) {
-    const source = await readBytes(named);
-    const read = source.ok ? baselineOf(source.value, named) : source;
+  if (baselineFile !== undefined) {
+    const source = await readBytes(baselineFile);
+    const read = source.ok ? baselineOf(source.value, baselineFile) : source;
     if (!read.ok) return read;
     baselines.push(read.value);
   }
-  const [wanted] = baselines;
+  const [namedBaseline] = baselines;
+
   const places = (floors?.directories ?? []).map((directory) => keptAt(directory, ladder));
   for (const place of places) {
     const source = await readBytesIfAny(place);
@@ -42,10 +47,12 @@ export async function floorOf(ladder: string, named: string | undefined, floors?
     if (!read.ok) return read;
     baselines.push(read.value);
   }
-  const [own] = places;
-  const keeps = floors?.keep === true && wanted !== undefined && own !== undefined;
-  const before = baselines.find(({ file }) => file === own);
-  const notes = keeps && guardsMore(wanted, before) ? [await keep(wanted, own)] : [];
+
+  const [firstPlace] = places;
+  const mayStore = floors?.keep === true && namedBaseline !== undefined && firstPlace !== undefined;
+  const stored = baselines.find(({ file }) => file === firstPlace);
+  const notes =
+    mayStore && shouldReplace(namedBaseline, stored) ? [await storeBaseline(namedBaseline, firstPlace)] : [];
   return ok({ baselines: baselines.map(({ registry }) => registry), notes });
 }
 
@@ -68,18 +75,20 @@ function baselineOf(source: Uint8Array, file: string): Outcome<Baseline> {
 }
 
 /** A stored baseline is replaced only by one that guards at least as much. Only a person can weaken it. */
-const guardsMore = (wanted: Baseline, before: Baseline | undefined): boolean =>
-  before === undefined || (wanted.text !== before.text && loadOver(before.registry, wanted.registry.ladder).ok);
+const shouldReplace = (namedBaseline: Baseline, stored: Baseline | undefined): boolean =>
+  stored === undefined ||
+  (namedBaseline.text !== stored.text && loadOver(stored.registry, namedBaseline.registry.ladder).ok);
 
-async function keep({ file, text }: Baseline, place: string): Promise<string> {
-  const why = await mkdir(dirname(place), { recursive: true, mode: 0o700 }).then(
+/** Writes the baseline to `place`. Returns a note that tells the operator whether this worked. */
+async function storeBaseline({ file, text }: Baseline, place: string): Promise<string> {
+  const failure = await mkdir(dirname(place), { recursive: true, mode: 0o700 }).then(
     async () => {
       const written = await replaceFile(place, text);
       return written.kind === 'failed' ? written.because : null;
     },
     (error: unknown) => String(error),
   );
-  return why === null
+  return failure === null
     ? `The baseline ${file} is kept as ${place}: what it guards stays guarded without the places file.`
-    : `The baseline ${file} holds only while the places file names it: it could not be kept as ${place} (${why}).`;
+    : `The baseline ${file} holds only while the places file names it: it could not be kept as ${place} (${failure}).`;
 }

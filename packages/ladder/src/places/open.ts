@@ -26,8 +26,8 @@ export interface PlacesOptions {
    */
   readonly floors?: Floors;
   /**
-   * Called before reading files that define what runs or what is guarded. Its refusal is returned for the ladder or the
-   * slot.
+   * Checks the files that define what runs or what is guarded, before they are read. If it refuses, opening the ladder
+   * or the slot's operations fails with that refusal.
    */
   readonly trust?: (paths: readonly string[]) => Promise<Outcome<null>>;
   /** The API server for a service account's credentials. Defaults to the address that every pod knows. */
@@ -66,38 +66,41 @@ export interface OpenLadder {
 /** Reads both files and whatever they name; connects to nothing until operations or data are asked for. */
 export async function openLadder(options: PlacesOptions): Promise<Outcome<OpenLadder>> {
   const floors = (options.floors?.directories ?? []).map((directory) => keptAt(directory, options.ladder));
-  const given = await options.trust?.([
+  const filesTrusted = await options.trust?.([
     options.ladder,
     ...(options.places === null ? [] : [options.places]),
     ...floors,
   ]);
-  if (given?.ok === false) return given;
+  if (filesTrusted?.ok === false) return filesTrusted;
+
   const ladder = await readLadder(options.ladder);
   if (!ladder.ok) return ladder;
   const places = options.places === null ? ok(null) : await readPlaces(options.places, ladder.value, options);
   if (!places.ok) return places;
-  const named = await options.trust?.(places.value?.baseline === undefined ? [] : [places.value.baseline]);
-  if (named?.ok === false) return named;
+
+  const baselineTrusted = await options.trust?.(places.value?.baseline === undefined ? [] : [places.value.baseline]);
+  if (baselineTrusted?.ok === false) return baselineTrusted;
   const floor = await floorOf(options.ladder, places.value?.baseline, options.floors);
   if (!floor.ok) return floor;
   const registry = registryOf(ladder.value, floor.value, places.value?.demotions, options);
   if (!registry.ok) return registry;
-  const made = new Map<string, Promise<Outcome<ReleaseOperations>>>();
+
+  const connections = new Map<string, Promise<Outcome<ReleaseOperations>>>();
   const place = (slot: Slot) => places.value?.slots[slot.name];
 
   const operations = (slot: Slot): Promise<Outcome<ReleaseOperations>> => {
     const runs = place(slot)?.runs;
     if (runs === undefined) return Promise.resolve(missing(slot, 'runs'));
-    const known = made.get(slot.name) ?? connect(runs, options);
-    made.set(slot.name, known);
-    return known;
+    const connection = connections.get(slot.name) ?? connect(runs, options);
+    connections.set(slot.name, connection);
+    return connection;
   };
 
   /** Lists the stores of a slot's workloads. Only an Idunn fleet knows them, so other slots get an empty list. */
   async function storesOf(slot: Slot): Promise<Outcome<readonly WorkloadStore[]>> {
     if (place(slot)?.runs?.kind !== 'idunn') return ok([]);
-    const running = await operations(slot);
-    return running.ok ? ((await running.value.stores?.(slot)) ?? ok([])) : running;
+    const driver = await operations(slot);
+    return driver.ok ? ((await driver.value.stores?.(slot)) ?? ok([])) : driver;
   }
 
   return ok({
@@ -109,14 +112,14 @@ export async function openLadder(options: PlacesOptions): Promise<Outcome<OpenLa
     operations,
     service: (slot) => place(slot)?.service,
     async data(slot) {
-      const at = place(slot)?.data;
-      if (at === undefined) return missing(slot, 'data');
+      const dataPlace = place(slot)?.data;
+      if (dataPlace === undefined) return missing(slot, 'data');
       const stores = await storesOf(slot);
-      const moved = stores.ok ? whyNotHere(at, stores.value) : null;
+      const moved = stores.ok ? whyNotHere(dataPlace, stores.value) : null;
       if (moved !== null) return refused(moved);
-      if (at.standstill !== 'sleep') return ok(dataAt(at, null));
-      const running = await operations(slot);
-      return running.ok ? ok(dataAt(at, running.value)) : running;
+      if (dataPlace.standstill !== 'sleep') return ok(dataAt(dataPlace, null));
+      const driver = await operations(slot);
+      return driver.ok ? ok(dataAt(dataPlace, driver.value)) : driver;
     },
     async leftOut(slot) {
       const data = place(slot)?.data;
@@ -128,7 +131,7 @@ export async function openLadder(options: PlacesOptions): Promise<Outcome<OpenLa
 }
 
 async function connect(runs: RunsPlace, options: PlacesOptions): Promise<Outcome<ReleaseOperations>> {
-  const trusted = await options.trust?.(filesOf(runs));
+  const trusted = await options.trust?.(filesToTrust(runs));
   if (trusted?.ok === false) return trusted;
   switch (runs.kind) {
     case 'idunn': {
@@ -136,10 +139,10 @@ async function connect(runs: RunsPlace, options: PlacesOptions): Promise<Outcome
       return refused(refusal('place-missing', `Nothing here operates the fleet ${runs.fleet}.`));
     }
     case 'kubernetes': {
-      const isAccount = statSync(runs.kubeconfig, { throwIfNoEntry: false })?.isDirectory() === true;
-      const kubeconfig = isAccount ? ok(accountConfig(options.ownCluster)) : await readConfig(runs.kubeconfig);
+      const isServiceAccount = statSync(runs.kubeconfig, { throwIfNoEntry: false })?.isDirectory() === true;
+      const kubeconfig = isServiceAccount ? ok(accountConfig(options.ownCluster)) : await readConfig(runs.kubeconfig);
       if (!kubeconfig.ok) return kubeconfig;
-      const directory = isAccount ? runs.kubeconfig : dirname(runs.kubeconfig);
+      const directory = isServiceAccount ? runs.kubeconfig : dirname(runs.kubeconfig);
       const { connectCluster, kubernetesOperations } = await import('../kubernetes/index.ts');
       const { clock, timers = systemTimers } = options;
       const context = runs.context === undefined ? {} : { context: runs.context };
@@ -159,7 +162,7 @@ async function connect(runs: RunsPlace, options: PlacesOptions): Promise<Outcome
   }
 }
 
-const filesOf = (runs: RunsPlace): readonly string[] =>
+const filesToTrust = (runs: RunsPlace): readonly string[] =>
   runs.kind === 'kubernetes'
     ? [runs.kubeconfig]
     : [resolve(runs.fleet, 'fleet.toml'), ...(runs.authorizer === undefined ? [] : [runs.authorizer])];
@@ -190,7 +193,7 @@ async function readLadder(file: string): Promise<Outcome<Ladder>> {
   return source.ok ? parseLadder(source.value, file) : source;
 }
 
-/** The file with its paths made absolute. */
+/** Reads the places file, and makes the paths in it absolute. */
 async function readPlaces(file: string, ladder: Ladder, { trust }: PlacesOptions): Promise<Outcome<PlacesFile>> {
   const source = await readBytes(file);
   if (!source.ok) return source;

@@ -13,25 +13,28 @@ export function sharedData(slots: PlacesFile['slots']): readonly SharedData[] {
     data === undefined ? [] : [{ slot, claims: claimsOf(data) }],
   );
   return placed.flatMap(({ slot, claims }, index) => {
-    const other = placed.slice(0, index).find((earlier) => meet(earlier.claims, claims));
+    const other = placed.slice(0, index).find((earlier) => overlap(earlier.claims, claims));
     return other === undefined ? [] : [{ slot, other: other.slot }];
   });
 }
 
-/** The names of the data and of what a load creates and removes, each with its parent directories. */
+/**
+ * Lists the locations that a slot claims: its data, and the temporary names that a load creates beside the data. Each
+ * claim is an array of the location and then its parent directories.
+ */
 function claimsOf(data: DataPlace): readonly (readonly string[])[] {
-  const beside = data.kind === 'sqlite' ? ['', '.incoming'] : ['', '.incoming', '.previous'];
-  if (data.kind !== 'postgres') return beside.map((suffix) => upward(`${data.path}${suffix}`));
+  const suffixes = data.kind === 'sqlite' ? ['', '.incoming'] : ['', '.incoming', '.previous'];
+  if (data.kind !== 'postgres') return suffixes.map((suffix) => withAncestors(`${data.path}${suffix}`));
   const server = `${data.host.toLowerCase()}:${data.port}`;
   return ['', '_incoming', '_previous'].map((suffix) => [`${server}/${data.database}${suffix}`]);
 }
 
 /** A path and every directory above it. */
-function upward(path: string): readonly string[] {
+function withAncestors(path: string): readonly string[] {
   const above = dirname(path);
-  return above === path ? [path] : [path, ...upward(above)];
+  return above === path ? [path] : [path, ...withAncestors(above)];
 }
 
 /** Whether a claim in one list equals or is inside a claim in the other. */
-const meet = (these: readonly (readonly string[])[], those: readonly (readonly string[])[]): boolean =>
-  these.some((one) => those.some((other) => one.includes(other[0] ?? '') || other.includes(one[0] ?? '')));
+const overlap = (these: readonly (readonly string[])[], those: readonly (readonly string[])[]): boolean =>
+  these.some((claim) => those.some((other) => claim.includes(other[0] ?? '') || other.includes(claim[0] ?? '')));

@@ -36,7 +36,8 @@ export const evidence = <T extends z.ZodType>(value: T) =>
 export const plan = typed<Plan>(shownPlan.omit({ policy: true, stateChange: true, difference: true }));
 export const staticPlan = typed<StaticPlan>(shownStaticPlan.omit({ policy: true, difference: true })).refine(
   // The agent appends both names to its own directories, so they must not lead elsewhere.
-  ({ site }) => [site.artifact, site.carry?.destination ?? site.artifact].every((one) => name.safeParse(one).success),
+  ({ site }) =>
+    [site.artifact, site.carry?.destination ?? site.artifact].every((fileName) => name.safeParse(fileName).success),
   'the artifact and the carried file of a site are single names',
 );
 export const anyPlan = z.union([plan, staticPlan]);
@@ -53,17 +54,18 @@ export const exit = object({ code: z.int().nullable(), signal: text.nullable() }
 
 /** Parses a value, or returns where it violates the schema. An unknown field is a violation. */
 export function readStrictly<T>(schema: z.ZodType<T>, sent: unknown): { value: T } | { fault: string } {
-  const read = schema.safeParse(sent);
-  if (!read.success) return { fault: z.prettifyError(read.error).replaceAll(/\s+/g, ' ').slice(0, 500) };
-  const dropped = droppedField(sent, read.data);
-  return dropped === null ? { value: read.data } : { fault: `the field ${dropped} is unknown` };
+  const parsed = schema.safeParse(sent);
+  if (!parsed.success) return { fault: z.prettifyError(parsed.error).replaceAll(/\s+/g, ' ').slice(0, 500) };
+  const dropped = droppedField(sent, parsed.data);
+  return dropped === null ? { value: parsed.data } : { fault: `the field ${dropped} is unknown` };
 }
 
-function droppedField(sent: unknown, read: unknown): string | null {
+/** Returns the path of the first field that parsing stripped from `sent`, or `null` if it stripped none. */
+function droppedField(sent: unknown, parsed: unknown): string | null {
   if (typeof sent !== 'object' || sent === null) return null;
   for (const [key, value] of Object.entries(sent)) {
-    if (!Object.hasOwn(Object(read), key)) return key;
-    const inner = droppedField(value, Reflect.get(Object(read), key));
+    if (!Object.hasOwn(Object(parsed), key)) return key;
+    const inner = droppedField(value, Reflect.get(Object(parsed), key));
     if (inner !== null) return Array.isArray(sent) ? inner : `${key}.${inner}`;
   }
   return null;

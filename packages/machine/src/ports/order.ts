@@ -10,36 +10,44 @@ const OWNERS_LIMIT = 4_096;
  * session. So a read waits for all changes requested before it, in any session (I1, I6).
  */
 export function createTurns() {
-  const last = new Map<string, Promise<unknown>>();
+  const lastChanges = new Map<string, Promise<unknown>>();
   const owners = new Map<string, string>();
 
-  function keysOf({ target, activation, state }: CallSubject): readonly string[] {
+  /**
+   * Returns the queues that a call belongs to. A call may name only an activation or a state, so `owners` remembers
+   * their target from earlier calls.
+   */
+  function queueKeys({ target, activation, state }: CallSubject): readonly string[] {
     const parts = [activation && `activation ${activation}`, state && `state ${state.root}`];
-    const named = parts.filter((key) => typeof key === 'string');
-    const owner = target ?? named.map((key) => owners.get(key)).find((one) => one !== undefined);
-    if (owner === undefined) return named;
-    for (const key of named) {
+    const subjectKeys = parts.filter((key) => typeof key === 'string');
+    const owner = target ?? subjectKeys.map((key) => owners.get(key)).find((candidate) => candidate !== undefined);
+    if (owner === undefined) return subjectKeys;
+    for (const key of subjectKeys) {
       owners.delete(key);
       owners.set(key, owner);
     }
+    // Evict the least recently used entries. The loop above moved this call's keys to the end of the map.
     for (const key of owners.keys()) if (owners.size <= OWNERS_LIMIT || !owners.delete(key)) break;
-    return [...named, owner];
+    return [...subjectKeys, owner];
   }
 
   return <T>(turn: CallRow['turn'], subject: CallSubject, work: () => Promise<T>): Promise<T> => {
-    const keys = keysOf(subject);
+    const keys = queueKeys(subject);
     if (turn === undefined) return work();
-    const mine = Promise.all(keys.flatMap((key) => last.get(key) ?? [])).then(work);
-    if (turn === 'waits') return mine;
-    const ended: Promise<unknown> = Promise.allSettled([mine]).finally(() => {
-      for (const key of keys) if (last.get(key) === ended) last.delete(key);
+    const result = Promise.all(keys.flatMap((key) => lastChanges.get(key) ?? [])).then(work);
+    // Such a call waits for earlier changes, but later calls do not wait for it.
+    if (turn === 'waits') return result;
+
+    const ended: Promise<unknown> = Promise.allSettled([result]).finally(() => {
+      for (const key of keys) if (lastChanges.get(key) === ended) lastChanges.delete(key);
     });
-    for (const key of keys) last.set(key, ended);
-    return mine;
+    for (const key of keys) lastChanges.set(key, ended);
+    return result;
   };
 }
 
 interface SharedWork {
+  /** The digest of the request's arguments. */
   readonly asked: string;
   readonly abort: AbortController;
   readonly answer: Promise<unknown>;
@@ -67,8 +75,8 @@ export function createSharedWork() {
   }
 
   return (key: string, args: Json, deps: CallDeps, work: (deps: CallDeps) => Promise<unknown>) => {
-    const [asked, before] = [digestJson(args), running.get(key)];
-    const shared = before?.asked === asked && !before.abort.signal.aborted ? before : begin(key, asked, work);
+    const [asked, existing] = [digestJson(args), running.get(key)];
+    const shared = existing?.asked === asked && !existing.abort.signal.aborted ? existing : begin(key, asked, work);
     shared.to.progress = deps.progress;
     if (deps.signal.aborted) shared.abort.abort();
     deps.signal.addEventListener('abort', () => shared.abort.abort());

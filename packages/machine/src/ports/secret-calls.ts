@@ -35,13 +35,13 @@ const BATCH_BYTES = 400_000;
 /** The stored secrets that a call needs: those of its programs, and the URL of its database server. */
 export function storedSecretsOf(subject: CallSubject): readonly StoredSecretName[] {
   const { plan, launch, state = null, incumbent, secrets: further = [] } = subject;
-  const asked = withCommandSecrets([
+  const needed = withCommandSecrets([
     ...plannedSecrets(plan ?? { ...(launch && { launch }), state, runners: {} }),
     ...(incumbent?.launch.secrets ?? []),
     ...further,
   ]);
-  return asked.flatMap((one) =>
-    'storedFor' in one ? { storedFor: one.storedFor, name: one.storedAs ?? one.name } : [],
+  return needed.flatMap((secret) =>
+    'storedFor' in secret ? { storedFor: secret.storedFor, name: secret.storedAs ?? secret.name } : [],
   );
 }
 
@@ -58,14 +58,14 @@ export async function sendSecrets(
 ): Promise<Refusal | null> {
   if (port === undefined) return refusal('agent-too-old', `The agent of ${target} cannot receive stored secrets.`);
   let batch: SealedSecret[] = [];
-  for (const [at, one] of names.entries()) {
-    const secret = await seal(one);
+  for (const [index, secretName] of names.entries()) {
+    const secret = await seal(secretName);
     if (!secret.ok) return secret.refusal;
     batch.push(secret.value);
-    if (at < names.length - 1 && JSON.stringify(batch).length < BATCH_BYTES) continue;
-    const given = await port.give(target, batch);
+    if (index < names.length - 1 && JSON.stringify(batch).length < BATCH_BYTES) continue;
+    const sent = await port.give(target, batch);
     // If a grant is missing, let the call go ahead. The agent refuses it, and names every missing grant.
-    if (!given.ok) return given.refusal.code === 'agent-not-granted' ? null : given.refusal;
+    if (!sent.ok) return sent.refusal.code === 'agent-not-granted' ? null : sent.refusal;
     batch = [];
   }
   return null;

@@ -34,32 +34,36 @@ export interface ServedPorts extends Callee {
 /** The limit on large results that wait for the daemon to fetch them. */
 const LONG_ANSWERS_LIMIT = 16;
 
-/** Drivers may truncate a long line inside a surrogate pair, and a signed message cannot contain a lone surrogate. */
-const textOf = (value: object): string =>
+/**
+ * Serializes a value, and replaces lone surrogates, which a signed message cannot contain. They arise when a driver
+ * truncates a long line inside a surrogate pair.
+ */
+const wellFormedJson = (value: object): string =>
   JSON.stringify(value, (_, part) => (typeof part === 'string' ? part.toWellFormed() : part));
 
 /** Carries out the daemon's calls on these ports, and reports their events. It subscribes to them once. */
 export function servePorts(ports: AgentPorts, options: ServeOptions): ServedPorts {
   let send: ((event: Json) => void) | null = null;
-  const tell = (event: AgentEvent): void => send?.(JSON.parse(textOf(event)));
-  const reporter = createReporter(ports, options, tell);
-  const relay = createRelayInlet(options, tell);
-  ports.route?.subscribe?.((event) => tell({ kind: 'route', event }));
-  const [inTurn, shared, reads] = [createTurns(), createSharedWork(), new Set(readsOf(ports))];
-  const long = new Map<string, Buffer>();
-  let longAnswers = 0;
+  const sendEvent = (event: AgentEvent): void => send?.(JSON.parse(wellFormedJson(event)));
+  const reporter = createReporter(ports, options, sendEvent);
+  const relay = createRelayInlet(options, sendEvent);
+  ports.route?.subscribe?.((event) => sendEvent({ kind: 'route', event }));
+  const [inTurn, runShared, supportedCalls] = [createTurns(), createSharedWork(), new Set(readsOf(ports))];
+  const unfetchedAnswers = new Map<string, Buffer>();
+  let longAnswerCount = 0;
   const streams = serveStreams(options.clock);
 
   /** The calls that do more than forward to the port's method of the same name. */
-  const own: { readonly [Port in keyof CarriedPorts]?: Partial<CarriedPorts[Port]> } = {
+  const overrides: { readonly [Port in keyof CarriedPorts]?: Partial<CarriedPorts[Port]> } = {
     release: {
       async collectable(keep) {
-        const found: Awaited<ReturnType<CarriedPorts['release']['collectable']>>[number][] = [];
+        const candidates: Awaited<ReturnType<CarriedPorts['release']['collectable']>>[number][] = [];
+        // The callback declines every deletion, so this only lists the candidates.
         await ports.release.collect(keep, async (release, sealed) => {
-          found.push({ release, sealed: sealed && { ...sealed, artifacts: [] } });
+          candidates.push({ release, sealed: sealed && { ...sealed, artifacts: [] } });
           return false;
         });
-        return found.slice(0, COLLECT_LIMIT);
+        return candidates.slice(0, COLLECT_LIMIT);
       },
       collect: (keep, agreed) => ports.release.collect(keep, async (release) => agreed.includes(release)),
     },
@@ -85,8 +89,8 @@ export function servePorts(ports: AgentPorts, options: ServeOptions): ServedPort
       ...streams.calls,
       roundTrip: async () => undefined,
       async part(id, index) {
-        const bytes = long.get(id);
-        if ((index + 1) * PART_BYTES >= (bytes?.length ?? 0)) long.delete(id);
+        const bytes = unfetchedAnswers.get(id);
+        if ((index + 1) * PART_BYTES >= (bytes?.length ?? 0)) unfetchedAnswers.delete(id);
         return bytes?.toString('base64', index * PART_BYTES, (index + 1) * PART_BYTES) ?? null;
       },
       hangUp: async (connections) => relay.hangUp(connections),
@@ -94,25 +98,31 @@ export function servePorts(ports: AgentPorts, options: ServeOptions): ServedPort
   };
 
   async function carryOut({ method, args }: PortCall, deps: CallDeps): Promise<object> {
-    const row = reads.has(method) ? CALLS.get(method) : undefined;
-    const read = row === undefined ? { fault: 'it knows no such call' } : readStrictly(row.args, args);
-    if (row === undefined || 'fault' in read) {
-      const why = 'fault' in read ? read.fault : '';
+    const row = supportedCalls.has(method) ? CALLS.get(method) : undefined;
+    const parsedArgs = row === undefined ? { fault: 'it knows no such call' } : readStrictly(row.args, args);
+    if (row === undefined || 'fault' in parsedArgs) {
+      const why = 'fault' in parsedArgs ? parsedArgs.fault : '';
       return { refusal: refusal('agent-too-old', `The agent cannot read the request ${method}: ${why}.`) };
     }
-    const subject = row.about(...read.value);
-    const port: object = Object(row.name in (own[row.port] ?? {}) ? own[row.port] : Reflect.get(ports, row.port));
+
+    const subject = row.about(...parsedArgs.value);
+    const port: object = Object(
+      row.name in (overrides[row.port] ?? {}) ? overrides[row.port] : Reflect.get(ports, row.port),
+    );
     const apply = async (...more: unknown[]): Promise<unknown> =>
-      Reflect.apply(Reflect.get(port, row.name), port, [...read.value, ...more]);
+      Reflect.apply(Reflect.get(port, row.name), port, [...parsedArgs.value, ...more]);
     const act = ({ signal, progress }: CallDeps): Promise<unknown> => {
       if (row.long === undefined) return apply();
-      const notes = batchProgress(options.timers, (batch) => progress(JSON.parse(textOf(batch))));
+      const notes = batchProgress(options.timers, (batch) => progress(JSON.parse(wellFormedJson(batch))));
       return apply(signal, notes.add).finally(notes.end);
     };
+
     return inTurn(row.turn, subject, async () => {
       const refused = (await options.authorize?.({ method, ...subject })) ?? null;
       if (refused !== null) return { refusal: refused };
-      const value = await (row.long === 'shared' ? shared(`${method} ${subject.target}`, args, deps, act) : act(deps));
+      const value = await (row.long === 'shared'
+        ? runShared(`${method} ${subject.target}`, args, deps, act)
+        : act(deps));
       return { value: value ?? null };
     });
   }
@@ -125,11 +135,13 @@ export function servePorts(ports: AgentPorts, options: ServeOptions): ServedPort
 
   return {
     async answer(call, deps) {
-      const text = textOf(await carryOut(call, deps));
+      const text = wellFormedJson(await carryOut(call, deps));
       if (call.method === 'agent.part' || Buffer.byteLength(text) <= PART_BYTES) return JSON.parse(text);
-      const [id, bytes] = [`${digestBytes(text)} ${++longAnswers}`, Buffer.from(text)];
-      long.set(id, bytes);
-      for (const oldest of [...long.keys()].slice(0, -LONG_ANSWERS_LIMIT)) long.delete(oldest);
+
+      // The answer is too large to send at once. Keep it, so that the daemon can fetch it with `agent.part`.
+      const [id, bytes] = [`${digestBytes(text)} ${++longAnswerCount}`, Buffer.from(text)];
+      unfetchedAnswers.set(id, bytes);
+      for (const oldest of [...unfetchedAnswers.keys()].slice(0, -LONG_ANSWERS_LIMIT)) unfetchedAnswers.delete(oldest);
       return { id, parts: Math.ceil(bytes.length / PART_BYTES) };
     },
     attached(welcome, toHub) {

@@ -2,7 +2,10 @@ import type { Activation, Expected, IncarnationKey, ObservedRuntime } from '../m
 import { instanceOf, reportedPid } from '../model/identity.ts';
 import type { Disagreement, DisagreementCode, Presence } from '../model/presence.ts';
 
-/** One incarnation's three sources. None can substitute for another (I4). */
+/**
+ * The three sources of facts about one incarnation: what Idunn expects, what the driver observed, and what the workload
+ * reports. None can substitute for another (I4).
+ */
 export interface CorrelationSources {
   readonly key: IncarnationKey;
   readonly expected: Expected;
@@ -14,94 +17,101 @@ export interface CorrelationSources {
 /** Every point on which the sources differ. Nothing is repaired: each is shown and blocks promotion (I4). */
 export function disagreements(sources: CorrelationSources): readonly Disagreement[] {
   return [
-    ...incarnation(sources),
-    ...runtimeIdentity(sources),
-    ...executable(sources),
-    ...endpoint(sources),
-    ...schema(sources),
-    ...capability(sources),
+    ...checkIncarnation(sources),
+    ...checkRuntimeIdentity(sources),
+    ...checkExecutable(sources),
+    ...checkEndpoint(sources),
+    ...checkSchema(sources),
+    ...checkCapabilities(sources),
   ];
 }
 
-function incarnation({ key, expected, activation, presence }: CorrelationSources): Disagreement[] {
-  const found: Disagreement[] = [];
-  const differ = (who: string, says: string) =>
-    found.push(disagreement('incarnation-mismatch', `${who} ${says}, expected is ${key}`));
-  if (activation.incarnation !== key) differ('the activation is of', activation.incarnation);
-  if (activation.target !== expected.target) differ('the activation is of target', activation.target);
-  if (presence.incarnation !== key) differ('the presence says', presence.incarnation);
-  if (presence.target !== expected.target) differ('the presence says target', presence.target);
-  return found;
+function checkIncarnation({ key, expected, activation, presence }: CorrelationSources): Disagreement[] {
+  const mismatches: Disagreement[] = [];
+  const addMismatch = (who: string, says: string) =>
+    mismatches.push(disagreement('incarnation-mismatch', `${who} ${says}, expected is ${key}`));
+  if (activation.incarnation !== key) addMismatch('the activation is of', activation.incarnation);
+  if (activation.target !== expected.target) addMismatch('the activation is of target', activation.target);
+  if (presence.incarnation !== key) addMismatch('the presence says', presence.incarnation);
+  if (presence.target !== expected.target) addMismatch('the presence says target', presence.target);
+  return mismatches;
 }
 
 /** The reporting process must be the one that the driver started. The right keys are not enough (I2, I4). */
-function runtimeIdentity({ observed, presence }: CorrelationSources): Disagreement[] {
+function checkRuntimeIdentity({ observed, presence }: CorrelationSources): Disagreement[] {
   const pid = reportedPid(observed.identity);
-  const [what, said, seen] =
+  const [what, reportedId, observedId] =
     pid === null ? ['instance', presence.instance, instanceOf(observed.identity)] : ['pid', presence.pid, pid];
-  const detail = `the presence says ${what} ${said ?? 'none'}, the driver observed ${seen}`;
-  return said === seen ? [] : [disagreement('runtime-identity-mismatch', detail)];
+  const detail = `the presence says ${what} ${reportedId ?? 'none'}, the driver observed ${observedId}`;
+  return reportedId === observedId ? [] : [disagreement('runtime-identity-mismatch', detail)];
 }
 
 /**
  * Checks that what runs is what was sealed: the executable and, under an interpreter, the packaged entry (I2). A
  * launcher that waits at its gate is skipped, because the program is observed once it runs.
  */
-function executable({ expected, observed }: CorrelationSources): Disagreement[] {
+function checkExecutable({ expected, observed }: CorrelationSources): Disagreement[] {
   if (observed.gate === 'waiting') return [];
-  const found: Disagreement[] = [];
-  const differ = (what: string, sawText: string, wantText: string) =>
-    found.push(disagreement('executable-mismatch', `the ${what} observed is ${sawText}, expected is ${wantText}`));
+  const mismatches: Disagreement[] = [];
+  const addMismatch = (what: string, sawText: string, wantText: string) =>
+    mismatches.push(disagreement('executable-mismatch', `the ${what} observed is ${sawText}, expected is ${wantText}`));
   const { runtime } = expected;
-  if (observed.executable !== runtime.executable) differ('executable', observed.executable, runtime.executable);
+  if (observed.executable !== runtime.executable) addMismatch('executable', observed.executable, runtime.executable);
   const entry = observed.entry?.digest ?? null;
-  if (entry !== runtime.entry) differ('packaged entry', entry ?? 'none', runtime.entry ?? 'none');
-  return found;
+  if (entry !== runtime.entry) addMismatch('packaged entry', entry ?? 'none', runtime.entry ?? 'none');
+  return mismatches;
 }
 
-function endpoint({ expected, activation, presence }: CorrelationSources): Disagreement[] {
-  const found: Disagreement[] = [];
-  const given = activation.endpoint;
+function checkEndpoint({ expected, activation, presence }: CorrelationSources): Disagreement[] {
+  const mismatches: Disagreement[] = [];
+  const assigned = activation.endpoint;
   const range = expected.endpoint;
   const inRange =
-    given === null || range === null
-      ? given === range
-      : given.host === range.host && given.port >= range.fromPort && given.port <= range.toPort;
+    assigned === null || range === null
+      ? assigned === range
+      : assigned.host === range.host && assigned.port >= range.fromPort && assigned.port <= range.toPort;
   const rangeText = range === null ? 'none' : `${range.host}:${range.fromPort}-${range.toPort}`;
   if (!inRange) {
-    found.push(disagreement('endpoint-mismatch', `the activation has ${textOf(given)}, expected is ${rangeText}`));
+    mismatches.push(
+      disagreement('endpoint-mismatch', `the activation has ${endpointText(assigned)}, expected is ${rangeText}`),
+    );
   }
-  if (textOf(presence.endpoint) !== textOf(given)) {
-    found.push(
+  if (endpointText(presence.endpoint) !== endpointText(assigned)) {
+    mismatches.push(
       disagreement(
         'endpoint-mismatch',
-        `the presence says ${textOf(presence.endpoint)}, it was given ${textOf(given)}`,
+        `the presence says ${endpointText(presence.endpoint)}, it was given ${endpointText(assigned)}`,
       ),
     );
   }
-  return found;
+  return mismatches;
 }
 
-const textOf = (at: { readonly host: string; readonly port: number } | null): string =>
+const endpointText = (at: { readonly host: string; readonly port: number } | null): string =>
   at === null ? 'none' : `${at.host}:${at.port}`;
 
-function schema({ expected, presence }: CorrelationSources): Disagreement[] {
-  const found: Disagreement[] = [];
-  const want = expected.state?.schema ?? null;
-  if (presence.stateSchema !== want) {
+function checkSchema({ expected, presence }: CorrelationSources): Disagreement[] {
+  const mismatches: Disagreement[] = [];
+  const expectedSchema = expected.state?.schema ?? null;
+  if (presence.stateSchema !== expectedSchema) {
     const says = presence.stateSchema ?? 'none';
-    found.push(
-      disagreement('schema-mismatch', `the presence says state schema ${says}, expected is ${want ?? 'none'}`),
+    mismatches.push(
+      disagreement(
+        'schema-mismatch',
+        `the presence says state schema ${says}, expected is ${expectedSchema ?? 'none'}`,
+      ),
     );
   }
   if (expected.state === null && presence.epoch !== null) {
-    found.push(disagreement('schema-mismatch', `the presence names lease ${presence.epoch}, no state is expected`));
+    mismatches.push(
+      disagreement('schema-mismatch', `the presence names lease ${presence.epoch}, no state is expected`),
+    );
   }
-  return found;
+  return mismatches;
 }
 
 /** Compares as sets: the provided capabilities must equal the declared ones. */
-function capability({ expected, presence }: CorrelationSources): Disagreement[] {
+function checkCapabilities({ expected, presence }: CorrelationSources): Disagreement[] {
   const declared = expected.capabilities.map(capabilityText);
   const provided = presence.capabilities.map(capabilityText);
   const lacking = declared.filter((text) => !provided.includes(text));

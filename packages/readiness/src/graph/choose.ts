@@ -17,6 +17,7 @@ export class Chooser {
     }
   }
 
+  /** Records that `target` uses `provider` for this need. */
   take(target: string, { kind, capability }: Need, provider: string): void {
     const key = `${provider} ${capability}`;
     this.#users.set(key, (this.#users.get(key) ?? new Map()).set(target, kind === 'private'));
@@ -26,29 +27,38 @@ export class Chooser {
   /** The `nodes` that could meet the need. The target's current provider wins over all others. */
   fitting(target: string, need: Need, nodes: readonly Offering[]): readonly string[] {
     const fit = nodes.filter((node) => offers(node, need)).map((node) => node.target);
-    const had = this.#admitted.get(target)?.dependencies.find((one) => one.capability === need.capability)?.provider;
-    if (typeof had === 'string' && fit.includes(had)) return [had];
+    const currentProvider = this.#admitted
+      .get(target)
+      ?.dependencies.find((dependency) => dependency.capability === need.capability)?.provider;
+    if (typeof currentProvider === 'string' && fit.includes(currentProvider)) return [currentProvider];
     return fit.filter((provider) => this.#rival(target, need, provider) === null);
   }
 
   /** Returns the single entry of `fit`, or refuses. `nodes` are all the candidates that were considered. */
   only(target: string, need: Need, fit: readonly string[], nodes: readonly Offering[]): Outcome<string> {
-    const start = `${target} → needs ${needText(need)}`;
+    const reasonPrefix = `${target} → needs ${needText(need)}`;
     const [first] = fit;
-    if (fit.length > 1) return refused(refusal('provider-ambiguous', `${start} → ${fit.join(' or ')}.`));
+    if (fit.length > 1) return refused(refusal('provider-ambiguous', `${reasonPrefix} → ${fit.join(' or ')}.`));
     if (first !== undefined) return ok(first);
+
     const taken = nodes.find((node) => offers(node, need))?.target;
     if (taken !== undefined) {
       const why = `which ${this.#rival(target, need, taken)} uses too, and the dependency is private`;
-      return refused(refusal('provider-taken', `${start} → ${taken}, ${why}.`));
+      return refused(refusal('provider-taken', `${reasonPrefix} → ${taken}, ${why}.`));
     }
-    if (nodes.length === 0) return refused(refusal('provider-missing', `${start}, which no service provides.`));
-    const lacks = nodes.map((node) => `${node.target}, which ${shortfall(node, need)}`).join('; or ');
+    if (nodes.length === 0) return refused(refusal('provider-missing', `${reasonPrefix}, which no service provides.`));
+    const shortfalls = nodes.map((node) => `${node.target}, which ${shortfall(node, need)}`).join('; or ');
     const running = nodes.find((node) => this.#admitted.get(node.target) === node)?.target;
     const remedy = `If a newer commit of ${running} serves it, run idunn up ${running} ${target}.`;
-    return refused(refusal('provider-incompatible', `${start} → ${lacks}.`, running === undefined ? {} : { remedy }));
+    return refused(
+      refusal('provider-incompatible', `${reasonPrefix} → ${shortfalls}.`, running === undefined ? {} : { remedy }),
+    );
   }
 
+  /**
+   * Returns another dependent that keeps `target` from using the provider, because one of the two needs is private.
+   * Returns `null` if there is none.
+   */
   #rival(target: string, { kind, capability }: Need, provider: string): string | null {
     const key = `${provider} ${capability}`;
     if (kind === 'optional' || (kind !== 'private' && !this.#private.has(key))) return null;
@@ -71,6 +81,7 @@ export function bindProvider(
   const nodes = need.candidates.flatMap((name) => admitted.get(name) ?? []);
   const [sole] = need.candidates.length === 1 ? need.candidates : [];
   if (sole !== undefined && (need.kind !== 'optional' || need.link || nodes.length === 0)) return ok(sole);
+
   const chooser = new Chooser(admitted);
   const fit = chooser.fitting(target, need, nodes);
   if (fit.length === 0 && need.kind === 'optional') return ok(null);

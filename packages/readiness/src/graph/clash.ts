@@ -5,19 +5,26 @@ import { type GraphNode, hardDependencies, needText, offers, shortfall } from '.
 export function clashOf(coming: GraphNode, other: GraphNode, movesWith: readonly string[] = []): Refusal | null {
   const { target } = coming;
   if (coming.conflicts.includes(other.target) || other.conflicts.includes(target)) {
-    const [one, named] = coming.conflicts.includes(other.target) ? [target, other.target] : [other.target, target];
-    const remedy = `Run idunn down ${other.target} first, or remove "${named}" from conflicts in the recipe of ${one}.`;
+    const [declarer, excluded] = coming.conflicts.includes(other.target)
+      ? [target, other.target]
+      : [other.target, target];
+    const remedy = `Run idunn down ${other.target} first, or remove "${excluded}" from conflicts in the recipe of ${declarer}.`;
     return refusal('target-conflict', `${target} → conflicts with ${other.target}.`, { remedy });
   }
-  const own = new Map(hardDependencies(coming).map((need) => [need.capability, need]));
-  for (const theirs of hardDependencies(other)) {
-    const needed = needText(theirs);
-    const mine = own.get(theirs.capability);
-    if (mine?.provider === theirs.provider && (mine.kind === 'private' || theirs.kind === 'private')) {
+
+  const comingNeeds = new Map(hardDependencies(coming).map((need) => [need.capability, need]));
+  for (const otherNeed of hardDependencies(other)) {
+    const needed = needText(otherNeed);
+    const comingNeed = comingNeeds.get(otherNeed.capability);
+    if (
+      comingNeed?.provider === otherNeed.provider &&
+      (comingNeed.kind === 'private' || otherNeed.kind === 'private')
+    ) {
       const why = `which ${other.target} uses too, and the dependency is private`;
-      return refusal('provider-taken', `${target} → needs ${needText(mine)} → ${mine.provider}, ${why}.`);
+      return refusal('provider-taken', `${target} → needs ${needText(comingNeed)} → ${comingNeed.provider}, ${why}.`);
     }
-    const lack = theirs.provider === target ? shortfall(coming, theirs) : null;
+
+    const lack = otherNeed.provider === target ? shortfall(coming, otherNeed) : null;
     if (lack !== null && !movesWith.includes(other.target)) {
       const remedy =
         `Keep serving it, deploy both with idunn up ${target} ${other.target}, ` +
@@ -25,8 +32,9 @@ export function clashOf(coming: GraphNode, other: GraphNode, movesWith: readonly
       const reason = `${target} → is needed for ${needed} by ${other.target}, and this release ${lack}.`;
       return refusal('provider-in-use', reason, { remedy });
     }
-    if (theirs.kind === 'shared-infrastructure' && theirs.provider !== target && offers(coming, theirs)) {
-      const why = `which ${other.target} gets from ${theirs.provider} as shared infrastructure`;
+
+    if (otherNeed.kind === 'shared-infrastructure' && otherNeed.provider !== target && offers(coming, otherNeed)) {
+      const why = `which ${other.target} gets from ${otherNeed.provider} as shared infrastructure`;
       return refusal('provider-duplicate', `${target} → would provide ${needed}, ${why}.`);
     }
   }
@@ -58,9 +66,10 @@ export class Neighbours {
       `shuns ${node.target}`,
       `needs ${node.target}`,
       ...node.capabilities.map(({ name }) => `shares ${name}`),
+      // A private need can clash with any user of its provider. Other needs can clash only with a private user.
       ...hardDependencies(node).map(({ kind, provider }) => `${kind === 'private' ? 'needs' : 'owns'} ${provider}`),
     ];
-    const found = new Set([...node.conflicts, ...keys.flatMap((key) => [...(this.#byKey.get(key) ?? [])])]);
-    return [...found].filter((target) => target !== node.target);
+    const targets = new Set([...node.conflicts, ...keys.flatMap((key) => [...(this.#byKey.get(key) ?? [])])]);
+    return [...targets].filter((target) => target !== node.target);
   }
 }

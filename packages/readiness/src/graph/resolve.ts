@@ -23,17 +23,18 @@ export interface ResolvedOrder {
 }
 
 /**
- * The deployments needed to bring up `asked`, given what is admitted. The cost is linear in targets and dependencies.
+ * Computes the deployments that bring up the `requested` targets, given what is admitted. The cost is linear in targets
+ * and dependencies.
  */
 export function resolveGraph(
-  asked: readonly string[],
+  requested: readonly string[],
   admitted: ReadonlyMap<string, GraphNode>,
 ): Reading<Outcome<ResolvedOrder>> {
-  return new Resolver(new Set(asked), admitted).resolve();
+  return new Resolver(new Set(requested), admitted).resolve();
 }
 
 class Resolver {
-  readonly #asked: ReadonlySet<string>;
+  readonly #requested: ReadonlySet<string>;
   readonly #admitted: ReadonlyMap<string, GraphNode>;
   readonly #chooser: Chooser;
   readonly #declared = new Map<string, Declared>();
@@ -42,11 +43,11 @@ class Resolver {
   /** The releases that will be deployed. */
   readonly #coming = new Map<string, GraphNode>();
 
-  constructor(asked: ReadonlySet<string>, admitted: ReadonlyMap<string, GraphNode>) {
-    this.#asked = asked;
+  constructor(requested: ReadonlySet<string>, admitted: ReadonlyMap<string, GraphNode>) {
+    this.#requested = requested;
     this.#admitted = admitted;
     this.#chooser = new Chooser(admitted);
-    for (const target of asked) this.#reached.set(target, new Map());
+    for (const target of requested) this.#reached.set(target, new Map());
   }
 
   *resolve(): Reading<Outcome<ResolvedOrder>> {
@@ -59,14 +60,14 @@ class Resolver {
     return movesWith.ok ? this.#order(movesWith.value) : movesWith;
   }
 
-  #moves(target: string): boolean {
-    return this.#asked.has(target) || !this.#admitted.has(target);
+  #willDeploy(target: string): boolean {
+    return this.#requested.has(target) || !this.#admitted.has(target);
   }
 
   /** The release that a target will have after the command. */
   *#release(target: string): Reading<Declared | Outcome<GraphNode>> {
     const admitted = this.#admitted.get(target);
-    if (admitted !== undefined && !this.#asked.has(target)) return ok(admitted);
+    if (admitted !== undefined && !this.#requested.has(target)) return ok(admitted);
     const declared = this.#declared.get(target) ?? (yield target);
     this.#declared.set(target, declared);
     return declared;
@@ -87,15 +88,18 @@ class Resolver {
       this.#reached.set(provider.value, (this.#reached.get(provider.value) ?? new Map()).set(target, need));
       dependencies.push({ ...need, provider: provider.value });
     }
-    if (this.#moves(target)) this.#coming.set(target, { ...release.value, dependencies });
+    if (this.#willDeploy(target)) this.#coming.set(target, { ...release.value, dependencies });
     return null;
   }
 
   /** Reuses a provider that runs or is being deployed anyway. Reads the other candidates' sources only if none fits. */
   *#provider(target: string, need: OpenNeed): Reading<Outcome<string>> {
-    const isThere = (name: string): boolean => this.#admitted.has(name) || this.#reached.has(name);
+    const isAdmittedOrReached = (name: string): boolean => this.#admitted.has(name) || this.#reached.has(name);
     const nodes: GraphNode<Need>[] = [];
-    for (const names of [need.candidates.filter(isThere), need.candidates.filter((name) => !isThere(name))]) {
+    for (const names of [
+      need.candidates.filter(isAdmittedOrReached),
+      need.candidates.filter((name) => !isAdmittedOrReached(name)),
+    ]) {
       for (const name of names) {
         const release = yield* this.#release(name);
         if (release.ok) nodes.push(release.value);
@@ -121,6 +125,7 @@ class Resolver {
         const other = next ?? before;
         const why = other === undefined ? null : clashOf(node, other);
         if (why !== null) return this.#refuse(target, why);
+        // If the neighbour's admitted release needs something that this release drops, the two must deploy together.
         if (before === undefined || next === undefined || clashOf(node, before)?.code !== 'provider-in-use') continue;
         push(movesWith, target, name);
       }
@@ -130,30 +135,37 @@ class Resolver {
 
   #order(movesWith: ReadonlyMap<string, readonly string[]>): Outcome<ResolvedOrder> {
     const edges = new Map<string, Precedence[]>();
-    const comes = (target: string): boolean => this.#reached.has(target) && this.#moves(target);
+    const isDeployed = (target: string): boolean => this.#reached.has(target) && this.#willDeploy(target);
     for (const target of this.#reached.keys()) {
       const coming = this.#coming.get(target);
-      const node = this.#moves(target) ? coming : this.#admitted.get(target);
+      const node = this.#willDeploy(target) ? coming : this.#admitted.get(target);
       for (const edge of node === undefined ? [] : needEdges(node)) push(edges, target, edge);
-      if (coming !== undefined) addOrdering(edges, coming, comes);
+      if (coming !== undefined) addOrdering(edges, coming, isDeployed);
     }
+
     const { sorted, cycle } = sortTargets(this.#reached.keys(), (target) => edges.get(target) ?? []);
     if (cycle !== null) return refused(refusal('dependency-cycle', `${cycle}.`));
+
     const neededBy = (target: string) =>
-      this.#asked.has(target) ? [] : [...(this.#reached.get(target)?.keys() ?? [])];
-    const targets = sorted.filter(comes).map((target) => {
-      const after = [...new Set(edges.get(target)?.map(({ to }) => to))].filter(comes);
+      this.#requested.has(target) ? [] : [...(this.#reached.get(target)?.keys() ?? [])];
+    const targets = sorted.filter(isDeployed).map((target) => {
+      const after = [...new Set(edges.get(target)?.map(({ to }) => to))].filter(isDeployed);
       const moving = movesWith.get(target);
       return { target, after, neededBy: neededBy(target), ...(moving === undefined ? {} : { movesWith: moving }) };
     });
-    const reused = sorted.filter((target) => !comes(target)).map((target) => ({ target, neededBy: neededBy(target) }));
+    const reused = sorted
+      .filter((target) => !isDeployed(target))
+      .map((target) => ({ target, neededBy: neededBy(target) }));
     return ok({ targets, reused });
   }
 
-  /** Prefixes a reason that begins with `target` with the path from a requested target. */
+  /**
+   * Refuses with `why`, whose reason begins with `target`. The chain of dependencies that leads there from a requested
+   * target is put before the reason.
+   */
   #refuse(target: string, why: Refusal): Outcome<never> {
     const steps: string[] = [];
-    for (let at = target; !this.#asked.has(at); ) {
+    for (let at = target; !this.#requested.has(at); ) {
       const [first] = this.#reached.get(at) ?? [];
       if (first === undefined) throw new Error(`nobody needs ${at}`);
       steps.push(`${first[0]} → needs ${needText(first[1])} → `);
@@ -173,21 +185,25 @@ const needEdges = (node: GraphNode): readonly Precedence[] =>
   hardDependencies(node).map((need) => ({ to: need.provider, label: `needs ${needText(need)}` }));
 
 /** `[ordering]` holds only between targets of one command. */
-function addOrdering(edges: Map<string, Precedence[]>, node: GraphNode, isIn: (target: string) => boolean): void {
-  for (const to of node.after.filter(isIn)) push(edges, node.target, { to, label: 'comes after' });
-  for (const later of node.before.filter(isIn)) push(edges, later, { to: node.target, label: 'comes after' });
+function addOrdering(
+  edges: Map<string, Precedence[]>,
+  node: GraphNode,
+  isInCommand: (target: string) => boolean,
+): void {
+  for (const to of node.after.filter(isInCommand)) push(edges, node.target, { to, label: 'comes after' });
+  for (const later of node.before.filter(isInCommand)) push(edges, later, { to: node.target, label: 'comes after' });
 }
 
 /** Orders exactly these targets, providers first. It never refuses: a cycle is broken by dropping one edge. */
 export function orderAdmitted(targets: readonly string[], admitted: ReadonlyMap<string, GraphNode>): ResolvedOrder {
-  const asked = new Set(targets);
+  const requested = new Set(targets);
   const edges = new Map<string, Precedence[]>();
-  for (const node of [...asked].flatMap((target) => admitted.get(target) ?? [])) {
-    for (const edge of needEdges(node)) if (asked.has(edge.to)) push(edges, node.target, edge);
-    addOrdering(edges, node, (target) => asked.has(target));
+  for (const node of [...requested].flatMap((target) => admitted.get(target) ?? [])) {
+    for (const edge of needEdges(node)) if (requested.has(edge.to)) push(edges, node.target, edge);
+    addOrdering(edges, node, (target) => requested.has(target));
   }
   const earlier = new Set<string>();
-  const ordered = sortTargets(asked, (target) => edges.get(target) ?? []).sorted.map((target) => {
+  const ordered = sortTargets(requested, (target) => edges.get(target) ?? []).sorted.map((target) => {
     const after = [...new Set(edges.get(target)?.map(({ to }) => to))].filter((to) => earlier.has(to));
     earlier.add(target);
     return { target, after, neededBy: [] };

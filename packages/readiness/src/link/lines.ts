@@ -12,25 +12,25 @@ const LINE_FEED = 0x0a;
 export function lineSplitter(maxBytes: number = MAX_LINE_BYTES): {
   push(chunk: Uint8Array): readonly string[] | 'too-long';
 } {
-  let held: Uint8Array[] = [];
-  let heldBytes = 0;
+  let pending: Uint8Array[] = [];
+  let pendingBytes = 0;
   return {
     push(chunk) {
       const lines: string[] = [];
       let from = 0;
       for (let end = chunk.indexOf(LINE_FEED); end !== -1; end = chunk.indexOf(LINE_FEED, from)) {
         const rest = chunk.subarray(from, end);
-        if (heldBytes + rest.length > maxBytes) return 'too-long';
-        lines.push(Buffer.concat([...held, rest]).toString('utf8'));
-        held = [];
-        heldBytes = 0;
+        if (pendingBytes + rest.length > maxBytes) return 'too-long';
+        lines.push(Buffer.concat([...pending, rest]).toString('utf8'));
+        pending = [];
+        pendingBytes = 0;
         from = end + 1;
       }
       const rest = chunk.subarray(from);
-      if (heldBytes + rest.length > maxBytes) return 'too-long';
+      if (pendingBytes + rest.length > maxBytes) return 'too-long';
       if (rest.length > 0) {
-        held.push(rest);
-        heldBytes += rest.length;
+        pending.push(rest);
+        pendingBytes += rest.length;
       }
       return lines;
     },
@@ -47,14 +47,14 @@ export function lineReader(take: (type: string, envelope: unknown) => void): (ch
     const lines = splitter.push(chunk);
     if (lines === 'too-long') return false;
     return lines.every((text) => {
-      const line = parsed(text);
+      const line = parseLine(text);
       if (line !== null) take(line.type, line.envelope);
       return line !== null;
     });
   };
 }
 
-function parsed(text: string): { readonly type: string; readonly envelope?: unknown } | null {
+function parseLine(text: string): { readonly type: string; readonly envelope?: unknown } | null {
   try {
     return lineSchema.safeParse(JSON.parse(text)).data ?? null;
   } catch {

@@ -26,24 +26,26 @@ const keysOf = (objects: readonly Stored[]): readonly string[] => objects.map(({
 const numberAfter = (prefix: string, key: string): number => Number(/^\d+(?=\/|$)/.exec(key.slice(prefix.length))?.[0]);
 
 /**
- * The stamps of a service's data that were abandoned more than `keepMs` ago, oldest first. A later claim names only
- * what this one names, or a higher stamp, so a late clean-up is harmless.
+ * Selects the stamps of a service's data that were abandoned more than `keepMs` ago, oldest first. A later claim can
+ * only name the stamps that `claim` names, or higher ones, so the deletion is safe even if it happens late.
  */
 export function stampsToDelete(claim: Claim, data: readonly Stored[], { nowMs, keepMs }: Retention): readonly number[] {
-  const spans = new Map<number, { readonly fromMs: number; readonly untilMs: number }>();
+  const writePeriods = new Map<number, { readonly fromMs: number; readonly untilMs: number }>();
   for (const { key, modifiedMs } of data) {
     const stamp = numberAfter(KEYS.stamps(claim.service), key);
-    const { fromMs = modifiedMs, untilMs = modifiedMs } = spans.get(stamp) ?? {};
-    spans.set(stamp, { fromMs: Math.min(fromMs, modifiedMs), untilMs: Math.max(untilMs, modifiedMs) });
+    const { fromMs = modifiedMs, untilMs = modifiedMs } = writePeriods.get(stamp) ?? {};
+    writePeriods.set(stamp, { fromMs: Math.min(fromMs, modifiedMs), untilMs: Math.max(untilMs, modifiedMs) });
   }
+
   const isOld = (atMs: number): boolean => nowMs - atMs > keepMs;
   // A stamp's data may have been in use long after its last write. So the stamp counts as abandoned only if the claim's
   // source, or the first write under a later stamp, is old too.
-  const isGivenUp = (stamp: number): boolean =>
-    isOld(claim.source?.atMs ?? nowMs) || [...spans].some(([later, { fromMs }]) => later > stamp && isOld(fromMs));
-  return [...spans]
+  const isAbandoned = (stamp: number): boolean =>
+    isOld(claim.source?.atMs ?? nowMs) ||
+    [...writePeriods].some(([later, { fromMs }]) => later > stamp && isOld(fromMs));
+  return [...writePeriods]
     .filter(([stamp]) => stamp < claim.stamp && stamp !== claim.source?.copy?.stamp)
-    .filter(([stamp, { untilMs }]) => isOld(untilMs) && isGivenUp(stamp))
+    .filter(([stamp, { untilMs }]) => isOld(untilMs) && isAbandoned(stamp))
     .map(([stamp]) => stamp)
     .sort((one, other) => one - other);
 }
@@ -55,8 +57,10 @@ export function stampsToDelete(claim: Claim, data: readonly Stored[], { nowMs, k
 export function listsToDelete(lists: readonly Stored[], { nowMs, keepMs }: Retention): readonly string[] {
   const isKept = ({ modifiedMs: fromMs }: Stored, index: number): boolean => {
     const untilMs = lists[index + 1]?.modifiedMs ?? nowMs;
-    const spans = (stepMs: number): boolean => Math.floor(fromMs / stepMs) !== Math.floor(untilMs / stepMs);
-    return (spans(HOUR_MS) && nowMs - untilMs <= DAY_MS) || (spans(DAY_MS) && nowMs - untilMs <= keepMs);
+    const crossesBoundary = (stepMs: number): boolean => Math.floor(fromMs / stepMs) !== Math.floor(untilMs / stepMs);
+    return (
+      (crossesBoundary(HOUR_MS) && nowMs - untilMs <= DAY_MS) || (crossesBoundary(DAY_MS) && nowMs - untilMs <= keepMs)
+    );
   };
   return keysOf(lists.slice(0, -NEWEST_LISTS).filter((list, index) => !isKept(list, index)));
 }

@@ -25,9 +25,9 @@ export const formatRefusal = ({ name, format }: RegionRecord): Refusal | null =>
  * Raises the region's format to this version's. Refused unless every member that may be running currently reports that
  * it reads the new format.
  */
-export function withRaisedFloor(found: RegionRecord | null, peers: readonly SeenMember[]): Outcome<RegionRecord> {
-  if (found === null) return refused(refusal('region-absent', 'The bucket holds no region.'));
-  if (found.format >= REGION_FORMAT) return ok(found);
+export function withRaisedFloor(stored: RegionRecord | null, peers: readonly SeenMember[]): Outcome<RegionRecord> {
+  if (stored === null) return refused(refusal('region-absent', 'The bucket holds no region.'));
+  if (stored.format >= REGION_FORMAT) return ok(stored);
   const obstacles = peers.flatMap((peer) => {
     const { member, beat } = peer;
     if (member.wanted === 'left' || peer.ended === true) return [];
@@ -36,32 +36,32 @@ export function withRaisedFloor(found: RegionRecord | null, peers: readonly Seen
     return beat.formats.includes(REGION_FORMAT) ? [] : `${member.name} runs an older version`;
   });
   if (obstacles.length > 0) return refused(refusal('versions-differ', `${obstacles.join('; ')}.`));
-  return ok({ ...found, format: REGION_FORMAT });
+  return ok({ ...stored, format: REGION_FORMAT });
 }
 
 /** The member record after a join. Joining again changes nothing, and the name of a member that left is free. */
-export function joined(found: RegionMember | null, self: Applicant, run: string): Outcome<RegionMember> {
-  if (found === null || found.wanted === 'left') {
+export function joined(stored: RegionMember | null, self: Applicant, run: string): Outcome<RegionMember> {
+  if (stored === null || stored.wanted === 'left') {
     const { name, key, identity, address } = self;
     const fresh = { name, key, identity, address, run, wanted: 'active', moves: [] } as const;
     return ok({ schema: 'idunn.member/v1', write: '', ...fresh });
   }
-  if (found.key !== self.key || !isSameMachine(found.identity, self.identity)) {
+  if (stored.key !== self.key || !isSameMachine(stored.identity, self.identity)) {
     return refused(refusal('member-exists', `Another machine is the member ${self.name} already.`));
   }
-  return ok(found.address === self.address ? found : { ...found, address: self.address });
+  return ok(stored.address === self.address ? stored : { ...stored, address: self.address });
 }
 
 /** Adds this boot to the machine's member record. */
-export function enrolled(found: RegionMember | null, self: Applicant, run: string): Outcome<RegionMember> {
-  if (found === null) return refused(noSuchMember(self.name));
+export function enrolled(stored: RegionMember | null, self: Applicant, run: string): Outcome<RegionMember> {
+  if (stored === null) return refused(noSuchMember(self.name));
   // A run is one boot of one machine, so its identity needs no second check.
-  if (found.run !== run && !isSameMachine(found.identity, self.identity)) {
+  if (stored.run !== run && !isSameMachine(stored.identity, self.identity)) {
     return refused(refusal('copied-machine', `This is not the machine that joined the region as ${self.name}.`));
   }
   const { identity, address } = self;
-  const isKnown = found.run === run && found.identity === identity && found.address === address;
-  return ok(isKnown ? found : { ...found, run, identity, address });
+  const isUnchanged = stored.run === run && stored.identity === identity && stored.address === address;
+  return ok(isUnchanged ? stored : { ...stored, run, identity, address });
 }
 
 export const noSuchMember = (name: string): Refusal => refusal('member-unknown', `The region has no member ${name}.`);

@@ -16,7 +16,7 @@ export const wishFor = ({ service, stamp, home }: Claim, peers: readonly SeenMem
     .find(({ member }) => member.name === home?.member)
     ?.member.moves.find((wish) => wish.service === service && wish.stamp === stamp);
 
-const sent = (claims: readonly Claim[], service: string, next: string | null): readonly Claim[] =>
+const withNextHome = (claims: readonly Claim[], service: string, next: string | null): readonly Claim[] =>
   claims.map((claim) => (claim.service === service ? { ...claim, next } : claim));
 
 /** Where the services of a member would go, one after the other. */
@@ -30,7 +30,7 @@ export function planDrain(
     .filter(({ home, wanted }) => home?.member === from && wanted !== 'removed')
     .map((claim) => {
       const to = claim.wanted === 'held' ? null : (claim.next ?? choose(claim, peers, planned)[0] ?? null);
-      planned = sent(planned, claim.service, to);
+      planned = withNextHome(planned, claim.service, to);
       return { service: claim.service, stamp: claim.stamp, from, to };
     });
 }
@@ -48,21 +48,22 @@ export function planRebalance(peers: readonly SeenMember[], claims: readonly Cla
   // A service that was given a `next` is not moved again, so this loop terminates.
   for (let move = bestMove(peers, planned, gap); move !== undefined; move = bestMove(peers, planned, gap)) {
     moves.push(move);
-    planned = sent(planned, move.service, move.to);
+    planned = withNextHome(planned, move.service, move.to);
   }
   return moves;
 }
 
 function bestMove(peers: readonly SeenMember[], claims: readonly Claim[], gap: number): PlannedMove | undefined {
   const active = peers.filter((peer) => isActive(peer) && peer.beat?.offer.updating === false);
-  const used = new Map(active.map((peer) => [peer.member.name, { peer, share: usedShare(peer, claims) }]));
+  const usageByMember = new Map(active.map((peer) => [peer.member.name, { peer, share: usedShare(peer, claims) }]));
   const options = claims.flatMap((claim) => {
-    const from = used.get(claim.home?.member ?? '');
+    const from = usageByMember.get(claim.home?.member ?? '');
     if (from === undefined || claim.wanted !== 'running' || !claim.settled || claim.next !== null) return [];
     return choose(claim, active, claims).flatMap((name) => {
-      const to = used.get(name);
+      const to = usageByMember.get(name);
       if (to === undefined || from.share - to.share <= gap || hasGroup(claim, name, claims)) return [];
       if (fullness(to.peer, claims) - fullness(from.peer, claims) >= FULLNESS_STEP) return [];
+      // The gain is how far the higher of the two members' used shares would fall.
       const gain = from.share - Math.max(from.share - shareOf(claim, from.peer), to.share + shareOf(claim, to.peer));
       // A move interrupts the service, so it must do more than swap the roles of two nearly equal machines.
       if (gain < shareOf(claim, from.peer) / 2) return [];
@@ -70,5 +71,6 @@ function bestMove(peers: readonly SeenMember[], claims: readonly Claim[], gap: n
       return [{ move, fullness: from.share, gain }];
     });
   });
+  // Relieve the fullest member first. Among equally full members, take the move with the largest gain.
   return options.sort((a, b) => b.fullness - a.fullness || b.gain - a.gain)[0]?.move;
 }

@@ -24,28 +24,36 @@ export interface TroubleFacts {
  */
 export function memberTroubles(facts: TroubleFacts): Trouble[] {
   const { view, displaced, refusals, unreadable, faults, endFailures } = facts;
-  const own = (code: string, detail: string): Trouble => ({ subject: view.machine, code, detail });
-  const isAway = (view.bucket.awayForMs ?? 0) >= TROUBLE_AFTER_MS;
-  const waiting = ({ name }: RegionMachineView): string[] =>
+  const localTrouble = (code: string, detail: string): Trouble => ({ subject: view.machine, code, detail });
+  const isBucketAway = (view.bucket.awayForMs ?? 0) >= TROUBLE_AFTER_MS;
+  const servicesWaitingFor = ({ name }: RegionMachineView): string[] =>
     view.services.filter(({ home, wanted }) => home === name && wanted === 'running').map(({ service }) => service);
   return [
-    ...(displaced === null ? [] : [own('machine-displaced', displaced)]),
-    ...refusals.flatMap((refusal) => (refusal === null ? [] : [own(refusal.code, refusal.reason)])),
+    ...(displaced === null ? [] : [localTrouble('machine-displaced', displaced)]),
+    ...refusals.flatMap((refusal) => (refusal === null ? [] : [localTrouble(refusal.code, refusal.reason)])),
     ...faults.flatMap((fault) =>
-      fault === null ? [] : [own('engine-fault', `The region's engine failed: ${fault}.`)],
+      fault === null ? [] : [localTrouble('engine-fault', `The region's engine failed: ${fault}.`)],
     ),
-    ...(isAway ? [own('bucket-unreachable', `The region's bucket does not answer: ${view.bucket.problem}.`)] : []),
-    ...(unreadable.length === 0 ? [] : [own('region-format', `This version cannot read ${unreadable.join(', ')}.`)]),
+    ...(isBucketAway
+      ? [localTrouble('bucket-unreachable', `The region's bucket does not answer: ${view.bucket.problem}.`)]
+      : []),
+    ...(unreadable.length === 0
+      ? []
+      : [localTrouble('region-format', `This version cannot read ${unreadable.join(', ')}.`)]),
     ...view.machines
       .filter(
         ({ name, state, silentForMs }) =>
           name !== view.machine && state === 'silent' && silentForMs >= TROUBLE_AFTER_MS,
       )
-      .filter((machine) => waiting(machine).length > 0)
+      .filter((machine) => servicesWaitingFor(machine).length > 0)
       .map((machine) => ({
         subject: machine.name,
         code: 'machine-silent',
-        detail: silenceOf(machine, waiting(machine).join(', '), endFailures.get(machine.name)?.because),
+        detail: describeSilence(
+          machine,
+          servicesWaitingFor(machine).join(', '),
+          endFailures.get(machine.name)?.because,
+        ),
       })),
   ];
 }
@@ -58,7 +66,11 @@ export const foreignTroubles = (peers: readonly SeenMember[]): Trouble[] =>
       doubt?.kind === 'foreign' ? { subject: name, code: 'member-foreign', detail: `${name} ${doubt.because}.` } : [],
     );
 
-function silenceOf({ name, routerAnswers }: RegionMachineView, services: string, failure: string | undefined): string {
+function describeSilence(
+  { name, routerAnswers }: RegionMachineView,
+  services: string,
+  failure: string | undefined,
+): string {
   if (routerAnswers === true)
     return `${name} sends no heartbeats, but its router answers. The copies of ${services} age.`;
   const driver = failure === undefined ? '' : ` The end driver proved nothing: ${failure}.`;

@@ -15,7 +15,8 @@ export const unreachable = (because: string): Outcome<never> =>
 
 /**
  * Reads a record, writes the result of `change`, and retries if another writer was first. `change` returns the same
- * record if there is nothing to do. That also completes a write that landed and was replaced at once.
+ * record if there is nothing to do. So a retry also succeeds when our write did land, and another writer replaced it at
+ * once.
  */
 export async function changeRecord<T extends { readonly write: string }>(
   ports: ChangePorts,
@@ -27,11 +28,12 @@ export async function changeRecord<T extends { readonly write: string }>(
   while (ports.clock.monotonicMs() < untilMs) {
     const read = await readRecord(ports.bucket, key, schema);
     if (read.kind === 'unknown') return unreachable(read.because);
-    const found = read.kind === 'seen' ? read.value : null;
-    const changed = change(found?.record ?? null);
-    if (!changed.ok || changed.value === found?.record) return changed;
+    const stored = read.kind === 'seen' ? read.value : null;
+    const changed = change(stored?.record ?? null);
+    if (!changed.ok || changed.value === stored?.record) return changed;
+
     const record = { ...changed.value, write: ports.ids.fresh('write') };
-    const write = { key, schema, record, over: found?.version ?? null };
+    const write = { key, schema, record, over: stored?.version ?? null };
     const result = await settleWrite(ports, write, untilMs - ports.clock.monotonicMs());
     if (result.kind === 'won') return ok(record);
     if (result.kind === 'unsettled') return unreachable(`${result.because}; the change of ${key} may still land`);

@@ -36,40 +36,45 @@ export class OperationLog {
     this.loop = regionLoop(ports.timers, async () => {
       // The local copy is needed only while the bucket is unreachable, so updating it can wait until a move is over.
       for (const { service, stamp, settled } of claims()) {
-        if (settled && this.#matched.get(service) !== stamp) await this.#match(service, stamp);
+        if (settled && this.#matched.get(service) !== stamp) await this.#syncWithBucket(service, stamp);
       }
       return LOOK_EVERY_MS;
     });
   }
 
+  /** Records a command's id, or refuses the command as a repeat. */
   note(service: string, id: string): Promise<Outcome<'noted'>> {
     return this.#turns.take(service, async () => {
-      const asked = { id, member: this.#self };
-      const { given, unsent } = await this.#known(service);
-      const why = whyRepeated(service, [...given, ...unsent], asked);
+      const operation = { id, member: this.#self };
+      const { given, unsent } = await this.#readLocal(service);
+      const why = whyRepeated(service, [...given, ...unsent], operation);
       if (why !== null) return refused(why);
-      const sent = await within(this.#ports.timers, BUCKET_WITHIN_MS, this.#send(service, unsent, asked));
+
+      const sent = await within(this.#ports.timers, BUCKET_WITHIN_MS, this.#send(service, unsent, operation));
       if (sent !== 'late' && sent.ok) {
-        await this.#keep(service, sent.value, []);
+        await this.#storeLocal(service, sent.value, []);
         return ok('noted');
       }
       if (sent !== 'late' && sent.refusal.code === 'operation-unknown') return sent;
+
+      // The bucket did not confirm the write. Store the command locally, and let the loop send it later.
       this.#matched.delete(service);
-      const isKept = await this.#keep(service, given, withOperations(unsent, [asked]));
-      return isKept ? ok('noted') : refused(refusal('store-fault', `The command ${id} was not stored.`));
+      const isStored = await this.#storeLocal(service, given, withOperations(unsent, [operation]));
+      return isStored ? ok('noted') : refused(refusal('store-fault', `The command ${id} was not stored.`));
     });
   }
 
   /** Sends what is unsent, and copies the bucket's record. A command does not wait for these requests. */
-  async #match(service: string, stamp: number): Promise<void> {
-    const before = await this.#known(service);
-    const shared = await (before.unsent.length > 0 ? this.#send(service, before.unsent) : this.#read(service));
-    if (!shared.ok) return;
+  async #syncWithBucket(service: string, stamp: number): Promise<void> {
+    const before = await this.#readLocal(service);
+    const inBucket = await (before.unsent.length > 0 ? this.#send(service, before.unsent) : this.#read(service));
+    if (!inBucket.ok) return;
     await this.#turns.take(service, async () => {
-      const now = await this.#known(service);
+      const now = await this.#readLocal(service);
+      // A command changed the local copy in the meantime. Do not overwrite it: a later round tries again.
       if (JSON.stringify(now) !== JSON.stringify(before)) return;
-      const isEmpty = shared.value.length === 0;
-      if (isEmpty || (await this.#keep(service, shared.value, []))) this.#matched.set(service, stamp);
+      const isEmpty = inBucket.value.length === 0;
+      if (isEmpty || (await this.#storeLocal(service, inBucket.value, []))) this.#matched.set(service, stamp);
     });
   }
 
@@ -80,23 +85,23 @@ export class OperationLog {
       : ok(read.kind === 'seen' ? read.value.record.given : []);
   }
 
-  async #send(service: string, unsent: Given, asked?: GivenOperation): Promise<Outcome<Given>> {
-    const changed = await changeRecord(this.#ports, KEYS.operationsOf(service), operationsSchema, (found) => {
-      const before = withOperations(found?.given ?? [], unsent);
-      const why = asked === undefined ? null : whyRepeated(service, before, asked);
+  async #send(service: string, unsent: Given, operation?: GivenOperation): Promise<Outcome<Given>> {
+    const changed = await changeRecord(this.#ports, KEYS.operationsOf(service), operationsSchema, (stored) => {
+      const before = withOperations(stored?.given ?? [], unsent);
+      const why = operation === undefined ? null : whyRepeated(service, before, operation);
       if (why !== null) return refused(why);
-      const given = withOperations(before, asked === undefined ? [] : [asked]);
-      return ok(given === found?.given ? found : ({ schema: 'idunn.operations/v1', write: '', given } as const));
+      const given = withOperations(before, operation === undefined ? [] : [operation]);
+      return ok(given === stored?.given ? stored : ({ schema: 'idunn.operations/v1', write: '', given } as const));
     });
     return changed.ok ? ok(changed.value.given) : changed;
   }
 
-  async #known(service: string): Promise<KnownOperations> {
+  async #readLocal(service: string): Promise<KnownOperations> {
     const stored = await this.#ports.store.get(keyOf(service));
     return (stored?.value as KnownOperations | undefined) ?? { schema: SCHEMA, given: [], unsent: [] };
   }
 
-  async #keep(service: string, given: Given, unsent: Given): Promise<boolean> {
+  async #storeLocal(service: string, given: Given, unsent: Given): Promise<boolean> {
     const mutation = { key: keyOf(service), expect: 'any', next: { schema: SCHEMA, given, unsent } } as const;
     return (await this.#ports.store.commit({ mutations: [mutation] }).catch(() => null))?.kind === 'committed';
   }

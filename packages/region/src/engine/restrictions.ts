@@ -26,7 +26,7 @@ const PROBLEM_AFTER_ROUNDS = 10;
 type Ports = Pick<RegionPorts, 'clock' | 'timers' | 'ids' | 'store' | 'bucket' | 'restrictions'>;
 
 const unshared = (reason: string): Refusal => refusal('restrictions-unshared', reason);
-const unread = (because: string): Outcome<never> =>
+const refuseUnread = (because: string): Outcome<never> =>
   refused(unshared(`The region's revocations, freezes and policies cannot be read: ${because}.`));
 
 /**
@@ -53,7 +53,7 @@ export class RestrictionSync {
     this.#self = self;
     this.#hint = hint;
     this.loop = regionLoop(ports.timers, async () => {
-      this.#last = await this.#round(SEND_ATTEMPTS).catch((fault: unknown) => unread(String(fault)));
+      this.#last = await this.#round(SEND_ATTEMPTS).catch((fault: unknown) => refuseUnread(String(fault)));
       this.#troubledRounds = this.#problems().length === 0 ? 0 : this.#troubledRounds + 1;
       return LOOK_EVERY_MS;
     });
@@ -63,16 +63,16 @@ export class RestrictionSync {
   async sync(): Promise<Outcome<RestrictionsRead>> {
     this.#mustRead = true;
     await this.loop.run();
-    return this.#last ?? unread('the daemon is stopping');
+    return this.#last ?? refuseUnread('the daemon is stopping');
   }
 
   /** Why this machine may not take or deploy a service, or `null`. It first reads the bucket's restrictions (R11). */
   async whyNot(step: RestrictedStep, service: string): Promise<Refusal | null> {
-    const before = this.#adoptions;
+    const adoptionsBefore = this.#adoptions;
     const read = await this.sync();
     if (!read.ok) return read.refusal;
     // The deployment passed its checks under the old restrictions. Refuse, so that it repeats them and asks again.
-    if (step === 'deploy' && this.#adoptions !== before)
+    if (step === 'deploy' && this.#adoptions !== adoptionsBefore)
       return unshared('A revocation, freeze or policy has just changed.');
     return this.#ports.restrictions.whyNot(step, service, read.value);
   }
@@ -94,11 +94,12 @@ export class RestrictionSync {
     if (this.#mustRead || this.#copy === null || this.#copy.hint !== hint || atMs - this.#copy.atMs >= READ_EVERY_MS) {
       [this.#mustRead, this.#copy] = [false, null];
       const read = await readRecord(bucket, KEYS.restrictions, restrictionsSchema);
-      if (read.kind === 'unknown') return unread(read.because);
-      const found = read.kind === 'seen' ? read.value : null;
-      this.#origin = found === null ? '' : originOf(found.record);
-      this.#copy = { shared: found?.record.entries ?? {}, version: found?.version ?? null, hint, atMs };
+      if (read.kind === 'unknown') return refuseUnread(read.because);
+      const stored = read.kind === 'seen' ? read.value : null;
+      this.#origin = stored === null ? '' : originOf(stored.record);
+      this.#copy = { shared: stored?.record.entries ?? {}, version: stored?.version ?? null, hint, atMs };
     }
+
     const { shared, version } = this.#copy;
     const { behind, changes } = await this.#merge(await restrictions.read(shared), shared);
     if (changes.size === 0) return ok({ shared, behind, unsent: null });
@@ -121,23 +122,24 @@ export class RestrictionSync {
   }
 
   /** Adopts other members' changes. Returns this member's own `changes`, and in `behind` the entries that failed. */
-  async #merge(all: readonly OwnEntry[], shared: SharedRestrictions) {
+  async #merge(localEntries: readonly OwnEntry[], shared: SharedRestrictions) {
     const { store } = this.#ports;
     const [behind, changes] = [new Map<string, Refusal>(), new Map<string, RestrictionState>()];
     this.#agreed ??= new Map(
       (await recordsOf(store, AGREED_KIND, null)).map(({ key, value }) => [key.id, value as AgreedRestriction]),
     );
-    for (const entry of all) {
+
+    for (const entry of localEntries) {
       const { name, label = name, found } = entry;
-      const [own, theirs] = [found.kind === 'seen' ? found.value : null, shared[name] ?? null];
-      const merge = mergeRestriction(own, theirs, this.#agreedOn(name));
+      const [local, inBucket] = [found.kind === 'seen' ? found.value : null, shared[name] ?? null];
+      const merge = mergeRestriction(local, inBucket, this.#agreedOn(name));
       let why: Refusal | null = null;
       if (found.kind === 'unknown') why = unshared(`${this.#self} cannot read ${label}: ${found.because}`);
       else if (merge === 'conflict')
         why = refusal('policy-conflict', `${label} on ${this.#self} differs from the region's.`);
-      else if (merge === 'adopt' && theirs !== null) why = await this.#adopt(entry, theirs.text);
-      else if (merge === 'send' && own !== null) changes.set(name, own);
-      else if (own !== null) await this.#agree(name, own.text);
+      else if (merge === 'adopt' && inBucket !== null) why = await this.#adopt(entry, inBucket.text);
+      else if (merge === 'send' && local !== null) changes.set(name, local);
+      else if (local !== null) await this.#agree(name, local.text);
       if (why !== null) behind.set(name, why);
     }
     return { behind, changes };

@@ -11,7 +11,7 @@ import {
 } from '@idunn/kernel';
 import type { Bucket, BucketObject } from '../ports/bucket.ts';
 
-/** The pause before a write is repeated doubles from the first of these to the second. */
+/** The pause before a write is repeated starts at this value, and doubles up to `LONGEST_PAUSE_MS`. */
 const FIRST_PAUSE_MS = 50;
 const LONGEST_PAUSE_MS = 1_000;
 
@@ -72,11 +72,13 @@ export async function attemptWrite<T extends { readonly write: string }>(
     // Seeing the old record proves nothing, because the request may still be in flight.
     return { kind: 'unsettled', because: answer.kind === 'unknown' ? answer.because : `${key} is being written` };
   }
-  const found = read.kind === 'seen' ? openRecord(key, read.value, schema) : read;
-  if (found.kind !== 'seen') return { kind: 'lost', found: null };
-  return found.value.record.write === record.write
-    ? { kind: 'won', version: found.value.version }
-    : { kind: 'lost', found: found.value };
+
+  // The object has changed. If it carries our write id, our write did land, although no reply confirmed it.
+  const current = read.kind === 'seen' ? openRecord(key, read.value, schema) : read;
+  if (current.kind !== 'seen') return { kind: 'lost', found: null };
+  return current.value.record.write === record.write
+    ? { kind: 'won', version: current.value.version }
+    : { kind: 'lost', found: current.value };
 }
 
 /** Repeats the same write under the same condition until the object has changed. No attempt begins after `withinMs`. */

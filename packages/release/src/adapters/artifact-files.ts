@@ -17,13 +17,14 @@ import { looksAsSealed } from './windows-tree.ts';
 export async function copyArtifact(from: string, to: string, artifact: SealedArtifact): Promise<string | null> {
   const directories = new Set(artifact.kind === 'directory' ? [to] : []);
   for (const { path } of artifact.files) {
-    for (let above = dirname(join(to, path)); above.length > to.length; above = dirname(above)) directories.add(above);
+    for (let parent = dirname(join(to, path)); parent.length > to.length; parent = dirname(parent))
+      directories.add(parent);
   }
   for (const path of [...directories].toSorted()) await mkdir(path, { recursive: true, mode: 0o700 });
   let altered: string | null = null;
   await atOnce(FILES_AT_ONCE, artifact.files, async (file) => {
-    const whole = await copyOne(join(from, file.path), join(to, file.path), file).catch(absentAsNull);
-    if (whole !== true) altered ??= file.path === '' ? artifact.id : `${artifact.id}/${file.path}`;
+    const isIntact = await copyOne(join(from, file.path), join(to, file.path), file).catch(absentAsNull);
+    if (isIntact !== true) altered ??= file.path === '' ? artifact.id : `${artifact.id}/${file.path}`;
   });
   return altered;
 }
@@ -47,7 +48,9 @@ export async function copyOne(from: string, to: string, file: ArtifactFile, as?:
   return true;
 }
 
-/** Returns false if the file is gone, or was replaced by a link or a directory. */
+/**
+ * An error handler that returns `false` if the file is gone, or became a link or a directory. Other errors are thrown.
+ */
 export function unreadAsFalse(error: NodeJS.ErrnoException): false {
   if (error.code !== 'ELOOP' && error.code !== 'EISDIR') absentAsNull(error);
   return false;
@@ -64,14 +67,14 @@ export async function artifactDifference(
 ): Promise<string | null> {
   const stat = await lstat(path).catch(absentAsNull);
   if (stat === null) return `${artifact.id} is missing`;
-  const found = stat.isDirectory() ? (await walk(path)).filter(({ kind }) => kind !== 'directory') : [{ path: '' }];
-  const unknown = new Set(found.map((entry) => entry.path));
+  const onDisk = stat.isDirectory() ? (await walk(path)).filter(({ kind }) => kind !== 'directory') : [{ path: '' }];
+  const unlisted = new Set(onDisk.map((entry) => entry.path));
   for (const file of artifact.files) {
     const name = file.path === '' ? artifact.id : `${artifact.id}/${file.path}`;
-    if (!unknown.delete(file.path)) return `${name} is missing`;
+    if (!unlisted.delete(file.path)) return `${name} is missing`;
     if (await differs(join(path, file.path), file, digests)) return `${name} differs`;
   }
-  const [extra] = unknown;
+  const [extra] = unlisted;
   return extra === undefined ? null : `${artifact.id}/${extra} does not belong to it`;
 }
 

@@ -23,7 +23,7 @@ const COMMON = { limit: 4_096, fromBytes: 1_048_576 } as const;
  */
 export class Fingerprints {
   readonly #file: string;
-  readonly #known: Map<number, Fingerprint>;
+  readonly #byInode: Map<number, Fingerprint>;
   /**
    * The fingerprints that all targets share, by device and inode. Without them, one target's link to a layer would make
    * all other targets read it again.
@@ -39,7 +39,7 @@ export class Fingerprints {
     this.#common = common;
     this.#releases = Array.isArray(releases) ? releases.map(String).filter(isDigest) : [];
     const read: readonly Fingerprint[] = Array.isArray(files) ? (files.filter(Array.isArray) as never) : [];
-    this.#known = new Map(read.map((one) => [one[0], one]));
+    this.#byInode = new Map(read.map((fingerprint) => [fingerprint[0], fingerprint]));
   }
 
   /** The target's releases that may lend files, the newest first. */
@@ -53,25 +53,25 @@ export class Fingerprints {
   }
 
   /** Whether the file has these contents, as far as its metadata alone can prove. */
-  proves(found: Stats, file: ArtifactFile): boolean {
-    return this.#digestOf(found) === file.digest && looksAsSealed(found, file);
+  proves(stats: Stats, file: ArtifactFile): boolean {
+    return this.#digestOf(stats) === file.digest && looksAsSealed(stats, file);
   }
 
   /**
-   * Reads the file, and returns whether it has the sealed contents. The new fingerprint comes from `found`, which was
+   * Reads the file, and returns whether it has the sealed contents. The new fingerprint comes from `stats`, which was
    * taken before the read, so the next check detects any write since then.
    */
-  async reads(path: string, found: Stats, file: ArtifactFile): Promise<boolean> {
-    if (!looksAsSealed(found, file)) return false;
+  async reads(path: string, stats: Stats, file: ArtifactFile): Promise<boolean> {
+    if (!looksAsSealed(stats, file)) return false;
     const small = readSmall(path);
-    if ((small === null ? await digestFile(path, found.size) : digestBytes(small)) !== file.digest) return false;
-    this.note(found, file.digest);
+    if ((small === null ? await digestFile(path, stats.size) : digestBytes(small)) !== file.digest) return false;
+    this.note(stats, file.digest);
     return true;
   }
 
   note({ dev, ino, ctimeMs, mtimeMs, nlink, size }: Stats, digest: Digest): void {
     const fingerprint: Fingerprint = [ino, ctimeMs, mtimeMs, digest];
-    this.#known.set(ino, fingerprint);
+    this.#byInode.set(ino, fingerprint);
     this.#isSaved = false;
     if (nlink < 2 || size < COMMON.fromBytes) return;
     if (this.#common.size >= COMMON.limit) this.#common.clear();
@@ -79,23 +79,24 @@ export class Fingerprints {
   }
 
   /**
-   * Hard-links a file that was just verified as `found`. Returns false, and leaves no link, if it has changed since.
+   * Hard-links a file that was just verified with `stats`. Returns false, and leaves no link, if it has changed since.
    */
-  link(from: string, to: string, found: Stats, digest: Digest): boolean {
+  link(from: string, to: string, stats: Stats, digest: Digest): boolean {
     linkSync(from, to);
-    if (this.#renew(found, lstatSync(to), digest)) return true;
+    if (this.#renew(stats, lstatSync(to), digest)) return true;
     unlinkSync(to);
     return false;
   }
 
-  unlink(path: Buffer, found: Stats): void {
-    const digest = found.nlink > 1 ? this.#digestOf(found) : null;
-    if (this.#known.delete(found.ino)) this.#isSaved = false;
+  unlink(path: Buffer, stats: Stats): void {
+    const digest = stats.nlink > 1 ? this.#digestOf(stats) : null;
+    if (this.#byInode.delete(stats.ino)) this.#isSaved = false;
     if (digest === null) return unlinkSync(path);
+    // Other links remain, and the unlink changes their ctime. Keep the file open, to read that new ctime.
     const file = openSync(path, constants.O_RDONLY | constants.O_NOFOLLOW | constants.O_NONBLOCK);
     try {
       unlinkSync(path);
-      this.#renew(found, fstatSync(file), digest);
+      this.#renew(stats, fstatSync(file), digest);
     } finally {
       closeSync(file);
     }
@@ -110,8 +111,8 @@ export class Fingerprints {
   async #write(): Promise<void> {
     if (this.#isSaved) return;
     this.#isSaved = true;
-    if (this.#known.size === 0) return rm(this.#file, { force: true });
-    const files = [...this.#known.values()].slice(-FINGERPRINTS_LIMIT);
+    if (this.#byInode.size === 0) return rm(this.#file, { force: true });
+    const files = [...this.#byInode.values()].slice(-FINGERPRINTS_LIMIT);
     await mkdir(dirname(this.#file), { recursive: true, mode: 0o700 });
     const bytes = Buffer.from(JSON.stringify({ releases: this.#releases, files }));
     // Written in place, because freeing the old blocks would wait for the disk.
@@ -121,9 +122,9 @@ export class Fingerprints {
   }
 
   #digestOf({ dev, ino, ctimeMs, mtimeMs }: Stats): Digest | null {
-    const own = this.#known.get(ino);
-    const known = own?.[1] === ctimeMs ? own : this.#common.get(`${dev}:${ino}`);
-    return known?.[1] === ctimeMs && known[2] === mtimeMs ? known[3] : null;
+    const ofTarget = this.#byInode.get(ino);
+    const fingerprint = ofTarget?.[1] === ctimeMs ? ofTarget : this.#common.get(`${dev}:${ino}`);
+    return fingerprint?.[1] === ctimeMs && fingerprint[2] === mtimeMs ? fingerprint[3] : null;
   }
 
   #renew(before: Stats, after: Stats, digest: Digest): boolean {

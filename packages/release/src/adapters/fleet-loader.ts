@@ -85,20 +85,28 @@ export class FleetReader {
     const [fleetFile, directory] = [join(this.#root, 'fleet.toml'), join(this.#root, 'bindings')];
     const untrusted = await untrustedFault(trust, fleetFile, [this.#root, directory]);
     if (untrusted !== null) return { fleet: null, faults: [untrusted] };
-    const fleet = readAnd(fleetFile, parseFleet, this.#fleets);
+
+    const fleet = readAndParse(fleetFile, parseFleet, this.#fleets);
     const last = this.#last;
     // Read after the `await` above, so the kernel's notification of any earlier change has arrived.
     const changes = target === undefined && last === null ? null : this.#changes.count();
-    const isAsLast = fleet.value === last?.fleet;
-    if (target !== undefined && isAsLast && last.changes === changes && (await this.#holdsFor(trust, last, target))) {
+    const isFleetFileSame = fleet.value === last?.fleet;
+    if (
+      target !== undefined &&
+      isFleetFileSame &&
+      last.changes === changes &&
+      (await this.#isCurrentFor(trust, last, target))
+    ) {
       return last.read;
     }
+
     const faults = [...fleet.faults];
     const { bindings, linked, unread } = await this.#readBindings(trust, directory, faults);
     faults.push(...(await policyFaults(trust, this.#root, bindings)));
     if (fleet.value === null) return { fleet: null, faults };
+
     const isSame =
-      isAsLast &&
+      isFleetFileSame &&
       faults.length + last.read.faults.length === 0 &&
       bindings.length === last.bindings.length &&
       bindings.every((binding, at) => binding === last.bindings[at]);
@@ -108,16 +116,18 @@ export class FleetReader {
     return read;
   }
 
-  async #holdsFor(trust: PathTrust, { read, linked, bindings }: Reading, target: string): Promise<boolean> {
-    const own = read.fleet?.bindings.get(target);
-    if (own === undefined && !(await this.#isWhole(trust, bindings))) return false;
-    for (const binding of own === undefined ? linked : [own, ...linked]) {
+  /** Whether the last reading is still valid for the target: its binding and all linked bindings are unchanged. */
+  async #isCurrentFor(trust: PathTrust, { read, linked, bindings }: Reading, target: string): Promise<boolean> {
+    const targetBinding = read.fleet?.bindings.get(target);
+    if (targetBinding === undefined && !(await this.#isComplete(trust, bindings))) return false;
+    for (const binding of targetBinding === undefined ? linked : [targetBinding, ...linked]) {
       if ((await this.#readBinding(trust, binding.document.file)).value?.document !== binding.document) return false;
     }
     return true;
   }
 
-  async #isWhole(trust: PathTrust, bindings: readonly BindingDocument[]): Promise<boolean> {
+  /** Whether the directory has as many binding files as `bindings`, and no policy has a fault. */
+  async #isComplete(trust: PathTrust, bindings: readonly BindingDocument[]): Promise<boolean> {
     const names = await readdir(join(this.#root, 'bindings')).catch(() => []);
     if (names.filter(isToml).length !== bindings.length) return false;
     return (await policyFaults(trust, this.#root, bindings)).length === 0;
@@ -128,8 +138,8 @@ export class FleetReader {
     const files = new Set(await filesIn(directory, faults));
     for (const file of this.#bindings.keys()) if (!files.has(file)) this.#bindings.delete(file);
     for (const file of files) {
-      const { value, faults: own, isLinked } = await this.#readBinding(trust, file);
-      faults.push(...own);
+      const { value, faults: fileFaults, isLinked } = await this.#readBinding(trust, file);
+      faults.push(...fileFaults);
       if (value === null) unread.push(basename(file, '.toml'));
       else bindings.push(value);
       if (value !== null && isLinked) linked.push(value);
@@ -139,10 +149,10 @@ export class FleetReader {
 
   async #readBinding(trust: PathTrust, file: string): Promise<Parsed<BindingDocument> & { isLinked: boolean }> {
     await giveWay();
-    const { isLinked, isPrivate } = look(file);
+    const { isLinked, isPrivate } = inspectFile(file);
     const untrusted = isPrivate ? null : await untrustedFault(trust, file);
     if (untrusted !== null) return { value: null, faults: [untrusted], isLinked };
-    return { ...readAnd(file, parseBinding, this.#bindings), isLinked };
+    return { ...readAndParse(file, parseBinding, this.#bindings), isLinked };
   }
 
   #assemble(
@@ -177,7 +187,7 @@ const POLICIES: Memo<PolicyDocument> = new Map();
 async function readPolicyFile(trust: PathTrust, file: string): Promise<Parsed<PolicyDocument>> {
   const untrusted = await untrustedFault(trust, file);
   if (POLICIES.size > FILES_LIMIT) POLICIES.clear();
-  return untrusted === null ? readAnd(file, parsePolicy, POLICIES) : { value: null, faults: [untrusted] };
+  return untrusted === null ? readAndParse(file, parsePolicy, POLICIES) : { value: null, faults: [untrusted] };
 }
 
 /** Collects the faults of every policy file, used or not, and of each binding that names a missing policy. */
@@ -193,11 +203,12 @@ async function policyFaults(trust: PathTrust, root: string, bindings: readonly B
 }
 
 /** `isLinked`: the file can change through another directory. `isPrivate`: only we and root can write it. */
-function look(file: string): { readonly isLinked: boolean; readonly isPrivate: boolean } {
+function inspectFile(file: string): { readonly isLinked: boolean; readonly isPrivate: boolean } {
   try {
-    const own = lstatSync(file);
-    const isPrivate = own.isFile() && [0, process.geteuid?.()].includes(own.uid) && (own.mode & OTHERS_WRITE) === 0;
-    return { isLinked: own.isSymbolicLink() || own.nlink > 1, isPrivate };
+    const stats = lstatSync(file);
+    const isPrivate =
+      stats.isFile() && [0, process.geteuid?.()].includes(stats.uid) && (stats.mode & OTHERS_WRITE) === 0;
+    return { isLinked: stats.isSymbolicLink() || stats.nlink > 1, isPrivate };
   } catch {
     return { isLinked: true, isPrivate: false };
   }
@@ -224,12 +235,16 @@ async function untrustedFault(
 }
 
 /** Any error with one file, including an exception in our own code, is a fault of that file alone. */
-function readAnd<T>(file: string, parse: (source: Uint8Array, file: string) => Outcome<T>, memo: Memo<T>): Parsed<T> {
+function readAndParse<T>(
+  file: string,
+  parse: (source: Uint8Array, file: string) => Outcome<T>,
+  memo: Memo<T>,
+): Parsed<T> {
   try {
     const bytes = readPlainFileSync(file, { limitBytes: FILE_LIMIT_BYTES, followLink: true });
     if (bytes === null) return { value: null, faults: [notRead(file, 'it is not there')] };
-    const known = memo.get(file);
-    if (known?.bytes.equals(bytes)) return { value: known.value, faults: [] };
+    const cached = memo.get(file);
+    if (cached?.bytes.equals(bytes)) return { value: cached.value, faults: [] };
     const parsed = parse(bytes, file);
     if (parsed.ok) memo.set(file, { bytes, value: parsed.value });
     return parsed.ok ? { value: parsed.value, faults: [] } : { value: null, faults: faultsWithRemedy(parsed.refusal) };

@@ -61,28 +61,28 @@ export function createHost({
       const { disk } = questions;
       return {
         ...(ON_WINDOWS ? { platform: 'windows' } : {}),
-        interpreters: await each(questions.interpreters, (path) => interpreter(path, digests)),
-        programs: await each(questions.programs, program),
+        interpreters: await inspectEach(questions.interpreters, (path) => inspectInterpreter(path, digests)),
+        programs: await inspectEach(questions.programs, inspectProgram),
         versions: await versions.of([...questions.interpreters, ...questions.programs]),
-        secrets: await each(questions.secrets, (path) => secret(path, uid)),
-        directories: await each(questions.directories, async (path) => seen(await lineage(path))),
-        mounts: await each(questions.mounts, async (path) => seen(await existing(await realpath(path)))),
-        devices: await each(questions.devices ?? [], device),
+        secrets: await inspectEach(questions.secrets, (path) => inspectSecret(path, uid)),
+        directories: await inspectEach(questions.directories, async (path) => seen(await lineage(path))),
+        mounts: await inspectEach(questions.mounts, async (path) => seen(await existingLineage(await realpath(path)))),
+        devices: await inspectEach(questions.devices ?? [], inspectDevice),
         cpuMillis: availableParallelism() * 1_000,
         ...(disk === undefined ? {} : { disk: { path: disk, freeBytes: await freeBytes(disk).catch(asEvidence) } }),
-        users: await each(questions.users, uidOf),
-        accounts: await each(questions.accounts ?? [], accountOf),
-        groups: await each(questions.groups ?? [], groupOf),
+        users: await inspectEach(questions.users, uidOf),
+        accounts: await inspectEach(questions.accounts ?? [], accountOf),
+        groups: await inspectEach(questions.groups ?? [], groupOf),
         untrusted: {
-          ...(await each(questions.secrets, async (path) => seen(await trust.check(path)))),
-          ...(await each(questions.givenRoots ?? [], async (path) => seen(await trust.checkWayTo(path)))),
+          ...(await inspectEach(questions.secrets, async (path) => seen(await trust.check(path)))),
+          ...(await inspectEach(questions.givenRoots ?? [], async (path) => seen(await trust.checkWayTo(path)))),
         },
         uid,
         signer: await signer(questions.target),
         ...(carried === undefined ? {} : { carried: await carried(questions.target) }),
         ...(barTo === undefined
           ? {}
-          : { barred: await barsTo(questions.listen ?? [], (one) => barTo(one, questions.route)) }),
+          : { barred: await barsTo(questions.listen ?? [], (address) => barTo(address, questions.route)) }),
         ...(endsProvable === undefined ? {} : { endsProvable: endsProvable() }),
         ...(questions.sandbox === true && sandbox !== undefined ? { unconfined: refusalOf(await sandbox()) } : {}),
       };
@@ -100,7 +100,7 @@ async function barsTo(
 
 const refusalOf = (outcome: Outcome<unknown>): Refusal | null => (outcome.ok ? null : outcome.refusal);
 
-async function each<T>(
+async function inspectEach<T>(
   paths: readonly string[],
   look: (path: string) => Promise<Evidence<T>>,
 ): Promise<Record<string, Evidence<T>>> {
@@ -115,13 +115,13 @@ function asEvidence(error: unknown): Evidence<never> {
   throw error;
 }
 
-async function interpreter(path: string, digests: DigestMemo): Promise<Evidence<Digest>> {
-  const executable = await program(path);
+async function inspectInterpreter(path: string, digests: DigestMemo): Promise<Evidence<Digest>> {
+  const executable = await inspectProgram(path);
   if (executable.kind !== 'seen') return executable;
   return executable.value === 'executable' ? seen(await digests.digest(await realpath(path))) : absent;
 }
 
-async function program(path: string): Promise<Evidence<'executable' | 'not-executable'>> {
+async function inspectProgram(path: string): Promise<Evidence<'executable' | 'not-executable'>> {
   if (!(await stat(path)).isFile()) return seen('not-executable');
   if (ON_WINDOWS) return seen(/\.(?:exe|com|cmd|bat)$/i.test(path) ? 'executable' : 'not-executable');
   return seen(
@@ -132,38 +132,42 @@ async function program(path: string): Promise<Evidence<'executable' | 'not-execu
   );
 }
 
-const device = async (path: string): Promise<Evidence<'character-device' | 'other'>> =>
+const inspectDevice = async (path: string): Promise<Evidence<'character-device' | 'other'>> =>
   seen((await stat(path)).isCharacterDevice() ? 'character-device' : 'other');
 
 /** A directory that does not exist yet will be on its parent's file system. */
 async function freeBytes(path: string): Promise<Evidence<number>> {
-  const found = await freeBytesAt(path).catch(absentAsNull);
-  if (found !== null) return seen(found);
+  const bytes = await freeBytesAt(path).catch(absentAsNull);
+  if (bytes !== null) return seen(bytes);
   return isTop(path) ? absent : freeBytes(dirname(path));
 }
 
-async function secret(path: string, uid: number): Promise<HostFacts['secrets'][string]> {
+async function inspectSecret(path: string, uid: number): Promise<HostFacts['secrets'][string]> {
   const file = await lstat(path);
   if (file.isSymbolicLink()) return seen('link');
   if (!file.isFile()) return seen('not-a-file');
   if (ON_WINDOWS) return seen(sharedWith(path) === null ? 'private' : 'readable-by-others');
-  const own = file.uid === uid || file.uid === 0;
-  return seen(own && (file.mode & 0o077) === 0 ? 'private' : 'readable-by-others');
+  const hasTrustedOwner = file.uid === uid || file.uid === 0;
+  return seen(hasTrustedOwner && (file.mode & 0o077) === 0 ? 'private' : 'readable-by-others');
 }
 
+/**
+ * Identifies a path and each of its parents by device and inode. A part that does not exist yet is identified by its
+ * parent's identity and its own name.
+ */
 async function lineage(path: string): Promise<Lineage> {
   const real = await realpath(path).catch(absentAsNull);
-  if (real !== null) return existing(real);
+  if (real !== null) return existingLineage(real);
   if ((await lstat(path).catch(absentAsNull)) !== null) throw new Error(`${path} is a dangling link`);
   if (isTop(path)) throw new Error(`there is no drive ${path}`);
-  const above = await lineage(dirname(path));
-  return [`${above[0]}/${ON_WINDOWS ? foldedName(basename(path)) : basename(path)}`, ...above];
+  const parentLineage = await lineage(dirname(path));
+  return [`${parentLineage[0]}/${ON_WINDOWS ? foldedName(basename(path)) : basename(path)}`, ...parentLineage];
 }
 
-async function existing(real: string): Promise<Lineage> {
+async function existingLineage(real: string): Promise<Lineage> {
   const { dev, ino } = await stat(real, { bigint: true });
   const identity = `${dev}:${ino}`;
-  return isTop(real) ? [identity] : [identity, ...(await existing(dirname(real)))];
+  return isTop(real) ? [identity] : [identity, ...(await existingLineage(dirname(real)))];
 }
 
 const isTop = (path: string): boolean => dirname(path) === path;

@@ -30,16 +30,16 @@ export interface EarlierRelease {
 
 type NamedFiles = ReadonlyMap<string, ArtifactFile>;
 
-const namesOf = new WeakMap<readonly ArtifactFile[], { readonly id: string; readonly named: NamedFiles }>();
+const namedFilesCache = new WeakMap<readonly ArtifactFile[], { readonly id: string; readonly named: NamedFiles }>();
 
 /** A release's files by their paths in its directory. */
 export function filesByName({ artifacts }: Pick<SealedRelease, 'artifacts'>): NamedFiles {
   const parts = artifacts.map(({ id, files }) => {
-    const before = namesOf.get(files);
-    if (before?.id === id) return before.named;
+    const cached = namedFilesCache.get(files);
+    if (cached?.id === id) return cached.named;
     const named = new Map<string, ArtifactFile>();
     for (const file of files) named.set(file.path === '' ? id : `${id}/${file.path}`, file);
-    namesOf.set(files, { id, named });
+    namedFilesCache.set(files, { id, named });
     return named;
   });
   const [only, second] = parts;
@@ -85,18 +85,20 @@ interface Installation {
 export async function installFiles(
   installation: Installation,
 ): Promise<{ readonly written: readonly string[] } | { readonly altered: string }> {
-  const { root, release, known, sourceOf } = installation;
+  const { root, release, known: fingerprints, sourceOf } = installation;
   const files = filesByName(release);
   const directories = directoriesOf(release, files).map((name) => `${root}/${name}`);
   await eachInTurn(directories, (path) => mkdirSync(path, 0o700));
+
   const lender = new Lender(installation);
-  const rest: (readonly [string, ArtifactFile])[] = [];
+  const notLinked: (readonly [string, ArtifactFile])[] = [];
   await eachInTurn(files, (named) => {
-    if (!lender.linksUnchanged(...named)) rest.push(named);
+    if (!lender.linksUnchanged(...named)) notLinked.push(named);
   });
+
   const written: string[] = [];
   let altered = null as string | null;
-  await atOnce(FILES_AT_ONCE, rest, async ([name, file]) => {
+  await atOnce(FILES_AT_ONCE, notLinked, async ([name, file]) => {
     if (altered !== null || (await lender.linksEqual(name, file))) return;
     const to = `${root}/${name}`;
     // A linked layer must be synced too, because the release that lends it may not have done that yet. Any other file
@@ -105,11 +107,12 @@ export async function installFiles(
     else if (!(await copied(sourceOf(name), to, file)) && !(await lender.copiesEqual(to, file)))
       altered ??= sourceOf(name);
     else if (file.link === undefined) {
-      known.note(lstatSync(to), file.digest);
+      fingerprints.note(lstatSync(to), file.digest);
       written.push(to);
     }
   });
   if (altered !== null) return { altered };
+
   await eachInTurn(directories, (path) => chmodSync(path, 0o555));
   await offerLayers(installation);
   return { written: [...written, ...directories] };
@@ -150,8 +153,8 @@ class Lender {
   readonly #installation: Installation;
   readonly #lent = new Set<ArtifactFile>();
   readonly #uid = process.geteuid?.();
-  #spare: ReadonlyMap<Digest, string[]> | null = null;
-  #any: ReadonlyMap<Digest, string> | null = null;
+  #unlentByDigest: ReadonlyMap<Digest, string[]> | null = null;
+  #nameByDigest: ReadonlyMap<Digest, string> | null = null;
 
   constructor(installation: Installation) {
     this.#installation = installation;
@@ -159,44 +162,45 @@ class Lender {
 
   /** Links the earlier release's file of the same name, if its fingerprint shows that it is intact. */
   linksUnchanged(name: string, file: ArtifactFile): boolean {
-    const { earlier, known } = this.#installation;
-    const before = earlier?.files.get(name);
-    if (earlier === null || before?.digest !== file.digest || !isShareable(name, file)) return false;
+    const { earlier, known: fingerprints } = this.#installation;
+    const earlierFile = earlier?.files.get(name);
+    if (earlier === null || earlierFile?.digest !== file.digest || !isShareable(name, file)) return false;
     const from = `${earlier.root}/${name}`;
-    const found = unlessAbsent(() => lstatSync(from));
-    if (found === null || !known.proves(found, file) || !this.#links(from, found, name, file)) return false;
-    this.#lent.add(before);
+    const stats = unlessAbsent(() => lstatSync(from));
+    if (stats === null || !fingerprints.proves(stats, file) || !this.#tryLink(from, stats, name, file)) return false;
+    this.#lent.add(earlierFile);
     return true;
   }
 
   /** Links an equal file of the earlier release that has another name, or that must be read to verify it. */
   async linksEqual(name: string, file: ArtifactFile): Promise<boolean> {
-    const { earlier, known } = this.#installation;
+    const { earlier, known: fingerprints } = this.#installation;
     if (earlier === null || !isShareable(name, file)) return false;
     // Do not link new contents under an old name. They need a new mtime, or a web server would answer 304.
     if ((earlier.files.get(name) ?? file).digest !== file.digest) return false;
-    this.#spare ??= this.#spareIn(earlier);
-    const other = this.#spare.get(file.digest)?.pop();
-    if (other === undefined) return false;
-    const from = `${earlier.root}/${other}`;
-    const found = unlessAbsent(() => lstatSync(from));
-    if (found === null) return false;
-    const isIntact = known.proves(found, file) || (await known.reads(from, found, file).catch(unreadAsFalse));
-    return isIntact && this.#links(from, found, name, file);
+    this.#unlentByDigest ??= this.#spareIn(earlier);
+    const earlierName = this.#unlentByDigest.get(file.digest)?.pop();
+    if (earlierName === undefined) return false;
+    const from = `${earlier.root}/${earlierName}`;
+    const stats = unlessAbsent(() => lstatSync(from));
+    if (stats === null) return false;
+    const isIntact =
+      fingerprints.proves(stats, file) || (await fingerprints.reads(from, stats, file).catch(unreadAsFalse));
+    return isIntact && this.#tryLink(from, stats, name, file);
   }
 
   /** Links a layer from any release of the machine that has exactly these bytes. */
   async linksLayer(name: string, file: ArtifactFile): Promise<boolean> {
-    const { root, layers, known } = this.#installation;
+    const { root, layers, known: fingerprints } = this.#installation;
     const layer = name.startsWith(`${IMAGE_LAYERS}/`) && isShareable(name, file) ? layerOf(file) : null;
     if (layers === undefined || layer === null) return false;
     const { dev } = await lstat(root);
-    for await (const { place, file: held } of layers.index.holders(layer)) {
-      const found = await lstat(place).catch(() => null);
-      if (found?.dev !== dev || held.digest !== file.digest || held.path !== file.path) continue;
+    for await (const { place, file: lentFile } of layers.index.holders(layer)) {
+      const stats = await lstat(place).catch(() => null);
+      if (stats?.dev !== dev || lentFile.digest !== file.digest || lentFile.path !== file.path) continue;
       // Always read the file. A fingerprint misses damage by the disk, which must not spread to another service.
-      const isIntact = await known.reads(place, found, file).catch(() => false);
-      if (isIntact && this.#links(place, found, name, file)) return true;
+      const isIntact = await fingerprints.reads(place, stats, file).catch(() => false);
+      if (isIntact && this.#tryLink(place, stats, name, file)) return true;
     }
     return false;
   }
@@ -208,11 +212,11 @@ class Lender {
   async copiesEqual(to: string, file: ArtifactFile): Promise<boolean> {
     const { earlier } = this.#installation;
     if (earlier === null) return false;
-    this.#any ??= new Map(
+    this.#nameByDigest ??= new Map(
       [...earlier.files].flatMap(([name, { digest, link }]) => (link === undefined ? [[digest, name] as const] : [])),
     );
-    const other = this.#any.get(file.digest);
-    return other !== undefined && copied(`${earlier.root}/${other}`, to, file);
+    const earlierName = this.#nameByDigest.get(file.digest);
+    return earlierName !== undefined && copied(`${earlier.root}/${earlierName}`, to, file);
   }
 
   #spareIn({ files }: EarlierRelease): ReadonlyMap<Digest, string[]> {
@@ -225,11 +229,11 @@ class Lender {
   }
 
   /** Links share their owner and mode, so only a file that is still Idunn's and read-only is linked. */
-  #links(from: string, found: Stats, name: string, { digest, executable }: ArtifactFile): boolean {
-    if (found.uid !== this.#uid || (found.mode & 0o7777) !== (executable ? 0o555 : 0o444)) return false;
-    const { root, known } = this.#installation;
+  #tryLink(from: string, stats: Stats, name: string, { digest, executable }: ArtifactFile): boolean {
+    if (stats.uid !== this.#uid || (stats.mode & 0o7777) !== (executable ? 0o555 : 0o444)) return false;
+    const { root, known: fingerprints } = this.#installation;
     try {
-      return known.link(from, `${root}/${name}`, found, digest);
+      return fingerprints.link(from, `${root}/${name}`, stats, digest);
     } catch (error) {
       // Fall back to a copy: the file system has no hard links, or no more for this file. If the disk is at fault, the
       // copy reports that.

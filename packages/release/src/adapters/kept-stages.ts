@@ -15,7 +15,7 @@ import { inEveryRoot, inRoot } from './root-links.ts';
 import { type SpareFiles, StageFiles, type WrittenFile } from './stage-files.ts';
 
 /** With less free than this, the disk counts as full. */
-const ROOM = { bytes: 1_024 ** 3, inodes: 100_000 } as const;
+const MIN_FREE = { bytes: 1_024 ** 3, inodes: 100_000 } as const;
 /**
  * Stages are kept only on these file systems, which update the ctime at once, even for a write through a memory
  * mapping. Others, such as tmpfs, may not.
@@ -28,7 +28,7 @@ export const keptStageDirectory = (cache: string, target: string): string =>
   join(inRoot(join(cache, KEPT), 'cache', target), target);
 
 /** A kept stage is reused only if this digest is unchanged. So `--no-cache` or a changed runner gets a fresh stage. */
-const scopeOf = ({ runners, cacheClearedBy }: AnyPlan): Digest =>
+const reuseKey = ({ runners, cacheClearedBy }: AnyPlan): Digest =>
   digestJson({ runners, cacheClearedBy: cacheClearedBy ?? null });
 
 interface KeptStagesOptions {
@@ -42,23 +42,23 @@ export function createKeptStages({ cache, stages, clock }: KeptStagesOptions) {
   /**
    * The kept stages are recorded only in memory. Their files are not synced, so a later process must not trust them.
    */
-  const kept = new Map<string, { readonly scope: Digest; readonly list: Digest }>();
+  const keptByTarget = new Map<string, { readonly scope: Digest; readonly list: Digest }>();
 
   function filesOf(stage: StageId): StageFiles | undefined {
-    const found = building.get(targetOf(stage));
-    return found?.stage === stage ? found.files : undefined;
+    const build = building.get(targetOf(stage));
+    return build?.stage === stage ? build.files : undefined;
   }
 
   /**
-   * Moves the kept stage into the new one, so that its leftovers are deleted with that, even after a crash. Returns its
-   * files, or `null` if they must not be reused.
+   * Moves the kept stage into the new stage's directory, so that deleting the new stage also deletes the unused files,
+   * even after a crash. Returns the kept files, or `null` if they must not be reused.
    */
   async function takeOver(plan: AnyPlan, stage: StageId): Promise<SpareFiles | null> {
-    const last = kept.get(plan.target);
-    kept.delete(plan.target);
+    const last = keptByTarget.get(plan.target);
+    keptByTarget.delete(plan.target);
     const spare = join(stagePaths(stages, stage).root, SPARE);
     await rename(keptStageDirectory(cache, plan.target), spare);
-    if (last?.scope !== scopeOf(plan)) return null;
+    if (last?.scope !== reuseKey(plan)) return null;
     const text = await readFile(join(spare, LIST), 'utf8');
     if (digestBytes(text) !== last.list) return null;
     return { tree: join(spare, 'tree'), files: new Map(JSON.parse(text) as [string, WrittenFile][]) };
@@ -73,11 +73,11 @@ export function createKeptStages({ cache, stages, clock }: KeptStagesOptions) {
     await mkdir(place, { recursive: true, mode: 0o700 });
     await writeFile(join(place, LIST), text);
     await rename(spare.tree, join(place, 'tree'));
-    kept.set(plan.target, { scope: scopeOf(plan), list: digestBytes(text) });
+    keptByTarget.set(plan.target, { scope: reuseKey(plan), list: digestBytes(text) });
     // Freeing a directory may wait for the disk, so no deployment waits for it. The next build deletes what is left.
-    const rest = join(place, SPARE);
-    await rename(join(stagePaths(stages, stage).root, SPARE), rest);
-    void removeTree(rest, undefined, rmdir).catch(diskErrorAsNull);
+    const leftovers = join(place, SPARE);
+    await rename(join(stagePaths(stages, stage).root, SPARE), leftovers);
+    void removeTree(leftovers, undefined, rmdir).catch(diskErrorAsNull);
   }
 
   async function makeRoom(): Promise<void> {
@@ -91,7 +91,7 @@ export function createKeptStages({ cache, stages, clock }: KeptStagesOptions) {
     async open(plan, stage) {
       building.delete(plan.target);
       const type = process.platform === 'linux' ? (await statfs(stagePaths(stages, stage).root)).type : null;
-      if (Object.values(FILE_SYSTEMS).every((known) => known !== type)) return undefined;
+      if (Object.values(FILE_SYSTEMS).every((supported) => supported !== type)) return undefined;
       const spare = await takeOver(plan, stage).catch(diskErrorAsNull);
       const tree = await realpath(stagePaths(stages, stage).tree);
       const buildsOnlyImages = projectOf(plan.launch) !== null || plan.steps[0]?.dockerfile !== undefined;
@@ -107,7 +107,7 @@ export function createKeptStages({ cache, stages, clock }: KeptStagesOptions) {
 
 export async function isFull(directory: string): Promise<boolean> {
   const { bavail, bsize, files, ffree } = await statfs(directory);
-  return bavail * bsize < ROOM.bytes || (files > 0 && ffree < ROOM.inodes);
+  return bavail * bsize < MIN_FREE.bytes || (files > 0 && ffree < MIN_FREE.inodes);
 }
 
 /** Ignores a file system error. A cache only saves time, so its errors must not fail a build. */

@@ -29,15 +29,15 @@ export class LayerIndex {
 
   /** Yields the release files that contain a layer, each inode once. The caller must verify the file's digest. */
   async *holders(layer: Digest): AsyncGenerator<HeldFile> {
-    const seen = new Set<string>();
+    const seenInodes = new Set<string>();
     for (const entry of await readableNamesIn(join(this.#directory, layer))) {
       const [, release, digest, path] = ENTRY.exec(entry) ?? [];
       if (path === undefined) continue;
       const place = join(this.#rootOf(release as Digest), IMAGE_LAYERS, path);
-      const found = await lstat(place).catch(() => null);
-      if (found?.isFile() !== true || seen.has(`${found.dev}:${found.ino}`)) continue;
-      seen.add(`${found.dev}:${found.ino}`);
-      yield { place, file: { path, digest: digest as Digest, bytes: found.size, executable: false } };
+      const stats = await lstat(place).catch(() => null);
+      if (stats?.isFile() !== true || seenInodes.has(`${stats.dev}:${stats.ino}`)) continue;
+      seenInodes.add(`${stats.dev}:${stats.ino}`);
+      yield { place, file: { path, digest: digest as Digest, bytes: stats.size, executable: false } };
     }
   }
 

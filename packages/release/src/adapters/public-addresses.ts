@@ -39,10 +39,13 @@ function isIn(ranges: readonly string[], address: string): boolean {
 }
 
 /** Where a host name's addresses lead. If they differ, `machine` wins over `private`, and `private` over `public`. */
-export function reachOf(found: readonly LookupAddress[], own: readonly string[]): 'machine' | 'private' | 'public' {
+export function reachOf(
+  resolved: readonly LookupAddress[],
+  ownAddresses: readonly string[],
+): 'machine' | 'private' | 'public' {
   // Judge a NAT64 address as IPv4, because the gateway uses its last 32 bits as an IPv4 address.
-  const addresses = found.map(({ address }) => address.replace(/^64:ff9b::(?=[^:]+(?::[^:]+)?$)/, '::ffff:'));
-  if (addresses.some((address) => isIn([...SELF, ...own], address))) return 'machine';
+  const addresses = resolved.map(({ address }) => address.replace(/^64:ff9b::(?=[^:]+(?::[^:]+)?$)/, '::ffff:'));
+  if (addresses.some((address) => isIn([...SELF, ...ownAddresses], address))) return 'machine';
   return addresses.some((address) => isPrivateAddress(address) || isIn(SPECIAL, address)) ? 'private' : 'public';
 }
 

@@ -77,9 +77,9 @@ export function createReleaseStore({ directory, stages, fingerprints }: ReleaseS
     record: (release) => recordIn(releaseDirectory(directory, release)),
 
     async verify(release) {
-      const found = await intact(release);
-      if (!found.ok) return found;
-      const { record, added } = found.value;
+      const inspected = await inspectIntact(release);
+      if (!inspected.ok) return inspected;
+      const { record, added } = inspected.value;
       if (added.length === 0) return ok(record);
       const remedy = 'Every sealed file is as it was. The next restart or rollback sets the added files aside.';
       return altered(release, `${added[0]} does not belong to it`, { onlyAdded: true }, remedy);
@@ -87,21 +87,23 @@ export function createReleaseStore({ directory, stages, fingerprints }: ReleaseS
 
     async shareable(target) {
       const digests = new Set<Digest>();
-      for (const { digest, link } of (await earlierOf(target))?.files.values() ?? []) {
+      for (const { digest, link } of (await findLendingRelease(target))?.files.values() ?? []) {
         if (link === undefined) digests.add(digest);
       }
       return digests;
     },
 
     async heldFiles(target, artifact) {
-      const [earlier, known] = [await earlierOf(target), await fingerprintsOf(target)];
+      const [earlier, targetFingerprints] = [await findLendingRelease(target), await fingerprintsOf(target)];
       if (earlier === null) return [];
       const held: HeldFile[] = [];
       for (const [name, file] of earlier.files) {
         const place = join(earlier.root, name);
-        const found = name.startsWith(`${artifact}/`) ? await lstat(place).catch(absentAsNull) : null;
-        if (found?.isFile() !== true) continue;
-        const isIntact = known.proves(found, file) || (await known.reads(place, found, file).catch(unreadAsFalse));
+        const stats = name.startsWith(`${artifact}/`) ? await lstat(place).catch(absentAsNull) : null;
+        if (stats?.isFile() !== true) continue;
+        const isIntact =
+          targetFingerprints.proves(stats, file) ||
+          (await targetFingerprints.reads(place, stats, file).catch(unreadAsFalse));
         if (isIntact) held.push({ file, place });
       }
       return held;
@@ -123,19 +125,21 @@ export function createReleaseStore({ directory, stages, fingerprints }: ReleaseS
       if ((await lstat(join(root, RECORD)).catch(absentAsNull)) !== null) {
         return inTurn(release.release, () => installAgain(release, sourceOf));
       }
+
       if ((await lstat(root).catch(absentAsNull)) !== null) await erase(release.release, release.target);
       await mkdir(root, { recursive: true, mode: 0o700 });
-      const known = await fingerprintsOf(release.target);
-      const earlier = mayShare ? await earlierOf(release.target) : null;
+      const targetFingerprints = await fingerprintsOf(release.target);
+      const earlier = mayShare ? await findLendingRelease(release.target) : null;
       const files = await installFiles({
         root,
         release,
         earlier,
-        known,
+        known: targetFingerprints,
         sourceOf,
         layers: layers && { index, origin: layers },
       });
       if ('altered' in files) return changedInStage(files.altered);
+
       const documents = await writeDocuments(root, release, provenance);
       const unsynced = [...documents, ...files.written, root, dirname(root)];
       await whenCopied?.();
@@ -145,8 +149,11 @@ export function createReleaseStore({ directory, stages, fingerprints }: ReleaseS
       await syncAll(unsynced);
       await writeDurably(join(root, RECORD), `${canonicalJson(abridged(release))}\n`, 0o444);
       await chmod(root, 0o555);
-      known.releases = mayShare ? [...new Set([release.release, ...known.releases])].slice(0, LENDERS_LIMIT) : [];
-      await known.save();
+
+      targetFingerprints.releases = mayShare
+        ? [...new Set([release.release, ...targetFingerprints.releases])].slice(0, LENDERS_LIMIT)
+        : [];
+      await targetFingerprints.save();
       return ok('installed');
     },
 
@@ -166,16 +173,17 @@ export function createReleaseStore({ directory, stages, fingerprints }: ReleaseS
   async function erase(release: Digest, ofTarget?: string): Promise<void> {
     const root = releaseDirectory(directory, release);
     const target = ofTarget ?? (await recordIn(root).catch(() => null))?.target;
-    const known = target === undefined ? null : await fingerprintsOf(target);
+    const targetFingerprints = target === undefined ? null : await fingerprintsOf(target);
     // Delete the record first. Without it the directory is no longer a release, even if the deletion is interrupted
     // (F27).
     await chmod(root, 0o700).catch(absentAsNull);
     for (const file of [join(root, RECORD), `${root}.new`]) await rm(file, { force: true });
     await syncPath(root).catch(absentAsNull);
-    if (known !== null) known.releases = known.releases.filter((one) => one !== release);
+    if (targetFingerprints !== null)
+      targetFingerprints.releases = targetFingerprints.releases.filter((lender) => lender !== release);
     await index.forget(release);
-    await removeTree(root, known?.unlink.bind(known));
-    await known?.save();
+    await removeTree(root, targetFingerprints?.unlink.bind(targetFingerprints));
+    await targetFingerprints?.save();
     // Earlier versions kept one fingerprint for each release.
     await rm(releaseDirectory(fingerprints, release), { force: true });
     for (const name of await namesIn(join(directory, PLANS))) {
@@ -187,7 +195,7 @@ export function createReleaseStore({ directory, stages, fingerprints }: ReleaseS
   /**
    * The target's newest release, if its files are worth sharing. Its completion record proves that they are durable.
    */
-  async function earlierOf(target: string): Promise<EarlierRelease | null> {
+  async function findLendingRelease(target: string): Promise<EarlierRelease | null> {
     for (const release of (await fingerprintsOf(target)).releases) {
       const root = releaseDirectory(directory, release);
       const record = await recordIn(root);
@@ -203,38 +211,40 @@ export function createReleaseStore({ directory, stages, fingerprints }: ReleaseS
     const root = releaseDirectory(directory, release);
     const text = await readFile(join(root, RECORD), 'utf8').catch(absentAsNull);
     if (text === null) return refused(refusal('release-missing', `The release ${release} is not installed.`));
-    const read = readReleaseRecord(text);
-    if (read?.release !== release) return altered(release, `${RECORD} is not its completion record`);
+    const shortRecord = readReleaseRecord(text);
+    if (shortRecord?.release !== release) return altered(release, `${RECORD} is not its completion record`);
+
     const provenance = await readFile(join(root, PROVENANCE)).catch(absentAsNull);
-    if (provenance === null || digestBytes(provenance) !== read.provenance) {
+    if (provenance === null || digestBytes(provenance) !== shortRecord.provenance) {
       return altered(release, `${PROVENANCE} differs`);
     }
-    const record = await withAllFiles(root, read);
+    const record = await withAllFiles(root, shortRecord);
     if (record === null) return altered(release, 'its list of files differs');
-    const known = await fingerprintsOf(record.target);
-    const compared = await compareFiles(root, record, known);
-    await known.save();
+    const targetFingerprints = await fingerprintsOf(record.target);
+    const compared = await compareFiles(root, record, targetFingerprints);
+    await targetFingerprints.save();
     return ok({ record, ...compared });
   }
 
   /** Like `inspect`, but also refuses a release with a changed or missing file. */
-  async function intact(release: Digest): Promise<Outcome<Inspection>> {
-    const found = await inspect(release);
-    const first = found.ok ? found.value.damaged[0] : undefined;
-    if (!found.ok || first === undefined) return found;
-    const isShared = found.value.damaged.every((one) => one.isShared);
+  async function inspectIntact(release: Digest): Promise<Outcome<Inspection>> {
+    const inspected = await inspect(release);
+    const first = inspected.ok ? inspected.value.damaged[0] : undefined;
+    if (!inspected.ok || first === undefined) return inspected;
+    const isShared = inspected.value.damaged.every((damage) => damage.isShared);
     return altered(release, `${first.name} ${first.how}`, isShared ? { shared: true } : {});
   }
 
-  async function check(release: Digest, wanted: AddedFiles = 'move'): Promise<Outcome<ReleaseCheck>> {
+  async function check(release: Digest, onAdded: AddedFiles = 'move'): Promise<Outcome<ReleaseCheck>> {
     const root = releaseDirectory(directory, release);
     const batches = join(dirname(root), SET_ASIDE, nameOf(release));
-    const inspected = await intact(release);
+    const inspected = await inspectIntact(release);
     if (!inspected.ok) {
       const isGone = inspected.refusal.code === 'release-missing';
-      const hasRest = isGone && (await namesIn(root)).length > 0;
-      return hasRest ? altered(release, `${RECORD} is missing`) : inspected;
+      const hasLeftovers = isGone && (await namesIn(root)).length > 0;
+      return hasLeftovers ? altered(release, `${RECORD} is missing`) : inspected;
     }
+
     const { added } = inspected.value;
     if (added.length === 0) return ok({ setAside: await movedEarlier(batches) });
     const database = await databaseAmong(root, added);
@@ -242,9 +252,9 @@ export function createReleaseStore({ directory, stages, fingerprints }: ReleaseS
       return altered(release, `the database ${database} was added, and belongs in a [[state.store]]`);
     }
     const what = added.length === 1 ? `${added[0]} was` : `${added[0]} and ${added.length - 1} more files were`;
-    const found = `${what} added to the sealed release`;
-    if (wanted === 'leave') return ok({ setAside: null, left: found });
-    return ok({ setAside: `${found}, and moved to ${await setAside(root, added, batches)}. ${ADVICE}` });
+    const description = `${what} added to the sealed release`;
+    if (onAdded === 'leave') return ok({ setAside: null, left: description });
+    return ok({ setAside: `${description}, and moved to ${await setAside(root, added, batches)}. ${ADVICE}` });
   }
 
   /**
@@ -257,18 +267,19 @@ export function createReleaseStore({ directory, stages, fingerprints }: ReleaseS
   ): Promise<Outcome<'installed'>> {
     const checked = await check(release.release);
     if (checked.ok || !hasSharedDamage(checked.refusal)) return checked.ok ? ok('installed') : checked;
-    const found = await inspect(release.release);
-    if (!found.ok) return found;
+    const inspected = await inspect(release.release);
+    if (!inspected.ok) return inspected;
     const files = filesByName(release);
-    const earlier = await earlierOf(release.target);
-    for (const { name } of found.value.damaged) {
+    const earlier = await findLendingRelease(release.target);
+    for (const { name } of inspected.value.damaged) {
       const [to, file] = [join(releaseDirectory(directory, release.release), name), files.get(name)];
       // The draft is on the release's disk but outside its directory, so a crash adds no file to the release.
       const draft = `${releaseDirectory(directory, release.release)}.new`;
       await rm(draft, { force: true });
       // Copy from the build, or else from the newest release, whose layers the build omits.
-      const copies = async (from: string): Promise<boolean> => file !== undefined && copied(from, draft, file);
-      const isCopied = (await copies(sourceOf(name))) || (earlier !== null && (await copies(join(earlier.root, name))));
+      const copyToDraft = async (from: string): Promise<boolean> => file !== undefined && copied(from, draft, file);
+      const isCopied =
+        (await copyToDraft(sourceOf(name))) || (earlier !== null && (await copyToDraft(join(earlier.root, name))));
       if (!isCopied) return changedInStage(sourceOf(name));
       await syncPath(draft);
       await chmod(dirname(to), 0o755);
@@ -304,7 +315,7 @@ function sourcesIn(
 /** Writes the provenance and the long lists, and returns their paths. */
 async function writeDocuments(root: string, release: SealedRelease, provenance: string): Promise<readonly string[]> {
   const documents = new Map<string, Buffer>([[join(root, PROVENANCE), Buffer.from(provenance)]]);
-  for (const artifact of release.artifacts.filter(({ id }) => release.longLists?.some((one) => one.id === id))) {
+  for (const artifact of release.artifacts.filter(({ id }) => release.longLists?.some((list) => list.id === id))) {
     documents.set(join(root, listFile(artifact.id)), await compressedList(artifact));
   }
   for (const [path, bytes] of documents) writeSmall(path, bytes, 0o444);

@@ -18,12 +18,12 @@ export interface SpareFiles {
   readonly files: ReadonlyMap<string, WrittenFile>;
 }
 
-const matches = (written: WrittenFile | undefined, found: Stats): written is WrittenFile =>
-  written?.ino === found.ino &&
-  written.ctimeMs === found.ctimeMs &&
-  written.mtimeMs === found.mtimeMs &&
-  written.bytes === found.size &&
-  found.nlink === 1;
+const isUntouched = (written: WrittenFile | undefined, stats: Stats): written is WrittenFile =>
+  written?.ino === stats.ino &&
+  written.ctimeMs === stats.ctimeMs &&
+  written.mtimeMs === stats.mtimeMs &&
+  written.bytes === stats.size &&
+  stats.nlink === 1;
 
 /** Knows which files of a stage's tree are still as Idunn wrote them. Paths are relative to the tree. */
 export class StageFiles implements StageFilesPort {
@@ -54,7 +54,7 @@ export class StageFiles implements StageFilesPort {
     if (this.#spare === null || !this.hasSpare(file)) return false;
     const from = `${this.#spare.tree}/${file.path}`;
     try {
-      if (!matches(this.#spare.files.get(file.path), lstatSync(from))) return false;
+      if (!isUntouched(this.#spare.files.get(file.path), lstatSync(from))) return false;
       renameSync(from, to);
       return true;
     } catch (error) {
@@ -64,25 +64,25 @@ export class StageFiles implements StageFilesPort {
   }
 
   async fill(files: readonly ArtifactFile[]): Promise<boolean> {
-    const made = new Set(['.']);
+    const directories = new Set(['.']);
     // Creates a directory and its parents. Returns false if something else is in the way, because a link there could
     // lead anywhere on the host (I11).
-    const makes = (path: string): boolean => {
-      if (made.has(path)) return true;
-      if (!makes(dirname(path))) return false;
-      const found = lstatSync(`${this.#tree}/${path}`, { throwIfNoEntry: false });
-      if (found === undefined) mkdirSync(`${this.#tree}/${path}`, 0o755);
-      else if (!found.isDirectory()) return false;
-      made.add(path);
+    const ensureDirectory = (path: string): boolean => {
+      if (directories.has(path)) return true;
+      if (!ensureDirectory(dirname(path))) return false;
+      const stats = lstatSync(`${this.#tree}/${path}`, { throwIfNoEntry: false });
+      if (stats === undefined) mkdirSync(`${this.#tree}/${path}`, 0o755);
+      else if (!stats.isDirectory()) return false;
+      directories.add(path);
       return true;
     };
-    let isWhole = true;
+    let allMoved = true;
     await eachInTurn(files, (file) => {
-      isWhole &&= makes(dirname(file.path)) && this.moves(file, `${this.#tree}/${file.path}`);
-      if (isWhole && this.#keepsTimes) this.note(file, `${this.#tree}/${file.path}`);
-      else if (isWhole) this.add(file);
+      allMoved &&= ensureDirectory(dirname(file.path)) && this.moves(file, `${this.#tree}/${file.path}`);
+      if (allMoved && this.#keepsTimes) this.note(file, `${this.#tree}/${file.path}`);
+      else if (allMoved) this.add(file);
     });
-    return isWhole;
+    return allMoved;
   }
 
   /** All files of the source get one timestamp, so that `make` cannot tell a moved file from a written one. */
@@ -98,15 +98,15 @@ export class StageFiles implements StageFilesPort {
     else this.#links.set(file.path, file.link);
   }
 
-  digestOf(path: string, found: Stats): Digest | null {
+  digestOf(path: string, stats: Stats): Digest | null {
     const written = this.#written.get(path);
-    return matches(written, found) ? written.digest : null;
+    return isUntouched(written, stats) ? written.digest : null;
   }
 
   readonly changeOwner: StageFilesPort['changeOwner'] = (at, { uid, gid }) => {
     const path = at.toString().slice(this.#tree.length + 1);
     const written = this.#written.get(path);
-    const isIntact = written !== undefined && matches(written, lstatSync(at));
+    const isIntact = written !== undefined && isUntouched(written, lstatSync(at));
     lchownSync(at, uid, gid);
     if (isIntact) this.#note(path, written, lstatSync(at));
   };
@@ -125,12 +125,14 @@ export class StageFiles implements StageFilesPort {
   async isExact(): Promise<boolean> {
     if (!isWorthSharing(this.#written)) return false;
     let intact = 0;
-    const entries = await walk(this.#tree, (path, found) => {
-      if (this.digestOf(path, found) !== null) intact += 1;
+    const entries = await walk(this.#tree, (path, stats) => {
+      if (this.digestOf(path, stats) !== null) intact += 1;
     });
-    const others = entries.filter(({ kind }) => kind !== 'directory');
-    intact += others.filter((one) => one.kind === 'link' && this.#links.get(one.path) === one.target).length;
-    return intact === others.length && intact === this.#written.size + this.#links.size;
+    const filesAndLinks = entries.filter(({ kind }) => kind !== 'directory');
+    intact += filesAndLinks.filter(
+      (entry) => entry.kind === 'link' && this.#links.get(entry.path) === entry.target,
+    ).length;
+    return intact === filesAndLinks.length && intact === this.#written.size + this.#links.size;
   }
 
   /** Deletes all that the steps made or touched, and returns the rest. Returns `null` if too little is left. */
@@ -145,12 +147,12 @@ export class StageFiles implements StageFilesPort {
       await giveWay();
       const at = path === '.' ? this.#tree : `${this.#tree}/${path}`;
       // `lstat` misses a name that is not UTF-8, so that file stays. No build asks for it, and the next deletes it.
-      const found = unlessAbsent(() => lstatSync(at));
+      const stats = unlessAbsent(() => lstatSync(at));
       const written = this.#written.get(path);
-      if (found === null) return;
-      if (matches(written, found)) files.set(path, written);
-      else if (found.isDirectory() && directories.has(path)) {
-        if ((found.mode & 0o700) !== 0o700) chmodSync(at, 0o700);
+      if (stats === null) return;
+      if (isUntouched(written, stats)) files.set(path, written);
+      else if (stats.isDirectory() && directories.has(path)) {
+        if ((stats.mode & 0o700) !== 0o700) chmodSync(at, 0o700);
         for (const name of readdirSync(at)) await visit(path === '.' ? name : `${path}/${name}`);
       } else await removeTree(at);
     };
@@ -158,8 +160,8 @@ export class StageFiles implements StageFilesPort {
     return isWorthSharing(files) ? { tree: this.#tree, files } : null;
   }
 
-  #note(path: string, { digest, bytes, executable }: Omit<ArtifactFile, 'path'>, found: Stats): void {
-    const { ino, ctimeMs, mtimeMs } = found;
+  #note(path: string, { digest, bytes, executable }: Omit<ArtifactFile, 'path'>, stats: Stats): void {
+    const { ino, ctimeMs, mtimeMs } = stats;
     this.#written.set(path, { ino, ctimeMs, mtimeMs, digest, bytes, executable });
   }
 }

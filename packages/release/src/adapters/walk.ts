@@ -26,23 +26,25 @@ export class TreeTooLarge extends Error {
  * followed.
  */
 export async function walk(root: string, onFile?: FileListener): Promise<readonly Walked[]> {
-  const found: Walked[] = [];
+  const walked: Walked[] = [];
   const visit = async (base: string): Promise<void> => {
-    const read = readdirSync(`${root}/${base}`, 'buffer');
-    const unnamed = read.filter((name) => !isUtf8(name)).map(String);
-    const names = read.filter(isUtf8).map(String).toSorted();
-    found.push(...unnamed.map((name) => ({ kind: 'other', path: base === '' ? name : `${base}/${name}` }) as const));
-    if (found.length + names.length > ENTRIES_LIMIT) throw new TreeTooLarge(root);
+    const rawNames = readdirSync(`${root}/${base}`, 'buffer');
+    const invalidNames = rawNames.filter((name) => !isUtf8(name)).map(String);
+    const names = rawNames.filter(isUtf8).map(String).toSorted();
+    walked.push(
+      ...invalidNames.map((name) => ({ kind: 'other', path: base === '' ? name : `${base}/${name}` }) as const),
+    );
+    if (walked.length + names.length > ENTRIES_LIMIT) throw new TreeTooLarge(root);
     const entries: Walked[] = [];
     await giveWay();
     await eachInTurn(names, (name) => entries.push(describe(root, base === '' ? name : `${base}/${name}`, onFile)));
     for (const entry of entries) {
-      found.push(entry);
+      walked.push(entry);
       if (entry.kind === 'directory') await visit(entry.path);
     }
   };
   await visit('');
-  return found;
+  return walked;
 }
 
 function describe(root: string, path: string, onFile?: FileListener): Walked {

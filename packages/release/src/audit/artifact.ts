@@ -23,26 +23,26 @@ export async function auditArtifact(directory: string, artifact: SealedArtifact)
   }
   const root = join(directory, id);
   try {
-    const found =
+    const onDisk =
       kind === 'directory' ? (await walk(root)).filter((entry) => entry.kind !== 'directory') : [{ path: '' }];
-    const wrong = new Set(found.map(({ path }) => path));
-    for (const { path } of files) wrong.delete(path);
+    const changedPaths = new Set(onDisk.map(({ path }) => path));
+    for (const { path } of files) changedPaths.delete(path);
     await atOnce(READ_AT_ONCE, files, async (file) => {
-      if (!(await isAsSealed(join(root, file.path), file))) wrong.add(file.path);
+      if (!(await isAsSealed(join(root, file.path), file))) changedPaths.add(file.path);
     });
-    if (wrong.size === 0) {
+    if (changedPaths.size === 0) {
       const bytes = files.reduce((sum, file) => sum + file.bytes, 0);
       return good(
         check,
         `${files.length === 1 ? '1 file' : `${files.length} files`}, ${bytes} bytes, digested again: ${digest}`,
       );
     }
-    const named = [...wrong]
+    const shownPaths = [...changedPaths]
       .toSorted()
       .slice(0, SHOWN)
       .map((path) => (path === '' ? id : `${id}/${path}`));
-    const more = wrong.size > SHOWN ? ` and ${wrong.size - SHOWN} more` : '';
-    return differs(check, `changed since the build: ${named.join(', ')}${more}`);
+    const more = changedPaths.size > SHOWN ? ` and ${changedPaths.size - SHOWN} more` : '';
+    return differs(check, `changed since the build: ${shownPaths.join(', ')}${more}`);
   } catch (error) {
     return unread(check, error, `${root} is not there`);
   }

@@ -13,10 +13,10 @@ import {
  * Reverifies the authorization that is frozen in a plan: the authorizer's signature, for this fleet and target, over
  * exactly the planned commit. Returns `not-asked` for a plan with another selection. Works as long as the plan is kept.
  */
-export function verifyAuthorization({ fleet: own, target, source }: AnyPlan): Outcome<'proven' | 'not-asked'> {
+export function verifyAuthorization({ fleet: planFleet, target, source }: AnyPlan): Outcome<'proven' | 'not-asked'> {
   const { authorization, commit } = source;
   if (authorization === null) return ok('not-asked');
-  const { envelope, publicKey, digest, fleet = own } = authorization;
+  const { envelope, publicKey, digest, fleet = planFleet } = authorization;
   const opened = openReleaseAuthorization({ envelope, keys: [verificationKey(publicKey)], fleet, target });
   if (!opened.ok) return opened;
   if (opened.value.digest === digest && opened.value.payload.commit === commit) return ok('proven');
@@ -35,14 +35,15 @@ export function checkAuthorizedBuild(
     const remedy = `Give both bindings the same [source], or build it anew: idunn up ${target} --ref ${commit}`;
     return refused(refusal('authorization-build-mismatch', reason, { remedy }));
   }
-  const named = authorization?.build ?? null;
+
+  const authorizedBuild = authorization?.build ?? null;
   // Nothing ties prebuilt bytes to a commit, so an authorization for the commit alone would admit any bytes.
-  if (authorization !== null && named === null && prebuilt !== undefined) {
+  if (authorization !== null && authorizedBuild === null && prebuilt !== undefined) {
     const reason = `${target} was authorized by its commit alone, and what was brought comes to the build ${build}.`;
     const remedy = `Have it authorized with --commit ${commit} --build ${build}, then deploy again.`;
     return refused(refusal('authorization-build-mismatch', reason, { remedy }));
   }
-  if (named === null || named === build) return ok('admitted');
-  const reason = `${target} was authorized as the build ${named}, and came to ${build}.`;
+  if (authorizedBuild === null || authorizedBuild === build) return ok('admitted');
+  const reason = `${target} was authorized as the build ${authorizedBuild}, and came to ${build}.`;
   return refused(refusal('authorization-build-mismatch', reason));
 }

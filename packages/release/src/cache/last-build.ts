@@ -32,20 +32,20 @@ export const lastBuildFile = (cache: string, target: string): string => join(cac
 export type LastBuilds = ReturnType<typeof createLastBuilds>;
 
 /** Remembers what each target's last build was made from. That build's release is kept, and supplies its files. */
-export function createLastBuilds(at: Record<'cache' | 'stages' | 'releases', string>, digests: DigestMemo) {
-  const targets = (): Promise<string[]> => namesIn(lastBuildFile(at.cache, '.'));
+export function createLastBuilds(directories: Record<'cache' | 'stages' | 'releases', string>, digests: DigestMemo) {
+  const targets = (): Promise<string[]> => namesIn(lastBuildFile(directories.cache, '.'));
   const read = (target: string): Promise<LastBuild | null> =>
-    readFile(lastBuildFile(at.cache, target), 'utf8')
+    readFile(lastBuildFile(directories.cache, target), 'utf8')
       .then((text) => recordSchema.parse(JSON.parse(text)))
       .catch(() => null);
   return {
     read,
     releases: async () => (await Promise.all((await targets()).map(read))).flatMap((last) => last?.release ?? []),
-    forgetAll: () => removeTree(lastBuildFile(at.cache, '.')),
+    forgetAll: () => removeTree(lastBuildFile(directories.cache, '.')),
 
     async write(target: string, last: LastBuild): Promise<void> {
-      await mkdir(lastBuildFile(at.cache, '.'), { recursive: true, mode: 0o700 });
-      await writeFile(lastBuildFile(at.cache, target), JSON.stringify(last));
+      await mkdir(lastBuildFile(directories.cache, '.'), { recursive: true, mode: 0o700 });
+      await writeFile(lastBuildFile(directories.cache, target), JSON.stringify(last));
     },
 
     /** The digest of everything that the steps are given, except the recipe's file and the commit's id. */
@@ -71,18 +71,21 @@ export function createLastBuilds(at: Record<'cache' | 'stages' | 'releases', str
     async embedsCommit(plan: AnyPlan, stage: StageId, sources: readonly ArtifactFile[], built: Built) {
       // Assume so for an image, which may contain `.git`. The container engine's own cache knows whether it does.
       if (plan.steps.some(({ dockerfile }) => dockerfile !== undefined)) return true;
-      const others = sources.filter(({ path }) => path !== plan.source.recipePath);
+      const sourcesButRecipe = sources.filter(({ path }) => path !== plan.source.recipePath);
       if (COMMIT_VARIABLES.some((name) => JSON.stringify(plan.steps).includes(name))) return true;
-      if (await anyHolds(stagePaths(at.stages, stage).tree, others, COMMIT_VARIABLES)) return true;
-      const made = built.artifacts.flatMap(({ id, files }) =>
-        files.map((one) => ({ ...one, path: join(id, one.path) })),
+      if (await anyFileContains(stagePaths(directories.stages, stage).tree, sourcesButRecipe, COMMIT_VARIABLES))
+        return true;
+      const outputs = built.artifacts.flatMap(({ id, files }) =>
+        files.map((file) => ({ ...file, path: join(id, file.path) })),
       );
-      return anyHolds(releaseDirectory(at.releases, built.release), made, [built.commit.slice(0, SHORT_ID)]);
+      return anyFileContains(releaseDirectory(directories.releases, built.release), outputs, [
+        built.commit.slice(0, SHORT_ID),
+      ]);
     },
 
     /** Runs `place`, which brings the earlier build's recipe into the tree, and then restores this commit's recipe. */
     async keepingRecipe<T>({ source }: AnyPlan, stage: StageId, place: () => Promise<T>): Promise<T> {
-      const { tree } = stagePaths(at.stages, stage);
+      const { tree } = stagePaths(directories.stages, stage);
       const file = join(tree, source.recipePath);
       const bytes = await readFile(file).catch(absentAsNull);
       const placed = await place();
@@ -98,15 +101,20 @@ export function createLastBuilds(at: Record<'cache' | 'stages' | 'releases', str
 
 type Built = Pick<SealedRelease, 'release' | 'artifacts'> & Pick<LastBuild, 'commit'>;
 
-async function anyHolds(root: string, files: readonly ArtifactFile[], texts: readonly string[]): Promise<boolean> {
+async function anyFileContains(
+  root: string,
+  files: readonly ArtifactFile[],
+  texts: readonly string[],
+): Promise<boolean> {
   const overlap = Math.max(...texts.map(({ length }) => length));
   for (const { path } of files.filter(({ link }) => link === undefined)) {
     await giveWay();
     const small = readSmall(join(root, path));
-    let seen = Buffer.alloc(0);
+    let searched = Buffer.alloc(0);
     for await (const piece of small === null ? fileChunks(join(root, path)) : [small]) {
-      seen = Buffer.concat([seen.subarray(-overlap), piece]);
-      if (texts.some((text) => seen.includes(text))) return true;
+      // Keep the end of the previous chunk, because a text may span two chunks.
+      searched = Buffer.concat([searched.subarray(-overlap), piece]);
+      if (texts.some((text) => searched.includes(text))) return true;
     }
   }
   return false;

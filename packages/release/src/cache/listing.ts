@@ -26,21 +26,21 @@ export const outermost = (paths: readonly string[]): readonly string[] =>
  * Returns the first ancestor of a path that is not a directory. A link there could point anywhere on the host (I11).
  */
 export async function obstacleAbove(tree: string, path: string): Promise<string | null> {
-  const above = dirname(path);
-  if (above === '.') return null;
-  const higher = await obstacleAbove(tree, above);
+  const parent = dirname(path);
+  if (parent === '.') return null;
+  const higher = await obstacleAbove(tree, parent);
   if (higher !== null) return higher;
-  const found = await lstat(join(tree, above)).catch(absentAsNull);
-  return found === null || found.isDirectory() ? null : above;
+  const stats = await lstat(join(tree, parent)).catch(absentAsNull);
+  return stats === null || stats.isDirectory() ? null : parent;
 }
 
 /** Lists the entry at a path of the tree, and everything under it. Links are not followed. */
 export async function entriesAt(tree: string, path: string): Promise<readonly Walked[]> {
-  const found = await lstat(join(tree, path)).catch(absentAsNull);
-  if (found === null) return [];
-  if (found.isSymbolicLink()) return [{ kind: 'link', path, target: await readlink(join(tree, path)) }];
-  if (found.isFile()) return [{ kind: 'file', path, bytes: found.size, executable: (found.mode & 0o100) !== 0 }];
-  if (!found.isDirectory()) return [{ kind: 'other', path }];
+  const stats = await lstat(join(tree, path)).catch(absentAsNull);
+  if (stats === null) return [];
+  if (stats.isSymbolicLink()) return [{ kind: 'link', path, target: await readlink(join(tree, path)) }];
+  if (stats.isFile()) return [{ kind: 'file', path, bytes: stats.size, executable: (stats.mode & 0o100) !== 0 }];
+  if (!stats.isDirectory()) return [{ kind: 'other', path }];
   const below = await walk(join(tree, path));
   return [{ kind: 'directory', path }, ...below.map((entry) => ({ ...entry, path: `${path}/${entry.path}` }))];
 }
@@ -79,18 +79,21 @@ export async function copyListing(
   staged?: StageFiles,
 ): Promise<boolean> {
   const { directories, files } = listing;
-  const all = new Set([...directories, ...files.map((file) => dirname(file.path))]);
-  await eachInTurn(all, (path) => mkdirSync(`${to}/${path}`, { recursive: true, mode: 0o755 }));
-  const stamp = (path: string): void => lutimesSync(`${to}/${path}`, nowMs / 1_000, nowMs / 1_000);
-  let isWhole = true;
+  const neededDirectories = new Set([...directories, ...files.map((file) => dirname(file.path))]);
+  await eachInTurn(neededDirectories, (path) => mkdirSync(`${to}/${path}`, { recursive: true, mode: 0o755 }));
+  const setTime = (path: string): void => lutimesSync(`${to}/${path}`, nowMs / 1_000, nowMs / 1_000);
+  let allMatch = true;
   await atOnce(FILES_AT_ONCE, files, async (file) => {
-    const at = `${to}/${file.path}`;
+    const destination = `${to}/${file.path}`;
     if (staged?.hasSpare(file) === true) await giveWay();
-    if (staged?.moves(file, at) || (await copyOne(join(from, file.path), at, file, 'writable').catch(unreadAsFalse))) {
-      stamp(file.path);
-      staged?.note(file, at);
-    } else isWhole = false;
+    if (
+      staged?.moves(file, destination) ||
+      (await copyOne(join(from, file.path), destination, file, 'writable').catch(unreadAsFalse))
+    ) {
+      setTime(file.path);
+      staged?.note(file, destination);
+    } else allMatch = false;
   });
-  await eachInTurn(directories, stamp);
-  return isWhole;
+  await eachInTurn(directories, setTime);
+  return allMatch;
 }

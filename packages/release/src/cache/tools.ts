@@ -13,21 +13,21 @@ const DEFAULT_PATH = '/usr/local/bin:/usr/bin:/bin';
 export async function toolsOf(grant: RunnerGrant, digests: DigestMemo): Promise<Readonly<Record<string, string>>> {
   // A container's tools come from its image, whose digest is in the grant.
   if (grant.kind === 'container') return { machine: machine() };
-  const searched = (grant.environment['PATH'] ?? DEFAULT_PATH).split(':').filter((path) => path.startsWith('/'));
-  const named = searched.flatMap((directory) =>
+  const pathDirectories = (grant.environment['PATH'] ?? DEFAULT_PATH).split(':').filter((path) => path.startsWith('/'));
+  const toolchainPaths = pathDirectories.flatMap((directory) =>
     TOOLCHAIN.split(' ').map((name) => join(onHost(grant, directory), name)),
   );
   const tools: Record<string, string> = {
     machine: machine(),
     system: await readFile('/etc/os-release', 'utf8').catch(() => ''),
   };
-  for (const path of new Set([...Object.values(grant.allowedPrograms), ...named])) {
+  for (const path of new Set([...Object.values(grant.allowedPrograms), ...toolchainPaths])) {
     const real = await realpath(path).catch(() => null);
-    const found = real === null ? null : await stat(real);
-    if (real === null || found?.isFile() !== true) continue;
+    const stats = real === null ? null : await stat(real);
+    if (real === null || stats?.isFile() !== true) continue;
     // Include the modification time, because npm and pip are small scripts whose content stays the same between
     // versions.
-    tools[path] = `${real} ${found.mtimeMs} ${await digests.digest(real).catch(() => 'unreadable')}`;
+    tools[path] = `${real} ${stats.mtimeMs} ${await digests.digest(real).catch(() => 'unreadable')}`;
   }
   return tools;
 }

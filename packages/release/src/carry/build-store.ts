@@ -93,18 +93,18 @@ export interface BuildShelfOptions {
 const nameOf = (build: Digest): string => build.slice('sha256:'.length);
 
 export function createBuildShelf({ directory, releases, stages, key, ids }: BuildShelfOptions): BuildShelf {
-  const kept = (build: Digest): string => join(directory, nameOf(build));
+  const importDirectory = (build: Digest): string => join(directory, nameOf(build));
 
   /** Fills a draft directory next to the destination, then renames it into place. */
-  async function published(
-    beneath: string,
+  async function publish(
+    parent: string,
     build: Digest,
     fill: (draft: string) => Promise<Outcome<string>>,
   ): Promise<Outcome<string>> {
-    const place = join(beneath, nameOf(build));
+    const place = join(parent, nameOf(build));
     if ((await readFile(join(place, STATEMENT)).catch(absentAsNull)) !== null) return ok(place);
-    await mkdir(beneath, { recursive: true, mode: 0o700 });
-    const draft = join(beneath, `.${ids.fresh('draft')}`);
+    await mkdir(parent, { recursive: true, mode: 0o700 });
+    const draft = join(parent, `.${ids.fresh('draft')}`);
     try {
       await mkdir(join(draft, BYTES), { recursive: true, mode: 0o700 });
       const statement = await fill(draft);
@@ -112,7 +112,7 @@ export function createBuildShelf({ directory, releases, stages, key, ids }: Buil
       await writeDurably(join(draft, STATEMENT), statement.value, 0o444);
       await removeTree(place);
       await rename(draft, place);
-      await syncPath(beneath);
+      await syncPath(parent);
       return ok(place);
     } finally {
       await removeTree(draft);
@@ -128,19 +128,19 @@ export function createBuildShelf({ directory, releases, stages, key, ids }: Buil
   }
 
   return {
-    export: ({ release, plan, root = releaseDirectory(releases, release.release) }, beneath) =>
-      published(beneath, release.build, async (draft) => {
+    export: ({ release, plan, root = releaseDirectory(releases, release.release) }, parent) =>
+      publish(parent, release.build, async (draft) => {
         const copied = await copyAll(root, join(draft, BYTES), release.artifacts);
         if (!copied.ok) return copied;
         const provenance = await readFile(join(root, PROVENANCE), 'utf8');
         await writeFile(join(draft, PROVENANCE), provenance);
         await writeFile(join(draft, ARTIFACTS), `${canonicalJson(release.artifacts)}\n`);
-        const words = {
+        const statement = {
           target: release.target,
           content: buildContent(plan, release.artifacts),
           provenance: digestBytes(provenance),
         };
-        return ok(`${canonicalJson(signBuildExport(words, key))}\n`);
+        return ok(`${canonicalJson(signBuildExport(statement, key))}\n`);
       }),
 
     async take(from, builders) {
@@ -148,31 +148,32 @@ export function createBuildShelf({ directory, releases, stages, key, ids }: Buil
       if (!read.ok) return read;
       const { statement, text, artifacts, provenance } = read.value;
       const { build } = statement;
-      const taken = await published(directory, build, async (draft) => {
+      const taken = await publish(directory, build, async (draft) => {
         const copied = await copyAll(join(from, BYTES), join(draft, BYTES), artifacts);
         if (!copied.ok) return copied;
         await writeFile(join(draft, PROVENANCE), provenance);
         await writeFile(join(draft, ARTIFACTS), `${canonicalJson(artifacts)}\n`);
         return ok(text);
       });
-      return taken.ok ? ok(takenOf(statement)) : taken;
+      return taken.ok ? ok(summarise(statement)) : taken;
     },
 
     async find(build) {
-      const text = await readFile(join(kept(build), STATEMENT), 'utf8').catch(absentAsNull);
+      const text = await readFile(join(importDirectory(build), STATEMENT), 'utf8').catch(absentAsNull);
       const statement = text === null ? null : statementOf(jsonOf(text));
-      return statement === null ? null : takenOf(statement);
+      return statement === null ? null : summarise(statement);
     },
 
     async forget(build) {
       // The statement goes first, so that a half-deleted build counts as absent.
-      for (const path of [join(kept(build), STATEMENT), kept(build)]) await removeTree(path);
+      for (const path of [join(importDirectory(build), STATEMENT), importDirectory(build)]) await removeTree(path);
     },
 
-    directoryOf: async (build) => ((await exportedTarget(kept(build))) === null ? null : kept(build)),
+    directoryOf: async (build) =>
+      (await exportedTarget(importDirectory(build))) === null ? null : importDirectory(build),
 
     async place(build, stage, specs, heldLayers = []) {
-      const source = (await ownRelease(releases, build)) ?? (await takenBuild(kept(build)));
+      const source = (await findLocalRelease(releases, build)) ?? (await readImportedBuild(importDirectory(build)));
       if (source === null) return ok(null);
       const { tree, inputs } = stagePaths(stages, stage);
       for (const spec of specs) {
@@ -184,7 +185,7 @@ export function createBuildShelf({ directory, releases, stages, key, ids }: Buil
         await removeTree(to);
         await mkdir(join(to, '..'), { recursive: true, mode: 0o700 });
         const isHeld = ({ path, digest }: ArtifactFile): boolean =>
-          spec.id === IMAGE_LAYERS && heldLayers.some((one) => one.path === path && one.digest === digest);
+          spec.id === IMAGE_LAYERS && heldLayers.some((layer) => layer.path === path && layer.digest === digest);
         const files = artifact.files.filter((file) => !isHeld(file));
         const altered = await copyArtifact(join(source.bytes, artifact.id), to, { ...artifact, files });
         if (altered !== null) return notAsSealed(altered);
@@ -204,7 +205,7 @@ export async function exportedTarget(place: string): Promise<string | null> {
 const notAsSealed = (path: string): Outcome<never> =>
   refused(refusal('build-export-altered', `${path} is not as it was sealed, or is not there.`));
 
-const takenOf = ({ build, target, content }: BuildExport): TakenBuild => ({
+const summarise = ({ build, target, content }: BuildExport): TakenBuild => ({
   build,
   target,
   commit: content.source.commit,
@@ -217,17 +218,17 @@ interface Carried {
 }
 
 /** Finds a release of this fleet with the same build, so a rollback needs no export. */
-async function ownRelease(releases: string, build: Digest): Promise<Carried | null> {
+async function findLocalRelease(releases: string, build: Digest): Promise<Carried | null> {
   for (const release of await releasesIn(releases)) {
     const bytes = releaseDirectory(releases, release);
-    const found = await recordIn(bytes);
-    const record = found?.build === build ? await withAllFiles(bytes, found) : null;
+    const shortRecord = await recordIn(bytes);
+    const record = shortRecord?.build === build ? await withAllFiles(bytes, shortRecord) : null;
     if (record !== null) return { bytes, artifacts: record.artifacts, provenance: record.provenance };
   }
   return null;
 }
 
-async function takenBuild(place: string): Promise<Carried | null> {
+async function readImportedBuild(place: string): Promise<Carried | null> {
   if ((await readFile(join(place, STATEMENT)).catch(absentAsNull)) === null) return null;
   const artifacts = artifactsOf(await readFile(join(place, ARTIFACTS), 'utf8'));
   const provenance = digestBytes(await readFile(join(place, PROVENANCE)));
@@ -261,19 +262,19 @@ async function readExport(from: string, builders: readonly string[]): Promise<Ou
 /** Returns the file list if its artifacts match the statement. */
 export function statedArtifacts({ content }: BuildExport, list: string): readonly SealedArtifact[] | null {
   const artifacts = artifactsOf(list);
-  const named = artifacts?.map(({ id, kind, digest }) => ({ id, kind, digest })) ?? null;
-  return canonicalJson(named) === canonicalJson(content.artifacts) ? artifacts : null;
+  const summaries = artifacts?.map(({ id, kind, digest }) => ({ id, kind, digest })) ?? null;
+  return canonicalJson(summaries) === canonicalJson(content.artifacts) ? artifacts : null;
 }
 
 /** Parses the file list. Returns `null` unless each artifact has the right digest and no path leaves the artifact. */
 export function artifactsOf(text: string): readonly SealedArtifact[] | null {
   const read = z.array(sealedArtifactSchema).safeParse(jsonOf(text));
   if (!read.success) return null;
-  const own = read.data.every(
+  const isValid = read.data.every(
     ({ id, kind, digest, files }) =>
       /^[a-z0-9][a-z0-9-]{0,62}$/.test(id) &&
       sealedArtifact(id, kind, files).digest === digest &&
       files.every(({ path }) => path.split('/').every((part) => part !== '..' && (part !== '' || path === ''))),
   );
-  return own ? read.data : null;
+  return isValid ? read.data : null;
 }

@@ -1,3 +1,5 @@
+// Compiles the files that a launch lists under `compiled`, and caches each result by source, compiler and machine.
+
 import { realpath } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import {
@@ -32,9 +34,9 @@ export type CompiledCache = (
 
 export function createCompiledCache(options: CompiledOptions): CompiledCache {
   const entries = createEntries(options);
-  const [byEntry, alone] = [createLanes(), createLanes()];
+  const [inEntryLane, inStoreLane] = [createLanes(), createLanes()];
 
-  const one = async (
+  const ensureCompiled = async (
     { artifact, path, args, timeoutMs }: CompiledFile,
     ...[{ program, limits: granted }, { target, release, artifacts }, signal, say]: Parameters<CompiledCache>
   ): Promise<Outcome<string>> => {
@@ -48,15 +50,16 @@ export function createCompiledCache(options: CompiledOptions): CompiledCache {
       cpuMillis: granted.cpuMillis ?? null,
     };
     // Use the current compiler, not the planned one, because a restart may run under a newer host interpreter (I9).
-    const made = { compiler: await options.digests.digest(await realpath(compiler)), args, limits };
-    const where = { machine: await options.machine(), key: options.key.keyId };
-    const name = stageId(target, digestJson({ source: source.digest, ...made, ...where }));
+    const compilation = { compiler: await options.digests.digest(await realpath(compiler)), args, limits };
+    const host = { machine: await options.machine(), key: options.key.keyId };
+    const name = stageId(target, digestJson({ source: source.digest, ...compilation, ...host }));
     const shown = join(artifact, path);
-    return byEntry(name, async () => {
-      const found = await entries.check(name);
-      if (found === 'whole') return ok(entries.fileOf(name));
+
+    return inEntryLane(name, async () => {
+      const entryState = await entries.check(name);
+      if (entryState === 'whole') return ok(entries.fileOf(name));
       say(
-        found === 'damaged'
+        entryState === 'damaged'
           ? `the compiled ${shown} is not what was signed; it is compiled again`
           : `compiling ${shown}`,
       );
@@ -64,17 +67,17 @@ export function createCompiledCache(options: CompiledOptions): CompiledCache {
         const tool = { id: 'compile', argv: [compiler, ...args], timeoutMs, limits, mounts: [] };
         const output = await compile(bench, tool, { release, artifact, source, shown }, signal);
         if (!output.ok) return output;
-        if (await alone('keep', () => entries.keep(name, output.value))) return ok(entries.fileOf(name));
+        if (await inStoreLane('keep', () => entries.keep(name, output.value))) return ok(entries.fileOf(name));
         return refused(refusal('compile-failed', `Compiling ${shown} left no file of at most 4 GiB at {output}.`));
       });
     });
   };
 
-  return (...asked) =>
-    orDiskRefusal(`Compiling for ${asked[1].target}`, async () => {
+  return (...request) =>
+    orDiskRefusal(`Compiling for ${request[1].target}`, async () => {
       const files: Record<string, string> = {};
-      for (const file of asked[0].compiled ?? []) {
-        const compiled = await one(file, ...asked);
+      for (const file of request[0].compiled ?? []) {
+        const compiled = await ensureCompiled(file, ...request);
         if (!compiled.ok) return compiled;
         files[`${file.artifact}/${file.path}`] = compiled.value;
       }

@@ -17,6 +17,7 @@ export const compiledDirectory = (releases: string): string => join(releases, '.
 export async function removeCompiled(releases: string, target: string): Promise<void> {
   const directory = compiledDirectory(releases);
   for (const name of await namesIn(directory)) {
+    // An entry's name is the target, a separator, and the 64 digits of a digest.
     if (name.slice(0, -65) === target) await removeTree(join(directory, name));
   }
 }
@@ -39,10 +40,11 @@ export function createEntries({ releases, key, clock, limitBytes = COMPILED_LIMI
    * Reads every byte each time, because a program that runs as the daemon's user can change the file and reset its
    * timestamps.
    */
-  async function isWhole(name: string): Promise<boolean> {
+  async function matchesSignature(name: string): Promise<boolean> {
     const [file, signature] = [join(directory, name, FILE), join(directory, name, SIGNATURE)];
-    const [bytes, text] = [await lstat(file), await lstat(signature)];
-    if (!bytes.isFile() || !text.isFile() || bytes.size > limitBytes || text.size > 4_096) return false;
+    const [fileStats, signatureStats] = [await lstat(file), await lstat(signature)];
+    if (!fileStats.isFile() || !signatureStats.isFile() || fileStats.size > limitBytes || signatureStats.size > 4_096)
+      return false;
     const envelope = envelopeSchema.parse(JSON.parse(await readFile(signature, 'utf8')));
     const { payload, payloadType } = signed(name, await digestFile(file));
     return envelope.payload === payload && envelope.payloadType === payloadType && signedBy(envelope, { publicKey });
@@ -55,10 +57,10 @@ export function createEntries({ releases, key, clock, limitBytes = COMPILED_LIMI
       const stat = (part: string) => lstat(join(directory, name, part)).catch(absentAsNull);
       entries.push({ name, bytes: (await stat(FILE))?.size ?? 0, usedMs: (await stat(SIGNATURE))?.mtimeMs ?? 0 });
     }
-    let bytes = neededBytes;
+    let totalBytes = neededBytes;
     for (const entry of entries.toSorted((left, right) => right.usedMs - left.usedMs)) {
-      bytes += entry.bytes;
-      if (bytes > limitBytes) await removeTree(join(directory, entry.name));
+      totalBytes += entry.bytes;
+      if (totalBytes > limitBytes) await removeTree(join(directory, entry.name));
     }
   }
 
@@ -68,9 +70,9 @@ export function createEntries({ releases, key, clock, limitBytes = COMPILED_LIMI
     /** An entry that differs from what was signed is deleted. */
     async check(name: string): Promise<'whole' | 'absent' | 'damaged'> {
       if ((await lstat(join(directory, name)).catch(absentAsNull)) === null) return 'absent';
-      const whole = await isWhole(name).catch(() => false);
-      await (whole ? touch(name) : removeTree(join(directory, name)));
-      return whole ? 'whole' : 'damaged';
+      const isIntact = await matchesSignature(name).catch(() => false);
+      await (isIntact ? touch(name) : removeTree(join(directory, name)));
+      return isIntact ? 'whole' : 'damaged';
     },
 
     /**
@@ -78,9 +80,9 @@ export function createEntries({ releases, key, clock, limitBytes = COMPILED_LIMI
      * too large.
      */
     async keep(name: string, output: string): Promise<boolean> {
-      const found = await lstat(output).catch(absentAsNull);
-      if (found === null || !found.isFile() || found.size > limitBytes) return false;
-      await makeRoom(found.size);
+      const stats = await lstat(output).catch(absentAsNull);
+      if (stats === null || !stats.isFile() || stats.size > limitBytes) return false;
+      await makeRoom(stats.size);
       const entry = join(directory, name);
       await mkdir(entry, { recursive: true });
       for (const path of [directory, entry]) await chmod(path, 0o711);

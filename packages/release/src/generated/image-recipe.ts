@@ -40,52 +40,57 @@ export function imageRecipe(
   const [written, service] = [document.value, tableOf(document.value['service'])];
   // After a rollback or a recovery, the binding may still name the image that was given up.
   const bound = parseImageName(source.image ?? '');
-  const other = pinned.startsWith(`${name}@`) ? pinned : name;
-  const again = `idunn up ${target} --image ${name === `${bound?.repository}:${bound?.tag}` ? source.image : other}`;
+  const resolvedImage = pinned.startsWith(`${name}@`) ? pinned : name;
+  const upCommand = `idunn up ${target} --image ${name === `${bound?.repository}:${bound?.tag}` ? source.image : resolvedImage}`;
   if ('image' in service) {
     const remedy = 'Take service.image out of source.fallback.recipe.';
     return refused(refusal('image-unusable', `The binding of ${target} names two images.`, { remedy }));
   }
+
   const listens = endpoint !== undefined && service['socket'] !== true && workload.network !== 'host';
   const port = service['port'] ?? (listens ? facts.port : undefined);
-  if (port === null) return portUnknown(name, facts, again);
+  if (port === null) return portUnknown(name, facts, upCommand);
 
   const mounted = workload.mount.map(({ destination }) => destination);
-  const isLoose = (path: string): boolean => ![...mounted, ...itemsOf(service['scratch'])].includes(path);
-  const volumes = facts.volumes.filter(isLoose);
+  const isUnplaced = (path: string): boolean => ![...mounted, ...itemsOf(service['scratch'])].includes(path);
+  const volumes = facts.volumes.filter(isUnplaced);
   if (binding.state === undefined && volumes.length > 0) {
     const reason = `${name} keeps data in ${volumes.join(' and ')}, and the binding of ${target} has no [state].`;
-    return refused(refusal('image-volume-unplaced', reason, { remedy: `To give it one, run ${again}` }));
+    return refused(refusal('image-volume-unplaced', reason, { remedy: `To give it one, run ${upCommand}` }));
   }
-  const before = storesIn(parse(served.recipe)).filter(({ kind }) => kind === 'files');
-  const store = keptStores(storesIn(written), before);
-  for (const path of volumes.filter((one) => store.every(({ mount }) => mount !== one))) {
+
+  const servedStores = storesIn(parse(served.recipe)).filter(({ kind }) => kind === 'files');
+  const store = keptStores(storesIn(written), servedStores);
+  for (const path of volumes.filter((volume) => store.every(({ mount }) => mount !== volume))) {
     const added = volumeStore(
       path,
-      store.flatMap((one) => [one['id'], one['path']]),
+      store.flatMap((entry) => [entry['id'], entry['path']]),
     );
     // Refuse if the image has moved its data directory. The program would start without its data, and might still pass
     // its health check.
     const isMoved = (mount: string): boolean =>
       path.startsWith(`${mount}/`) || (served.volumes.includes(mount) && !facts.volumes.includes(mount));
-    const old = before.find(({ mount }) => isMoved(String(mount)));
-    if (old !== undefined) {
-      const [from, to] = [old['path'], added.path].map((one) => `${binding.state?.root}/${String(one)}`);
-      const reason = `${name} keeps data in ${path}, which would be empty: so far it is in ${String(old['mount'])}.`;
+    const movedStore = servedStores.find(({ mount }) => isMoved(String(mount)));
+    if (movedStore !== undefined) {
+      const [from, to] = [movedStore['path'], added.path].map(
+        (storePath) => `${binding.state?.root}/${String(storePath)}`,
+      );
+      const reason = `${name} keeps data in ${path}, which would be empty: so far it is in ${String(movedStore['mount'])}.`;
       const remedy =
         `Read the image’s notes on upgrading. To take data along, run idunn down ${target}, and copy it with cp -a ` +
-        `from ${from} to ${to}. Then, or to begin empty, run ${again} --volume ${path}`;
+        `from ${from} to ${to}. Then, or to begin empty, run ${upCommand} --volume ${path}`;
       return refused(refusal('image-volume-unplaced', reason, { remedy }));
     }
     store.push(added);
   }
   // A state needs at least one store, so add a placeholder. The binding's state may be from before the image was read.
   if (store.length === 0) store.push({ id: 'unused', kind: 'files', path: 'unused' });
-  const scratch = [...itemsOf(service['scratch']), ...facts.scratch.filter(isLoose)].filter(
+  const scratch = [...itemsOf(service['scratch']), ...facts.scratch.filter(isUnplaced)].filter(
     (path) => path !== '/tmp' && store.every(({ mount }) => mount !== path),
   );
+
   const protocol = service['protocol'] ?? (endpoint && (route?.protocol ?? 'tcp'));
-  const [health, healthNote] = healthOf(facts, protocol);
+  const [health, healthNote] = chooseHealthCheck(facts, protocol);
   const recipe = stringify({
     schema: 'idunn.recipe/v1',
     target,
@@ -102,35 +107,37 @@ export function imageRecipe(
     health: written['health'] ?? { ...health, freshness_ms: 90_000 },
     ...(binding.state && { state: { ...tableOf(written['state']), store } }),
   });
-  const isChosen = listens && service['port'] === undefined && facts.ports.length > 1;
+
+  const isPortGuessed = listens && service['port'] === undefined && facts.ports.length > 1;
   const notes = [
-    isChosen && `${name} has the ports ${facts.ports.join(', ')}, and only ${facts.port} is served. ${byPort(again)}`,
+    isPortGuessed &&
+      `${name} has the ports ${facts.ports.join(', ')}, and only ${facts.port} is served. ${portHint(upCommand)}`,
     written['health'] === undefined &&
       healthNote !== null &&
       `${name} has no health check, so ${healthNote}.` +
-        (protocol === 'http' ? ` To name a page, run ${again} --health /PATH` : ''),
+        (protocol === 'http' ? ` To name a page, run ${upCommand} --health /PATH` : ''),
   ];
   return ok({ recipe, notes: notes.filter((note) => note !== false) });
 }
 
-const byPort = (again: string): string => `To name the port, run ${again} --container-port PORT`;
+const portHint = (upCommand: string): string => `To name the port, run ${upCommand} --container-port PORT`;
 
-function portUnknown(name: string, { ports }: ImageFacts, again: string): Outcome<never> {
+function portUnknown(name: string, { ports }: ImageFacts, upCommand: string): Outcome<never> {
   const has = ports.length === 0 ? 'declares no port' : `has the ports ${ports.join(', ')}`;
   const reason = `${name} ${has}, and nothing tells where visitors reach it.`;
-  return refused(refusal('image-unusable', reason, { remedy: byPort(again) }));
+  return refused(refusal('image-unusable', reason, { remedy: portHint(upCommand) }));
 }
 
 /** A store that has served stays, even if the image no longer declares it: the program may still write there. */
 const keptStores = (listed: readonly Table[], served: readonly Table[]): Table[] => [
   ...listed,
   ...served.filter(
-    ({ mount, path }) => !listed.some((one) => one['path'] === path || (mount && one['mount'] === mount)),
+    ({ mount, path }) => !listed.some((entry) => entry['path'] === path || (mount && entry['mount'] === mount)),
   ),
 ];
 
 /** Chooses the health check. If it is a default, the second value tells the user what it checks. */
-function healthOf({ check }: ImageFacts, protocol: unknown): readonly [Table, string | null] {
+function chooseHealthCheck({ check }: ImageFacts, protocol: unknown): readonly [Table, string | null] {
   if (check !== null) return [{ kind: 'command', argv: check.argv, timeout_ms: check.timeoutMs }, null];
   if (protocol === undefined) return [{ kind: 'process' }, 'Idunn sees only that it runs'];
   if (protocol !== 'http') return [{ kind: 'tcp' }, 'by default it is healthy while it accepts connections'];

@@ -14,15 +14,15 @@ export interface PackageContents {
 }
 
 /** Checks the documents against each other, and the file list against the limits. It verifies no signature. */
-export function contentsOf(held: PackageDocuments): Outcome<PackageContents> {
-  const altered = (why: string) => packageAltered(`The package ${held.digest} contradicts itself: ${why}.`);
-  const statement = statementOf(jsonOf(held.statement));
+export function contentsOf(documents: PackageDocuments): Outcome<PackageContents> {
+  const altered = (why: string) => packageAltered(`The package ${documents.digest} contradicts itself: ${why}.`);
+  const statement = statementOf(jsonOf(documents.statement));
   if (statement === null || digestJson(statement.content) !== statement.build) return altered('it states no build');
   const { content } = statement;
-  if (held.layout.provenance.digest !== statement.provenance) return altered('it states another provenance');
-  if (held.layout.recipe.digest !== content.recipe.digest) return altered('it states another recipe');
-  const artifacts = statedArtifacts(statement, new TextDecoder().decode(held.files));
-  if (artifacts?.length !== held.layout.artifacts.length) return altered('it states other artifacts');
+  if (documents.layout.provenance.digest !== statement.provenance) return altered('it states another provenance');
+  if (documents.layout.recipe.digest !== content.recipe.digest) return altered('it states another recipe');
+  const artifacts = statedArtifacts(statement, new TextDecoder().decode(documents.files));
+  if (artifacts?.length !== documents.layout.artifacts.length) return altered('it states other artifacts');
   const excess = excessOfFiles(artifacts);
   if (excess !== null) return excess;
   for (const artifact of artifacts) {
@@ -40,7 +40,7 @@ export function excessOfFiles(artifacts: readonly SealedArtifact[]): Outcome<nev
   ]);
 }
 
-const isName = (name: string): boolean => !/^\.{0,2}$|\0/.test(name) && Buffer.byteLength(name) <= 255;
+const isValidName = (name: string): boolean => !/^\.{0,2}$|\0/.test(name) && Buffer.byteLength(name) <= 255;
 
 /**
  * Returns the first path that has an invalid name, is duplicated, is under a file or link, or links outside the
@@ -53,10 +53,11 @@ export function unsafePathOf({ kind, files }: SealedArtifact): string | null {
   const paths = new Set<string>();
   const directories = new Set(['.']);
   for (const { path, link } of files) {
-    if (paths.has(path) || !path.split('/').every(isName) || link === '' || link?.includes('\0')) return path;
+    if (paths.has(path) || !path.split('/').every(isValidName) || link === '' || link?.includes('\0')) return path;
     if (link !== undefined && !isSealable(links, path, (name) => listed.has(name))) return path;
     paths.add(path);
-    for (let above = posix.dirname(path); !directories.has(above); above = posix.dirname(above)) directories.add(above);
+    for (let parent = posix.dirname(path); !directories.has(parent); parent = posix.dirname(parent))
+      directories.add(parent);
     if (paths.size + directories.size > ENTRIES_LIMIT) return path;
   }
   return files.find(({ path }) => directories.has(path))?.path ?? null;

@@ -1,3 +1,5 @@
+// Reads the packages that are stored on this machine. The code calls such a package "held".
+
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type Digest, digestBytes, isDigest, type Outcome, ok } from '@idunn/kernel';
@@ -48,25 +50,30 @@ export async function heldPackage(releases: string, digest: Digest): Promise<Out
   const place = placeOf(packagesDirectory(releases), digest);
   const text = await readFile(join(place, HELD)).catch(absentAsNull);
   if (text === null) return ok(null);
-  let isWhole = true;
-  const blob = async (of: { readonly digest: Digest }): Promise<Uint8Array> => {
-    const bytes = (await readFile(placeOf(place, of.digest)).catch(absentAsNull)) ?? new Uint8Array();
-    isWhole &&= digestBytes(bytes) === of.digest;
+
+  let allDigestsMatch = true;
+  const readBlob = async (descriptor: { readonly digest: Digest }): Promise<Uint8Array> => {
+    const bytes = (await readFile(placeOf(place, descriptor.digest)).catch(absentAsNull)) ?? new Uint8Array();
+    allDigestsMatch &&= digestBytes(bytes) === descriptor.digest;
     return bytes;
   };
-  const [record, manifest] = [heldRecord.safeParse(jsonOf(text)).data, await blob({ digest })];
+  const [record, manifest] = [heldRecord.safeParse(jsonOf(text)).data, await readBlob({ digest })];
   const layout = readLayout(manifest);
   const altered = packageAltered(`The documents of ${digest} in ${place} are not those that were pulled.`);
   if (record === undefined || !layout.ok) return altered;
+
   const { statement, provenance, files, recipe, tenant } = layout.value;
   const referrers = [];
-  for (const one of record.referrers) referrers.push({ artifactType: one.mediaType, bytes: await blob(one) });
-  const held = {
-    statement: await blob(statement),
-    provenance: await blob(provenance),
-    files: await blob(files),
-    recipe: await blob(recipe),
+  for (const referrer of record.referrers)
+    referrers.push({ artifactType: referrer.mediaType, bytes: await readBlob(referrer) });
+  const documents = {
+    statement: await readBlob(statement),
+    provenance: await readBlob(provenance),
+    files: await readBlob(files),
+    recipe: await readBlob(recipe),
   };
   const { repository } = record;
-  return isWhole ? ok({ digest, repository, manifest, layout: layout.value, ...held, tenant, referrers }) : altered;
+  return allDigestsMatch
+    ? ok({ digest, repository, manifest, layout: layout.value, ...documents, tenant, referrers })
+    : altered;
 }

@@ -15,12 +15,17 @@ import { packageAltered } from './manifest.ts';
 const ENTRY_BYTES = 12_288;
 
 /** Writes `root/ID` as tar+zstd, in file list order and without times or owners, so the bytes are reproducible. */
-export async function packLayer(root: string, of: SealedArtifact, to: string, signal: AbortSignal): Promise<void> {
+export async function packLayer(
+  root: string,
+  artifact: SealedArtifact,
+  to: string,
+  signal: AbortSignal,
+): Promise<void> {
   const tar = tarOf(async (add) => {
-    for (const { path, bytes, executable, link } of of.files) {
-      const header = { name: posix.join(of.id, path), mode: executable ? 0o755 : 0o644, mtime: new Date(0) };
+    for (const { path, bytes, executable, link } of artifact.files) {
+      const header = { name: posix.join(artifact.id, path), mode: executable ? 0o755 : 0o644, mtime: new Date(0) };
       if (link !== undefined) await add({ ...header, type: 'symlink', linkname: link });
-      else await add({ ...header, size: bytes }, fileChunks(join(root, of.id, path)));
+      else await add({ ...header, size: bytes }, fileChunks(join(root, artifact.id, path)));
     }
   });
   await pipeline(tar, createZstdCompress(), createWriteStream(to, { mode: 0o600 }), { signal });

@@ -86,12 +86,17 @@ export const descriptorOf = (mediaType: string, bytes: Uint8Array): OciDescripto
   size: bytes.length,
 });
 
-export const documentsOf = (of: PackageLayout): OciDescriptor[] => [of.statement, of.files, of.provenance, of.recipe];
+export const documentsOf = (layout: PackageLayout): OciDescriptor[] => [
+  layout.statement,
+  layout.files,
+  layout.provenance,
+  layout.recipe,
+];
 
 /** The manifest contains no timestamp, so the same layers give the same digest. */
 export function packageManifest(layout: PackageLayout, commit: string, hasPlainTypes = false): Buffer {
-  const [config, ...layers] = [...documentsOf(layout), ...layout.artifacts].map((blob, at) =>
-    hasPlainTypes ? withPlainType(blob, at === 0 ? PLAIN_CONFIG : PLAIN_LAYER) : blob,
+  const [config, ...layers] = [...documentsOf(layout), ...layout.artifacts].map((blob, index) =>
+    hasPlainTypes ? withPlainType(blob, index === 0 ? PLAIN_CONFIG : PLAIN_LAYER) : blob,
   );
   const annotations = {
     'org.opencontainers.image.revision': commit,
@@ -106,20 +111,26 @@ export function packageManifest(layout: PackageLayout, commit: string, hasPlainT
 /** Checks a manifest against the limits, before any of its blobs is fetched. */
 export function readLayout(bytes: Uint8Array): Outcome<PackageLayout> {
   const name = digestBytes(bytes);
-  const read = ociManifest.safeParse(jsonOf(bytes)).data;
-  if (read === undefined || (read.artifactType ?? read.annotations?.[TYPE_ANNOTATION]) !== PACKAGE_TYPE) {
-    const found = read === undefined ? 'no OCI image manifest' : (read.artifactType ?? read.config.mediaType);
-    return refused(refusal('package-foreign', `${name} is no package of Idunn: it is ${found}.`));
+  const manifest = ociManifest.safeParse(jsonOf(bytes)).data;
+  if (manifest === undefined || (manifest.artifactType ?? manifest.annotations?.[TYPE_ANNOTATION]) !== PACKAGE_TYPE) {
+    const foreignType =
+      manifest === undefined ? 'no OCI image manifest' : (manifest.artifactType ?? manifest.config.mediaType);
+    return refused(refusal('package-foreign', `${name} is no package of Idunn: it is ${foreignType}.`));
   }
-  const [statement, layers] = [withRealType(read.config), read.layers.map(withRealType)];
+
+  const [statement, layers] = [withRealType(manifest.config), manifest.layers.map(withRealType)];
   const [files, provenance, recipe, ...artifacts] = layers;
   const types = Object.values(LAYER_TYPES);
-  const isTyped = [statement, ...layers].every(({ mediaType }, at) => mediaType === (types[at] ?? types.at(-1)));
-  if (files === undefined || provenance === undefined || recipe === undefined || !isTyped) {
+  // The blobs must have the order of `LAYER_TYPES`. Its last type, the artifact, may repeat.
+  const hasExpectedTypes = [statement, ...layers].every(
+    ({ mediaType }, index) => mediaType === (types[index] ?? types.at(-1)),
+  );
+  if (files === undefined || provenance === undefined || recipe === undefined || !hasExpectedTypes) {
     return refused(refusal('package-foreign', `${name} does not have the layers of a package.`));
   }
-  const tenant = read.annotations?.[TENANT_ANNOTATION];
-  const architectures = read.annotations?.[ARCHITECTURES_ANNOTATION]?.slice(0, 255).match(/\w+/g) ?? undefined;
+
+  const tenant = manifest.annotations?.[TENANT_ANNOTATION];
+  const architectures = manifest.annotations?.[ARCHITECTURES_ANNOTATION]?.slice(0, 255).match(/\w+/g) ?? undefined;
   const excess = excessOf([
     ['layers', layers.length, PACKAGE_LIMITS.layers],
     ['bytes', layers.reduce((sum, { size }) => sum + size, 0), PACKAGE_LIMITS.bytes],
@@ -131,7 +142,7 @@ export function readLayout(bytes: Uint8Array): Outcome<PackageLayout> {
 
 /** The refusal for the first amount above its limit. */
 export function excessOf(amounts: readonly (readonly [string, number, number])[]): Outcome<never> | null {
-  const [what, amount, limit] = amounts.find(([, found, most]) => found > most) ?? [];
+  const [what, amount, limit] = amounts.find(([, actual, most]) => actual > most) ?? [];
   if (what === undefined) return null;
   return refused(refusal('package-too-large', `The package has ${amount} ${what}, and the limit is ${limit}.`));
 }

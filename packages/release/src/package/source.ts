@@ -46,8 +46,8 @@ export function createPackageSource({ releases, stages, clock, open, judge }: Pa
   async function documents(repository: string, reference: string, signal: AbortSignal, progress: TransferProgress) {
     const deps = { store, registry: await open(repository, 'pull', signal), progress };
     const pulled = await pullDocuments(deps, { repository, reference }, async (digest) => {
-      const before = await heldPackage(releases, digest);
-      return (before.ok ? before.value?.referrers : undefined) ?? [];
+      const stored = await heldPackage(releases, digest);
+      return (stored.ok ? stored.value?.referrers : undefined) ?? [];
     });
     return pulled.ok ? read(pulled.value) : pulled;
   }
@@ -62,23 +62,25 @@ export function createPackageSource({ releases, stages, clock, open, judge }: Pa
    * is pulled again, because it may have been signed since. If the caller chose the digest, the stored package must
    * come from this repository, because the machine also stores other targets' packages (I11).
    */
-  async function trusted(
+  async function openTrusted(
     bound: BindingDocument | null,
     repository: string,
     reference: string,
     signal: AbortSignal,
     isChosen = false,
   ) {
-    const judged = async (opened: Outcome<OpenedPackage>): Promise<Outcome<OpenedPackage>> => {
+    const checkTrust = async (opened: Outcome<OpenedPackage>): Promise<Outcome<OpenedPackage>> => {
       const verdict = opened.ok && bound !== null ? await judge(bound, opened.value.held) : opened;
       return verdict.ok ? opened : verdict;
     };
-    const before = isDigest(reference) ? await read(reference) : null;
-    const isHere = before?.ok === true && (!isChosen || before.value.held.repository === repository);
-    const here = isHere ? await judged(before) : null;
-    if (here?.ok === true) return here;
+
+    const stored = isDigest(reference) ? await read(reference) : null;
+    const isStoredUsable = stored?.ok === true && (!isChosen || stored.value.held.repository === repository);
+    const storedVerdict = isStoredUsable ? await checkTrust(stored) : null;
+    if (storedVerdict?.ok === true) return storedVerdict;
     const pulled = await documents(repository, reference, signal, () => {});
-    return pulled.ok ? judged(pulled) : (here ?? pulled);
+    // If the pull fails, prefer to report why the stored package is not trusted.
+    return pulled.ok ? checkTrust(pulled) : (storedVerdict ?? pulled);
   }
 
   return {
@@ -89,8 +91,8 @@ export function createPackageSource({ releases, stages, clock, open, judge }: Pa
     open,
 
     /**
-     * `wanted` is the binding's own tag, or the commit that the tag must contain. If the binding has a tag, it may also
-     * be any digest.
+     * Resolves a binding to a trusted package. `wanted` is the binding's own tag, or the commit that the tag must
+     * contain. If the binding has a tag, `wanted` may also be any digest.
      */
     async resolve(
       bound: BindingDocument,
@@ -109,14 +111,15 @@ export function createPackageSource({ releases, stages, clock, open, judge }: Pa
         const admitted = tag === undefined ? digest : `the tag ${tag} and the digests of ${repository}`;
         return notAdmitted(`The binding of ${target} admits ${admitted}, not ${reference.slice(0, 200)}.`);
       }
-      const askedMs = clock.monotonicMs();
+      const startMs = clock.monotonicMs();
       const isServed = served?.repository === repository && served.digest === reference;
-      const opened = await trusted(bound, repository, reference, signal, reference !== ref && !isServed);
+      const opened = await openTrusted(bound, repository, reference, signal, reference !== ref && !isServed);
       if (!opened.ok) return opened;
       const { held, statement } = opened.value;
       const { source: from, recipe, inputs, steps } = statement.content;
       const { commit, tree } = from;
       if (isCommit && commit !== wanted) return notAdmitted(`${ref} of ${repository} holds the commit ${commit}.`);
+
       const objectFormat = from.objectFormat === 'sha1' ? 'sha1' : 'sha256';
       const facts: SourceFacts = {
         origin: `oci://${repository}`,
@@ -134,7 +137,7 @@ export function createPackageSource({ releases, stages, clock, open, judge }: Pa
         minimumRevision: commit,
       };
       const contract = { repository, digest: held.digest, build: statement.build, made: { inputs, steps } };
-      const fetchMs = clock.monotonicMs() - askedMs;
+      const fetchMs = clock.monotonicMs() - startMs;
       return ok({ facts, recipe: Buffer.from(held.recipe).toString('base64'), fetchMs, package: contract });
     },
 
@@ -146,13 +149,15 @@ export function createPackageSource({ releases, stages, clock, open, judge }: Pa
     async fits({ target, artifacts, package: { digest } }: PackagePlan, runsHere = false): Promise<Outcome<void>> {
       const opened = await read(digest);
       if (!opened.ok) return opened;
-      const here = { place: 'this machine', architecture: process.arch };
-      const foreign = runsHere ? wrongArchitecture(target, opened.value.held.layout.architectures, here) : null;
+      const thisMachine = { place: 'this machine', architecture: process.arch };
+      const foreign = runsHere ? wrongArchitecture(target, opened.value.held.layout.architectures, thisMachine) : null;
       if (foreign !== null) return foreign;
-      const [asked, found] = [artifacts, opened.value.artifacts].map((all) => all.map(({ id }) => id).join(', '));
-      if (asked === found) return ok(undefined);
+      const [plannedIds, packagedIds] = [artifacts, opened.value.artifacts].map((all) =>
+        all.map(({ id }) => id).join(', '),
+      );
+      if (plannedIds === packagedIds) return ok(undefined);
       return refused(
-        refusal('package-mismatch', `${target} needs the artifacts ${asked}, and the package has ${found}.`),
+        refusal('package-mismatch', `${target} needs the artifacts ${plannedIds}, and the package has ${packagedIds}.`),
       );
     },
 
@@ -162,8 +167,8 @@ export function createPackageSource({ releases, stages, clock, open, judge }: Pa
      */
     async fetch(plan: PackagePlan, bound: BindingDocument | null, signal: AbortSignal, progress: ReleaseProgress) {
       const { repository, digest } = plan.package;
-      const askedMs = clock.monotonicMs();
-      const opened = await trusted(bound, repository, digest, signal);
+      const startMs = clock.monotonicMs();
+      const opened = await openTrusted(bound, repository, digest, signal);
       if (!opened.ok) return opened;
       let reported = 0;
       const fetched = await layers(repository, opened.value.held, signal, ({ doneBytes, totalBytes, movedBytes }) => {
@@ -172,7 +177,7 @@ export function createPackageSource({ releases, stages, clock, open, judge }: Pa
         reported = tenths;
         progress({ step: 'package', text: `${tenths * 10} % of ${totalBytes} bytes from ${repository}` });
       });
-      return fetched.ok ? ok(clock.monotonicMs() - askedMs) : fetched;
+      return fetched.ok ? ok(clock.monotonicMs() - startMs) : fetched;
     },
 
     /** Unpacks the layers from `fetch` into an empty stage. Returns the digest of the builder's provenance. */

@@ -36,8 +36,9 @@ export async function moveBlobs(
   blobs: readonly OciDescriptor[],
 ): Promise<Outcome<void>> {
   const totalBytes = blobs.reduce((sum, { size }) => sum + size, 0);
-  let before = 0;
-  const at = (bytes: number, movedBytes: number) => progress({ doneBytes: before + bytes, totalBytes, movedBytes });
+  let finishedBytes = 0;
+  const at = (bytes: number, movedBytes: number) =>
+    progress({ doneBytes: finishedBytes + bytes, totalBytes, movedBytes });
   for (const blob of blobs) {
     const file = placeOf(place, blob.digest);
     const moved = await store.inTurn(file, async () =>
@@ -45,7 +46,7 @@ export async function moveBlobs(
     );
     if (!moved.ok) return moved;
     at(blob.size, 0);
-    before += blob.size;
+    finishedBytes += blob.size;
   }
   return ok(undefined);
 }
@@ -70,9 +71,11 @@ export async function pullDocuments(
   return store.inTurn(place, async () => {
     await store.put(place, manifest.value);
     // Keep the earlier referrers. If the registry loses a signature, a running build must not lose its trust.
-    const before = (await heldBefore(digest)).map(({ artifactType, bytes }) => descriptorOf(artifactType, bytes));
-    const all = [...before, ...listed.value];
-    const referrers = [...new Map(all.map((one) => [one.mediaType + one.digest, one])).values()];
+    const earlierReferrers = (await heldBefore(digest)).map(({ artifactType, bytes }) =>
+      descriptorOf(artifactType, bytes),
+    );
+    const all = [...earlierReferrers, ...listed.value];
+    const referrers = [...new Map(all.map((referrer) => [referrer.mediaType + referrer.digest, referrer])).values()];
     const excess = excessOf([['referrers', referrers.length, PACKAGE_LIMITS.referrers]]);
     if (excess === null) await store.hold(place, repository, referrers);
     return excess ?? ok(digest);
@@ -88,17 +91,17 @@ async function referrersOf(registry: RegistryPort, subject: Digest): Promise<Out
   if (!listed.ok) return listed;
   const excess = excessOf([['referrers', listed.value.length, PACKAGE_LIMITS.referrers]]);
   if (excess !== null) return excess;
-  const found: OciDescriptor[] = [];
+  const documents: OciDescriptor[] = [];
   for (const digest of listed.value) {
     const bytes = await registry.manifest(digest);
     if (!bytes.ok && bytes.refusal.code !== 'package-unknown') return bytes;
-    const read = bytes.ok ? ociManifest.safeParse(jsonOf(bytes.value)).data : undefined;
-    const [layer, ...more] = read?.subject?.digest === subject ? read.layers : [];
+    const manifest = bytes.ok ? ociManifest.safeParse(jsonOf(bytes.value)).data : undefined;
+    const [layer, ...more] = manifest?.subject?.digest === subject ? manifest.layers : [];
     if (layer === undefined || more.length > 0 || layer.size > PACKAGE_LIMITS.documentBytes) continue;
     const document = withRealType(layer);
-    found.push({ ...document, mediaType: read?.artifactType ?? document.mediaType });
+    documents.push({ ...document, mediaType: manifest?.artifactType ?? document.mediaType });
   }
-  return ok(found);
+  return ok(documents);
 }
 
 const EMPTY = Buffer.from('{}');
@@ -127,7 +130,7 @@ export async function pushPackage(
 ): Promise<Outcome<void>> {
   const { store, registry } = deps;
   const place = await store.open(digest);
-  for (const bytes of [EMPTY, ...referrers.map((one) => one.bytes)]) await store.put(place, bytes);
+  for (const bytes of [EMPTY, ...referrers.map((referrer) => referrer.bytes)]) await store.put(place, bytes);
   const attached = referrers.map(({ artifactType, bytes }) => descriptorOf(artifactType, bytes));
   const blobs = [...documentsOf(layout), ...layout.artifacts, EMPTY_CONFIG, ...attached];
   const subject = descriptorOf(OCI_MANIFEST, manifest);

@@ -15,7 +15,7 @@ export class Unusable extends Error {
 export const tooLarge = (limitBytes: number): Unusable =>
   new Unusable(`is larger than ${limitBytes} bytes when it is unpacked`, 'prebuilt-too-large');
 
-/** Detected by the first bytes, in hexadecimal, because an upload has no meaningful file name. */
+/** The magic bytes of each format, in hexadecimal. They identify an upload, which has no meaningful file name. */
 const PACKINGS = {
   gzip: /^1f8b/,
   zstd: /^(?:28b52ffd|5.2a4d18)/,
@@ -28,19 +28,21 @@ export type Packing = keyof typeof PACKINGS | 'none';
 export async function packingOf(file: string): Promise<Packing> {
   await using handle = await open(file);
   const { buffer, bytesRead } = await handle.read(Buffer.alloc(8));
-  const first = buffer.toString('hex', 0, bytesRead);
-  return (Object.keys(PACKINGS) as (keyof typeof PACKINGS)[]).find((name) => PACKINGS[name].test(first)) ?? 'none';
+  const magicHex = buffer.toString('hex', 0, bytesRead);
+  return (Object.keys(PACKINGS) as (keyof typeof PACKINGS)[]).find((name) => PACKINGS[name].test(magicHex)) ?? 'none';
 }
 
 /**
  * The bytes of a file, decompressed if it is gzip or zstd. Throws past the limit, so a small file cannot fill the disk.
  */
 export async function* contentOf(file: string, packing: Packing, limitBytes: number): AsyncGenerator<Buffer> {
-  const read = fileChunks(file);
+  const rawChunks = fileChunks(file);
   const decoder = packing === 'gzip' ? createGunzip() : packing === 'zstd' ? createZstdDecompress() : null;
   let bytes = 0;
   try {
-    for await (const chunk of (decoder === null ? read : pipeline(read, decoder, () => {})) as AsyncIterable<Buffer>) {
+    for await (const chunk of (decoder === null
+      ? rawChunks
+      : pipeline(rawChunks, decoder, () => {})) as AsyncIterable<Buffer>) {
       bytes += chunk.length;
       if (bytes > limitBytes) throw tooLarge(limitBytes);
       yield chunk;

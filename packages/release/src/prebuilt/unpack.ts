@@ -49,7 +49,7 @@ async function unpackInto(draft: string, unpacking: Unpacking, signal: AbortSign
   const content = (moreBytes: number): AsyncIterable<Buffer> => contentOf(file, packing, limitBytes + moreBytes);
   if (!isData && (await isTar(content(HEADERS_BYTES)))) {
     const entries = await untar(content(HEADERS_BYTES), draft, limitBytes, signal);
-    return join(draft, spec.kind === 'file' ? programIn(entries, spec) : topOf(entries, unpacking));
+    return join(draft, spec.kind === 'file' ? programIn(entries, spec) : artifactRoot(entries, unpacking));
   }
   // A zip file is accepted unchanged as a file artifact, because it may be a program, such as a jar.
   if (packing === 'xz' || packing === 'bzip2' || (packing === 'zip' && spec.kind === 'directory')) {
@@ -66,8 +66,8 @@ async function unpackInto(draft: string, unpacking: Unpacking, signal: AbortSign
  */
 function programIn(entries: ReadonlyMap<string, Unpacked>, { path: wanted }: ArtifactSpec): string {
   const files = [...entries].flatMap(([path, entry]) => (entry.kind === 'file' ? { path, ...entry } : []));
-  const named = files.filter(({ path }) => basename(path) === basename(wanted));
-  const only = [named, files.filter(({ executable }) => executable), files].find(({ length }) => length === 1)?.[0];
+  const sameName = files.filter(({ path }) => basename(path) === basename(wanted));
+  const only = [sameName, files.filter(({ executable }) => executable), files].find(({ length }) => length === 1)?.[0];
   if (only !== undefined) return only.path;
   throw new Unusable(`is an archive with neither one file named ${basename(wanted)} nor just one executable`);
 }
@@ -76,11 +76,11 @@ function programIn(entries: ReadonlyMap<string, Unpacked>, { path: wanted }: Art
  * Returns the directory of the archive that becomes the artifact. `tar -c dist` and `npm pack` wrap everything in one
  * directory, which must be stripped. `tar -C dist -c .` adds no such directory.
  */
-function topOf(entries: ReadonlyMap<string, Unpacked>, { spec, programs }: Unpacking): string {
-  const [first, ...others] = [...entries.keys()].filter((path) => !path.includes('/'));
-  if (first === undefined) throw new Unusable('is an empty archive');
-  if (others.length > 0 || entries.get(first)?.kind !== 'directory') return '.';
+function artifactRoot(entries: ReadonlyMap<string, Unpacked>, { spec, programs }: Unpacking): string {
+  const [topEntry, ...others] = [...entries.keys()].filter((path) => !path.includes('/'));
+  if (topEntry === undefined) throw new Unusable('is an empty archive');
+  if (others.length > 0 || entries.get(topEntry)?.kind !== 'directory') return '.';
   const [program] = programs;
-  const isAround = program === undefined ? first === basename(spec.path) : entries.has(`${first}/${program}`);
-  return isAround && !programs.some((path) => entries.has(path)) ? first : '.';
+  const isWrapper = program === undefined ? topEntry === basename(spec.path) : entries.has(`${topEntry}/${program}`);
+  return isWrapper && !programs.some((path) => entries.has(path)) ? topEntry : '.';
 }

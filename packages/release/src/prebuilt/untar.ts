@@ -29,39 +29,42 @@ export async function untar(
   signal: AbortSignal,
   ownedPath?: string,
 ): Promise<ReadonlyMap<string, Unpacked>> {
-  const owned = new Map<string, Pick<Header, 'uid' | 'gid' | 'mode'>>();
-  const made = new Map<string, Unpacked>();
+  const ownership = new Map<string, Pick<Header, 'uid' | 'gid' | 'mode'>>();
+  const unpacked = new Map<string, Unpacked>();
   let bytes = 0;
   let count = 0;
-  const spend = (moreBytes: number): void => {
+  const countAgainstLimits = (moreBytes: number): void => {
     bytes += moreBytes;
     if (bytes > limitBytes) throw tooLarge(limitBytes);
     if (++count > ENTRIES_LIMIT) throw new Unusable(`has more than ${ENTRIES_LIMIT} entries`, 'prebuilt-too-large');
   };
-  const directory = async (path: string): Promise<void> => {
-    if (path === '.' || made.get(path)?.kind === 'directory') return;
-    if (made.has(path)) throw new Unusable(`holds ${path} both as a directory and as a file or link`);
-    await directory(dirname(path));
-    spend(0);
+
+  const ensureDirectory = async (path: string): Promise<void> => {
+    if (path === '.' || unpacked.get(path)?.kind === 'directory') return;
+    if (unpacked.has(path)) throw new Unusable(`holds ${path} both as a directory and as a file or link`);
+    await ensureDirectory(dirname(path));
+    countAgainstLimits(0);
     await mkdir(join(top, path), { mode: 0o700 });
-    made.set(path, { kind: 'directory' });
+    unpacked.set(path, { kind: 'directory' });
   };
-  const add = async (header: Header, chunks: AsyncIterable<Uint8Array>): Promise<void> => {
+
+  const unpackEntry = async (header: Header, chunks: AsyncIterable<Uint8Array>): Promise<void> => {
     if (ownedPath !== undefined && !join('/', header.name, '/').startsWith(join(ownedPath, '/'))) return;
     const path = pathOf(header.name);
     if (path === null) return;
-    if (ownedPath !== undefined) owned.set(path, { uid: header.uid, gid: header.gid, mode: header.mode });
-    if (header.type === 'directory') return directory(path);
-    if (header.type === 'link' && pathOf(header.linkname) === path && made.has(path)) return;
-    await directory(dirname(path));
-    const entry = entryOf(header, made);
-    spend(entry.kind === 'file' ? entry.bytes : 0);
+    if (ownedPath !== undefined) ownership.set(path, { uid: header.uid, gid: header.gid, mode: header.mode });
+    if (header.type === 'directory') return ensureDirectory(path);
+    // Skip a hard link to itself. Unpacking it would delete the file that it is copied from.
+    if (header.type === 'link' && pathOf(header.linkname) === path && unpacked.has(path)) return;
+    await ensureDirectory(dirname(path));
+    const entry = entryOf(header, unpacked);
+    countAgainstLimits(entry.kind === 'file' ? entry.bytes : 0);
     // As in tar itself, the later of two entries with the same name wins.
-    const earlier = made.get(path)?.kind;
+    const earlier = unpacked.get(path)?.kind;
     if (earlier === 'directory') throw new Unusable(`holds ${path} both as a directory and as a file or link`);
     const to = join(top, path);
     if (earlier === 'file') await rm(to);
-    made.set(path, entry);
+    unpacked.set(path, entry);
     if (entry.kind !== 'file') return;
     if (header.type === 'link') await copyFile(join(top, pathOf(header.linkname) ?? ''), to, constants.COPYFILE_EXCL);
     else await writeFile(to, chunks, { flag: 'wx', mode: 0o600 });
@@ -70,32 +73,33 @@ export async function untar(
 
   await mkdir(top, { mode: 0o700 });
   try {
-    for await (const stream of tarEntries(whole(content), signal)) {
-      await add(stream.header, stream as AsyncIterable<Uint8Array>);
+    for await (const stream of tarEntries(checkingEnd(content), signal)) {
+      await unpackEntry(stream.header, stream as AsyncIterable<Uint8Array>);
     }
   } catch (error) {
     if (!(error instanceof Error) || error instanceof Unusable || isErrno(error)) throw error;
     throw new Unusable(`is a damaged tar archive: ${error.message}`);
   }
-  for (const [path, entry] of made) if (entry.kind === 'link') await symlink(entry.target, join(top, path));
-  for (const [path, { uid, gid, mode }] of owned) {
-    const kind = made.get(path)?.kind;
+
+  for (const [path, entry] of unpacked) if (entry.kind === 'link') await symlink(entry.target, join(top, path));
+  for (const [path, { uid, gid, mode }] of ownership) {
+    const kind = unpacked.get(path)?.kind;
     await lchown(join(top, path), uid, gid);
     if (kind !== 'link') await chmod(join(top, path), mode & (kind === 'directory' ? 0o3777 : 0o777));
   }
-  return made;
+  return unpacked;
 }
 
 /**
  * Checks for the zeros that end a tar archive. An archive truncated between two entries would parse, but lack files.
  */
-async function* whole(content: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
-  let last = Buffer.alloc(0);
+async function* checkingEnd(content: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
+  let lastBlock = Buffer.alloc(0);
   for await (const chunk of content) {
-    last = Buffer.concat([last, chunk.subarray(-BLOCK_BYTES)]).subarray(-BLOCK_BYTES);
+    lastBlock = Buffer.concat([lastBlock, chunk.subarray(-BLOCK_BYTES)]).subarray(-BLOCK_BYTES);
     yield chunk;
   }
-  if (last.some((byte) => byte !== 0)) throw new Unusable('is a damaged tar archive: it is cut off');
+  if (lastBlock.some((byte) => byte !== 0)) throw new Unusable('is a damaged tar archive: it is cut off');
 }
 
 /** An entry's path relative to the root. `null` for the root itself and for skipped entries. */
@@ -110,7 +114,7 @@ function pathOf(name: string): string | null {
   return path;
 }
 
-function entryOf({ name, type, size, mode, linkname, pax }: Header, made: ReadonlyMap<string, Unpacked>): Unpacked {
+function entryOf({ name, type, size, mode, linkname, pax }: Header, unpacked: ReadonlyMap<string, Unpacked>): Unpacked {
   const isSparse = Object.keys(pax ?? {}).some((key) => key.startsWith('GNU.sparse.'));
   if ((type === 'file' || type === 'contiguous-file') && !isSparse) {
     return { kind: 'file', bytes: size, executable: (mode & 0o100) !== 0 };
@@ -120,7 +124,7 @@ function entryOf({ name, type, size, mode, linkname, pax }: Header, made: Readon
     throw new Unusable(`holds ${name}, a link without a usable target`);
   }
   if (type === 'symlink') return { kind: 'link', target: linkname };
-  const original = made.get(pathOf(linkname) ?? '');
+  const original = unpacked.get(pathOf(linkname) ?? '');
   if (original === undefined || original.kind === 'directory') {
     throw new Unusable(`holds ${name}, a hard link to ${linkname}, which is no file before it`);
   }

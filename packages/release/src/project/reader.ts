@@ -31,21 +31,23 @@ export const notTried = (target: string): Refusal =>
   });
 
 /** Lets Compose read a commit. Call it in the target's queue. */
-export function createProjectReader(ports: ReleaseServicePorts, own: CommitReader) {
+export function createProjectReader(ports: ReleaseServicePorts, localReader: CommitReader) {
   const { source } = ports;
 
   function readingOf(binding: Binding): Outcome<Reading> {
     const { target, compose, node } = binding;
     if (compose === undefined) return refused(refusal('compose-invalid', `The binding of ${target} has no [compose].`));
     const order = projectOrder(binding, compose);
-    const other = ports.otherMachine?.(node) ?? null;
-    if (other === null) return ok({ order, reader: own, host: ports.host });
-    if (!other.ok) return other;
-    const reader = other.value.projects?.() ?? refused(refusal('compose-missing', `${node} runs no Compose projects.`));
-    return reader.ok ? ok({ order, reader: reader.value, host: other.value.host }) : reader;
+    const remote = ports.otherMachine?.(node) ?? null;
+    if (remote === null) return ok({ order, reader: localReader, host: ports.host });
+    if (!remote.ok) return remote;
+    const reader =
+      remote.value.projects?.() ?? refused(refusal('compose-missing', `${node} runs no Compose projects.`));
+    return reader.ok ? ok({ order, reader: reader.value, host: remote.value.host }) : reader;
   }
 
-  async function keepsData(
+  /** Refuses a commit that no longer mounts a volume in which the serving version has data. */
+  async function checkKeepsData(
     binding: Binding,
     outline: ProjectOutline,
     reader: CommitReader,
@@ -53,22 +55,26 @@ export function createProjectReader(ports: ReleaseServicePorts, own: CommitReade
     const served = await ports.served(binding.target);
     // Skip the check for a move: it deploys the same commit, and the old release is on another machine.
     if (served?.plan.machine !== binding.node) return ok(outline);
-    const [before, root] = [served && outlineIn(served.plan), binding.state?.root];
-    if (!before || !root || !('state' in served.plan) || served.plan.state?.root !== root) return ok(outline);
-    const left = await reader.abandoned(binding.target, { root, release: served.release, outline: before }, outline);
-    if (!left.ok) return left;
-    return left.value.length === 0 ? ok(outline) : refused(dropsData(binding.target, root, left.value));
+    const [servedOutline, root] = [served && outlineIn(served.plan), binding.state?.root];
+    if (!servedOutline || !root || !('state' in served.plan) || served.plan.state?.root !== root) return ok(outline);
+    const abandoned = await reader.abandoned(
+      binding.target,
+      { root, release: served.release, outline: servedOutline },
+      outline,
+    );
+    if (!abandoned.ok) return abandoned;
+    return abandoned.value.length === 0 ? ok(outline) : refused(dropsData(binding.target, root, abandoned.value));
   }
 
-  async function hasFreePorts(
+  async function checkPortsFree(
     { target, node }: Binding,
     outline: ProjectOutline,
     host: HostPort,
   ): Promise<Outcome<ProjectOutline>> {
     const published = outline.contract.ports.filter(({ listen }) => !outline.freedPorts?.includes(listen.port));
     if (published.length === 0) return ok(outline);
-    const nothing = { interpreters: [], programs: [], secrets: [], directories: [], mounts: [], users: [] };
-    const { barred } = await host.look({ target, ...nothing, listen: published.map(({ listen }) => listen) });
+    const noOtherQuestions = { interpreters: [], programs: [], secrets: [], directories: [], mounts: [], users: [] };
+    const { barred } = await host.look({ target, ...noOtherQuestions, listen: published.map(({ listen }) => listen) });
     const why = whyPortTaken(target, published, await usedAddresses(ports.fleet(), node, ports.served), barred);
     return why === null ? ok(outline) : refused(why);
   }
@@ -79,8 +85,8 @@ export function createProjectReader(ports: ReleaseServicePorts, own: CommitReade
       if (!reading.ok) return reading;
       const { order, reader, host } = reading.value;
       let read = await reader.outline(order, facts, signal);
-      if (read.ok) read = await hasFreePorts(binding, read.value, host);
-      return read.ok && newState !== true ? keepsData(binding, read.value, reader) : read;
+      if (read.ok) read = await checkPortsFree(binding, read.value, host);
+      return read.ok && newState !== true ? checkKeepsData(binding, read.value, reader) : read;
     },
 
     async survey({ target, ref }: PlanOrder, signal: AbortSignal): Promise<Outcome<ProjectSurvey>> {

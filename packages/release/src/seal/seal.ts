@@ -89,10 +89,13 @@ export function releaseDigest(release: SealedRelease): Digest {
 
 /** Whether a record, abridged or with all files, is the one that its digest names. */
 export function isIntactRecord(release: SealedRelease): boolean {
-  const short = abridged(release).artifacts;
-  const isIntact = ({ id, kind, digest: sealed, files }: SealedArtifact, at: number): boolean =>
-    files === short[at]?.files ||
-    [sealed, sealedArtifact(id, kind, short[at]?.files ?? []).digest].includes(sealedArtifact(id, kind, files).digest);
+  const abridgedArtifacts = abridged(release).artifacts;
+  // An artifact passes if abridging leaves its list alone, or if the list is either the full or the abridged one.
+  const isIntact = ({ id, kind, digest: sealed, files }: SealedArtifact, index: number): boolean =>
+    files === abridgedArtifacts[index]?.files ||
+    [sealed, sealedArtifact(id, kind, abridgedArtifacts[index]?.files ?? []).digest].includes(
+      sealedArtifact(id, kind, files).digest,
+    );
   const digest = digestJson({ ...abridged(release), release: undefined, stepsMs: undefined, caveat: undefined });
   return digest === release.release && release.artifacts.every(isIntact);
 }
@@ -105,8 +108,8 @@ function sealedPrograms(plan: Plan, artifacts: readonly SealedArtifact[]): Outco
   const program = sealedProgram(plan, artifacts);
   if (!program.ok) return program;
   for (const companion of [...(plan.launch.companions ?? []), ...(plan.launch.jobs ?? []), ...migrationRuns(plan)]) {
-    const found = sealedProgram({ ...plan, launch: companionLaunch(plan.launch, companion) }, artifacts);
-    if (!found.ok) return found;
+    const companionProgram = sealedProgram({ ...plan, launch: companionLaunch(plan.launch, companion) }, artifacts);
+    if (!companionProgram.ok) return companionProgram;
   }
   const unfit = whyDocumentsUnfit(plan, artifacts) ?? whyErrorPagesUnfit(plan, artifacts);
   return unfit === null ? program : refused(unfit);

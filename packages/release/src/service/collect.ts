@@ -23,25 +23,26 @@ export function createCollector({
   readonly runner: RunnerPort;
   readonly key: Pick<SigningKey, 'keyId'>;
 }) {
+  /** How many calls are using each stage. */
   const busy = new Map<StageId, number>();
-  const fresh = new Map<string, Digest>();
+  const newestByTarget = new Map<string, Digest>();
   /**
    * Deletions in progress, by release or stage. A caller that wants to use one waits for the deletion, and then finds
    * it gone.
    */
-  const going = new Map<string, Promise<void>>();
+  const deletions = new Map<string, Promise<void>>();
 
-  const removeOne = async (name: string, remove: () => Promise<void>): Promise<void> => {
-    const removal = remove().finally(() => going.delete(name));
-    going.set(name, removal);
+  const trackDeletion = async (name: string, remove: () => Promise<void>): Promise<void> => {
+    const removal = remove().finally(() => deletions.delete(name));
+    deletions.set(name, removal);
     await removal;
   };
 
   async function discardIdle(kept: ReadonlySet<string> = new Set()): Promise<void> {
     for (const stage of await stages.list()) {
       if (busy.has(stage) || kept.has(`sha256:${stage.slice(-64)}`)) continue;
-      await (going.get(stage) ??
-        removeOne(stage, async () => {
+      await (deletions.get(stage) ??
+        trackDeletion(stage, async () => {
           await runner.endAll(stage);
           await stages.discard(stage);
         }));
@@ -54,31 +55,31 @@ export function createCollector({
     /**
      * A daemon that crashed during a step may have left processes in the stage. Kill them before the stage is deleted.
      */
-    async endLeftBehind(target: string, own: StageId): Promise<void> {
+    async endLeftBehind(target: string, currentStage: StageId): Promise<void> {
       for (const stage of await stages.list()) {
-        if (targetOf(stage) === target && (stage === own || !busy.has(stage))) await runner.endAll(stage);
+        if (targetOf(stage) === target && (stage === currentStage || !busy.has(stage))) await runner.endAll(stage);
       }
     },
 
     /** Protects the release from collection until a `keep` has listed it once. */
     async hold(target: string, release: Digest): Promise<void> {
-      fresh.set(target, release);
-      await going.get(release);
+      newestByTarget.set(target, release);
+      await deletions.get(release);
     },
 
     letGo(target: string): void {
-      fresh.delete(target);
+      newestByTarget.delete(target);
     },
 
     async busy<T>(stage: StageId, work: () => Promise<T>): Promise<T> {
       busy.set(stage, (busy.get(stage) ?? 0) + 1);
       try {
-        await going.get(stage);
+        await deletions.get(stage);
         return await work();
       } finally {
-        const left = (busy.get(stage) ?? 1) - 1;
-        if (left === 0) busy.delete(stage);
-        else busy.set(stage, left);
+        const users = (busy.get(stage) ?? 1) - 1;
+        if (users === 0) busy.delete(stage);
+        else busy.set(stage, users);
       }
     },
 
@@ -87,12 +88,12 @@ export function createCollector({
 
     async collect(keep: readonly Digest[], before?: BeforeCollect, reusable: readonly Digest[] = []): Promise<void> {
       const kept = new Set<string>(keep);
-      for (const [target, release] of fresh) if (kept.has(release)) fresh.delete(target);
+      for (const [target, release] of newestByTarget) if (kept.has(release)) newestByTarget.delete(target);
       for (const release of reusable) kept.add(release);
       for (const release of await releases.list()) {
         // Rechecked before each deletion, because sealing continues in the meantime.
-        if (kept.has(release) || [...fresh.values()].includes(release)) continue;
-        await removeOne(release, async () => {
+        if (kept.has(release) || [...newestByTarget.values()].includes(release)) continue;
+        await trackDeletion(release, async () => {
           const sealed = (await releases.record?.(release)) ?? null;
           if (sealed !== null && sealed.sealedBy !== key.keyId) return;
           if ((await before?.(release, sealed)) ?? true) await releases.remove(release);

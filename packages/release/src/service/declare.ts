@@ -39,26 +39,29 @@ export async function declare(
   if (bound === undefined) {
     return refused(refusal('target-unknown', `The fleet ${fleet.id} has no valid binding for ${target}.`));
   }
+
   const { binding } = bound;
   const isSigned = binding.source.selection === 'signed-authorization';
   const authorized = isSigned ? await ports.authorizations.current(binding) : ok(null);
   const request = authorized.ok ? selectSource(binding, ref, authorized.value) : authorized;
-  const ofCommit = async () => (request.ok ? ports.source.resolve(request.value, signal) : request);
-  const resolved = await (isFromGit(binding.source) ? ofCommit() : resolveWithoutGit(ports, bound, ref, signal));
+  const resolveCommit = async () => (request.ok ? ports.source.resolve(request.value, signal) : request);
+  const resolved = await (isFromGit(binding.source) ? resolveCommit() : resolveWithoutGit(ports, bound, ref, signal));
   if (!resolved.ok) return resolved;
   const parsed = recipeFor(binding, Buffer.from(resolved.value.recipe, 'base64'), resolved.value.facts.recipePath);
   if (!parsed.ok) return parsed;
+
   const { recipe } = parsed.value;
   // A remote machine's capacity is checked at planning instead, so a silent machine does not block ordering.
-  const isSized = Object.keys(recipe.capacity).length > 0 && binding.node === ports.machine;
+  const checksCapacity = Object.keys(recipe.capacity).length > 0 && binding.node === ports.machine;
   const faults = [
     ...checkRelations(parsed.value, bound),
     ...checkLinks(fleet, { recipe: parsed.value, binding: bound }),
     // The recipe's runners are left out of this check, because a binding with prebuilt artifacts allows none.
     ...checkAdmission({ ...parsed.value, recipe: { ...recipe, runner: {} } }, withAssumedTools(recipe, bound)),
-    ...(isSized ? checkCapacity(parsed.value, bound, await ports.host.look(hostQuestions(fleet, bound))) : []),
+    ...(checksCapacity ? checkCapacity(parsed.value, bound, await ports.host.look(hostQuestions(fleet, bound))) : []),
   ];
   if (faults.length > 0) return refusedFaults(faults);
+
   const external = recipe.dependency
     .filter(({ capability }) => externalOf(binding, capability) !== undefined)
     .map((need) => bindDependency(fleet, binding, { ...need, provider: null }));
@@ -87,10 +90,10 @@ export async function resolveWithoutGit(
     const request = { binding: bound.binding, wanted: ref, served: (await served(bound.binding.target))?.plan.source };
     return (await import('../generated/image.ts')).resolveImage(images, request, signal);
   }
-  const last = ref === undefined ? undefined : (await served(bound.binding.target))?.plan;
-  if (bound.binding.source.package === undefined) return resolveGenerated(bound.binding, ref, last?.source);
-  const wanted = last !== undefined && last.source.commit === ref ? pinnedRef(last) : ref;
-  return packages.resolve(bound, wanted, signal, last?.package);
+  const servedPlan = ref === undefined ? undefined : (await served(bound.binding.target))?.plan;
+  if (bound.binding.source.package === undefined) return resolveGenerated(bound.binding, ref, servedPlan?.source);
+  const wanted = servedPlan !== undefined && servedPlan.source.commit === ref ? pinnedRef(servedPlan) : ref;
+  return packages.resolve(bound, wanted, signal, servedPlan?.package);
 }
 
 /** Chooses the provider of each dependency that the bindings alone do not determine, by capability. */
@@ -102,8 +105,8 @@ export async function chooseProviders(
 ): Promise<Outcome<Record<string, string | null>>> {
   const providers: Record<string, string | null> = {};
   for (const need of declarationOf(fleet, recipe, binding).dependencies) {
-    const isOpen = need.candidates.length > (need.kind === 'optional' ? 0 : 1);
-    if (!isOpen || need.link || bindProvider === undefined || !binding.uses?.includes(need.capability)) continue;
+    const hasChoice = need.candidates.length > (need.kind === 'optional' ? 0 : 1);
+    if (!hasChoice || need.link || bindProvider === undefined || !binding.uses?.includes(need.capability)) continue;
     const bound = await bindProvider(binding.target, need);
     if (!bound.ok) return bound;
     providers[need.capability] = bound.value;

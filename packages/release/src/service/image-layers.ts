@@ -1,6 +1,6 @@
-// A build leaves out the layers that the target's newest release holds. An empty file in the stage stands for each,
-// and the installation links the real one. A layer of any other release is copied into the stage before it is linked,
-// so the build does not depend on that release.
+// Lets releases share an image's layers. A build leaves out the layers that the target's newest release has. The stage
+// gets an empty placeholder for each, and the installation links the real file. A layer from any other release is first
+// copied into the stage, so that the build does not depend on that release.
 
 import {
   type AnyPlan,

@@ -39,38 +39,42 @@ export async function reuseBuild(
   { stage, isWhole }: { readonly stage: StageId; readonly isWhole: boolean },
   progress: ReleaseProgress,
 ): Promise<Outcome<Reuse>> {
-  const place = async (build: Digest, note: Parameters<ReleaseProgress>[0]): Promise<Outcome<Reuse>> => {
+  const placeBuild = async (build: Digest, note: Parameters<ReleaseProgress>[0]): Promise<Outcome<Reuse>> => {
     await ports.stages.spoil(stage);
     const held = (await heldLayers(ports.releases, plan)).map(({ file }) => file);
     const placed = await ports.builds.place(build, stage, stagedArtifacts(plan), held);
     if (placed.ok && placed.value !== null) progress(note);
     return placed.ok ? ok({ carried: placed.value }) : placed;
   };
-  const named = plan.source.authorization?.build ?? null;
+
+  const authorizedBuild = plan.source.authorization?.build ?? null;
   if (plan.prebuilt !== undefined && !awaitsCarriedBuild(plan)) return ok({ carried: null });
   if (plan.promoted !== undefined) {
     const { from, build } = plan.promoted;
-    const placed = await place(build, reusedNote(`it comes from ${from}`));
+    const placed = await placeBuild(build, reusedNote(`it comes from ${from}`));
     if (!placed.ok || placed.value.carried !== null) return placed;
     const remedy = `Promote again. To build the commit anew, run idunn up ${plan.target} --no-cache.`;
     return refused(refusal('build-export-missing', `The build of ${from} is not on ${plan.machine}.`, { remedy }));
   }
-  if (named !== null) return place(named, { step: 'carried build', text: named });
+  if (authorizedBuild !== null) return placeBuild(authorizedBuild, { step: 'carried build', text: authorizedBuild });
+
   if (plan.steps.length === 0) return ok({ carried: null });
-  const earlier = plan.filesFrom && (await ports.releases.verify(plan.filesFrom));
-  if (earlier?.ok) return place(earlier.value.build, reusedNote('this is a rollback'));
+  const rollbackRelease = plan.filesFrom && (await ports.releases.verify(plan.filesFrom));
+  if (rollbackRelease?.ok) return placeBuild(rollbackRelease.value.build, reusedNote('this is a rollback'));
   // A Compose project is built again, because its images also depend on its variables, its Git history and Docker.
   // Docker's own cache knows what has changed.
   if (projectOf(plan.launch) !== null) return ok({ carried: null });
+
   const served = await ports.served(plan.target);
-  const isRouted = differsOnlyInDomains(plan, served?.plan);
-  if (served !== null && (isRouted || differsOnlyInVariables(plan, served.plan))) {
+  const onlyDomainsDiffer = differsOnlyInDomains(plan, served?.plan);
+  if (served !== null && (onlyDomainsDiffer || differsOnlyInVariables(plan, served.plan))) {
     const verified = await ports.releases.verify(served.release);
-    const note = reusedNote(`only ${isRouted ? 'domains or the password' : 'variables'} have changed`);
-    if (verified.ok) return place(verified.value.build, note);
+    const note = reusedNote(`only ${onlyDomainsDiffer ? 'domains or the password' : 'variables'} have changed`);
+    if (verified.ok) return placeBuild(verified.value.build, note);
   }
   const live = served !== null && onlyEntersRegion(plan, served.plan) && (await ports.releases.verify(served.release));
-  if (live && live.ok) return place(live.value.build, reusedNote('the service only enters the region'));
+  if (live && live.ok) return placeBuild(live.value.build, reusedNote('the service only enters the region'));
+
   // Skip the last build if only part of the tree is staged. Every step is then cached, and the step cache is faster
   // than a copy.
   const { lastBuilds } = ports;
@@ -78,18 +82,19 @@ export async function reuseBuild(
   const sources = await ports.stages.artifact(stage, { id: 'sources', kind: 'directory', path: '.' });
   if (!sources.ok) return ok({ carried: null });
   const key = await lastBuilds.keyOf(plan, sources.value.files);
-  const anew = ok({ carried: null, key });
+  const buildAnew = ok({ carried: null, key });
   const last = await lastBuilds.read(plan.target);
-  if (last?.key !== key || (served !== null && asksForRebuild(plan, served.plan))) return anew;
+  if (last?.key !== key || (served !== null && asksForRebuild(plan, served.plan))) return buildAnew;
   const built = await ports.releases.verify(last.release);
-  if (!built.ok || (await ports.isRevoked?.(built.value.build)) === true) return anew;
+  if (!built.ok || (await ports.isRevoked?.(built.value.build)) === true) return buildAnew;
+
   const { commit } = last;
-  const isOther = commit !== plan.source.commit;
-  if (isOther && (await lastBuilds.embedsCommit(plan, stage, sources.value.files, { ...built.value, commit }))) {
-    return anew;
+  const isOtherCommit = commit !== plan.source.commit;
+  if (isOtherCommit && (await lastBuilds.embedsCommit(plan, stage, sources.value.files, { ...built.value, commit }))) {
+    return buildAnew;
   }
   const note = reusedNote(`the sources and steps are those of ${commit.slice(0, 7)}`);
-  const placed = await lastBuilds.keepingRecipe(plan, stage, () => place(built.value.build, note));
+  const placed = await lastBuilds.keepingRecipe(plan, stage, () => placeBuild(built.value.build, note));
   if (!placed.ok) return placed;
-  return placed.value.carried === null ? anew : ok({ ...placed.value, key, last });
+  return placed.value.carried === null ? buildAnew : ok({ ...placed.value, key, last });
 }

@@ -82,14 +82,14 @@ export function createReleaseService(ports: ReleaseServicePorts): ReleaseService
 
   async function plan(order: PlanOrder, signal: AbortSignal): Promise<Outcome<Planned<AnyPlan>>> {
     const { target, ref, choices = {}, portsTaken, trial } = order;
-    const whole = order.fleet ?? ports.fleet();
-    const bound = installedOf(target)?.binding ?? whole.bindings.get(target);
+    const wholeFleet = order.fleet ?? ports.fleet();
+    const bound = installedOf(target)?.binding ?? wholeFleet.bindings.get(target);
     if (bound === undefined) {
       return refused(
-        refusal('target-unknown', `The fleet ${whole.id} has no valid binding for ${target.slice(0, 200)}.`),
+        refusal('target-unknown', `The fleet ${wholeFleet.id} has no valid binding for ${target.slice(0, 200)}.`),
       );
     }
-    const place = placeOfBinding(ports, whole, bound);
+    const place = placeOfBinding(ports, wholeFleet, bound);
     if (!place.ok) return place;
     const { fleet, machine, host, other } = place.value;
     // F1: run every check that does not need the source before fetching anything.
@@ -104,16 +104,18 @@ export function createReleaseService(ports: ReleaseServicePorts): ReleaseService
     if (!authorized.ok) return authorized;
     const request = isFromGit(bound.binding.source) ? selectSource(bound.binding, ref, authorized.value) : ok(null);
     if (!request.ok) return request;
-    const seen = await host.look(hostQuestions(fleet, bound));
-    if (seen.ungranted !== undefined) return refused(seen.ungranted);
+    const observedHost = await host.look(hostQuestions(fleet, bound));
+    if (observedHost.ungranted !== undefined) return refused(observedHost.ungranted);
     // For a take-over, the ports are checked below, once the outline says which of them the old project has.
-    const hostFacts = portsTaken === true || bound.binding.compose?.take_over ? withPortsFreed(seen) : seen;
+    const hostFacts =
+      portsTaken === true || bound.binding.compose?.take_over ? withPortsFreed(observedHost) : observedHost;
     const faults = checkHost(fleet, bound, machine, hostFacts);
     // A source on this machine costs no download. So planning goes on despite a missing program or secret, and reports
     // those faults together with the recipe's.
-    const isNear = bound.binding.source.origin === PUSHED_ORIGIN || bound.binding.source.origin?.startsWith('/');
-    const mayWait = isNear && faults.every(({ code }) => code === 'host-program-missing' || code === 'secret-unusable');
-    if (faults.length > 0 && !mayWait) return refusedFaults(faults);
+    const isLocalSource = bound.binding.source.origin === PUSHED_ORIGIN || bound.binding.source.origin?.startsWith('/');
+    const mayDeferFaults =
+      isLocalSource && faults.every(({ code }) => code === 'host-program-missing' || code === 'secret-unusable');
+    if (faults.length > 0 && !mayDeferFaults) return refusedFaults(faults);
 
     const stale = ref === undefined ? await whyOriginStale({ ...ports, source }, bound.binding, signal) : null;
     if (stale !== null) return refused(stale);
@@ -126,38 +128,43 @@ export function createReleaseService(ports: ReleaseServicePorts): ReleaseService
     const recipe = recipeFor(bound.binding, Buffer.from(bytes, 'base64'), facts.recipePath);
     if (!recipe.ok) return recipe;
     if (trial && bound.binding.compose) return refused(notTried(target));
-    const read = bound.binding.compose && (await projects.outline(bound.binding, facts, choices, signal));
-    if (read?.ok === false) return faults.length > 0 ? refusedFaults(faults) : read;
-    const taken = read?.value.freedPorts && checkPorts(bound, withPortsFreed(seen, read.value.freedPorts));
-    if (taken !== undefined && taken.length > 0) return refusedFaults(taken);
+    const outline = bound.binding.compose && (await projects.outline(bound.binding, facts, choices, signal));
+    if (outline?.ok === false) return faults.length > 0 ? refusedFaults(faults) : outline;
+    const portFaults =
+      outline?.value.freedPorts && checkPorts(bound, withPortsFreed(observedHost, outline.value.freedPorts));
+    if (portFaults !== undefined && portFaults.length > 0) return refusedFaults(portFaults);
+
     const providers = await chooseProviders(ports, fleet, recipe.value.recipe, bound.binding);
     if (!providers.ok) return providers;
-    const inputs = { fleet, machine, binding: bound, recipe: recipe.value, facts, hostFacts, project: read?.value };
+    const inputs = { fleet, machine, binding: bound, recipe: recipe.value, facts, hostFacts, project: outline?.value };
     const tried = trial && forTrial(bound, recipe.value, trial);
-    const all = { ...inputs, ...tried, providers: providers.value, package: resolved.value.package };
-    const compiled = await compileWithTools(ports, place.value, all, order, signal);
+    const planInputs = { ...inputs, ...tried, providers: providers.value, package: resolved.value.package };
+    const compiled = await compileWithTools(ports, place.value, planInputs, order, signal);
     if (!compiled.ok) return compiled;
-    const unbuilt = other === null ? [] : checkPlanForAgent(compiled.value, recipe.value, bound, other.canGate());
-    if (unbuilt.length > 0) return refusedFaults(unbuilt);
+
+    const agentFaults = other === null ? [] : checkPlanForAgent(compiled.value, recipe.value, bound, other.canGate());
+    if (agentFaults.length > 0) return refusedFaults(agentFaults);
     const runsHere = other === null && !isClusterBinding(bound.binding);
     const fits = isPackagePlan(compiled.value) ? await ports.packages.fits(compiled.value, runsHere) : ok(null);
     if (!fits.ok) return fits;
-    const unstaged = checkStages(compiled.value, bound, policy.value);
-    if (unstaged.length > 0) return refusedFaults(unstaged);
+    const stageFaults = checkStages(compiled.value, bound, policy.value);
+    if (stageFaults.length > 0) return refusedFaults(stageFaults);
+
     const served = (await ports.served(target))?.plan ?? null;
     const original = compiled.value.previewOf ?? bound.binding.staging_of;
     const production = original === undefined ? null : await ports.served(original);
     const chosen = withChoices(withPinsOf(compiled.value, production?.plan), bound.binding, choices, served);
     if (!chosen.ok) return chosen;
     // A package's trust was already checked when it was resolved.
-    const isOwn = policy.value !== null && chosen.value.package === undefined;
-    const trusted = isOwn ? judgeOwnBuild(policy.value.policy, chosen.value) : ok({});
+    const needsTrustCheck = policy.value !== null && chosen.value.package === undefined;
+    const trusted = needsTrustCheck ? judgeOwnBuild(policy.value.policy, chosen.value) : ok({});
+
     const explicit = explicitWaits(bound);
     const planned = { plan: chosen.value, fetchMs, ...(explicit.length > 0 && { explicitWaits: explicit }) };
     const warnings = [
       ...(resolved.value.warnings ?? []),
-      ...(read?.value.warnings ?? []),
-      ...(read ? idleLimitWarnings(bound.binding, read.value) : []),
+      ...(outline?.value.warnings ?? []),
+      ...(outline ? idleLimitWarnings(bound.binding, outline.value) : []),
       ...inputWarnings(bound.binding, chosen.value),
       ...toolWarnings(chosen.value.tools ?? []),
       ...versionWarnings({
@@ -165,7 +172,7 @@ export function createReleaseService(ports: ReleaseServicePorts): ReleaseService
         binding: bound.binding,
         installed: chosen.value.tools ?? [],
         files: resolved.value.versionFiles ?? {},
-        versions: seen.versions ?? {},
+        versions: observedHost.versions ?? {},
       }),
     ];
     return trusted.ok ? accepted(other, { ...planned, ...(warnings.length > 0 && { warnings }) }) : trusted;
@@ -188,9 +195,10 @@ export function createReleaseService(ports: ReleaseServicePorts): ReleaseService
       const fetched = await ports.packages.fetch(planned, bound, signal, progress);
       return fetched.ok ? ok({ stage: planned.package.digest, fetchMs: fetched.value }) : fetched;
     }
-    const before =
+
+    const stagedDigest =
       (how === undefined ? await lists.digestOf(stage) : null) ?? (await ports.stages.verified(stage, facts));
-    let digest = before;
+    let digest = stagedDigest;
     if (digest === null) {
       if (facts.files === undefined) progress({ step: 'source', text: `copying ${facts.commit} from ${facts.origin}` });
       const copy = async (): Promise<Outcome<Digest>> => {
@@ -208,7 +216,7 @@ export function createReleaseService(ports: ReleaseServicePorts): ReleaseService
     }
     const fetched = await placeInputs(planned, stage, signal, progress);
     if (!fetched.ok) return fetched;
-    if (before === null && !lists.has(stage)) await ports.stages.mark(stage);
+    if (stagedDigest === null && !lists.has(stage)) await ports.stages.mark(stage);
     return ok({ stage: digest, fetchMs: fetched.value });
   }
 
@@ -216,8 +224,8 @@ export function createReleaseService(ports: ReleaseServicePorts): ReleaseService
    * The source is not staged, because nothing is built from it. Files that an earlier call fetched are verified and
    * kept.
    */
-  async function materializePrebuilt(...asked: Parameters<typeof materialize>): ReturnType<typeof materialize> {
-    const [planned, stage, signal, progress] = asked;
+  async function materializePrebuilt(...request: Parameters<typeof materialize>): ReturnType<typeof materialize> {
+    const [planned, stage, signal, progress] = request;
     if (!(await ports.stages.list()).includes(stage)) {
       await collector.endLeftBehind(planned.target, stage);
       await ports.stages.begin(planned.target, stage, collector.busyStages());
@@ -238,10 +246,10 @@ export function createReleaseService(ports: ReleaseServicePorts): ReleaseService
     let fetchMs = 0;
     for (const input of inputs) {
       progress({ step: `input ${input.id}`, text: input.url });
-      const askedMs = ports.clock.monotonicMs();
+      const startMs = ports.clock.monotonicMs();
       const placed = await ports.inputs.place({ ...input, previewOf }, stage, signal);
       if (!placed.ok) return placed;
-      if (placed.value.fetched) fetchMs += ports.clock.monotonicMs() - askedMs;
+      if (placed.value.fetched) fetchMs += ports.clock.monotonicMs() - startMs;
     }
     return ok(fetchMs);
   }
@@ -291,8 +299,8 @@ export function createReleaseService(ports: ReleaseServicePorts): ReleaseService
     seal: (planned, signal, progress) =>
       inStage(planned, `Sealing ${planned.target}`, async (stage) => {
         const staged: SealContext['materialize'] = async (how) => {
-          const found = await materialize(planned, stage, signal, progress, how);
-          return found.ok ? ok(lists.take(stage)) : found;
+          const materialized = await materialize(planned, stage, signal, progress, how);
+          return materialized.ok ? ok(lists.take(stage)) : materialized;
         };
         const context = { ...ports, source, collector, materialize: staged };
         const sealed = await seal(context, planned, stage, signal, progress);
@@ -307,8 +315,8 @@ export function createReleaseService(ports: ReleaseServicePorts): ReleaseService
     head: (binding, signal) =>
       orDiskRefusal(`Reading ${binding.target}`, async () => {
         if (binding.source.image !== undefined && ports.images !== undefined) {
-          const found = await (await import('../generated/image.ts')).findImage(ports.images, { binding }, signal);
-          return found.ok ? ok(found.value[0]) : found;
+          const image = await (await import('../generated/image.ts')).findImage(ports.images, { binding }, signal);
+          return image.ok ? ok(image.value[0]) : image;
         }
         const resolved = await source.resolve(sourceRequest(binding, 'ref-head', null), signal);
         return resolved.ok ? ok(resolved.value.facts.commit) : resolved;

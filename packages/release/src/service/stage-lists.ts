@@ -48,37 +48,44 @@ export function createStageLists({ stages, releases, blobs, keptStages }: Releas
       keptStages?.close(plan.target);
       const files = needed === null && plan.steps.length > 0 ? await keptStages?.open(plan, stage) : undefined;
       if ((needed === null && files === undefined) || blobs === undefined) return copy();
-      const [known, held] = await Promise.all([blobs.read(plan), needed && releases.shareable?.(plan.target)]);
+
+      const [cachedDigests, shareable] = await Promise.all([
+        blobs.read(plan),
+        needed && releases.shareable?.(plan.target),
+      ]);
       const spare = new Map<string, ArtifactFile>();
       const tree = new ListedTree();
-      const seen = new Map<string, Pick<ArtifactFile, 'digest' | 'bytes'>>();
-      const unknown = { files: 0, bytes: 0 };
+      const stagedBlobs = new Map<string, Pick<ArtifactFile, 'digest' | 'bytes'>>();
+      const uncached = { files: 0, bytes: 0 };
       const staged = await copy({
+        // Returns true if the source need not write this file: the last stage has it, or the last release has it and no
+        // step looks at it.
         takes(path, blob, executable) {
-          const found = known.get(blob);
-          if (found === undefined) return false;
-          const file = { path, digest: found.digest, bytes: found.bytes, executable };
+          const cached = cachedDigests.get(blob);
+          if (cached === undefined) return false;
+          const file = { path, digest: cached.digest, bytes: cached.bytes, executable };
           if (files?.hasSpare(file) === true) spare.set(path, file);
-          else if (held?.has(found.digest) === true && !needed?.some((top) => overlap(path, top))) tree.add(file);
+          else if (shareable?.has(cached.digest) === true && !needed?.some((top) => overlap(path, top))) tree.add(file);
           else return false;
-          seen.set(blob, found);
+          stagedBlobs.set(blob, cached);
           return true;
         },
         staged(file, blob) {
           (files ?? tree).add(file);
           if (file.link !== undefined) return;
-          seen.set(blob, file);
-          if (known.has(blob)) return;
-          unknown.files += 1;
-          unknown.bytes += file.bytes;
+          stagedBlobs.set(blob, file);
+          if (cachedDigests.has(blob)) return;
+          uncached.files += 1;
+          uncached.bytes += file.bytes;
         },
       });
+
       if (!staged.ok) return staged;
       if ((await files?.fill([...spare.values()])) === false) return NEEDS_WHOLE_TREE;
       // An empty list needs no entry: a source that does not call the listener has staged its whole tree.
       if (tree.size > 0) lists.set(plan.target, { stage, digest: staged.value, tree });
-      const isStale = unknown.files > UNKNOWN_BLOBS.files || unknown.bytes > UNKNOWN_BLOBS.bytes;
-      if (isStale && isWorthSharing(seen)) await blobs.write(plan, seen);
+      const isStale = uncached.files > UNKNOWN_BLOBS.files || uncached.bytes > UNKNOWN_BLOBS.bytes;
+      if (isStale && isWorthSharing(stagedBlobs)) await blobs.write(plan, stagedBlobs);
       return staged;
     },
   };
@@ -93,13 +100,13 @@ const overlap = (left: string, right: string): boolean => isWithin(left, right) 
 function pathsOfSteps(plan: AnyPlan): readonly string[] | null {
   if (ON_WINDOWS || namedBuild(plan) !== null) return null;
   const paths: string[] = [];
-  const made: string[] = [];
+  const earlierOutputs: string[] = [];
   for (const { cache, cwd } of plan.steps) {
     if (cache === undefined) return null;
-    const own = [...cache.inputs, ...cache.outputs, posix.join(cwd, 'binding.gyp')];
-    if (own.some((path) => made.some((output) => overlap(path, output)))) return null;
-    paths.push(...own);
-    made.push(...cache.outputs);
+    const stepPaths = [...cache.inputs, ...cache.outputs, posix.join(cwd, 'binding.gyp')];
+    if (stepPaths.some((path) => earlierOutputs.some((output) => overlap(path, output)))) return null;
+    paths.push(...stepPaths);
+    earlierOutputs.push(...cache.outputs);
   }
   return paths;
 }

@@ -20,7 +20,7 @@ export const TOKEN_USER = 'x-access-token';
  */
 export function accessTo(binding: Binding, origin: string): OriginAccess | null {
   const { source } = binding;
-  const entry = [source, ...source.submodule].find((one) => one.origin === origin);
+  const entry = [source, ...source.submodule].find((candidate) => candidate.origin === origin);
   if (entry === undefined) return null;
   const access = inherited(source, entry);
   const name = (access.deploy_key ?? access.token)?.secret;
@@ -35,6 +35,6 @@ export function accessTo(binding: Binding, origin: string): OriginAccess | null 
 /** Adds the sources of the origins' credentials to the facts. Returns the facts unchanged if there are none. */
 export function withCredentials(binding: Binding, facts: SourceFacts): SourceFacts {
   const used = [facts, ...facts.gitlinks].flatMap(({ origin }) => accessTo(binding, origin)?.credential ?? []);
-  const credentials = [...new Map(used.map((one) => [one.name, one])).values()];
+  const credentials = [...new Map(used.map((credential) => [credential.name, credential])).values()];
   return credentials.length === 0 ? facts : { ...facts, credentials };
 }

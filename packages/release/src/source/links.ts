@@ -10,25 +10,25 @@ export function staysInside(links: ReadonlyMap<string, string>, path: string): b
   let hops = 0;
   const walk = (from: readonly string[], target: string): readonly string[] | null => {
     if (posix.isAbsolute(target)) return null;
-    let at = from;
+    let current = from;
     for (const name of target.split('/')) {
       if (name === '' || name === '.') continue;
       if (name === '..') {
-        if (at.length === 0) return null;
-        at = at.slice(0, -1);
+        if (current.length === 0) return null;
+        current = current.slice(0, -1);
         continue;
       }
-      const next = links.get([...at, name].join('/'));
-      if (next === undefined) {
-        at = [...at, name];
+      const linkTarget = links.get([...current, name].join('/'));
+      if (linkTarget === undefined) {
+        current = [...current, name];
         continue;
       }
       hops += 1;
-      const landed = hops > HOPS_LIMIT ? null : walk(at, next);
-      if (landed === null) return null;
-      at = landed;
+      const resolved = hops > HOPS_LIMIT ? null : walk(current, linkTarget);
+      if (resolved === null) return null;
+      current = resolved;
     }
-    return at;
+    return current;
   };
   return walk([], path) !== null;
 }
@@ -44,6 +44,7 @@ export function isSealable(links: ReadonlyMap<string, string>, path: string, has
   if (staysInside(links, path)) return true;
   const directory = posix.dirname(path);
   if (posix.basename(directory) !== 'bin' || !has(posix.join(directory, '../pyvenv.cfg'))) return false;
+  // Follow the links within `bin`, such as `python` to `python3`, until one leaves that directory.
   let target = links.get(path);
   for (let hops = 0; target !== undefined && !target.includes('/') && hops < HOPS_LIMIT; hops++)
     target = links.get(`${directory}/${target}`);

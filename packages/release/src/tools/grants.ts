@@ -57,7 +57,7 @@ export function withToolPrograms(bound: BindingDocument, tools: readonly PlacedT
   if (programs.length === 0) return bound;
   const [runner, interpreter] = [{ ...binding.runner }, { ...binding.interpreter }];
   for (const [name, path] of programs) interpreter[name] = { ...interpreter[name], origin: 'host', path };
-  for (const [profile, grant] of Object.entries(runner).filter(([, one]) => isNative(one))) {
+  for (const [profile, grant] of Object.entries(runner).filter(([, candidate]) => isNative(candidate))) {
     runner[profile] = { ...grant, allowed_programs: { ...grant.allowed_programs, ...Object.fromEntries(programs) } };
   }
   return { ...bound, binding: { ...binding, runner, interpreter } };
@@ -76,26 +76,33 @@ const isNative = ({ kind }: { readonly kind: string }): boolean => kind === 'hos
 /** Pins the tools in a plan, and puts them first on the `PATH` of the steps and of the service. */
 export function withTools(plan: AnyPlan, tools: readonly PinnedTool[], hasCompiler: boolean): AnyPlan {
   if (tools.length === 0) return plan;
-  const first = tools.map(({ directory }) => programsOfTool(directory)).join(':');
+  const toolPath = tools.map(({ directory }) => programsOfTool(directory)).join(':');
   const variables = Object.fromEntries(tools.flatMap((tool) => Object.entries(stepVariables(tool, hasCompiler))));
   const withPath = (grant: RunnerGrant): RunnerGrant => {
-    const PATH = `${first}:${grant.environment['PATH'] ?? SYSTEM_PATH}`;
+    const PATH = `${toolPath}:${grant.environment['PATH'] ?? SYSTEM_PATH}`;
     // A binding from before `[tools]` names the headers of the machine's Node. They do not fit the Node that Idunn
     // installed, so this one variable overrides the binding.
     const { npm_config_nodedir: headers } = variables;
     const environment = { ...variables, ...grant.environment, ...(headers && { npm_config_nodedir: headers }), PATH };
-    const given = { ...grant, environment };
-    if (given.kind !== 'bubblewrap') return given;
+    const extended = { ...grant, environment };
+    if (extended.kind !== 'bubblewrap') return extended;
     const mounts = tools.map(({ directory }) => ({ source: directory, destination: directory }));
-    return { ...given, mounts: [...given.mounts, ...mounts] };
+    return { ...extended, mounts: [...extended.mounts, ...mounts] };
   };
-  const granted = Object.entries(plan.runners).map(([name, one]) => [name, isNative(one) ? withPath(one) : one]);
+
+  const granted = Object.entries(plan.runners).map(([name, grant]) => [
+    name,
+    isNative(grant) ? withPath(grant) : grant,
+  ]);
   const common = { runners: Object.fromEntries(granted) as AnyPlan['runners'], tools };
   if (plan.launch === undefined || plan.launch.program.kind === 'image') return { ...plan, ...common };
+
   const { environment } = plan.launch;
-  const usual = [...hostInterpreters(plan.launch).map(({ path }) => dirname(path)), SYSTEM_PATH];
-  const rest = environment['PATH'] ?? { literal: usual.filter((one) => !first.split(':').includes(one)).join(':') };
-  const PATH = { parts: [{ literal: `${first}:` }, ...partsIn(rest)] };
+  const defaultPath = [...hostInterpreters(plan.launch).map(({ path }) => dirname(path)), SYSTEM_PATH];
+  const laterPath = environment['PATH'] ?? {
+    literal: defaultPath.filter((entry) => !toolPath.split(':').includes(entry)).join(':'),
+  };
+  const PATH = { parts: [{ literal: `${toolPath}:` }, ...partsIn(laterPath)] };
   return { ...plan, ...common, launch: { ...plan.launch, environment: { ...environment, PATH } } };
 }
 

@@ -1,4 +1,5 @@
-// `init` copies a version into the recipe once. So each plan compares the repository's files with what will run.
+// Warns when a tool will run in another version than the repository asks for. `init` copies a version into the recipe
+// only once, so the repository's version files may have changed since.
 import { posix } from 'node:path';
 import { type Binding, hostProgramsOf, type PinnedTool, programsAsked, type Recipe } from '@idunn/config';
 import { TOOL_NAMES, TOOL_PROGRAMS, type ToolName } from '@idunn/kernel';
@@ -20,21 +21,24 @@ const JAVA_BUILD_FILES = ['pom.xml', 'build.gradle', 'build.gradle.kts'];
 /** A warning for each tool that runs in another version than the repository or the recipe asks for. */
 export const versionWarnings = (facts: VersionFacts): readonly string[] =>
   TOOL_NAMES.flatMap((name) => {
-    const tool = facts.installed.find((one) => one.name === name);
-    return (tool === undefined ? ofMachine(facts, name) : ofInstalled(facts, tool)) ?? [];
+    const tool = facts.installed.find((pinned) => pinned.name === name);
+    return (tool === undefined ? machineToolWarning(facts, name) : installedToolWarning(facts, tool)) ?? [];
   });
 
-function ofInstalled(facts: VersionFacts, { name, asked, version }: VersionFacts['installed'][number]): string | null {
+function installedToolWarning(
+  facts: VersionFacts,
+  { name, asked, version }: VersionFacts['installed'][number],
+): string | null {
   const wanted = askedByFiles(facts, name);
   // If the recipe agrees with the file, do not warn here: `toolWarnings` already names the nearest available version.
   if (wanted === undefined || satisfies(version, wanted.range) || singleVersion(wanted.range) === asked) return null;
   return (
     `${wanted.file} asks for ${name} ${wanted.range}, but the recipe has ${name} = "${asked}", so ${version} runs. ` +
-    `To follow ${wanted.file}, ${writeVersion(name, wanted)}.`
+    `To follow ${wanted.file}, ${versionAdvice(name, wanted)}.`
   );
 }
 
-function ofMachine(facts: VersionFacts, name: ToolName): string | null {
+function machineToolWarning(facts: VersionFacts, name: ToolName): string | null {
   const { recipe, versions } = facts;
   const path = programOf(facts, name);
   const version = path && versions[path];
@@ -42,11 +46,11 @@ function ofMachine(facts: VersionFacts, name: ToolName): string | null {
   const range = recipe.tools?.[name];
   const wanted = askedByFiles(facts, name);
   const unmet = [wanted, range === undefined ? undefined : { range, file: 'The recipe' }].find(
-    (one) => one !== undefined && !satisfies(version, one.range),
+    (requirement) => requirement !== undefined && !satisfies(version, requirement.range),
   );
   if (unmet === undefined) return null;
   const steps = [
-    ...(range === unmet.range ? [] : [writeVersion(name, unmet)]),
+    ...(range === unmet.range ? [] : [versionAdvice(name, unmet)]),
     `add "${name}" to tools in the binding`,
   ];
   return (
@@ -55,7 +59,7 @@ function ofMachine(facts: VersionFacts, name: ToolName): string | null {
   );
 }
 
-function writeVersion(name: ToolName, { range }: AskedVersion): string {
+function versionAdvice(name: ToolName, { range }: AskedVersion): string {
   const version = singleVersion(range);
   return `write ${version ? `${name} = "${version}"` : `such a version of ${name}`} under [tools] of the recipe`;
 }
@@ -65,22 +69,22 @@ function programOf({ recipe, binding, versions }: VersionFacts, name: ToolName):
   const programs: readonly string[] = TOOL_PROGRAMS[name];
   const interpreters = programsAsked(recipe)
     .flatMap(({ interpreter, becomes }) => [interpreter ?? '', becomes?.interpreter ?? ''])
-    .filter((one) => programs.includes(one))
-    .map((one) => binding.interpreter[one]?.path);
-  const ofSteps = recipe.step.map(({ profile, argv: [program = ''] }) => {
+    .filter((command) => programs.includes(command))
+    .map((command) => binding.interpreter[command]?.path);
+  const stepPrograms = recipe.step.map(({ profile, argv: [program = ''] }) => {
     const runner = binding.runner[profile];
     return runner && programs.includes(program) ? hostProgramsOf(runner)[program] : undefined;
   });
-  return [...interpreters, ...ofSteps].find((path) => path !== undefined && path in versions);
+  return [...interpreters, ...stepPrograms].find((path) => path !== undefined && path in versions);
 }
 
 function askedByFiles({ recipe, binding, files }: VersionFacts, name: ToolName): AskedVersion | undefined {
   const parts = binding.source.recipe.split('/');
   const aboveRecipe = parts.map((_, at) => parts.slice(0, -at - 1).join('/') || '.');
-  const ofSteps = recipe.step.map(({ cwd }) => cwd).filter((cwd) => !aboveRecipe.includes(cwd));
-  const { pins, ranges } = versionsAsked(name, [...ofSteps, ...aboveRecipe], (file) => files[file] ?? '');
+  const stepDirectories = recipe.step.map(({ cwd }) => cwd).filter((cwd) => !aboveRecipe.includes(cwd));
+  const { pins, ranges } = versionsAsked(name, [...stepDirectories, ...aboveRecipe], (file) => files[file] ?? '');
   // Go's version range is ignored, because Go itself fetches the toolchain that go.mod needs, or says that it cannot.
   const [first] = name === 'go' ? pins : [...pins, ...ranges];
-  const isLevel = first !== undefined && JAVA_BUILD_FILES.includes(posix.basename(first.file));
-  return isLevel ? { ...first, range: `>=${first.range}` } : first;
+  const isMinimum = first !== undefined && JAVA_BUILD_FILES.includes(posix.basename(first.file));
+  return isMinimum ? { ...first, range: `>=${first.range}` } : first;
 }

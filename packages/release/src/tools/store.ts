@@ -60,20 +60,22 @@ export function createToolStore(options: ToolStoreOptions): ToolPort {
   const pinFile = (target: string, name: ToolName): string => join(root, PINS, `${target}.${name}`);
   const read = async (file: string) => parseJsonOrNull((await readFile(file, 'utf8').catch(absentAsNull)) ?? '');
 
-  const placed = (tool: Omit<PinnedTool, 'digest' | 'directory'>): PinnedTool => {
+  const withDirectory = (tool: Omit<PinnedTool, 'digest' | 'directory'>): PinnedTool => {
     const digest = digestJson(tool.packages);
     return { ...tool, digest, directory: join(root, `${tool.name}-${tool.version}-${digest.slice(7, 19)}`) };
   };
 
-  /** Also restarts the time for which an unused tool is kept. */
+  /** Whether the tool's directory exists. The check touches it, which restarts the time that an unused tool is kept. */
   const isInstalled = async ({ directory }: PinnedTool): Promise<boolean> =>
     (await utimes(directory, clock.wallMs() / 1_000, clock.wallMs() / 1_000).catch(absentAsNull)) !== null;
 
   async function pinOf(order: ToolOrder, name: ToolName, asked: string): Promise<PinnedTool | undefined> {
     if (order.pins === 'newest') return undefined;
-    const own = order.pins === 'exact' ? null : ((await read(pinFile(order.target, name))) as PinnedTool | null);
-    const pin = [own, ...order.known.filter(runsHere)].find((one) => one?.name === name && one.asked === asked);
-    return pin ? placed(pin) : undefined;
+    const storedPin = order.pins === 'exact' ? null : ((await read(pinFile(order.target, name))) as PinnedTool | null);
+    const pin = [storedPin, ...order.known.filter(runsHere)].find(
+      (candidate) => candidate?.name === name && candidate.asked === asked,
+    );
+    return pin ? withDirectory(pin) : undefined;
   }
 
   async function install(order: ToolOrder, name: ToolName, asked: string, signal: AbortSignal) {
@@ -86,28 +88,29 @@ export function createToolStore(options: ToolStoreOptions): ToolPort {
       const installer = await openInstaller(join(root, WORK), order, signal);
       const pinned = await pinOf(order, name, asked);
       if (pinned === undefined) order.progress({ step: `find ${name}`, text: `version ${asked}` });
-      const found = pinned === undefined ? await installer.resolve(name, asked) : ok(pinned);
-      if (!found.ok) return found;
-      const tool = placed({ name, asked, version: found.value.version, packages: found.value.packages });
+      const resolved = pinned === undefined ? await installer.resolve(name, asked) : ok(pinned);
+      if (!resolved.ok) return resolved;
+      const tool = withDirectory({ name, asked, version: resolved.value.version, packages: resolved.value.packages });
       if (!(await isInstalled(tool))) {
         const say = (text: string) =>
           order.progress({ step: `install ${name}`, text: `version ${tool.version}, ${text}` });
         say('once for all services');
-        const made = await installer.install(tool, join(draft, name), say);
-        if (!made.ok) return made;
+        const installation = await installer.install(tool, join(draft, name), say);
+        if (!installation.ok) return installation;
         await rename(join(draft, name), tool.directory);
         await chmod(tool.directory, 0o555);
         await syncPath(root);
+        // This call only touches the directory, so that a sweep does not take the new tool for stale.
         await isInstalled(tool);
       }
-      if (order.pins !== 'exact') await note(PINS, basename(pinFile(order.target, name)), tool);
+      if (order.pins !== 'exact') await writeNote(PINS, basename(pinFile(order.target, name)), tool);
       return ok(tool);
     } finally {
       await removeTree(draft);
     }
   }
 
-  async function note(part: string, name: string, value: unknown): Promise<void> {
+  async function writeNote(part: string, name: string, value: unknown): Promise<void> {
     await mkdir(join(root, part), { recursive: true, mode: 0o700 });
     await writeDurably(join(root, part, name), JSON.stringify(value), 0o600);
   }
@@ -117,11 +120,11 @@ export function createToolStore(options: ToolStoreOptions): ToolPort {
 
     async provide(order, signal) {
       const tools: PinnedTool[] = [];
-      let hasWorked = false;
+      let hasInstalled = false;
       for (const [name, asked] of order.asked) {
         const pinned = await pinOf(order, name, asked);
         const isReady = pinned !== undefined && (await isInstalled(pinned));
-        hasWorked ||= !isReady;
+        hasInstalled ||= !isReady;
         if (!isReady) order.onInstall?.();
         const tool = isReady
           ? ok(pinned)
@@ -132,12 +135,12 @@ export function createToolStore(options: ToolStoreOptions): ToolPort {
         if (!tool.ok) return tool;
         tools.push(tool.value);
       }
-      if (hasWorked) await inTurn(WORK, () => removeTree(join(root, WORK)));
+      if (hasInstalled) await inTurn(WORK, () => removeTree(join(root, WORK)));
       return ok(tools);
     },
 
     usedBy: (release, tools) =>
-      note(
+      writeNote(
         USES,
         release,
         tools.map(({ directory }) => basename(directory)),
@@ -148,11 +151,12 @@ export function createToolStore(options: ToolStoreOptions): ToolPort {
       // Read the notes before the list of releases. A release is installed before its note is written, so the other
       // order could delete a new release's note.
       const noted = (await namesIn(join(root, USES))).filter(isDigest);
-      const kept = noted.length === 0 ? [] : await installed();
+      const installedReleases = noted.length === 0 ? [] : await installed();
       for (const release of noted) {
-        if (!kept.includes(release)) await removeTree(join(root, USES, release));
+        if (!installedReleases.includes(release)) await removeTree(join(root, USES, release));
         else for (const name of (await read(join(root, USES, release))) as string[]) used.add(name);
       }
+
       for (const name of await namesIn(root)) {
         const isStale = async () => (await stat(join(root, name))).mtimeMs < clock.wallMs() - UNUSED_MS;
         if (name === PINS || name === USES || used.has(name) || !(await isStale())) continue;
@@ -167,6 +171,7 @@ export function createToolStore(options: ToolStoreOptions): ToolPort {
           await removeTree(join(root, WORK));
         });
       }
+
       for (const name of await namesIn(join(root, PINS))) {
         const pin = (await read(join(root, PINS, name))) as PinnedTool | null;
         if (pin !== null && !existsSync(pin.directory)) await removeTree(join(root, PINS, name));

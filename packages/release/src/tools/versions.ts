@@ -24,19 +24,23 @@ export const isVersionOf = (asked: string, version: string): boolean => `${versi
  * the same minor version, or else in the same release line. It prefers the next newer version to an older one.
  */
 export function chooseVersion(name: ToolName, asked: string, offered: readonly string[]): Outcome<string> {
-  const all = offered.filter((version) => /^\d+(?:\.\d+)*$/.test(version)).toSorted(compareToolVersions);
+  const sorted = offered.filter((version) => /^\d+(?:\.\d+)*$/.test(version)).toSorted(compareToolVersions);
   const nearest = (versions: readonly string[]) =>
     versions.find((version) => compareToolVersions(version, asked) > 0) ?? versions.at(-1);
-  let found = all.findLast((version) => isVersionOf(asked, version));
+  let chosen = sorted.findLast((version) => isVersionOf(asked, version));
   for (let numbers = asked.split('.').length - 1; numbers >= (BY_MINOR.includes(name) ? 2 : 1); numbers--) {
     const line = asked.split('.', numbers).join('.');
-    found ??= nearest(all.filter((version) => isVersionOf(line, version)));
+    chosen ??= nearest(sorted.filter((version) => isVersionOf(line, version)));
   }
-  if (found !== undefined) return ok(found);
-  const other = nearest(all);
-  const change = other === undefined ? '' : `Write ${name} = "${other}", the nearest, under [tools] of the recipe. `;
+  if (chosen !== undefined) return ok(chosen);
+
+  const suggestion = nearest(sorted);
+  const change =
+    suggestion === undefined ? '' : `Write ${name} = "${suggestion}", the nearest, under [tools] of the recipe. `;
   const forTool = `${change}A Dockerfile can bring any version: idunn init --builder dockerfile --overwrite.`;
-  const forServer = other ? `Take the nearest: idunn add ${name} ${other}` : 'Use a hosted server, or an image.';
+  const forServer = suggestion
+    ? `Take the nearest: idunn add ${name} ${suggestion}`
+    : 'Use a hosted server, or an image.';
   const remedy = name in SERVERS ? forServer : forTool;
   return refused(refusal('host-program-missing', `${name} ${asked} cannot be had for this machine.`, { remedy }));
 }

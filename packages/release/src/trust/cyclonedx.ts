@@ -27,18 +27,19 @@ export function readComponents(document: unknown): Outcome<SbomComponent[]> {
   if (bom === undefined) return unreadable('is no CycloneDX 1.x document in JSON');
   const product = bom.metadata?.component ?? null;
   const levels = [product === null ? [] : [product], bom.components ?? []];
-  const found: SbomComponent[] = [];
+  const components: SbomComponent[] = [];
+  // The loop appends nested lists to `levels`, and so visits every depth without recursion.
   for (const level of levels) {
     for (const entry of level) {
       const { data } = componentSchema.safeParse(entry);
       if (data === undefined) return unreadable('has a component that cannot be read');
-      if (found.length === COMPONENT_LIMIT) return unreadable(`has more than ${COMPONENT_LIMIT} components`);
+      if (components.length === COMPONENT_LIMIT) return unreadable(`has more than ${COMPONENT_LIMIT} components`);
       const written = data.purl ?? '';
       const purl = parsePurl(written);
       if (purl === null && written !== '') return unreadable(`has the purl ${JSON.stringify(written.slice(0, 200))}`);
-      found.push({ written, purl: purl && { ...purl, version: purl.version ?? (data.version || null) } });
+      components.push({ written, purl: purl && { ...purl, version: purl.version ?? (data.version || null) } });
       if (data.components) levels.push(data.components);
     }
   }
-  return ok(found);
+  return ok(components);
 }

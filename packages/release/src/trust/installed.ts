@@ -14,19 +14,19 @@ const REMEMBERED_LIMIT = 4_096;
  * registry. `bindingOf` returns a target's current binding, whose tenant may differ from that of a retained plan.
  */
 export function createTrustJudge(releases: string, bindingOf: (target: string) => Pick<Binding, 'tenant'> | undefined) {
-  const remembered = new Map<string, Outcome<TrustFacts>>();
+  const verdicts = new Map<string, Outcome<TrustFacts>>();
 
   return {
-    async judge(policy: NamedPolicy | null, plan: AnyPlan, anew: boolean): Promise<Outcome<TrustFacts>> {
+    async judge(policy: NamedPolicy | null, plan: AnyPlan, skipCache: boolean): Promise<Outcome<TrustFacts>> {
       if (plan.package === undefined) return policy === null ? ok({}) : judgeOwnBuild(policy, plan);
       const { repository, digest } = plan.package;
       const { tenant } = bindingOf(plan.target) ?? plan;
       const files = [join(placeOf(packagesDirectory(releases), digest), HELD), policy?.trust?.trusted_root ?? []];
-      const versions = await Promise.all(files.flat().map(versionOf));
-      const inputs = JSON.stringify([digest, policy?.name, policy?.digest, tenant, versions]);
-      const known = anew ? undefined : remembered.get(inputs);
-      if (known !== undefined) return known;
-      remembered.delete(inputs);
+      const versions = await Promise.all(files.flat().map(fileFingerprint));
+      const cacheKey = JSON.stringify([digest, policy?.name, policy?.digest, tenant, versions]);
+      const cached = skipCache ? undefined : verdicts.get(cacheKey);
+      if (cached !== undefined) return cached;
+      verdicts.delete(cacheKey);
 
       const remedy = `Pull it again: idunn release pull ${repository}@${digest}`;
       const held = await heldPackage(releases, digest).catch((error: unknown) => unjudged(String(error), remedy));
@@ -36,9 +36,9 @@ export function createTrustJudge(releases: string, bindingOf: (target: string) =
       if (!judged.ok && judged.refusal.code === 'trusted-root-unreadable') {
         return unjudged(judged.refusal.reason, judged.refusal.remedy);
       }
-      const [oldest = ''] = remembered.keys();
-      if (remembered.size >= REMEMBERED_LIMIT) remembered.delete(oldest);
-      remembered.set(inputs, judged);
+      const [oldest = ''] = verdicts.keys();
+      if (verdicts.size >= REMEMBERED_LIMIT) verdicts.delete(oldest);
+      verdicts.set(cacheKey, judged);
       return judged;
     },
   };
@@ -47,5 +47,5 @@ export function createTrustJudge(releases: string, bindingOf: (target: string) =
 const unjudged = (reason: string, remedy: string): Outcome<never> =>
   refused(refusal('trust-unjudged', reason, { remedy }));
 
-const versionOf = (file: string): Promise<string> =>
+const fileFingerprint = (file: string): Promise<string> =>
   stat(file, { bigint: true }).then(({ ino, size, ctimeNs }) => `${ino}:${size}:${ctimeNs}`, String);

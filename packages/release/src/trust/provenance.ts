@@ -46,25 +46,30 @@ export function checkProvenance(
 ): Outcome<{ readonly facts: TrustFacts; readonly key: string }> {
   const [envelope, statement] = [jsonOf(held.provenance), jsonOf(held.statement)];
   const payload = payloadSchema.safeParse(envelope).data?.payload ?? '';
-  const said = provenanceSchema.safeParse(jsonOf(Buffer.from(payload, 'base64'))).data?.predicate;
-  if (said === undefined) return invalid('is no SLSA provenance of a build');
-  const { id } = said.runDetails.builder;
-  const signs = (key: string): boolean =>
+  const predicate = provenanceSchema.safeParse(jsonOf(Buffer.from(payload, 'base64'))).data?.predicate;
+  if (predicate === undefined) return invalid('is no SLSA provenance of a build');
+
+  const { id } = predicate.runDetails.builder;
+  const isSignedBy = (key: string): boolean =>
     verifyEnvelope({
       envelope,
       keys: [verificationKey(key)],
       payloadType: IN_TOTO_PAYLOAD_TYPE,
       limitBytes: held.provenance.length,
     }).ok;
-  const key = trust.builders?.find((one) => one.id === id && signs(one.key))?.key;
+  const key = trust.builders?.find((builder) => builder.id === id && isSignedBy(builder.key))?.key;
   if (key === undefined) {
-    const known = signatures.verified.flatMap(({ signer }) => ('key' in signer ? [signer.key] : [])).find(signs);
-    return untrusted(trust, { id, key: known ?? 'KEY' }, file);
+    const suggestedKey = signatures.verified
+      .flatMap(({ signer }) => ('key' in signer ? [signer.key] : []))
+      .find(isSignedBy);
+    return untrusted(trust, { id, key: suggestedKey ?? 'KEY' }, file);
   }
+
   if (statementOf(statement)?.provenance !== digestBytes(held.provenance)) return invalid('is of another build');
   const opened = openBuildExport(statement, [verificationKey(key)]);
   if (!opened.ok) return invalid(`comes with a statement that ${id} did not sign`);
-  const { buildType, externalParameters, resolvedDependencies } = said.buildDefinition;
+
+  const { buildType, externalParameters, resolvedDependencies } = predicate.buildDefinition;
   const [{ uri, digest }] = resolvedDependencies;
   if (digest.gitCommit !== opened.value.content.source.commit) return invalid('is of another commit');
   const origin = { source: uri, ref: externalParameters.ref, prebuilt: buildType !== 'urn:idunn:build:v1' };
@@ -73,10 +78,10 @@ export function checkProvenance(
 }
 
 function untrusted(trust: TrustPolicy, builder: { id: string; key: string }, file: string): Outcome<never> {
-  const named = JSON.stringify(builder.id);
+  const quoted = JSON.stringify(builder.id);
   const reason = trust.builders?.some(({ id }) => id === builder.id)
-    ? `The provenance names the builder ${named}, and no key that ${file} gives for it signed it.`
-    : `The provenance names the builder ${named}, which ${file} does not trust.`;
+    ? `The provenance names the builder ${quoted}, and no key that ${file} gives for it signed it.`
+    : `The provenance names the builder ${quoted}, which ${file} does not trust.`;
   const remedy =
     `If idunn key show authority prints this entry on the machine that built it, add it to trust.builders: ` +
     tomlEntry(builder);
@@ -91,12 +96,12 @@ export function checkOrigin(trust: TrustPolicy, origin: BuildOrigin, file: strin
     const reason = `The build is prebuilt: nobody vouches for its source, and ${file} has sources or refs.`;
     return refused(refusal('source-untrusted', reason, { remedy: 'Build it from source, or take those rules out.' }));
   }
-  for (const [rule, found] of [['sources', source] as const, ['refs', ref] as const]) {
-    if (trust[rule]?.includes(found) ?? true) continue;
-    const named = JSON.stringify(found);
-    const remedy = `Deploy another build, or add this entry to trust.${rule}: ${named}`;
+  for (const [rule, actual] of [['sources', source] as const, ['refs', ref] as const]) {
+    if (trust[rule]?.includes(actual) ?? true) continue;
+    const quoted = JSON.stringify(actual);
+    const remedy = `Deploy another build, or add this entry to trust.${rule}: ${quoted}`;
     return refused(
-      refusal('source-untrusted', `The build comes from ${named}, which ${file} does not list.`, { remedy }),
+      refusal('source-untrusted', `The build comes from ${quoted}, which ${file} does not list.`, { remedy }),
     );
   }
   return ok({ source, ref });

@@ -7,11 +7,11 @@ import type { Signatures } from './signatures.ts';
 const SHOWN_LIMIT = 3;
 
 /** Names must match exactly: `…/release@refs/heads/main-2` is not `…/release@refs/heads/main`. */
-export const isAmong = (trusted: readonly Publisher[], who: Publisher): boolean =>
-  trusted.some((one) =>
-    'key' in one
-      ? 'key' in who && one.key === who.key
-      : 'issuer' in who && one.issuer === who.issuer && one.subject === who.subject,
+export const isAmong = (trusted: readonly Publisher[], signer: Publisher): boolean =>
+  trusted.some((publisher) =>
+    'key' in publisher
+      ? 'key' in signer && publisher.key === signer.key
+      : 'issuer' in signer && publisher.issuer === signer.issuer && publisher.subject === signer.subject,
   );
 
 /**
@@ -23,7 +23,9 @@ export function checkPublisher(
   { verified, ignored }: Signatures,
   file: string,
 ): Outcome<TrustFacts> {
-  const signers = verified.filter((one) => one.predicateType === SIGNATURE_PREDICATE).map((one) => one.signer);
+  const signers = verified
+    .filter((attestation) => attestation.predicateType === SIGNATURE_PREDICATE)
+    .map((attestation) => attestation.signer);
   const publisher = signers.find((signer) => isAmong(trusted, signer));
   if (publisher !== undefined) return ok({ publisher: publisherText(publisher) });
   const notes = [...new Set(ignored)].slice(0, SHOWN_LIMIT).map((why) => ` A signature does not count: ${why}.`);

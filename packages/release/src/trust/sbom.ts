@@ -16,30 +16,32 @@ export function checkSbom(
   file: string,
 ): Outcome<TrustFacts> {
   // Some tools add the version of the specification to the predicate type.
-  const all = verified.filter(({ predicateType }) => `${predicateType}/`.startsWith(`${SBOM_PREDICATE}/`));
-  const counted = all.filter(({ signer }) => isAmong(trusted, signer));
-  if (counted.length === 0 && rules.required) {
-    const other = all[0] === undefined ? '' : ` It has one by ${publisherText(all[0].signer)}.`;
-    return refused(refusal('sbom-missing', `The package has no SBOM by a signer that ${file} trusts.${other}`));
+  const sboms = verified.filter(({ predicateType }) => `${predicateType}/`.startsWith(`${SBOM_PREDICATE}/`));
+  const trustedSboms = sboms.filter(({ signer }) => isAmong(trusted, signer));
+  if (trustedSboms.length === 0 && rules.required) {
+    const untrustedNote = sboms[0] === undefined ? '' : ` It has one by ${publisherText(sboms[0].signer)}.`;
+    return refused(refusal('sbom-missing', `The package has no SBOM by a signer that ${file} trusts.${untrustedNote}`));
   }
   const forbidden = Map.groupBy(
     rules.forbidden.flatMap((text) => parsePurl(text) ?? []),
     ({ name }) => name,
   );
   const facts: string[] = [];
-  for (const { signer, predicate } of counted) {
-    const read = readComponents(predicate);
-    if (!read.ok) return read;
-    const hits = read.value.filter(({ purl }) => purl && forbidden.get(purl.name)?.some((rule) => covers(rule, purl)));
+  for (const { signer, predicate } of trustedSboms) {
+    const components = readComponents(predicate);
+    if (!components.ok) return components;
+    const hits = components.value.filter(
+      ({ purl }) => purl && forbidden.get(purl.name)?.some((rule) => covers(rule, purl)),
+    );
     if (hits.length > 0) {
       const names = [...new Set(hits.map(({ written }) => written))];
       const more = names.length > SHOWN_LIMIT ? ` and ${names.length - SHOWN_LIMIT} more` : '';
       const reason = `The SBOM lists ${names.slice(0, SHOWN_LIMIT).join(', ')}${more}, which ${file} forbids.`;
       return refused(refusal('sbom-forbidden', reason));
     }
-    const unnamed = read.value.filter(({ purl }) => purl === null).length;
+    const unnamed = components.value.filter(({ purl }) => purl === null).length;
     const note = unnamed === 0 ? '' : ` (${unnamed} without a purl)`;
-    facts.push(`${read.value.length} components${note}, signed by ${publisherText(signer)}`);
+    facts.push(`${components.value.length} components${note}, signed by ${publisherText(signer)}`);
   }
   return ok({ sbom: facts[0] ?? 'none' });
 }

@@ -48,7 +48,7 @@ export class Asides {
     this.#copierOf = copierOf;
     this.#changed = changed;
     const notes = join(options.directory, 'aside');
-    for (const name of isThere(notes) ? readdirSync(notes).filter((each) => each.endsWith('.json')) : []) {
+    for (const name of isThere(notes) ? readdirSync(notes).filter((file) => file.endsWith('.json')) : []) {
       const aside = JSON.parse(readFileSync(join(notes, name), 'utf8')) as Aside;
       this.#all.set(aside.id, aside);
     }
@@ -61,25 +61,29 @@ export class Asides {
       .map(({ service, stamp, path, lastWriteMs }) => ({ service, stamp, path, lastWriteMs }));
   }
 
-  /** `stamp` is used if the data has no mark. `waste` means the leftovers of an unfinished install. */
+  /**
+   * Moves a service's data aside. `what` is the released copy that the data should equal, `unknown` if there is none,
+   * or `waste` for the leftovers of an unfinished install. `stamp` is used if the data has no mark.
+   */
   async put(places: StorePlaces, what: Copy | 'unknown' | 'waste', stamp: number): Promise<void> {
     const { service, root, stores } = places;
     const paths = pathsIn(places);
     if (root === null || paths.length === 0) return removeNote(markNoteOf(places.directory));
     const atMs = this.#options.clock.wallMs();
-    const marked = (await readMarkNote(places))?.mark.stamp ?? stamp;
-    let id = `${service}-${marked}-${Math.trunc(atMs)}`;
+    const markedStamp = (await readMarkNote(places))?.mark.stamp ?? stamp;
+    let id = `${service}-${markedStamp}-${Math.trunc(atMs)}`;
     while (this.#all.has(id)) id += '+';
     const written = paths.filter((path) => !path.endsWith('-shm')).map((path) => lstatSync(join(root, path)));
-    const lastWriteMs = written.some((each) => each.isDirectory())
+    const lastWriteMs = written.some((stats) => stats.isDirectory())
       ? null
       : Math.max(0, ...written.map((s) => s.mtimeMs));
+
     const isWaste = what === 'waste' || paths.every((path) => isEmpty(join(root, path)));
     const released = typeof what === 'string' ? null : what;
     const state = isWaste ? 'waste' : released === null ? 'kept' : 'unproven';
     const path = join(places.work, 'aside', id);
     const moving = { root, paths };
-    await this.#save({ id, service, stamp: marked, path, lastWriteMs, atMs, stores, released, moving, state });
+    await this.#save({ id, service, stamp: markedStamp, path, lastWriteMs, atMs, stores, released, moving, state });
     await this.finishMoving(service);
     void this.#sweep();
   }
@@ -107,7 +111,8 @@ export class Asides {
   /** Resolves when all due data has been verified or deleted. Failures are retried in the next sweep. */
   #sweep(): Promise<void> {
     return this.#turns.take('', async () => {
-      for (const { id } of this.#all.values()) await this.#turns.take(id, () => this.#tend(id)).catch(() => {});
+      for (const { id } of this.#all.values())
+        await this.#turns.take(id, () => this.#verifyOrDelete(id)).catch(() => {});
     });
   }
 
@@ -122,23 +127,31 @@ export class Asides {
     }
   }
 
-  async #tend(id: string): Promise<void> {
+  async #verifyOrDelete(id: string): Promise<void> {
     const { clock, keepMs = KEEP_MS, alarm } = this.#options;
     const aside = this.#all.get(id);
     if (aside === undefined || aside.moving !== null || this.#ending.signal.aborted) return;
     const isOld = clock.wallMs() - aside.atMs > keepMs;
     if (aside.state === 'waste' || (aside.state === 'equal' && isOld)) return this.#remove(aside);
     if (aside.state !== 'unproven' || aside.released === null) return;
+
     const { stamp, positions } = aside.released;
     for (const store of aside.stores) {
       const path = join(aside.path, store.path);
       if (!isThere(path) || (store.kind === 'sqlite' && isEmpty(path))) continue;
-      const found = await this.#copierOf(store).differs(store, { stamp, position: positions[store.id] ?? 0 }, path);
-      if (found.kind === 'absent') continue;
-      if (this.#ending.signal.aborted || (found.kind === 'unknown' && !isOld)) return;
+      const difference = await this.#copierOf(store).differs(
+        store,
+        { stamp, position: positions[store.id] ?? 0 },
+        path,
+      );
+      // `absent` means no difference. An `unknown` result is tried again in later sweeps, until the data is old.
+      if (difference.kind === 'absent') continue;
+      if (this.#ending.signal.aborted || (difference.kind === 'unknown' && !isOld)) return;
       await this.#save({ ...aside, state: 'kept' });
       const [code, because] =
-        found.kind === 'seen' ? (['copy-differs', found.value] as const) : (['copy-unproven', found.because] as const);
+        difference.kind === 'seen'
+          ? (['copy-differs', difference.value] as const)
+          : (['copy-unproven', difference.because] as const);
       const what = `The released copy of ${store.id} of ${aside.service} was compared with ${path}, which is kept`;
       return alarm(aside.service, refusal(code, sentence(what, because)));
     }

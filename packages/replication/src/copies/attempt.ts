@@ -37,6 +37,7 @@ export async function attempt<T>(code: Code, what: string, work: () => Promise<T
   }
 }
 
+/** Converts any error from `work` into `unknown` evidence. */
 export const look = <T>(work: () => Promise<Evidence<T>>): Promise<Evidence<T>> =>
   work().catch((error: unknown) => unknown(messageOf(error)));
 

@@ -28,9 +28,9 @@ export function createCopies(options: CopiesOptions): CopiesDriver {
   const sent = new Map<string, { readonly stamp: number; readonly stores: readonly CopiedStore[] }>();
   const followed = new Map<string, { stamp: number; pace: FollowPace; stores: readonly CopiedStore[] }>();
   const changed = (service: string): void => {
-    for (const tell of listeners) tell(service);
+    for (const listener of listeners) listener(service);
   };
-  // Reading the mark also writes it into a new database.
+  // The callback reads the mark only for the side effect: the read writes the mark into a database that lacks it.
   const databases = new DatabaseCopier(options, (service) => void driver.mark(service));
   const copierOf = ({ kind }: CopiedStore): StoreCopier => (kind === 'sqlite' ? databases : files);
   const asides = new Asides(options, copierOf, changed);
@@ -48,23 +48,27 @@ export function createCopies(options: CopiesOptions): CopiesDriver {
     what: string,
     act: (places: StorePlaces) => Promise<T>,
   ): Promise<Outcome<T>> => attempt(code, `The data of ${service} ${what}`, () => inTurn(service, act));
+
   const halt = (stores: readonly CopiedStore[]): Promise<unknown> =>
     all(stores.map(async (store) => must(await copierOf(store).halt(store))));
   /** The stores that were sent or followed but are no longer in `stores`, e.g. after a deployment. */
-  const formerOf = (service: string, stores: readonly CopiedStore[]): readonly CopiedStore[] =>
+  const formerStores = (service: string, stores: readonly CopiedStore[]): readonly CopiedStore[] =>
     [...(sent.get(service)?.stores ?? []), ...(followed.get(service)?.stores ?? [])].filter(
       (old) =>
         !stores.some(
           ({ id, kind, root, path }) => [id, kind, root, path].join() === [old.id, old.kind, old.root, old.path].join(),
         ),
     );
+
   const haltAll = async (service: string, stores: readonly CopiedStore[]): Promise<void> => {
-    await halt(formerOf(service, stores));
+    await halt(formerStores(service, stores));
     await halt(stores);
     sent.delete(service);
     followed.delete(service);
   };
-  const partsOf = <T>(
+
+  /** Pairs each store's id with its result from `read`. Returns `null` if any store has no result. */
+  const readEveryStore = <T>(
     stores: readonly CopiedStore[],
     read: (store: CopiedStore) => T | null,
   ): (readonly [string, T])[] | null => {
@@ -88,7 +92,7 @@ export function createCopies(options: CopiesOptions): CopiesDriver {
 
     send: (service, stamp, source) =>
       change('copy-failed', service, 'cannot be copied', async ({ stores }) => {
-        await halt(formerOf(service, stores));
+        await halt(formerStores(service, stores));
         if (followed.has(service)) await haltAll(service, stores);
         sent.set(service, { stamp, stores });
         await all(
@@ -98,13 +102,13 @@ export function createCopies(options: CopiesOptions): CopiesDriver {
       }),
 
     sending(service) {
-      const known = sent.get(service);
+      const copying = sent.get(service);
       const read = (store: CopiedStore) => {
         const sending = copierOf(store).sending(store);
         return sending && { ...sending, kind: store.kind };
       };
-      const parts = known && partsOf(known.stores, read);
-      return known && parts ? sendingOf(known.stamp, parts, clock.wallMs()) : null;
+      const parts = copying && readEveryStore(copying.stores, read);
+      return copying && parts ? sendingOf(copying.stamp, parts, clock.wallMs()) : null;
     },
 
     hasten(service) {
@@ -113,13 +117,13 @@ export function createCopies(options: CopiesOptions): CopiesDriver {
 
     flush: (service, withinMs) =>
       attempt('copy-unfinished', `The data of ${service} is not all in the bucket`, async () => {
-        const known = sent.get(service);
-        if (known === undefined) throw new Error('its copying has not begun');
+        const copying = sent.get(service);
+        if (copying === undefined) throw new Error('its copying has not begun');
         const untilMs = clock.wallMs();
-        const flushes = known.stores.map(
+        const flushes = copying.stores.map(
           async (store) => [store.id, must(await copierOf(store).flush(store, withinMs))] as const,
         );
-        return { stamp: known.stamp, positions: Object.fromEntries(await all(flushes)), untilMs };
+        return { stamp: copying.stamp, positions: Object.fromEntries(await all(flushes)), untilMs };
       }),
 
     finish(service, mark, withinMs) {
@@ -157,10 +161,11 @@ export function createCopies(options: CopiesOptions): CopiesDriver {
     newest: (service, stamp) =>
       look(async (): Promise<Evidence<Copy>> => {
         const { stores } = await placesOf(options, service);
-        const found = await all(stores.map((store) => copierOf(store).newest(store, stamp)));
-        const lacking = found.find(({ kind }) => kind === 'unknown') ?? found.find(({ kind }) => kind === 'absent');
+        const newestByStore = await all(stores.map((store) => copierOf(store).newest(store, stamp)));
+        const lacking =
+          newestByStore.find(({ kind }) => kind === 'unknown') ?? newestByStore.find(({ kind }) => kind === 'absent');
         if (lacking !== undefined && lacking.kind !== 'seen') return lacking;
-        const values = found.flatMap((each) => (each.kind === 'seen' ? each.value : []));
+        const values = newestByStore.flatMap((evidence) => (evidence.kind === 'seen' ? evidence.value : []));
         const positions = Object.fromEntries(values.map(({ position }, at) => [stores[at]?.id, position]));
         return seen({ stamp, positions, untilMs: Math.min(clock.wallMs(), ...values.map(({ untilMs }) => untilMs)) });
       }),
@@ -179,16 +184,16 @@ export function createCopies(options: CopiesOptions): CopiesDriver {
 
     follow: (service, stamp, pace) =>
       change('copy-failed', service, 'cannot be followed', async ({ stores }) => {
-        await halt(formerOf(service, stores));
+        await halt(formerStores(service, stores));
         followed.set(service, { stamp, pace, stores });
         await all(stores.map(async (store) => must(await copierOf(store).follow(store, stamp, pace))));
         return 'following' as const;
       }),
 
     following(service) {
-      const known = followed.get(service);
-      const parts = known && partsOf(known.stores, (store) => copierOf(store).following(store));
-      return known && parts ? followingOf(known, parts) : null;
+      const copying = followed.get(service);
+      const parts = copying && readEveryStore(copying.stores, (store) => copierOf(store).following(store));
+      return copying && parts ? followingOf(copying, parts) : null;
     },
 
     install: (service, request) =>

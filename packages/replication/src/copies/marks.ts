@@ -27,16 +27,16 @@ export const markNoteOf = (directory: string): string => join(directory, 'mark.j
 
 export const readMarkNote = ({ directory }: StorePlaces): Promise<MarkNote | null> => readNote(markNoteOf(directory));
 
-const restoredOf = ({ root }: StorePlaces): string | null =>
+const lastRestore = ({ root }: StorePlaces): string | null =>
   root === null ? null : (readPlainFileSync(join(root, RESTORED), { limitBytes: 1_024 })?.toString('utf8') ?? null);
 
-const rowsOf = (places: StorePlaces, rows: Rows): Promise<readonly (Mark | null)[]> =>
+const readDatabaseMarks = (places: StorePlaces, rows: Rows): Promise<readonly (Mark | null)[]> =>
   all(databasesOf(places).map((store) => rows.readMark(store)));
 
 export async function writeMark(places: StorePlaces, rows: Rows, mark: Mark): Promise<void> {
-  const before = (await rowsOf(places, rows)).filter((row) => row !== null);
+  const before = (await readDatabaseMarks(places, rows)).filter((row) => row !== null);
   const present = places.stores.map(({ root, path }) => join(root, path)).filter(isThere);
-  const note: MarkNote = { mark, before, present, restored: restoredOf(places) };
+  const note: MarkNote = { mark, before, present, restored: lastRestore(places) };
   await writeNote(markNoteOf(places.directory), note);
   await all(databasesOf(places).map((store) => rows.writeMark(store, mark)));
   // From now on, a database with the earlier mark is stale.
@@ -45,29 +45,31 @@ export async function writeMark(places: StorePlaces, rows: Rows, mark: Mark): Pr
 }
 
 /**
- * The mark of the data in the state root, or `null` if that is not the data that was marked. Finishes an interrupted
- * `writeMark`. `sent`: the stamp being sent. While it is sent, anything that the program puts in the root counts as its
- * data.
+ * Returns the mark of the data in the state root, or `null` if that is not the data that was marked. It also finishes
+ * an interrupted `writeMark`. While data is being sent under the mark's stamp (`sendingStamp`), anything that the
+ * program puts in the root counts as the marked data.
  */
-export async function readMark(places: StorePlaces, rows: Rows, sent?: number): Promise<Mark | null> {
+export async function readMark(places: StorePlaces, rows: Rows, sendingStamp?: number): Promise<Mark | null> {
   const note = await readMarkNote(places);
   if (note === null) return null;
   const { root, stores } = places;
   // Throw, because an unmounted disk is indistinguishable from deleted data (I10).
   if (root !== null && !isThere(root) && note.present.length > 0) throw new Error(`${root} is missing`);
   if (root !== null && isThere(join(root, RESTORING))) throw new Error(`a restore is at work in ${root}`);
+
   const paths = stores.map((store) => join(store.root, store.path));
-  const isRestored = restoredOf(places) !== note.restored;
-  const isVouched = isRestored || sent === note.mark.stamp;
-  if (!isVouched && paths.some((path) => note.present.includes(path) && !isThere(path))) return null;
-  const carried = await rowsOf(places, rows);
+  const isRestored = lastRestore(places) !== note.restored;
+  const isTrusted = isRestored || sendingStamp === note.mark.stamp;
+  if (!isTrusted && paths.some((path) => note.present.includes(path) && !isThere(path))) return null;
+  const databaseMarks = await readDatabaseMarks(places, rows);
   // A database without a mark row was created by the program after the mark was written.
   const isOurs = (row: Mark | null): boolean =>
     row === null || [note.mark, ...note.before].some((mark) => isSameMark(mark, row));
-  if (!isVouched && !carried.every(isOurs)) return null;
-  const lacks = databasesOf(places).some(
-    (store, at) => !isSameMark(note.mark, carried[at] ?? null) && isThere(join(store.root, store.path)),
+  if (!isTrusted && !databaseMarks.every(isOurs)) return null;
+
+  const isAnyUnmarked = databasesOf(places).some(
+    (store, at) => !isSameMark(note.mark, databaseMarks[at] ?? null) && isThere(join(store.root, store.path)),
   );
-  if (isRestored || lacks) await writeMark(places, rows, note.mark);
+  if (isRestored || isAnyUnmarked) await writeMark(places, rows, note.mark);
   return note.mark;
 }

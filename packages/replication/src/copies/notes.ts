@@ -30,8 +30,10 @@ export async function removeNote(path: string): Promise<void> {
   }
 }
 
+/** Creates a directory and its missing parents for this user only, and syncs each new name to the disk. */
 export async function makePrivate(directory: string): Promise<void> {
-  const first = await mkdir(directory, { recursive: true, mode: 0o700 });
-  if (first === undefined) return;
-  for (let made = directory; made.length >= first.length; made = dirname(made)) await syncToDisk(dirname(made));
+  const topCreated = await mkdir(directory, { recursive: true, mode: 0o700 });
+  if (topCreated === undefined) return;
+  for (let created = directory; created.length >= topCreated.length; created = dirname(created))
+    await syncToDisk(dirname(created));
 }

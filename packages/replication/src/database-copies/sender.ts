@@ -33,7 +33,7 @@ export class Sender {
   readonly #turns = new Turns();
   readonly #loops: Promise<unknown>;
   /** The cached state of the bucket, or `null` if it must be listed again. */
-  #known: { stored: number; highest: number; last: Span | null } | null = null;
+  #bucketState: { stored: number; highest: number; last: Span | null } | null = null;
 
   constructor(deps: Deps, store: StorePlace, stamp: number, source: StorePosition | null) {
     this.#deps = deps;
@@ -48,16 +48,16 @@ export class Sender {
   async flush(withinMs: number): Promise<number> {
     const { timers } = this.#deps;
     this.#flushing.abort();
-    const asking = new AbortController();
-    const flushed = async (): Promise<number | 'late'> => {
-      for (let tries = 1; !asking.signal.aborted && !this.#ending.signal.aborted; tries += 1) {
+    const retrying = new AbortController();
+    const retryUntilFlushed = async (): Promise<number | 'late'> => {
+      for (let tries = 1; !retrying.signal.aborted && !this.#ending.signal.aborted; tries += 1) {
         const position = await this.#round('flush');
         if (position !== null) return position;
-        await pause(timers, Math.min(tries * RETRY_MS.first, RETRY_MS.longest), asking.signal);
+        await pause(timers, Math.min(tries * RETRY_MS.first, RETRY_MS.longest), retrying.signal);
       }
       return 'late';
     };
-    const position = await within(timers, withinMs, flushed()).finally(() => asking.abort());
+    const position = await within(timers, withinMs, retryUntilFlushed()).finally(() => retrying.abort());
     if (position !== 'late') return position;
     throw new Error(this.sending.problem ?? `the bucket did not have all of it within ${Math.round(withinMs)} ms`);
   }
@@ -65,7 +65,7 @@ export class Sender {
   /** Drops the cached bucket state. Called when the bucket has lost something that it had. */
   doubt(): Promise<void> {
     return this.#turns.take('', async () => {
-      this.#known = null;
+      this.#bucketState = null;
     });
   }
 
@@ -93,13 +93,13 @@ export class Sender {
       try {
         this.#ending.signal.throwIfAborted();
         const position = await this.#copy(kind === 'copy-and-tidy');
-        const last = this.#known?.last ?? null;
+        const last = this.#bucketState?.last ?? null;
         if (kind !== 'flush' || position === null || last === null) return position;
         if ((await this.shelf.list(last)).length > 0) return position;
         throw new Error(`the bucket does not list position ${position}`);
       } catch (error) {
-        this.#known = null;
-        this.#say({ problem: messageOf(error) });
+        this.#bucketState = null;
+        this.#updateStatus({ problem: messageOf(error) });
         return null;
       }
     });
@@ -108,35 +108,39 @@ export class Sender {
   async #copy(mayTidy: boolean): Promise<number | null> {
     const { walReader, logLimitBytes = LOG_LIMIT_BYTES } = this.#deps;
     const { signal } = this.#ending;
-    this.#known ??= await this.#look();
-    const known = this.#known;
-    const { stored, highest } = known;
+    this.#bucketState ??= await this.#readBucketState();
+    const bucketState = this.#bucketState;
+    const { stored, highest } = bucketState;
     await this.#store.requireState?.();
     signal.throwIfAborted();
     const cut = await walReader.ask('cut', { ...this.order, stored, highest, mayTidy, logLimitBytes });
     // Writing a full copy to disk counts as the first 50 % of the progress, and uploading it as the rest.
-    if (cut.kind === 'at-work') this.#say({ percent: cut.percent === null ? null : Math.floor(cut.percent / 2) });
+    if (cut.kind === 'at-work')
+      this.#updateStatus({ percent: cut.percent === null ? null : Math.floor(cut.percent / 2) });
     if (cut.kind === 'at-work') return null;
+
     if (cut.waiting.some(isFull)) await this.#store.requireState?.();
     for (const span of cut.waiting) {
-      const progress = (share: number): void => this.#say({ percent: Math.min(99, Math.floor(50 + 50 * share)) });
+      const progress = (share: number): void =>
+        this.#updateStatus({ percent: Math.min(99, Math.floor(50 + 50 * share)) });
       const file = spooled(this.order.directory, span);
       await this.shelf.store(nameOf(span), file, signal, isFull(span) ? progress : undefined);
-      Object.assign(known, { stored: span.to, highest: span.to, last: span });
+      Object.assign(bucketState, { stored: span.to, highest: span.to, last: span });
       if (isFull(span)) this.#deps.renewed(this.#store.service);
     }
-    const isAll = known.stored === cut.position;
-    const untilMs = isAll ? cut.untilMs : this.sending.untilMs;
-    this.#say({ position: known.stored || null, untilMs, percent: null, problem: null });
-    return isAll && cut.isEarlier !== true ? cut.position : null;
+
+    const isCaughtUp = bucketState.stored === cut.position;
+    const untilMs = isCaughtUp ? cut.untilMs : this.sending.untilMs;
+    this.#updateStatus({ position: bucketState.stored || null, untilMs, percent: null, problem: null });
+    return isCaughtUp && cut.isEarlier !== true ? cut.position : null;
   }
 
-  async #look(): Promise<{ stored: number; highest: number; last: null }> {
+  async #readBucketState(): Promise<{ stored: number; highest: number; last: null }> {
     const { base } = await this.#deps.walReader.ask('hold', this.order);
-    if (base !== null && this.sending.position === null) await this.#arrival();
+    if (base !== null && this.sending.position === null) await this.#awaitArrival();
     const pieces = await this.shelf.list();
     const listed = endOf(newestChain(pieces));
-    if (listed < (this.sending.position ?? 0)) this.#say({ position: listed || null, untilMs: null });
+    if (listed < (this.sending.position ?? 0)) this.#updateStatus({ position: listed || null, untilMs: null });
     const stored = listed === 0 && base !== null ? await this.#seed(base) : listed;
     return { stored, highest: pieces.reduce((highest, { to }) => Math.max(highest, to), stored), last: null };
   }
@@ -162,10 +166,10 @@ export class Sender {
   }
 
   /**
-   * Waits for the arrival to finish. Seeding takes longer with more data, and would slow the start that clients are
-   * waiting for.
+   * Waits until the service has started on this machine. Seeding takes longer with more data, and would slow the start
+   * that clients are waiting for.
    */
-  async #arrival(): Promise<void> {
+  async #awaitArrival(): Promise<void> {
     const { clock, timers, isArriving } = this.#deps;
     const signal = AbortSignal.any([this.#ending.signal, this.#flushing.signal]);
     const untilMs = clock.monotonicMs() + ARRIVAL.withinMs;
@@ -174,11 +178,11 @@ export class Sender {
     }
   }
 
-  #say(change: Partial<StoreSending>): void {
+  #updateStatus(change: Partial<StoreSending>): void {
     const before = this.sending;
     const now = { ...before, ...change };
     this.sending = now;
-    const matters = (before.position === null) !== (now.position === null) || before.problem !== now.problem;
-    if (matters && !this.#ending.signal.aborted) this.#deps.changed(this.#store.service);
+    const mustNotify = (before.position === null) !== (now.position === null) || before.problem !== now.problem;
+    if (mustNotify && !this.#ending.signal.aborted) this.#deps.changed(this.#store.service);
   }
 }

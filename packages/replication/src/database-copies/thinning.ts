@@ -23,20 +23,24 @@ export interface Thinning<P> {
  * wrong.
  */
 export function thinning<P extends Timed>(pieces: readonly P[], nowMs: number, keepMs: number): Thinning<P> {
-  const oldest = Math.max(0, ...pieces.filter((p) => isFull(p) && p.timeMs <= nowMs - keepMs).map(({ to }) => to));
-  const needless = pieces.filter((piece) => isFull(piece) && piece.to < oldest);
+  // The newest full piece older than `keepMs` is the base of the earliest restore. Nothing before it is needed.
+  const basePosition = Math.max(
+    0,
+    ...pieces.filter((p) => isFull(p) && p.timeMs <= nowMs - keepMs).map(({ to }) => to),
+  );
+  const needless = pieces.filter((piece) => isFull(piece) && piece.to < basePosition);
   const runs: P[][] = [];
   let last: P | null = null;
   const changes = pieces.filter((piece) => !isFull(piece)).toSorted((a, b) => a.from - b.from || b.to - a.to);
   for (const piece of changes) {
     // A piece that a merged piece covers was left by an interrupted merge.
-    if (piece.to <= Math.max(oldest, last?.to ?? 0)) {
+    if (piece.to <= Math.max(basePosition, last?.to ?? 0)) {
       needless.push(piece);
       continue;
     }
     const window = windowOf(piece, nowMs);
-    const joins = last?.to === piece.from && window !== null && window === windowOf(last, nowMs);
-    if (joins) runs.at(-1)?.push(piece);
+    const continuesRun = last?.to === piece.from && window !== null && window === windowOf(last, nowMs);
+    if (continuesRun) runs.at(-1)?.push(piece);
     else runs.push([piece]);
     last = piece;
   }

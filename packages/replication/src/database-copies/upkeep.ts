@@ -32,33 +32,34 @@ const CATCH_UP_MS = 100;
 /**
  * Thins a database's pieces, and verifies them once a day. The two never overlap, because a merge removes positions.
  */
-export async function keepUp(deps: Deps, store: StorePlace, sent: Sent, signal: AbortSignal): Promise<void> {
+export async function keepUp(deps: Deps, store: StorePlace, sender: Sent, signal: AbortSignal): Promise<void> {
   const everyMs = Math.min(EVERY_MS, deps.proveEveryMs ?? DAY_MS);
-  let thinned: number | null = null;
-  for (let times = 1; ; times++) {
+  let thinnedPosition: number | null = null;
+  for (let round = 1; ; round++) {
     await pause(deps.timers, everyMs, signal);
     if (signal.aborted) return;
-    const { position, problem } = sent.sending;
+    const { position, problem } = sender.sending;
     if (position === null || problem !== null || store.mayThin?.() === false) continue;
     // Ignore errors here. A bucket or disk failure also stops the sender, which reports it.
-    if (position !== thinned || times % IDLE_TIMES === 0) await thin(deps, sent, signal).catch(() => {});
-    thinned = position;
-    await proveIfDue(deps, store, sent, signal).catch(() => {});
+    if (position !== thinnedPosition || round % IDLE_TIMES === 0) await thin(deps, sender, signal).catch(() => {});
+    thinnedPosition = position;
+    await proveIfDue(deps, store, sender, signal).catch(() => {});
   }
 }
 
-async function thin({ clock, keepMs = KEEP_MS }: Deps, sent: Sent, signal: AbortSignal): Promise<void> {
-  const { shelf } = sent;
-  const stored = sent.sending.position ?? 0;
+async function thin({ clock, keepMs = KEEP_MS }: Deps, sender: Sent, signal: AbortSignal): Promise<void> {
+  const { shelf } = sender;
+  const stored = sender.sending.position ?? 0;
   const pieces = await shelf.list();
-  if (endOf(newestChain(pieces)) < stored) return sent.doubt();
+  if (endOf(newestChain(pieces)) < stored) return sender.doubt();
   const { needless, runs } = thinning(pieces, clock.wallMs(), keepMs);
   signal.throwIfAborted();
   await shelf.remove(needless);
-  const file = join(sent.order.directory, 'merged');
+
+  const file = join(sender.order.directory, 'merged');
   // Do not merge the last piece, because a flush looks for it by name.
-  const earlier = runs.map((run) => run.filter(({ to }) => to < stored));
-  for (const run of earlier.filter(({ length }) => length > 1)) {
+  const mergeable = runs.map((run) => run.filter(({ to }) => to < stored));
+  for (const run of mergeable.filter(({ length }) => length > 1)) {
     const [first, last] = [run[0], run.at(-1)] as [StoredPiece, StoredPiece];
     const head = { ...(await shelf.head(last)), from: first.from };
     await writePiece(file, head, newestPages(shelf, run, head.pages, signal));
@@ -69,6 +70,7 @@ async function thin({ clock, keepMs = KEEP_MS }: Deps, sent: Sent, signal: Abort
   await rm(file, { force: true });
 }
 
+/** Yields the newest version of each page in a run of pieces, by reading the run backwards. */
 async function* newestPages(shelf: PieceShelf, run: readonly StoredPiece[], pages: number, signal: AbortSignal): Pages {
   const isFirst = firstOfEach(pages);
   for await (const [, bytes] of shelf.read(run.toReversed(), signal)) {
@@ -77,22 +79,23 @@ async function* newestPages(shelf: PieceShelf, run: readonly StoredPiece[], page
   }
 }
 
-async function proveIfDue(deps: Deps, store: StorePlace, sent: Sent, signal: AbortSignal): Promise<void> {
+async function proveIfDue(deps: Deps, store: StorePlace, sender: Sent, signal: AbortSignal): Promise<void> {
   const { clock, proveEveryMs = DAY_MS } = deps;
-  const note = join(sent.order.directory, 'proof.json');
+  const note = join(sender.order.directory, 'proof.json');
   const last = await readNote<{ dueMs: number; failures: number }>(note);
-  const plan = (inMs: number, failures: number): Promise<void> =>
+  const scheduleProof = (inMs: number, failures: number): Promise<void> =>
     writeNote(note, { dueMs: clock.wallMs() + Math.min(inMs, proveEveryMs), failures });
-  if (last === null || last.dueMs > clock.wallMs() + proveEveryMs) return plan(proveEveryMs, 0);
+  // Start the schedule if there is none, or if the due time is more than one interval ahead.
+  if (last === null || last.dueMs > clock.wallMs() + proveEveryMs) return scheduleProof(proveEveryMs, 0);
   if (last.dueMs > clock.wallMs() || signal.aborted || (await deps.isBusy(store.service))) return;
   try {
-    await prove(deps, store, sent, signal);
-    await plan(proveEveryMs, 0);
+    await prove(deps, store, sender, signal);
+    await scheduleProof(proveEveryMs, 0);
   } catch (error) {
     if (signal.aborted) return;
     const reason = `The copy of ${store.id} of ${store.service} could not be proven: ${messageOf(error)}.`;
     if (last.failures > 0) deps.alarm(store.service, refusal('copy-unproven', reason));
-    await plan(AGAIN_MS, last.failures + 1);
+    await scheduleProof(AGAIN_MS, last.failures + 1);
   }
 }
 
@@ -102,11 +105,11 @@ async function proveIfDue(deps: Deps, store: StorePlace, sent: Sent, signal: Abo
  */
 async function checkAsFailover(deps: Deps, store: StorePlace, file: string, signal: AbortSignal): Promise<void> {
   const verdict = await inspect({ kind: 'check', file, isRoutine: true }, deps.timers, signal);
-  const named = `The database ${store.id} of ${store.service}`;
+  const subject = `The database ${store.id} of ${store.service}`;
   if (verdict.kind === 'doubtful') {
-    deps.warn?.(`${named} is whole, but Idunn’s SQLite cannot confirm its content: ${verdict.because}.`);
+    deps.warn?.(`${subject} is whole, but Idunn’s SQLite cannot confirm its content: ${verdict.because}.`);
   } else if (verdict.kind === 'damaged') {
-    const reason = `${named} is damaged, so a failover or a move would refuse it: ${verdict.because}.`;
+    const reason = `${subject} is damaged, so a failover or a move would refuse it: ${verdict.because}.`;
     deps.alarm(store.service, refusal('database-damaged', reason));
   }
 }
@@ -115,15 +118,15 @@ async function checkAsFailover(deps: Deps, store: StorePlace, file: string, sign
  * Restores a position from the bucket, compares every page with a snapshot, and checks the result. The snapshot becomes
  * the next full piece.
  */
-async function prove(deps: Deps, store: StorePlace, sent: Sent, signal: AbortSignal): Promise<void> {
+async function prove(deps: Deps, store: StorePlace, sender: Sent, signal: AbortSignal): Promise<void> {
   const { walReader, timers } = deps;
-  const { shelf, order } = sent;
+  const { shelf, order } = sender;
   const [source, file] = [join(order.directory, 'snapshot'), join(order.directory, 'restored')];
   try {
     const snapshot = await unless(signal, walReader.ask('snapshot', { ...order, file: source }, SNAPSHOT_MS));
     if (snapshot === null) return;
     const { position } = snapshot;
-    while ((sent.sending.position ?? 0) < position && !signal.aborted) await pause(timers, CATCH_UP_MS, signal);
+    while ((sender.sending.position ?? 0) < position && !signal.aborted) await pause(timers, CATCH_UP_MS, signal);
     signal.throwIfAborted();
     const chain = await shelf.chain(0, position);
     const fault = await restore(shelf, chain, file, signal).then(
@@ -134,6 +137,7 @@ async function prove(deps: Deps, store: StorePlace, sent: Sent, signal: AbortSig
       if (!chain.every(isFull)) await shelf.store(nameOf({ from: 0, to: position }), source, signal);
       return await checkAsFailover(deps, store, file, signal);
     }
+
     await walReader.ask('renew', order);
     for (const path of [source, file]) await rename(path, `${path}.differing`);
     const what = `The copy of ${store.id} of ${store.service} differed from the database at position ${position}`;

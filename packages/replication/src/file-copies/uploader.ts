@@ -74,9 +74,10 @@ export class Uploader {
       this.#contents.listed(entries);
       return;
     }
-    const first = source && (await new Lists(this.#ports.bucket, store, source.stamp).find(source.position, signal));
-    if (first === null) this.#last = { position, entries: [] };
-    else await this.#write(store, position + 1, first, signal);
+    const sourceList =
+      source && (await new Lists(this.#ports.bucket, store, source.stamp).find(source.position, signal));
+    if (sourceList === null) this.#last = { position, entries: [] };
+    else await this.#write(store, position + 1, sourceList, signal);
   }
 
   /** Uploads the changed files, and then a new list unless it would be identical. Call `resume` first. */
@@ -88,6 +89,7 @@ export class Uploader {
     await store.requireState?.();
     // Writing an empty list instead would make a lost disk the newest copy.
     if (top === null && last.entries.length > 1) throw new Error('its directory is gone');
+
     const flaws = new Map<string, string>();
     let entries: readonly (ListEntry | null)[] = [{ kind: 'directory', path: '.', mode: 0o700 }];
     for (let pass = 1; pass <= PASSES; pass++) {
@@ -96,6 +98,7 @@ export class Uploader {
       entries = await this.#storeTree(top, { ...options, inner: store.inner }, prefix, flaws);
     }
     await store.requireState?.();
+
     const list = entries.filter((entry) => entry !== null);
     const isSame = this.position === last.position && isDeepStrictEqual(list, last.entries);
     const position = last.position + (isSame ? 0 : 1);
@@ -116,8 +119,8 @@ export class Uploader {
   }
 
   /**
-   * `null` marks a file that vanished before it was read. A file without read permission keeps its entry from the last
-   * list.
+   * Scans the tree, uploads the changed files, and returns the entries of the new list. A `null` entry is a file that
+   * vanished before it was read. A file without read permission keeps its entry from the last list.
    */
   async #storeTree(
     top: SyncPinned,
@@ -133,31 +136,34 @@ export class Uploader {
     const tree = await scan(top, { ...options, onDirectory });
     this.scanMs = this.#ports.clock.monotonicMs() - beganMs;
     this.#digests.keep(tree);
-    const entries = tree.map((one) => (one.kind === 'file' ? this.#contents.known(one) : entryOf(one)));
-    const isNew = (one: Found, index: number): boolean =>
-      one.kind === 'directory' ? this.#digests.get(one.fingerprint) === undefined : entries[index] === null;
-    const changed = [...tree.entries()].filter(([index, one]) => isNew(one, index));
+
+    const entries = tree.map((scanned) => (scanned.kind === 'file' ? this.#contents.known(scanned) : entryOf(scanned)));
+    const isNew = (scanned: Found, index: number): boolean =>
+      scanned.kind === 'directory' ? this.#digests.get(scanned.fingerprint) === undefined : entries[index] === null;
+    const changed = [...tree.entries()].filter(([index, scanned]) => isNew(scanned, index));
+
     const allBytes = changed.reduce((sum, [, { size }]) => sum + size, 1);
     let doneBytes = 0;
-    const store = async ([index, one]: [number, Found]): Promise<void> => {
+    const store = async ([index, scanned]: [number, Found]): Promise<void> => {
       options.signal.throwIfAborted();
-      using pinned = pinBelow(top, one.path);
+      using pinned = pinBelow(top, scanned.path);
       try {
-        if (one.kind === 'file' && pinned?.status.isFile() === true) {
-          this.#refuseForeign(pinned, one.path);
-          entries[index] = await this.#contents.store(pinned, one.path, prefix, options.signal);
-        } else if (one.kind === 'directory' && pinned?.status.isDirectory() === true) {
+        if (scanned.kind === 'file' && pinned?.status.isFile() === true) {
+          this.#refuseForeign(pinned, scanned.path);
+          entries[index] = await this.#contents.store(pinned, scanned.path, prefix, options.signal);
+        } else if (scanned.kind === 'directory' && pinned?.status.isDirectory() === true) {
           await syncToDisk(pinned.path);
-          this.#digests.set(one.fingerprint, '');
+          this.#digests.set(scanned.fingerprint, '');
         }
       } catch (error) {
-        if (one.kind !== 'file' || !isErrno(error, 'EACCES')) throw about(one.path, error);
-        flaws.set(one.path, messageOf(about(one.path, error)));
-        entries[index] = filesOf(this.#last?.entries ?? []).find(({ path }) => path === one.path) ?? null;
+        if (scanned.kind !== 'file' || !isErrno(error, 'EACCES')) throw about(scanned.path, error);
+        flaws.set(scanned.path, messageOf(about(scanned.path, error)));
+        entries[index] = filesOf(this.#last?.entries ?? []).find(({ path }) => path === scanned.path) ?? null;
       }
-      doneBytes += one.size;
+      doneBytes += scanned.size;
       this.percent = Math.floor((100 * doneBytes) / allBytes);
     };
+
     flaws.clear();
     await sideBySide(
       changed.filter(([, { size }]) => size <= SMALL_BYTES),

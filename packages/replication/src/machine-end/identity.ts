@@ -5,7 +5,7 @@ import { digestBytes, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 /** Maximum number of ids in a member record. */
 const IDS_LIMIT = 16;
 
-const textOf = (file: string): Promise<string> =>
+const readOrEmpty = (file: string): Promise<string> =>
   readFile(file, 'utf8').then(
     (text) => text.replaceAll('\0', '').trim(),
     () => '',
@@ -19,13 +19,13 @@ const textOf = (file: string): Promise<string> =>
  */
 export async function machineIdentity(root = '/'): Promise<Outcome<string>> {
   const machineId =
-    (await textOf(join(root, 'etc/machine-id'))) || (await textOf(join(root, 'var/lib/dbus/machine-id')));
+    (await readOrEmpty(join(root, 'etc/machine-id'))) || (await readOrEmpty(join(root, 'var/lib/dbus/machine-id')));
   const cards = await readdir(join(root, 'sys/class/net')).catch(() => []);
-  const found = await Promise.all([
-    textOf(join(root, 'sys/firmware/devicetree/base/serial-number')),
+  const hardwareIds = await Promise.all([
+    readOrEmpty(join(root, 'sys/firmware/devicetree/base/serial-number')),
     ...cards.map((card) => burntInAddress(join(root, 'sys/class/net', card))),
   ]);
-  const parts = [...new Set(found)].filter((part) => /[^0:]/.test(part));
+  const parts = [...new Set(hardwareIds)].filter((part) => /[^0:]/.test(part));
   if (parts.length === 0 && machineId === '') {
     return refused(
       refusal('identity-unreadable', 'This machine has no /etc/machine-id, and no network card of its own.'),
@@ -47,6 +47,9 @@ export async function machineIdentity(root = '/'): Promise<Outcome<string>> {
  */
 async function burntInAddress(card: string): Promise<string> {
   if ((await readdir(join(card, 'device')).catch(() => null)) === null) return '';
-  const isPermanent = (await textOf(join(card, 'addr_assign_type'))) === '0';
-  return (await textOf(join(card, 'bonding_slave/perm_hwaddr'))) || (isPermanent ? textOf(join(card, 'address')) : '');
+  const isPermanent = (await readOrEmpty(join(card, 'addr_assign_type'))) === '0';
+  return (
+    (await readOrEmpty(join(card, 'bonding_slave/perm_hwaddr'))) ||
+    (isPermanent ? readOrEmpty(join(card, 'address')) : '')
+  );
 }

@@ -9,7 +9,7 @@ import { isNewer } from './packaged.ts';
 type Pair = Bundle['pairs'][number];
 
 /** This machine's own certificate and key, if they are newer than the received bundle and match each other. */
-async function ownPair(files: Pair['files'], carried: Carried | null): Promise<string | null> {
+async function newerLocalPair(files: Pair['files'], carried: Carried | null): Promise<string | null> {
   if (carried !== null && !(await isNewer(files.certificate, carried))) return null;
   try {
     const [chain, key] = [await readText(files.certificate), await readText(files.key)];
@@ -32,8 +32,9 @@ export async function gatherCertificates(
   const pairs: Pair[] = [];
   for (const files of routes.flatMap(({ tls }) => tls?.certificates ?? [])) {
     const source = sourceId(files, root);
-    if (pairs.some((one) => one.source === source)) continue;
-    const pem = (await ownPair(files, carried)) ?? carried?.bundle.pairs.find((one) => one.source === source)?.pem;
+    if (pairs.some((pair) => pair.source === source)) continue;
+    const pem =
+      (await newerLocalPair(files, carried)) ?? carried?.bundle.pairs.find((pair) => pair.source === source)?.pem;
     if (pem !== undefined) pairs.push({ source, files: rebased(files, root, ANY_FLEET), pem });
   }
   const acme: Bundle['acme'][number][] = [];
@@ -50,8 +51,8 @@ export async function placeCertificates(options: PackagesOptions, service: strin
   if (carried.receivedMs === null) return;
   const changes: boolean[] = [];
   for (const { source, files, pem } of carried.bundle.pairs) {
-    const own = await ownPair(rebased(files, ANY_FLEET, context.fleet.last.fleet.root), carried);
-    changes.push(await keepText(filesOf(context.directories.state, service).pair(source), own ?? pem));
+    const localPem = await newerLocalPair(rebased(files, ANY_FLEET, context.fleet.last.fleet.root), carried);
+    changes.push(await keepText(filesOf(context.directories.state, service).pair(source), localPem ?? pem));
   }
   for (const { name, pem } of carried.bundle.acme) changes.push(await drivers.acme.take(name, pem));
   if (changes.includes(true)) await drivers.router.reloadCertificates();

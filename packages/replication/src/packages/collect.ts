@@ -16,25 +16,32 @@ import { liveVersions } from './versions.ts';
  * Deletes packages that are not among the most recently used and whose release no rollback could need. The engine
  * collects a release that has run here, and its package is deleted afterwards.
  */
-export async function collectPackages(options: PackagesOptions, service: string, kept = PACKAGES_KEPT): Promise<void> {
+export async function collectPackages(
+  options: PackagesOptions,
+  service: string,
+  keepCount = PACKAGES_KEPT,
+): Promise<void> {
   const { state } = options.context.directories;
   const { held } = await readInventory(state, service);
-  const claimed = kept === 0 ? undefined : claimOf(options, service)?.release;
-  const old = held.slice(kept).filter((one) => one.package !== claimed);
-  const gone: HeldPackage[] = [];
+  const claimed = keepCount === 0 ? undefined : claimOf(options, service)?.release;
+  const old = held.slice(keepCount).filter((entry) => entry.package !== claimed);
+  const collected: HeldPackage[] = [];
   if (old.length > 0) {
     const mover = await options.drivers.mover();
-    const run = new Set(await options.records.releasesRun(service));
-    for (const one of old) {
-      for (const release of one.releases) if (!run.has(release)) await mover.discard(release);
-      const records = await Promise.all(one.releases.map((release) => mover.record(release)));
-      if (records.every((record) => record === null)) gone.push(one);
+    const releasesRun = new Set(await options.records.releasesRun(service));
+    for (const entry of old) {
+      for (const release of entry.releases) if (!releasesRun.has(release)) await mover.discard(release);
+      const records = await Promise.all(entry.releases.map((release) => mover.record(release)));
+      if (records.every((record) => record === null)) collected.push(entry);
     }
   }
-  const rest = held.filter((one) => !gone.includes(one));
-  if (gone.length > 0) await changeInventory(state, service, (inventory) => ({ ...inventory, held: rest }));
+
+  const remaining = held.filter((entry) => !collected.includes(entry));
+  if (collected.length > 0) await changeInventory(state, service, (inventory) => ({ ...inventory, held: remaining }));
   const { manifests } = filesOf(state, service);
-  const needed = new Set([claimed, ...rest.map((one) => one.package)].flatMap((one) => (one ? hexOf(one) : [])));
+  const needed = new Set(
+    [claimed, ...remaining.map((entry) => entry.package)].flatMap((digest) => (digest ? hexOf(digest) : [])),
+  );
   for (const name of await namesIn(manifests)) if (!needed.has(name)) await removeTree(join(manifests, name));
 }
 
@@ -53,9 +60,9 @@ export async function cleanBucket(options: PackagesOptions, service: string): Pr
   const packs = await listPacks(options, service);
   if (!packs.ok) return packs;
   // Fetch the manifests of the live and the previous version, because the previous one may have run on another machine.
-  const live = isRemoved ? [] : (await liveVersions(options, service)).flatMap((one) => one.package ?? []);
+  const live = isRemoved ? [] : (await liveVersions(options, service)).flatMap((version) => version.package ?? []);
   for (const release of live) await fetchManifest(options, service, release);
-  for (const release of isRemoved ? [] : [claim.release, ...live, ...held.map((one) => one.package)]) {
+  for (const release of isRemoved ? [] : [claim.release, ...live, ...held.map((entry) => entry.package)]) {
     const text = await readText(filesOf(context.directories.state, service).manifest(release));
     // Without the manifest, the package's build is unknown, so delete nothing (I10).
     if (text === null) return ok(null);
@@ -63,11 +70,12 @@ export async function cleanBucket(options: PackagesOptions, service: string): Pr
     for (const { key } of packsOf(packs.value, plan.source.commit)) needed.add(key);
     needed.add(PACKAGE_KEYS.build(service, build)).add(PACKAGE_KEYS.documents(service, release));
   }
-  const beforeMs = context.machine.clock.wallMs() - keepMs;
+
+  const cutoffMs = context.machine.clock.wallMs() - keepMs;
   for (const prefix of [PACKAGE_KEYS.builds(service), ...(isRemoved ? [PACKAGE_KEYS.manifests(service)] : [])]) {
     const listed = required(prefix, await bucket.list(prefix));
     if (!listed.ok) return listed;
-    const old = listed.value.filter(({ key, modifiedMs }) => !needed.has(key) && modifiedMs < beforeMs);
+    const old = listed.value.filter(({ key, modifiedMs }) => !needed.has(key) && modifiedMs < cutoffMs);
     const removed = old.length === 0 ? ok(null) : await bucket.remove(old.map(({ key }) => key));
     if (!removed.ok) return removed;
   }
@@ -83,6 +91,7 @@ export async function forgetService(options: PackagesOptions, service: string): 
   const removed = isHome(options, service) ? await bucket.remove([SECRETS_PREFIX + service]) : ok(null);
   if (!removed.ok) return removed;
   await collectPackages(options, service, 0);
+
   const bound = (await context.fleet.read()).fleet.bindings.get(service);
   const isStandby = !isHome(options, service) && !(await options.records.hasTarget(service));
   if (isStandby && bound !== undefined && !(await isEdited(context, service))) {

@@ -30,9 +30,9 @@ export async function listPacks({ bucket }: PackagesOptions, service: string): P
 
 /** The packs that hold a commit's history, the base first. Empty if one of them is missing. */
 export function packsOf(packs: readonly CommitPack[], commit: string): readonly CommitPack[] {
-  for (const pack of packs.filter((one) => one.commit === commit)) {
+  for (const pack of packs.filter((candidate) => candidate.commit === commit)) {
     if (pack.base === undefined) return [pack];
-    const base = packs.find((one) => one.commit === pack.base && one.base === undefined);
+    const base = packs.find((candidate) => candidate.commit === pack.base && candidate.base === undefined);
     if (base !== undefined) return [base, pack];
   }
   return [];
@@ -43,22 +43,24 @@ export function packsOf(packs: readonly CommitPack[], commit: string): readonly 
  * builds on it is as large as the base.
  */
 function baseAmong(packs: readonly CommitPack[]): readonly string[] {
-  const base = packs.find((one) => one.base === undefined);
+  const base = packs.find((candidate) => candidate.base === undefined);
   if (base === undefined) return [];
-  return packs.some((one) => one.base === base.commit && one.bytes >= base.bytes) ? [] : [base.commit];
+  return packs.some((candidate) => candidate.base === base.commit && candidate.bytes >= base.bytes)
+    ? []
+    : [base.commit];
 }
 
 /**
  * Whether a plan's commit is carried through the bucket. A commit from a local directory reaches the other members as a
  * pushed commit, so the binding must allow pushes.
  */
-const travels = ({ context }: PackagesOptions, { target, source: { origin } }: AnyPlan): boolean =>
+const travelsByBucket = ({ context }: PackagesOptions, { target, source: { origin } }: AnyPlan): boolean =>
   origin === PUSHED_ORIGIN ||
   (origin.startsWith('/') && context.fleet.last.fleet.bindings.get(target)?.binding.source.push === true);
 
 /** Uploads a plan's commit, if this machine has it and the bucket does not. */
 export async function uploadCommit(options: PackagesOptions, plan: AnyPlan): Promise<Outcome<unknown>> {
-  if (!travels(options, plan)) return ok(null);
+  if (!travelsByBucket(options, plan)) return ok(null);
   const { bucket, drivers } = options;
   const [{ target }, { commit, origin }] = [plan, plan.source];
   const packs = await listPacks(options, target);
@@ -85,7 +87,7 @@ export async function uploadCommit(options: PackagesOptions, plan: AnyPlan): Pro
 export async function downloadCommit(options: PackagesOptions, plan: AnyPlan): Promise<Outcome<unknown>> {
   const { source } = options.drivers;
   const [{ target }, { commit: wanted }] = [plan, plan.source];
-  if (!travels(options, plan) || (await source.hasPushed(target, wanted))) return ok(null);
+  if (!travelsByBucket(options, plan) || (await source.hasPushed(target, wanted))) return ok(null);
   const packs = await listPacks(options, target);
   if (!packs.ok) return packs;
   for (const { key, commit } of packsOf(packs.value, wanted)) {
@@ -94,10 +96,10 @@ export async function downloadCommit(options: PackagesOptions, plan: AnyPlan): P
     if (!body.ok) return body;
     // No limits apply here: the machine that took the push checked its size, and each plan checks the minimum revision.
     const push = { target, commit, minimumRevision: commit, preview: true, limitBytes: Number.POSITIVE_INFINITY };
-    const kept = await source
+    const pushed = await source
       .push(push, body.value, AbortSignal.timeout(TRANSFER_MS))
       .catch((error: unknown) => unreachable(`${key} was not read`, messageOf(error)));
-    if (!kept.ok) return kept;
+    if (!pushed.ok) return pushed;
   }
   return ok(null);
 }

@@ -48,9 +48,9 @@ export async function keepText(file: string, text: string, as?: 'public'): Promi
  * directories.
  */
 export async function makeStateRoot(root: string): Promise<void> {
-  const first = (await mkdir(dirname(root), { recursive: true, mode: 0o711 })) ?? root;
-  for (let made = dirname(root); made.length >= first.length; made = dirname(made)) {
-    await chmod(made, 0o711);
+  const topCreated = (await mkdir(dirname(root), { recursive: true, mode: 0o711 })) ?? root;
+  for (let created = dirname(root); created.length >= topCreated.length; created = dirname(created)) {
+    await chmod(created, 0o711);
   }
   await mkdir(root, { recursive: true, mode: 0o700 });
 }

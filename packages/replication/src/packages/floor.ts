@@ -8,12 +8,12 @@ import { FORMAT_3 } from '@idunn/region';
  * because an older member reports that it cannot take such a service.
  */
 export function checkPlanFitsFloor(plan: AnyPlan, floor: number | undefined): Outcome<null> {
-  const newer = [
+  const newerFeatures = [
     ...(floor === 1 && !isStaticPlan(plan) ? partsOfFormat2(plan) : []),
     ...(floor !== undefined && floor < FORMAT_3 ? partsOfFormat3(plan) : []),
   ];
-  if (newer.length === 0) return ok(null);
-  const reason = `${plan.target} uses ${newer.join(', ')}, and its region still allows an older Idunn without that.`;
+  if (newerFeatures.length === 0) return ok(null);
+  const reason = `${plan.target} uses ${newerFeatures.join(', ')}, and its region still allows an older Idunn without that.`;
   return refused(refusal('versions-differ', reason, { remedy: 'Run idunn region upgrade, and deploy again.' }));
 }
 

@@ -20,26 +20,27 @@ export async function installPackage(
 ): Promise<Outcome<LocalPackage>> {
   const { state } = options.context.directories;
   const { held } = await readInventory(state, service);
-  const known = held.find((one) => one.package === release);
+  const entry = held.find((item) => item.package === release);
   const mover = await options.drivers.mover();
-  const present = known?.releases[0] === undefined ? null : await mover.record(known.releases[0]);
-  if (known?.isWhole === true && present !== null && (await mover.fits(known.plan))) {
-    if (known !== held[0]) {
+  const installed = entry?.releases[0] === undefined ? null : await mover.record(entry.releases[0]);
+  if (entry?.isWhole === true && installed !== null && (await mover.fits(entry.plan))) {
+    if (entry !== held[0]) {
       // The home has gone back to earlier settings. The home keeps its own binding file. On other machines, a failed
       // update of that file does not block the start.
       const earlier = isHome(options, service) ? null : await keptManifest(state, service, release);
       if (earlier !== null) await placeBinding(options, earlier, 'if-unedited');
-      await changeInventory(state, service, (inventory) => withFirst(inventory, known));
+      await changeInventory(state, service, (inventory) => withFirst(inventory, entry));
     }
-    return ok({ plan: known.plan, release: present });
+    return ok({ plan: entry.plan, release: installed });
   }
 
   const manifest = await fetchManifest(options, service, release);
   if (!manifest.ok) return manifest;
-  const note = (one: HeldPackage): Promise<void> => changeInventory(state, service, (all) => withFirst(all, one));
-  const sealed = await sealHere(options, manifest.value, { package: release, releases: known?.releases ?? [] }, note);
+  const note = (item: HeldPackage): Promise<void> =>
+    changeInventory(state, service, (inventory) => withFirst(inventory, item));
+  const sealed = await sealHere(options, manifest.value, { package: release, releases: entry?.releases ?? [] }, note);
   if (!sealed.ok) return sealed;
-  const placed = await placeBinding(options, manifest.value, known?.isWhole === true ? 'if-missing' : 'if-unedited');
+  const placed = await placeBinding(options, manifest.value, entry?.isWhole === true ? 'if-missing' : 'if-unedited');
   if (!placed.ok) return placed;
   await prepareDeployments(options, manifest.value);
   await note(sealed.value.held);
@@ -55,33 +56,37 @@ export async function installEarlier(
   const { state } = options.context.directories;
   const manifest = await fetchManifest(options, service, release);
   if (!manifest.ok) return manifest;
-  const known = (await readInventory(state, service)).held.find((one) => one.package === release);
-  const note = (one: HeldPackage): Promise<void> => changeInventory(state, service, (all) => withSecond(all, one));
-  const sealed = await sealHere(options, manifest.value, { package: release, releases: known?.releases ?? [] }, note);
+  const entry = (await readInventory(state, service)).held.find((item) => item.package === release);
+  const note = (item: HeldPackage): Promise<void> =>
+    changeInventory(state, service, (inventory) => withSecond(inventory, item));
+  const sealed = await sealHere(options, manifest.value, { package: release, releases: entry?.releases ?? [] }, note);
   if (!sealed.ok) return sealed;
   await prepareDeployments(options, manifest.value);
   await note(sealed.value.held);
   return ok(sealed.value.local);
 }
 
-/** Seals a package's build under this machine's plan. `note` records the intent, and the caller records `held`. */
+/**
+ * Seals a package's build under this machine's plan. `note` adds the release to the inventory as unfinished. The caller
+ * stores the returned `held` entry once its own steps are done.
+ */
 async function sealHere(
   options: PackagesOptions,
   manifest: PackageManifest,
-  known: Pick<HeldPackage, 'package' | 'releases'>,
+  entry: Pick<HeldPackage, 'package' | 'releases'>,
   note: (intent: HeldPackage) => Promise<void>,
 ): Promise<Outcome<{ readonly local: LocalPackage; readonly held: HeldPackage }>> {
   const plan = await planHere(options, manifest);
   if (!plan.ok) return plan;
   const heldAs = (sealed: Digest, isWhole: boolean): HeldPackage => {
-    const releases = [...new Set([sealed, ...known.releases])];
-    return { package: known.package, plan: plan.value, releases, isWhole };
+    const releases = [...new Set([sealed, ...entry.releases])];
+    return { package: entry.package, plan: plan.value, releases, isWhole };
   };
-  const [last] = known.releases;
-  const present = last === undefined ? null : await (await options.drivers.mover()).record(last);
-  const sealed = await seal(options, manifest, plan.value, present, (digest) => note(heldAs(digest, false)));
+  const [last] = entry.releases;
+  const installed = last === undefined ? null : await (await options.drivers.mover()).record(last);
+  const sealed = await seal(options, manifest, plan.value, installed, (digest) => note(heldAs(digest, false)));
   if (!sealed.ok) return sealed;
-  const documents = await fetchDocuments(options, plan.value, known.package, sealed.value.release);
+  const documents = await fetchDocuments(options, plan.value, entry.package, sealed.value.release);
   if (!documents.ok) return documents;
   return ok({ local: { plan: plan.value, release: sealed.value }, held: heldAs(sealed.value.release, true) });
 }
@@ -125,13 +130,18 @@ async function planHere(options: PackagesOptions, manifest: PackageManifest): Pr
   const { fleet } = await context.fleet.read();
   const bound = await arrivingBinding(options, manifest);
   if (!bound.ok) return bound;
-  const theirs = { ...rebasedPlan(manifest.plan, manifest.fleetRoot, fleet.root), bindingDigest: bound.value.digest };
+  const incomingPlan = {
+    ...rebasedPlan(manifest.plan, manifest.fleetRoot, fleet.root),
+    bindingDigest: bound.value.digest,
+  };
   const accounts =
-    context.machine.user.uid === 0 && !isStaticPlan(theirs) ? await makeAccounts(theirs, context.log) : ok('there');
+    context.machine.user.uid === 0 && !isStaticPlan(incomingPlan)
+      ? await makeAccounts(incomingPlan, context.log)
+      : ok('there');
   if (!accounts.ok) return accounts;
   const signer = await context.keyring.admit(target);
   if (!signer.ok) return signer;
-  const plan = await (await drivers.mover()).relocate(theirs, bound.value);
+  const plan = await (await drivers.mover()).relocate(incomingPlan, bound.value);
   if (!plan.ok || isStaticPlan(plan.value) || plan.value.state === null) return plan;
   // F20: if the service has been here before, do not create the state root. It may be on a disk that is not mounted.
   if (await records.hasTarget(target)) return plan;
@@ -167,12 +177,12 @@ async function seal(
   { drivers, bucket }: PackagesOptions,
   { build, provenance }: PackageManifest,
   plan: AnyPlan,
-  present: SealedRelease | null,
+  installed: SealedRelease | null,
   keep: (release: Digest) => Promise<void>,
 ): Promise<Outcome<SealedRelease>> {
   const mover = await drivers.mover();
   const key = PACKAGE_KEYS.build(plan.target, build);
-  const own = present === null ? null : await mover.pack(present.release);
-  const archive = own?.ok === true ? own : required(key, await bucket.download(key));
+  const localArchive = installed === null ? null : await mover.pack(installed.release);
+  const archive = localArchive?.ok === true ? localArchive : required(key, await bucket.download(key));
   return archive.ok ? mover.seal(plan, { build, provenance, archive: archive.value }, keep) : archive;
 }

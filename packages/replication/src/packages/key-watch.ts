@@ -2,10 +2,7 @@ import type { PackagesOptions } from './context.ts';
 import { type RegionKey, readRegionKey } from './region-key.ts';
 import { takeNewKey } from './rekey.ts';
 
-/**
- * Maximum delay before the switch, so that a member whose clock is behind does not keep its router on the old key for
- * longer.
- */
+/** The longest wait for the switch time. Without it, a member whose clock is behind would stay on the old key. */
 const LONGEST_WAIT_MS = 40_000;
 
 /** Fetches a new region key from the bucket, and notifies listeners when the routers must switch to it. */
@@ -13,7 +10,7 @@ export class KeyWatch {
   readonly #options: PackagesOptions;
   readonly #listeners = new Set<(key: RegionKey) => void>();
   /** The key that the routers were last given. */
-  #told: RegionKey | null = null;
+  #routersKey: RegionKey | null = null;
   /** The last applied key change: its version tag, the routers' switch time, and when it was read here. */
   #change: { readonly version: string; readonly fromMs: number; readonly readMs: number } | null = null;
   #next: RegionKey | null = null;
@@ -26,28 +23,28 @@ export class KeyWatch {
 
   /** At startup, the routers use the key that is on disk. */
   async start(): Promise<void> {
-    this.#told = await this.#present();
+    this.#routersKey = await this.#keyOnDisk();
   }
 
-  /** `version`: the version tag of the last key change. A lost key is restored from that change. */
+  /** Applies the last key change, whose version tag is `version`. If the key on disk is lost, it is applied again. */
   async listed(version: string): Promise<void> {
-    if (version === this.#change?.version && (await this.#present()) !== null) return;
+    if (version === this.#change?.version && (await this.#keyOnDisk()) !== null) return;
     const taken = await takeNewKey(this.#options);
     if (!taken.ok) return;
     this.#change = { version, fromMs: taken.value, readMs: this.#options.context.machine.clock.monotonicMs() };
-    this.#next = await this.#present();
+    this.#next = await this.#keyOnDisk();
   }
 
   tellIfDue(): void {
     const { clock } = this.#options.context.machine;
     const [change, next] = [this.#change, this.#next];
-    if (change === null || next === null || next === this.#told) return;
+    if (change === null || next === null || next === this.#routersKey) return;
     if (clock.wallMs() < change.fromMs && clock.monotonicMs() - change.readMs < LONGEST_WAIT_MS) return;
-    this.#told = next;
+    this.#routersKey = next;
     for (const listener of this.#listeners) listener(next);
   }
 
-  async #present(): Promise<RegionKey | null> {
+  async #keyOnDisk(): Promise<RegionKey | null> {
     const key = await readRegionKey(this.#options.context.directories.state);
     return key.ok ? key.value : null;
   }

@@ -30,7 +30,7 @@ export function packagedIn({
   directories: { state },
 }: Pick<MemberContext, 'fleet' | 'directories'>): PackagedFacts {
   const { root, bindings } = fleet.last.fleet;
-  const received = async (service: string): Promise<Carried | null> => {
+  const receivedBundle = async (service: string): Promise<Carried | null> => {
     const carried = await readCarried(state, service);
     return carried?.receivedMs === null ? null : carried;
   };
@@ -38,7 +38,7 @@ export function packagedIn({
     carried?.bundle.secrets.find(({ source }) => source === sourceId(secret, root))?.value;
   return {
     async secret(secret) {
-      const carried = secret.carriedFor === undefined ? null : await received(secret.carriedFor);
+      const carried = secret.carriedFor === undefined ? null : await receivedBundle(secret.carriedFor);
       // A dependent service prefixes a provider's secret with the provider's name, and may wrap text around the value.
       // Remove both to find the secret in the provider's bundle.
       const { around: _around, ...plain } = secret;
@@ -50,25 +50,27 @@ export function packagedIn({
     async secretNames(service) {
       const binding = bindings.get(service)?.binding;
       if (binding?.region === undefined) return [];
-      const carried = await received(service);
+      const carried = await receivedBundle(service);
       return boundSecrets(binding).flatMap((secret) => (valueIn(carried, secret) === undefined ? [] : secret.name));
     },
     async route(service, route) {
       const { tls } = route;
       const hasLeft = bindings.has(service) && bindings.get(service)?.binding.region === undefined;
-      const carried = tls === null || hasLeft ? null : await received(service);
+      const carried = tls === null || hasLeft ? null : await receivedBundle(service);
       if (tls === null || carried === null) return route;
       const certificates = tls.certificates.map((pair) => {
         const source = sourceId(pair, root);
         const file = filesOf(state, service).pair(source);
-        return carried.bundle.pairs.some((one) => one.source === source) ? { certificate: file, key: file } : pair;
+        return carried.bundle.pairs.some((carriedPair) => carriedPair.source === source)
+          ? { certificate: file, key: file }
+          : pair;
       });
       return { ...route, tls: { ...tls, certificates } };
     },
     async latest(service) {
-      if (bindings.get(service)?.binding.region === undefined || (await received(service)) === null) return null;
-      const last = (await readInventory(state, service)).held.find(({ isWhole }) => isWhole);
-      return last?.releases[0] === undefined ? null : { plan: last.plan, release: last.releases[0] };
+      if (bindings.get(service)?.binding.region === undefined || (await receivedBundle(service)) === null) return null;
+      const newest = (await readInventory(state, service)).held.find(({ isWhole }) => isWhole);
+      return newest?.releases[0] === undefined ? null : { plan: newest.plan, release: newest.releases[0] };
     },
     async keeps(release) {
       for (const service of await namesIn(packagesDirectory(state))) {

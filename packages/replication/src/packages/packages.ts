@@ -48,12 +48,12 @@ export function createPackages(options: PackagesOptions): PackageService {
   const inTurn: InTurn = (service, work) => lanes(service, () => orNotKept(work));
   const keeper = new PackageKeeper(options, inTurn);
 
-  /** While the bucket is unreachable, the local secrets are sufficient (I9). */
+  /** Fetches and imports a service's secrets. If the fetch fails, the bundle on this machine is enough (I9). */
   async function takeSecrets(service: string): Promise<Outcome<unknown>> {
-    const known = await readCarried(state, service);
-    const isOwn = isHome(options, service) && known?.bundle.stamp === claimOf(options, service)?.stamp;
-    const received = isOwn ? ok(null) : await receiveSecrets(options, service);
-    return received.ok || known !== null ? importSecrets(options, service) : received;
+    const carried = await readCarried(state, service);
+    const isOwnBundle = isHome(options, service) && carried?.bundle.stamp === claimOf(options, service)?.stamp;
+    const received = isOwnBundle ? ok(null) : await receiveSecrets(options, service);
+    return received.ok || carried !== null ? importSecrets(options, service) : received;
   }
 
   const local = (service: string, release: Digest): Promise<Outcome<LocalPackage>> =>
@@ -64,7 +64,7 @@ export function createPackages(options: PackagesOptions): PackageService {
       return secrets.ok ? installed : secrets;
     });
 
-  /** Runs after the secrets have come, because a registry may need a login. */
+  /** Fetches an installed package's image. Call it after the secrets have come, because a registry may need a login. */
   async function withImage(installed: Outcome<LocalPackage>): Promise<Outcome<LocalPackage>> {
     if (!installed.ok) return installed;
     const fetched = await options.drivers.fetchImage(installed.value.plan, installed.value.release.release);
@@ -91,11 +91,13 @@ export function createPackages(options: PackagesOptions): PackageService {
     },
     routeOf: (service, release) =>
       orNotKept(async () => {
-        const kept = await keptManifest(state, service, release);
+        const localManifest = await keptManifest(state, service, release);
         const manifest =
-          kept === null ? await inTurn(service, () => fetchManifest(options, service, release)) : ok(kept);
+          localManifest === null
+            ? await inTurn(service, () => fetchManifest(options, service, release))
+            : ok(localManifest);
         if (!manifest.ok) return manifest;
-        if (kept === null) void keeper.lookAt(service);
+        if (localManifest === null) void keeper.lookAt(service);
         const route = rebased(manifest.value.plan.route, manifest.value.fleetRoot, context.fleet.last.fleet.root);
         const bound = parseBinding(manifest.value.binding, `${service}.toml`);
         const explicit = bound.ok ? explicitWaits(bound.value) : [];
@@ -127,7 +129,7 @@ export function createPackages(options: PackagesOptions): PackageService {
 
 /** The services' needs that this machine lacks. A root daemon creates missing users itself. */
 export function lacking({ interpreters, users }: Pick<Needs, 'interpreters' | 'users'>): readonly string[] {
-  const isHere = (need: string): boolean =>
+  const isAvailable = (need: string): boolean =>
     [architectureNeed(process.arch), NEWER_IDUNN].includes(need) || findProgram(basename(need), dirname(need)) !== null;
-  return [...interpreters.filter((need) => !isHere(need)), ...(process.geteuid?.() === 0 ? [] : users)];
+  return [...interpreters.filter((need) => !isAvailable(need)), ...(process.geteuid?.() === 0 ? [] : users)];
 }

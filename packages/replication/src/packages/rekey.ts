@@ -35,7 +35,7 @@ export interface Rekeyed {
   readonly routersFromMs: number;
 }
 
-const present = ({ members }: PackagesOptions) => members().filter(({ wanted }) => wanted !== 'left');
+const currentMembers = ({ members }: PackagesOptions) => members().filter(({ wanted }) => wanted !== 'left');
 
 /**
  * Creates a new region key for every member that has not left. This machine then applies the change like any other
@@ -43,34 +43,36 @@ const present = ({ members }: PackagesOptions) => members().filter(({ wanted }) 
  */
 export async function changeKey(options: PackagesOptions, routersFromMs: number): Promise<Outcome<Rekeyed>> {
   const { bucket, context } = options;
-  const before = await bucket.get(KEY_CHANGE);
-  if (before.kind === 'unknown') return unreachable('The key was not changed', before.because);
+  const lastChange = await bucket.get(KEY_CHANGE);
+  if (lastChange.kind === 'unknown') return unreachable('The key was not changed', lastChange.because);
   // Apply the previous change first, so that data sealed with a key that this machine still lacks stays readable.
-  if (before.kind === 'seen') await take(options, before.value.bytes);
-  const members = present(options);
+  if (lastChange.kind === 'seen') await applyKeyChange(options, lastChange.value.bytes);
+
+  const members = currentMembers(options);
   if (members.every(({ key }) => key !== context.authority.record.publicKey)) {
     return unreachable('The key was not changed', "this machine has not read itself among the region's members");
   }
+
   const keys = JSON.stringify([createRegionKey(), ...(await readRegionKeys(context.directories.state))]);
   const boxes = Object.fromEntries(members.map(({ key }) => [key, sealBox(key, keys)]));
   const signed = canonicalJson(signEnvelope({ routersFromMs, boxes }, [context.authority.signingKey], PAYLOAD_TYPE));
-  const condition = before.kind === 'seen' ? { version: before.value.version } : ({ absent: true } as const);
+  const condition = lastChange.kind === 'seen' ? { version: lastChange.value.version } : ({ absent: true } as const);
   const put = await bucket.put(KEY_CHANGE, Buffer.from(signed), condition);
   if (put.kind === 'refused') return unreachable('The key was not changed', 'another member was changing it');
   if (put.kind === 'unknown') return unreachable('It is not known whether the key was changed', put.because);
-  const taken = await take(options, Buffer.from(signed));
-  return taken.ok ? ok({ members: members.map(({ name }) => name), routersFromMs }) : taken;
+  const applied = await applyKeyChange(options, Buffer.from(signed));
+  return applied.ok ? ok({ members: members.map(({ name }) => name), routersFromMs }) : applied;
 }
 
 /** Applies the last key change, if it is sealed to this machine. Returns when the routers must switch. */
 export async function takeNewKey(options: PackagesOptions): Promise<Outcome<number>> {
-  const found = await options.bucket.get(KEY_CHANGE);
-  if (found.kind === 'absent') return ok(0);
-  const object = required(KEY_CHANGE, found);
-  return object.ok ? take(options, object.value.bytes) : object;
+  const stored = await options.bucket.get(KEY_CHANGE);
+  if (stored.kind === 'absent') return ok(0);
+  const object = required(KEY_CHANGE, stored);
+  return object.ok ? applyKeyChange(options, object.value.bytes) : object;
 }
 
-async function take(options: PackagesOptions, bytes: Uint8Array): Promise<Outcome<number>> {
+async function applyKeyChange(options: PackagesOptions, bytes: Uint8Array): Promise<Outcome<number>> {
   const { directories, authority } = options.context;
   const { publicKey } = authority.record;
   const change = signedByMember(options, bytes);
@@ -80,18 +82,18 @@ async function take(options: PackagesOptions, bytes: Uint8Array): Promise<Outcom
     return refused(refusal('region-key-unusable', 'No member has sealed the last region key for this machine.'));
   }
   const keys: readonly RegionKey[] = JSON.parse(text);
-  const own = await readRegionKeys(directories.state);
+  const localKeys = await readRegionKeys(directories.state);
   // Ignore a known key, so that replaying an old change cannot bring an old key back into use.
-  const written = own.includes(keys[0] ?? '') ? ok(null) : await writeRegionKey(directories.state, ...keys);
+  const written = localKeys.includes(keys[0] ?? '') ? ok(null) : await writeRegionKey(directories.state, ...keys);
   return written.ok ? ok(change.routersFromMs) : written;
 }
 
 function signedByMember(options: PackagesOptions, bytes: Uint8Array): z.infer<typeof keyChangeSchema> | null {
   try {
     const envelope: unknown = JSON.parse(Buffer.from(bytes).toString());
-    const opened = present(options)
+    const opened = currentMembers(options)
       .map(({ key }) => verifyEnvelope({ envelope, keys: [verificationKey(key)], payloadType: PAYLOAD_TYPE }))
-      .find((one) => one.ok);
+      .find((verified) => verified.ok);
     return opened === undefined ? null : keyChangeSchema.parse(opened.value.payload);
   } catch {
     return null;

@@ -34,7 +34,7 @@ export class PackageKeeper {
   /** When each task last ran, by task name, on this machine's monotonic clock. */
   readonly #doneMs = new Map<string, number>();
   /** The checks in progress, by service. A check that waits for a download delays no other. */
-  readonly #looks = new Map<string, Promise<unknown>>();
+  readonly #checks = new Map<string, Promise<unknown>>();
   /** How the last exchange of each service's live commit went. */
   readonly #commits = new Map<string, { readonly commit: string; readonly outcome: Outcome<unknown> }>();
   #ticks = 0;
@@ -69,10 +69,10 @@ export class PackageKeeper {
 
   /** Lists the bucket and checks every service now. Resolves when done. */
   async lookAtAll(): Promise<void> {
-    await Promise.all(this.#looks.values());
+    await Promise.all(this.#checks.values());
     const versions = await this.#list();
     this.key.tellIfDue();
-    await Promise.all(this.#options.claims().map(({ service }) => this.#look(service, versions)));
+    await Promise.all(this.#options.claims().map(({ service }) => this.#startCheck(service, versions)));
   }
 
   /**
@@ -80,8 +80,8 @@ export class PackageKeeper {
    * change.
    */
   async lookAt(service: string): Promise<void> {
-    await this.#looks.get(service);
-    await this.#look(service, null);
+    await this.#checks.get(service);
+    await this.#startCheck(service, null);
   }
 
   async #tick(): Promise<void> {
@@ -90,7 +90,7 @@ export class PackageKeeper {
     const isRound = this.#ticks++ % LOOK_TICKS === 0;
     this.key.tellIfDue();
     for (const { service } of this.#options.claims()) {
-      if (versions !== null || (isRound && isHome(this.#options, service))) void this.#look(service, versions);
+      if (versions !== null || (isRound && isHome(this.#options, service))) void this.#startCheck(service, versions);
     }
   }
 
@@ -114,41 +114,45 @@ export class PackageKeeper {
     return versions;
   }
 
-  #look(service: string, versions: ReadonlyMap<string, string> | null): Promise<unknown> {
-    const running = this.#looks.get(service);
+  #startCheck(service: string, versions: ReadonlyMap<string, string> | null): Promise<unknown> {
+    const running = this.#checks.get(service);
     if (running !== undefined) return running;
     const look = this.#inTurn(service, () =>
-      this.#stopped ? Promise.resolve(ok(null)) : this.#tend(service, versions),
+      this.#stopped ? Promise.resolve(ok(null)) : this.#syncService(service, versions),
     )
-      .then((outcome) => this.#note(service, outcome))
+      .then((outcome) => this.#recordTrouble(service, outcome))
       .catch((err: unknown) => this.#options.context.log.error({ part: 'packages', err, service }, 'a look failed'))
-      .finally(() => this.#looks.delete(service));
-    this.#looks.set(service, look);
+      .finally(() => this.#checks.delete(service));
+    this.#checks.set(service, look);
     return look;
   }
 
-  #note(service: string, outcome: Outcome<unknown>): void {
+  #recordTrouble(service: string, outcome: Outcome<unknown>): void {
     // An unreachable bucket is reported once, for the whole machine.
     if (outcome.ok || outcome.refusal.code === 'bucket-unreachable') this.#troubles.delete(service);
     else this.#troubles.set(service, { subject: service, code: outcome.refusal.code, detail: outcome.refusal.reason });
   }
 
-  async #tend(service: string, versions: ReadonlyMap<string, string> | null): Promise<Outcome<unknown>> {
+  /** Does one check of a service. `versions` is `null` without a fresh listing, and the clean-ups are then skipped. */
+  async #syncService(service: string, versions: ReadonlyMap<string, string> | null): Promise<Outcome<unknown>> {
     const options = this.#options;
     const { state } = options.context.directories;
     const isRemoved = claimOf(options, service)?.wanted === 'removed';
     if (isRemoved && this.#sinceMs(`store ${service}`) < STORED_LATELY_MS) return ok(null);
     if (versions !== null && this.#isDue(`clean ${service}`, CLEAN_MS)) await cleanBucket(options, service);
     if (isRemoved) return forgetService(options, service);
+
     await placeRelatedBinding(options, service);
-    const known = await readCarried(state, service);
-    const version = (versions === null ? known?.version : versions.get(SECRETS_PREFIX + service)) ?? null;
-    const exchanged = await this.#exchange(service, version, known?.version ?? null);
+    const carriedBefore = await readCarried(state, service);
+    const version = (versions === null ? carriedBefore?.version : versions.get(SECRETS_PREFIX + service)) ?? null;
+    const exchanged = await this.#exchangeSecrets(service, version, carriedBefore?.version ?? null);
     const carried = await readCarried(state, service);
     if (carried !== null) await placeCertificates(options, service, carried);
     if (versions !== null) await collectPackages(options, service);
     if (versions !== null) await this.#exchangeCommit(service);
+
     const checked = exchanged.ok ? await this.#checkBinding(service) : exchanged;
+    // Report the first failure: of the secrets, then of the binding, then of the last exchange of the commit.
     return checked.ok ? (this.#commits.get(service)?.outcome ?? checked) : checked;
   }
 
@@ -159,7 +163,7 @@ export class PackageKeeper {
   async #exchangeCommit(service: string): Promise<void> {
     const options = this.#options;
     const { held } = await readInventory(options.context.directories.state, service);
-    const plan = held.find((one) => one.package === claimOf(options, service)?.release)?.plan;
+    const plan = held.find((entry) => entry.package === claimOf(options, service)?.release)?.plan;
     if (plan === undefined) return void this.#commits.delete(service);
     const { commit, origin } = plan.source;
     if (!this.#isDue(`commit ${service}`, COMMITS_MS) && this.#commits.get(service)?.commit === commit) return;
@@ -170,20 +174,24 @@ export class PackageKeeper {
     this.#commits.set(service, { commit, outcome });
   }
 
-  async #exchange(service: string, version: string | null, known: string | null): Promise<Outcome<unknown>> {
+  async #exchangeSecrets(
+    service: string,
+    version: string | null,
+    localVersion: string | null,
+  ): Promise<Outcome<unknown>> {
     const options = this.#options;
     if (isHome(options, service)) {
       return (await isPublished(options, service, version)) ? ok(null) : publishSecrets(options, service, null);
     }
-    const received = version === known ? ok(null) : await receiveSecrets(options, service);
+    const received = version === localVersion ? ok(null) : await receiveSecrets(options, service);
     // A standby imports at once, because its start does not wait for a slow bucket.
     const isStandby = options.context.fleet.last.fleet.bindings.get(service)?.binding.region !== undefined;
     return received.ok && isStandby ? importSecrets(options, service) : received;
   }
 
   /**
-   * Reports an edited binding, except on the home, where an edit is the next deployment. Elsewhere it would be a
-   * surprise after a move.
+   * Reports an edited binding, because the edit would be a surprise after a move to this machine. On the home an edit
+   * is normal: it is the next deployment.
    */
   async #checkBinding(service: string): Promise<Outcome<unknown>> {
     const { context } = this.#options;

@@ -23,14 +23,16 @@ const isSameVersion = (later: AnyPlan, earlier: AnyPlan): boolean =>
  */
 export function joinVersions(local: readonly LocalVersion[], carried: readonly LiveVersion[]): readonly LiveVersion[] {
   if (local[0] !== undefined && local[0].plan.region === undefined) return [];
-  const own = local
-    .filter(({ plan }, at) => {
-      const later = local[at - 1];
+  const distinctLocal = local
+    .filter(({ plan }, index) => {
+      const later = local[index - 1];
       return later === undefined || !isSameVersion(later.plan, plan);
     })
-    .map((one) => ({ package: one.package, ref: pinnedRef(one.plan) }));
-  const earlier = carried.filter((one) => one.package === null || local.every((here) => here.package !== one.package));
-  return [...own, ...earlier].slice(0, 2);
+    .map((version) => ({ package: version.package, ref: pinnedRef(version.plan) }));
+  const earlier = carried.filter(
+    (version) => version.package === null || local.every((localVersion) => localVersion.package !== version.package),
+  );
+  return [...distinctLocal, ...earlier].slice(0, 2);
 }
 
 /** The live version and the one before, as far as they are known. */

@@ -32,9 +32,9 @@ export interface S3Connection {
 export async function connect(settings: BucketSettings): Promise<Outcome<S3Connection>> {
   const location = parseBucketUrl(settings.url);
   if (!location.ok) return location;
-  const first = settings.credentials === 'instance-role' ? ok(null) : await readKey(settings);
-  if (!first.ok) return first;
-  const credentials = keyProvider(settings, first.value);
+  const initialKey = settings.credentials === 'instance-role' ? ok(null) : await readKey(settings);
+  if (!initialKey.ok) return initialKey;
+  const credentials = keyProvider(settings, initialKey.value);
   const trusted = location.value.endpoint.startsWith('https:') ? await trustedAuthorities(settings.caFile) : ok(null);
   if (!trusted.ok) return trusted;
   const httpsAgent = trusted.value === null ? {} : { secureContext: trusted.value };
@@ -47,15 +47,15 @@ export async function connect(settings: BucketSettings): Promise<Outcome<S3Conne
 /** Rereads the key every minute, so that it can be rotated. If a read fails, the previous key is used. */
 function keyProvider(
   settings: BucketSettings,
-  first: BucketKey | null,
+  initialKey: BucketKey | null,
 ): () => Promise<BucketKey & { expiration: Date }> {
   const clock = systemClock();
-  let last = first;
+  let lastKey = initialKey;
   return async () => {
     const read = await readKey(settings);
-    if (read.ok) last = read.value;
-    else if (last === null) throw new Refused(read.refusal);
-    return { ...last, expiration: new Date(clock.wallMs() + SDK_MARGIN_MS + KEY_KEPT_MS) };
+    if (read.ok) lastKey = read.value;
+    else if (lastKey === null) throw new Refused(read.refusal);
+    return { ...lastKey, expiration: new Date(clock.wallMs() + SDK_MARGIN_MS + KEY_KEPT_MS) };
   };
 }
 

@@ -21,17 +21,17 @@ type Profile = Map<string, string>;
 
 /** Reads a credentials file, which must not be readable by other users. A refusal never includes any of its content. */
 export async function readCredentialsFile(file: string): Promise<Outcome<BucketKey>> {
-  const named = `The bucket's credentials file ${file}`;
-  const read = await readSecretFile(await realpath(file).catch(() => file), named);
-  if (read.ok) return parseCredentials(read.value, named);
-  const more = read.refusal.code === 'secret-readable-by-others' ? { remedy: `Run: chmod 600 '${file}'` } : {};
-  return refused(refusal('bucket-credentials-unusable', read.refusal.reason, more));
+  const label = `The bucket's credentials file ${file}`;
+  const read = await readSecretFile(await realpath(file).catch(() => file), label);
+  if (read.ok) return parseCredentials(read.value, label);
+  const advice = read.refusal.code === 'secret-readable-by-others' ? { remedy: `Run: chmod 600 '${file}'` } : {};
+  return refused(refusal('bucket-credentials-unusable', read.refusal.reason, advice));
 }
 
 /** Takes AWS's credentials file, lines of `NAME=value`, and the CSV file that AWS's console offers. */
-export function parseCredentials(source: string | Uint8Array, named = 'The text'): Outcome<BucketKey> {
+export function parseCredentials(source: string | Uint8Array, label = 'The text'): Outcome<BucketKey> {
   const unusable = (because: string): Outcome<never> =>
-    refused(refusal('bucket-credentials-unusable', `${named} ${because}.`));
+    refused(refusal('bucket-credentials-unusable', `${label} ${because}.`));
   const decoded = decodeText(source);
   if ('fault' in decoded) return unusable('is not UTF-8 text');
   const profiles = profilesOf(decoded.text);
@@ -54,27 +54,31 @@ export function credentialsText({ accessKeyId, secretAccessKey, sessionToken }: 
 
 function profilesOf(text: string): ReadonlyMap<string, Profile> {
   const lines = text.split('\n').map((line) => line.trim());
+  // The console's CSV file has the names in its first line, and the values in its second.
   const [head = [], row = []] = lines.map((line) => line.split(','));
-  if (head.map(plainName).includes('secretaccesskey')) {
-    return new Map([['default', new Map(head.map((name, column) => [plainName(name), bare(row[column] ?? '')]))]]);
+  if (head.map(normalName).includes('secretaccesskey')) {
+    return new Map([
+      ['default', new Map(head.map((name, column) => [normalName(name), bareValue(row[column] ?? '')]))],
+    ]);
   }
+
   const profiles = new Map<string, Profile>();
   let current = 'default';
   for (const line of lines) {
     current = /^\[\s*(?:profile\s+)?(.*?)\s*\]/.exec(line)?.[1] ?? current;
     const [, name, value] = /^(?:export\s+)?(\w[\w -]*?)\s*[=:]\s*(.*)$/.exec(line) ?? [];
     if (name === undefined || value === undefined) continue;
-    profiles.set(current, (profiles.get(current) ?? new Map<string, string>()).set(plainName(name), bare(value)));
+    profiles.set(current, (profiles.get(current) ?? new Map<string, string>()).set(normalName(name), bareValue(value)));
   }
   return profiles;
 }
 
-const plainName = (name: string): string =>
+const normalName = (name: string): string =>
   name
     .toLowerCase()
     .replace(/[^a-z0-9]/g, '')
     .replace(/^(?:aws|s3|r2|scw|minio|litestream)/, '');
 
 /** Strips quotes and a trailing comment. */
-const bare = (value: string): string =>
+const bareValue = (value: string): string =>
   /^(["'])(.*?)\1(?:\s+[#;].*)?$/.exec(value)?.[2] ?? value.replace(/\s+[#;].*$/, '');

@@ -39,9 +39,9 @@ export function parseBucketUrl(given: string): Outcome<BucketLocation> {
   // Do not echo the URL. It is typically unparsable because it contains a key with a slash.
   if (url === null) return invalid('cannot be read');
   if (url.username !== '' || url.password !== '') return invalid('holds a key, which belongs in the credentials file');
-  const stranger = [...url.searchParams.keys()].find((name) => name !== 'region');
-  if (stranger !== undefined && !AWS_CONSOLE.test(url.hostname)) {
-    return invalid(`has the parameter ${stranger}, and only region is known`);
+  const unknownParameter = [...url.searchParams.keys()].find((name) => name !== 'region');
+  if (unknownParameter !== undefined && !AWS_CONSOLE.test(url.hostname)) {
+    return invalid(`has the parameter ${unknownParameter}, and only region is known`);
   }
   const region = url.searchParams.get('region');
   if (region !== null && !/^[\w-]+$/.test(region)) return invalid(`has the region "${region}"`);
@@ -52,24 +52,28 @@ export function parseBucketUrl(given: string): Outcome<BucketLocation> {
   if (url.protocol === 'http:' && !isPrivate(url.hostname)) {
     return invalid(`uses http, and ${url.hostname} is no private address: use https`);
   }
-  const known = PROVIDERS.map((host) => host.exec(url.hostname)?.groups).find((groups) => groups !== undefined) ?? {};
-  const host = known['store'] ?? url.hostname;
-  const signingRegion = region ?? known['region'] ?? (host.endsWith('.cloudflarestorage.com') ? 'auto' : 'us-east-1');
-  const names = known['bucket'] === undefined ? path : [known['bucket'], ...path];
+
+  const hostParts =
+    PROVIDERS.map((host) => host.exec(url.hostname)?.groups).find((groups) => groups !== undefined) ?? {};
+  const host = hostParts['store'] ?? url.hostname;
+  const signingRegion =
+    region ?? hostParts['region'] ?? (host.endsWith('.cloudflarestorage.com') ? 'auto' : 'us-east-1');
+  const names = hostParts['bucket'] === undefined ? path : [hostParts['bucket'], ...path];
   if (host === 's3.amazonaws.com') return atAws(names, signingRegion);
-  return located(`${url.protocol}//${host}${url.port === '' ? '' : `:${url.port}`}`, names, signingRegion);
+  return buildLocation(`${url.protocol}//${host}${url.port === '' ? '' : `:${url.port}`}`, names, signingRegion);
 }
 
 function atAws(names: readonly string[], region: string | null): Outcome<BucketLocation> {
   if (region === null) return invalid("does not say the bucket's region at AWS: add it, as in ?region=eu-central-1");
-  return located(`https://s3.${region}.amazonaws.com`, names, region);
+  return buildLocation(`https://s3.${region}.amazonaws.com`, names, region);
 }
 
-function located(endpoint: string, names: readonly string[], signingRegion: string): Outcome<BucketLocation> {
+function buildLocation(endpoint: string, names: readonly string[], signingRegion: string): Outcome<BucketLocation> {
   const [bucket, ...folders] = names;
   if (bucket === undefined) return invalid(`names no bucket: add its name, as in ${endpoint}/NAME`);
-  const odd = names.find((name) => !/^[\w.-]+$/.test(name));
-  if (odd !== undefined) return invalid(`has "${odd}" in its path: use letters, digits, dots, dashes and underscores`);
+  const invalidName = names.find((name) => !/^[\w.-]+$/.test(name));
+  if (invalidName !== undefined)
+    return invalid(`has "${invalidName}" in its path: use letters, digits, dots, dashes and underscores`);
   // AWS wants the bucket's name in the host, but its certificate does not cover names with dots.
   const pathStyle = !AWS.test(new URL(endpoint).hostname) || bucket.includes('.');
   return ok({ endpoint, bucket, prefix: folders.map((folder) => `${folder}/`).join(''), signingRegion, pathStyle });

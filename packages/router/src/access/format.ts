@@ -31,20 +31,20 @@ const DROPPED = /^(\d{13})\tdropped (\d+)$/;
 
 /** Returns `null` for a line that a full disk or a crash has truncated. */
 export function parseAccessLine(line: string): AccessRecord | null {
-  const one = REQUEST.exec(line);
-  if (one === null) {
+  const match = REQUEST.exec(line);
+  if (match === null) {
     const [, at, dropped] = DROPPED.exec(line) ?? [];
     return dropped === undefined ? null : { atMs: Number(at), dropped: Number(dropped) };
   }
   // Each deployment parses 50,000 lines, so the match is read by index, which creates no temporary array or object.
   return {
-    atMs: Number(one[1]),
-    client: one[2] ?? '',
-    method: one[3] ?? '',
-    host: one[4] ?? '',
-    path: one[5] ?? '',
-    status: Number(one[6]),
-    bytes: Number(one[7]),
-    durationMs: Number(one[8]) / 1_000,
+    atMs: Number(match[1]),
+    client: match[2] ?? '',
+    method: match[3] ?? '',
+    host: match[4] ?? '',
+    path: match[5] ?? '',
+    status: Number(match[6]),
+    bytes: Number(match[7]),
+    durationMs: Number(match[8]) / 1_000,
   };
 }

@@ -18,7 +18,7 @@ const FIXES_BYTES = /^(?:content-encoding|content-md5|(?:[\w-]+-)?digest|signatu
 const ACCEPT_ENCODING = /^accept-encoding:([^\r]*)/gim;
 const VARY = /^vary:([^\r]*)/gim;
 
-const membersOf = (lines: string, field: RegExp): readonly string[] =>
+const listItems = (lines: string, field: RegExp): readonly string[] =>
   [...lines.matchAll(field)].flatMap(([, value = '']) => listOf(value));
 
 /** Whether the client accepts gzip, and does not prefer the plain body (RFC 9110, 12.5.3). */
@@ -27,7 +27,7 @@ export function wantsGzip({ lines, minor }: RequestHead): boolean {
   // tell a complete body of unknown length from a truncated one.
   if (minor === 0 || /^range:/im.test(lines) || NO_TRANSFORM.test(lines)) return false;
   const weights = new Map<string, number>();
-  for (const member of membersOf(lines, ACCEPT_ENCODING)) {
+  for (const member of listItems(lines, ACCEPT_ENCODING)) {
     const [coding = '', weight = 'q=1'] = member.split(';').map((part) => part.trim());
     weights.set(coding, Number(weight.slice('q='.length)));
   }
@@ -40,12 +40,16 @@ export function isCompressible({ status, type, framing, lines }: AnswerHead): bo
   if (type === null || status === 204 || status === 205) return false;
   if (status !== 206 && typeof framing === 'number' && framing < LIMITS.compressFromBytes) return false;
   const mediaType = type.replace(/;.*/s, '').trim().toLowerCase();
-  return COMPRESSIBLE_TYPES.some((one) => one.test(mediaType)) && !FIXES_BYTES.test(lines) && !NO_TRANSFORM.test(lines);
+  return (
+    COMPRESSIBLE_TYPES.some((pattern) => pattern.test(mediaType)) &&
+    !FIXES_BYTES.test(lines) &&
+    !NO_TRANSFORM.test(lines)
+  );
 }
 
 /** Tells caches that the answer depends on `Accept-Encoding` (RFC 9110, 12.5.5). */
 export function withVary(lines: string): string {
-  const names = membersOf(lines, VARY);
+  const names = listItems(lines, VARY);
   if (names.includes('accept-encoding') || names.includes('*')) return lines;
   // Extend the existing `Vary` line, because some caches read only one.
   if (names.length > 0) return lines.replace(/^vary:[^\r]*/im, '$&, Accept-Encoding');

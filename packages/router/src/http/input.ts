@@ -13,9 +13,7 @@ export interface Untaken {
 export class Input {
   #bytes = NO_BYTES;
   #at = 0;
-  /**
-   * How much of an incomplete section was already searched, so that one arriving byte by byte is searched only once.
-   */
+  /** How many bytes of an incomplete section were already searched. They are not searched again when more arrive. */
   #searched = 0;
 
   get length(): number {
@@ -65,6 +63,7 @@ export class Input {
   takeSection(limitBytes: number): string | Untaken {
     const bytes = this.#bytes;
     const from = this.#at + this.#searched;
+    // Go back three bytes, because the empty line's four bytes may have arrived in two reads.
     const end = bytes.indexOf(EMPTY_LINE, Math.max(this.#at, from - 3));
     if (end !== -1) return this.#takeText(end + EMPTY_LINE.length, limitBytes);
     if (this.length >= limitBytes) return { because: 'too-long' };

@@ -36,7 +36,10 @@ export class Peer {
     this.#isTransparent = proxies.isTransparent?.() === true;
   }
 
-  /** `Forwarded` (RFC 7239), its `X-` forms and `Via` (RFC 9110, 7.6.3). `claimed`: those that the peer sent. */
+  /**
+   * Returns the header lines `Forwarded` (RFC 7239), its `X-` forms and `Via` (RFC 9110, 7.6.3). `claimed` holds the
+   * forwarding headers that the peer itself sent.
+   */
   forwardedLines(host: string, target: string, claimed: ReadonlyMap<string, string> | null): string {
     if (this.#isTransparent) return this.#asClaimed(claimed);
     if (claimed !== null && this.#proxies.isProxy(this.#address, host, target)) return this.#build(host, claimed);
@@ -59,8 +62,8 @@ export class Peer {
   }
 
   #build(host: string, claimed: ReadonlyMap<string, string> | null): string {
-    const appended = (name: string, own: string): string =>
-      claimed?.has(name) === true ? `${claimed.get(name)}, ${own}` : own;
+    const appended = (name: string, thisHop: string): string =>
+      claimed?.has(name) === true ? `${claimed.get(name)}, ${thisHop}` : thisHop;
     const node = this.#address.includes(':') ? `"[${this.#address}]"` : this.#address;
     const quotedHost = /^[\w.:[\]-]+$/.test(host) ? `;host="${host}"` : '';
     const forwardedHost = claimed?.get('x-forwarded-host') ?? host;

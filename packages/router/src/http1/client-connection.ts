@@ -47,7 +47,7 @@ export class ClientConnection implements ClientSide, Connection {
   #bodyWanted = false;
   #awaitsContinue = false;
   #answerBody: 'framed' | 'until-close' | 'none' = 'none';
-  #saidClose = false;
+  #announcedClose = false;
 
   /** `passed` is set if the peer is another router of the region that forwards requests. */
   constructor(socket: Socket, host: ConnectionHost, passed?: { readonly passes: number; readonly peer: Forwarding }) {
@@ -107,10 +107,11 @@ export class ClientConnection implements ClientSide, Connection {
     // HTTP/1.0 has no chunks (RFC 9112, 6.1), so a body of unknown length ends with the connection. Other clients get
     // chunks, which show whether the body is complete.
     else this.#answerBody = length === null && request?.minor === 0 ? 'until-close' : 'framed';
+
     const framing = length ?? (this.#answerBody === 'framed' ? 'chunked' : null);
-    this.#saidClose = !this.#carriesAnother(rest === 'unwanted');
-    const own = (head.dated ? '' : this.#host.dateLine()) + framingLine(framing);
-    const text = head.statusLine + head.lines + own + (this.#saidClose ? CLOSE : KEEP_ALIVE);
+    this.#announcedClose = !this.#carriesAnother(rest === 'unwanted');
+    const addedLines = (head.dated ? '' : this.#host.dateLine()) + framingLine(framing);
+    const text = head.statusLine + head.lines + addedLines + (this.#announcedClose ? CLOSE : KEEP_ALIVE);
     this.#writer.begin(text, framing === 'chunked');
   }
 
@@ -205,6 +206,7 @@ export class ClientConnection implements ClientSide, Connection {
       if (text.because === 'malformed') refuse(this, 'request-malformed');
       return 'wait';
     }
+
     const head = readRequestHead(text, this.#peer);
     if (typeof head === 'string') refuse(this, head);
     else this.#begin(head);
@@ -246,7 +248,7 @@ export class ClientConnection implements ClientSide, Connection {
     this.#request = null;
     this.#events = null;
     this.#phaseClock.restart();
-    if (this.#saidClose) return this.#end(isAllRead ? 'when-flushed' : 'linger');
+    if (this.#announcedClose) return this.#end(isAllRead ? 'when-flushed' : 'linger');
     // The rest of the body is read and dropped, so that the connection can carry the next request.
     this.#bodyWanted = true;
     this.#advance();

@@ -64,6 +64,7 @@ export class ClientSession implements Connection, StreamOwner {
   }
 
   closed(stream: ClientStream): void {
+    // Remove the stream by moving the last one into its place.
     const last = this.#streams.pop() ?? stream;
     if (last !== stream) this.#streams[this.#streams.indexOf(stream)] = last;
   }

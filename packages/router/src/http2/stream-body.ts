@@ -18,32 +18,32 @@ interface BodySink {
 export function readBody(stream: Http2Stream, framing: Framing, barrier: FaultBarrier, sink: BodySink): void {
   let leftBytes = typeof framing === 'number' ? framing : null;
   let trailers: string | null = '';
-  const data = (piece: Buffer): void => {
+  const onData = (piece: Buffer): void => {
     if (leftBytes !== null) leftBytes -= piece.length;
     if (leftBytes !== null && leftBytes < 0) sink.broken();
     else sink.piece(piece, null);
   };
-  const trailed = (_headers: unknown, _flags: number, raw: readonly string[] = []): void => {
+  const onTrailers = (_headers: unknown, _flags: number, raw: readonly string[] = []): void => {
     trailers = trailersOf(raw);
   };
-  const end = (): void => {
+  const onEnd = (): void => {
     // Node also emits `end` for a stream that was reset or lost its connection.
     const isCut = stream.destroyed || (stream.closed && stream.rstCode !== 0);
     if (isCut || trailers === null || (leftBytes ?? 0) !== 0) sink.broken();
     else sink.piece(NO_BYTES, trailers);
   };
-  stream.on('data', barrier(data)).on('trailers', barrier(trailed)).on('end', barrier(end));
+  stream.on('data', barrier(onData)).on('trailers', barrier(onTrailers)).on('end', barrier(onEnd));
 }
 
 /**
- * Calls `tell` when the peer ends its side cleanly (END_STREAM), even while the stream is paused. Node has no event for
- * this. It emits the same `end` after a reset without an error, but in that case it marks the stream closed before it
- * pushes the end.
+ * Calls `listener` when the peer ends its side cleanly (END_STREAM), even while the stream is paused. Node has no event
+ * for this, and emits the same `end` after a reset without an error. So this function wraps `push`: after a reset, Node
+ * marks the stream closed before it pushes the end.
  */
-export function onEndStream(stream: Http2Stream, tell: () => void): void {
+export function onEndStream(stream: Http2Stream, listener: () => void): void {
   const push = stream.push.bind(stream);
   stream.push = (piece: Buffer | null): boolean => {
-    if (piece === null && !stream.closed && !stream.destroyed) tell();
+    if (piece === null && !stream.closed && !stream.destroyed) listener();
     return push(piece);
   };
 }

@@ -33,6 +33,7 @@ export const beginsLikeHost = (target: string): boolean => target[1] === '/' || 
 export function isAmbiguous(longestFirst: readonly Prefixed[], target: string): boolean {
   const query = target.indexOf('?');
   const path = query === -1 ? target : target.slice(0, query);
+  // Fast path: without these characters, every reading of the path is the same.
   if (!/[%\\;#]|\/[./]/.test(path)) return false;
   const literal = longestMatch(longestFirst, path);
   // Try both orders: a servlet container drops path parameters before it decodes, and other servers do so after.

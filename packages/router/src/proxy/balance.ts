@@ -33,6 +33,6 @@ export function stickyMember(members: readonly Member[], client: string): Member
 /** The members that take requests and are not shunned. If there is none, returns all members. */
 export function preferred(members: readonly Member[], shunned: readonly string[]): readonly Member[] {
   if (shunned.length === 0) return members;
-  const well = members.filter(({ absence, identity }) => absence === null && !shunned.includes(identity.activation));
-  return well.length === 0 ? members : well;
+  const usable = members.filter(({ absence, identity }) => absence === null && !shunned.includes(identity.activation));
+  return usable.length === 0 ? members : usable;
 }

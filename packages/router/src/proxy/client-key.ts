@@ -34,7 +34,7 @@ export function bareAddress(hop: string): string {
 /** `null` if the request has no such cookie, or an empty one. */
 export function cookieOf(lines: string, name: string): string | null {
   for (const [, list = ''] of lines.matchAll(/^cookie:([^\r]*)/gim)) {
-    const pair = list.split(';').find((one) => one.trimStart().startsWith(`${name}=`));
+    const pair = list.split(';').find((cookie) => cookie.trimStart().startsWith(`${name}=`));
     if (pair !== undefined) return pair.trim().slice(name.length + 1) || null;
   }
   return null;

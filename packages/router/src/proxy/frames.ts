@@ -10,15 +10,15 @@ const NO_CODE = 1005;
  */
 export class Frames {
   readonly #header = Buffer.alloc(HEADER_BYTES);
-  #have = 0;
-  #payload = 0;
+  #headerRead = 0;
+  #payloadLeft = 0;
   #closing = false;
   #code = 0;
   #codeBytes = 0;
 
-  /** Between two frames. */
+  /** Whether the stream is between two frames. */
   get between(): boolean {
-    return this.#have === 0 && this.#payload === 0;
+    return this.#headerRead === 0 && this.#payloadLeft === 0;
   }
 
   /** A close frame has begun: no frame may follow it. */
@@ -34,23 +34,23 @@ export class Frames {
 
   /** Advances from `at` to the end of the current frame or of the chunk, and returns that position. */
   walk(chunk: Buffer, at: number): number {
-    let place = at;
-    while (place < chunk.length) {
-      if (this.#payload > 0) {
-        const step = Math.min(this.#payload, chunk.length - place);
-        if (this.#closing) this.#readCode(chunk.subarray(place, place + step));
-        this.#payload -= step;
-        place += step;
+    let offset = at;
+    while (offset < chunk.length) {
+      if (this.#payloadLeft > 0) {
+        const step = Math.min(this.#payloadLeft, chunk.length - offset);
+        if (this.#closing) this.#readCode(chunk.subarray(offset, offset + step));
+        this.#payloadLeft -= step;
+        offset += step;
       } else {
-        this.#header[this.#have++] = chunk[place++] ?? 0;
-        if (this.#have < headerBytes(this.#header, this.#have)) continue;
-        this.#payload = payloadBytes(this.#header);
+        this.#header[this.#headerRead++] = chunk[offset++] ?? 0;
+        if (this.#headerRead < headerBytes(this.#header, this.#headerRead)) continue;
+        this.#payloadLeft = payloadBytes(this.#header);
         this.#closing ||= ((this.#header[0] ?? 0) & 0x0f) === OPCODE_CLOSE;
-        this.#have = 0;
+        this.#headerRead = 0;
       }
-      if (this.#payload === 0) return place;
+      if (this.#payloadLeft === 0) return offset;
     }
-    return place;
+    return offset;
   }
 
   #readCode(payload: Buffer): void {
@@ -63,8 +63,8 @@ export class Frames {
 
 const lengthCode = (header: Buffer): number => (header[1] ?? 0) & 0x7f;
 
-function headerBytes(header: Buffer, have: number): number {
-  if (have < 2) return 2;
+function headerBytes(header: Buffer, bytesRead: number): number {
+  if (bytesRead < 2) return 2;
   const code = lengthCode(header);
   const masked = ((header[1] ?? 0) & 0x80) !== 0;
   return 2 + (code === 126 ? 2 : code === 127 ? 8 : 0) + (masked ? 4 : 0);

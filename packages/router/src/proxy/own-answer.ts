@@ -60,18 +60,19 @@ export function refuse(client: ClientSide, code: RefusalCode): void {
   const { reason, remedy } = catalogue[code];
   const status = STATUS[code];
   const inMaintenance = code === 'route-in-maintenance';
-  const again = status === 503 ? `Retry-After: ${inMaintenance ? 60 : 1}\r\n` : '';
+  const retryLine = status === 503 ? `Retry-After: ${inMaintenance ? 60 : 1}\r\n` : '';
   const hasPage = status === 502 || status === 503 || status === 504;
   const page = hasPage ? client.pageFor?.(inMaintenance ? 'maintenance' : status) : undefined;
   // A service's own page gets no `Idunn-Refused` header, so that another router forwards it unchanged.
-  if (page !== undefined) return answer(client, status, `${PAGE_LINES}${again}`, page);
-  const mark = (client.passes ?? 0) > 0 ? `Idunn-Refused: ${code}\r\n` : '';
-  const login = status === 401 ? 'WWW-Authenticate: Basic realm="Private", charset="UTF-8"\r\n' : '';
+  if (page !== undefined) return answer(client, status, `${PAGE_LINES}${retryLine}`, page);
+
+  const refusedLine = (client.passes ?? 0) > 0 ? `Idunn-Refused: ${code}\r\n` : '';
+  const loginLine = status === 401 ? 'WWW-Authenticate: Basic realm="Private", charset="UTF-8"\r\n' : '';
   // A request from another router gets no HTML page here. The first router needs the `Idunn-Refused` header to count
   // the refusal, and then makes the page itself.
-  if (mark === '' && acceptsHtml(client.requestLines ?? ''))
-    return answer(client, status, `${PAGE_LINES}${again}${login}`, visitorPage(code, status));
-  const lines = `Content-Type: application/json\r\nCache-Control: no-store\r\n${again}${mark}${login}`;
+  if (refusedLine === '' && acceptsHtml(client.requestLines ?? ''))
+    return answer(client, status, `${PAGE_LINES}${retryLine}${loginLine}`, visitorPage(code, status));
+  const lines = `Content-Type: application/json\r\nCache-Control: no-store\r\n${retryLine}${refusedLine}${loginLine}`;
   answer(client, status, lines, Buffer.from(`${JSON.stringify({ code, reason, remedy })}\n`));
 }
 

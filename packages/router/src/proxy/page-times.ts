@@ -14,7 +14,7 @@ export function pageOf({ method, target }: RequestLine): string {
 const sectionOf = ({ method, target }: RequestLine): string =>
   `${method} ${/^\/[^/?]*\//.exec(target.slice(0, LIMITS.timedTargetBytes))?.[0] ?? '/'}`;
 
-function keep(times: Map<string, number>, key: string, ms: number, pick: typeof Math.max): void {
+function recordTime(times: Map<string, number>, key: string, ms: number, pick: typeof Math.max): void {
   if (times.has(key) || times.size < LIMITS.timedPages) times.set(key, pick(times.get(key) ?? ms, ms));
 }
 
@@ -26,14 +26,14 @@ export class PageTimes {
   readonly #longestUnrepeatable = new Map<string, number>();
 
   finished(request: RequestLine, tookMs: number): void {
-    keep(this.#quickestAnswer, pageOf(request), tookMs, Math.min);
+    recordTime(this.#quickestAnswer, pageOf(request), tookMs, Math.min);
   }
 
   stillOpen(request: RequestLine, ageMs: number, isRepeatable: boolean): void {
     const page = pageOf(request);
-    keep(this.#longestOpen, page, ageMs, Math.max);
+    recordTime(this.#longestOpen, page, ageMs, Math.max);
     if (isRepeatable) return;
-    for (const key of [page, sectionOf(request)]) keep(this.#longestUnrepeatable, key, ageMs, Math.max);
+    for (const key of [page, sectionOf(request)]) recordTime(this.#longestUnrepeatable, key, ageMs, Math.max);
   }
 
   hasOnlySlowAnswers(request: RequestLine): boolean {

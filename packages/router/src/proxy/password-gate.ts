@@ -13,7 +13,12 @@ const AUTHORIZATION = new Set(['authorization']);
 /** How many requests, and how many different logins, may wait for scrypt. One client must not take all the room. */
 const WAITING_LIMIT = { requests: 2_048, logins: 64 };
 const CLIENT_LIMIT = { requests: 1_024, logins: 4 };
-const UNHEARD = { requestBody: ignore, requestMalformed: ignore, clientDrained: ignore, clientHalfClosed: ignore };
+const IGNORED_EVENTS = {
+  requestBody: ignore,
+  requestMalformed: ignore,
+  clientDrained: ignore,
+  clientHalfClosed: ignore,
+};
 
 /** Removes the `Authorization` header. An app would mistake the router's login for one of its own users, or log it. */
 export const withoutLogin = (head: RequestHead): RequestHead => ({
@@ -31,7 +36,7 @@ export class PasswordGate {
   readonly #checks = new Map<string, Promise<void>>();
   /** For each client, how many of its requests wait, and how many of the checks it began. */
   readonly #clients = new Map<string, typeof CLIENT_LIMIT>();
-  #right: Buffer | null = null;
+  #correctDigest: Buffer | null = null;
   #waiting = 0;
 
   constructor(hash: string, faulted: (error: unknown) => void) {
@@ -41,13 +46,16 @@ export class PasswordGate {
 
   /** Calls `pass` if the request has the right login, and otherwise answers it. */
   check(client: ClientSide, head: RequestHead, trusts: TrustsPeer, pass: () => void): void {
-    const given = BASIC.exec(head.lines)?.[1];
-    if (given === undefined) return refuse(client, 'request-password-needed');
-    const digest = loginDigest(Buffer.from(given, 'base64').toString());
+    const login = BASIC.exec(head.lines)?.[1];
+    if (login === undefined) return refuse(client, 'request-password-needed');
+    const digest = loginDigest(Buffer.from(login, 'base64').toString());
     const decide = (): void =>
-      this.#right !== null && timingSafeEqual(this.#right, digest) ? pass() : refuse(client, 'request-password-needed');
-    if (this.#right !== null) return decide();
-    const leave = this.#enter(networkOf(clientAddress(head.lines, trusts)), this.#checks.has(given) ? 0 : 1);
+      this.#correctDigest !== null && timingSafeEqual(this.#correctDigest, digest)
+        ? pass()
+        : refuse(client, 'request-password-needed');
+    if (this.#correctDigest !== null) return decide();
+
+    const leave = this.#enter(networkOf(clientAddress(head.lines, trusts)), this.#checks.has(login) ? 0 : 1);
     if (leave === null) return refuse(client, 'request-password-busy');
     let isGone = false;
     const faulted = (error: unknown): void => {
@@ -55,9 +63,10 @@ export class PasswordGate {
       this.#faulted(error);
       client.abort();
     };
-    client.listen({ ...UNHEARD, faulted, clientGone: () => void (isGone = true) });
-    const checked = this.#checks.get(given) ?? this.#learn(digest).finally(() => this.#checks.delete(given));
-    this.#checks.set(given, checked);
+    client.listen({ ...IGNORED_EVENTS, faulted, clientGone: () => void (isGone = true) });
+
+    const checked = this.#checks.get(login) ?? this.#verifyLogin(digest).finally(() => this.#checks.delete(login));
+    this.#checks.set(login, checked);
     checked
       .finally(leave)
       .then(() => (isGone ? undefined : decide()))
@@ -66,24 +75,24 @@ export class PasswordGate {
 
   /** Counts a waiting request, and returns the function that ends its wait. `null` if there is no room. */
   #enter(network: string, newLogins: number): (() => void) | null {
-    const own = this.#clients.get(network) ?? { requests: 0, logins: 0 };
-    if (own.requests >= CLIENT_LIMIT.requests || own.logins + newLogins > CLIENT_LIMIT.logins) return null;
+    const usage = this.#clients.get(network) ?? { requests: 0, logins: 0 };
+    if (usage.requests >= CLIENT_LIMIT.requests || usage.logins + newLogins > CLIENT_LIMIT.logins) return null;
     if (this.#waiting >= WAITING_LIMIT.requests || this.#checks.size + newLogins > WAITING_LIMIT.logins) return null;
     const count = (step: number): void => {
       this.#waiting += step;
-      own.requests += step;
-      own.logins += step * newLogins;
-      if (own.requests === 0) this.#clients.delete(network);
+      usage.requests += step;
+      usage.logins += step * newLogins;
+      if (usage.requests === 0) this.#clients.delete(network);
     };
-    this.#clients.set(network, own);
+    this.#clients.set(network, usage);
     count(1);
     return () => count(-1);
   }
 
   /** Hashes one login at a time, so that guesses take neither all threads nor much memory. */
-  async #learn(digest: Buffer): Promise<void> {
+  async #verifyLogin(digest: Buffer): Promise<void> {
     await Promise.allSettled(this.#checks.values());
-    if (this.#right !== null) return;
-    if ((await loginHash(digest, this.hash.split(':')[1] ?? '')) === this.hash) this.#right = digest;
+    if (this.#correctDigest !== null) return;
+    if ((await loginHash(digest, this.hash.split(':')[1] ?? '')) === this.hash) this.#correctDigest = digest;
   }
 }

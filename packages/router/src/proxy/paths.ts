@@ -57,13 +57,15 @@ export class Paths {
     if (mount === undefined) return refuse(client, 'request-path-unrouted');
     const { route, prefix } = mount;
     if (reachable?.has(route) !== true) return refuse(client, 'request-misdirected');
+
     const strips = route.contract?.stripPrefix === true;
     const target = strips && observed === undefined ? stripped(prefix, head.target) : head.target;
     if (observed === undefined && (beginsLikeHost(target) || isAmbiguous(this.#mounts, head.target))) {
       return refuse(client, 'request-path-ambiguous');
     }
-    const passed = CLAIMED_PREFIX.test(head.lines) ? without(head.lines, SPELLINGS) : head.lines;
-    const lines = strips ? `${passed}X-Forwarded-Prefix: ${prefix}\r\n` : passed;
+
+    const cleanLines = CLAIMED_PREFIX.test(head.lines) ? without(head.lines, SPELLINGS) : head.lines;
+    const lines = strips ? `${cleanLines}X-Forwarded-Prefix: ${prefix}\r\n` : cleanLines;
     route.accept(client, { ...head, target, lines }, head.target);
   }
 

@@ -35,8 +35,8 @@ export class Placement {
   #side: ShareSide | null = null;
   #counted: Counted | null = null;
   /** The side that the request last left. After leaving the candidate, it stays with the incumbent. */
-  #left: ShareSide | null = null;
-  #counts = true;
+  #abandonedSide: ShareSide | null = null;
+  #isCounted = true;
 
   constructor(route: IncumbentSide, share: Sharer, client: number, isRead: boolean) {
     this.#route = route;
@@ -78,8 +78,8 @@ export class Placement {
   handBack(): boolean {
     if (this.#side !== 'candidate') return false;
     this.#counted?.end(this.#isRead ? 'handedBack' : 'serverErrors', !this.#isRead);
-    this.#left = 'candidate';
-    this.#counts = !this.#isRead;
+    this.#abandonedSide = 'candidate';
+    this.#isCounted = !this.#isRead;
     return true;
   }
 
@@ -116,8 +116,8 @@ export class Placement {
   }
 
   get #isForCandidate(): boolean {
-    if (this.#left === 'candidate' || this.#share.candidate === null) return false;
-    return this.#left === 'incumbent' || this.#share.gives(this.#client);
+    if (this.#abandonedSide === 'candidate' || this.#share.candidate === null) return false;
+    return this.#abandonedSide === 'incumbent' || this.#share.gives(this.#client);
   }
 
   get #candidateListens(): boolean {
@@ -126,13 +126,13 @@ export class Placement {
   }
 
   get #mayFallBack(): boolean {
-    return this.#left === null && this.#candidateListens;
+    return this.#abandonedSide === null && this.#candidateListens;
   }
 
   #failAt(side: ShareSide): void {
     this.#enter(side);
     this.#counted?.end('failed');
-    this.#left = side;
+    this.#abandonedSide = side;
   }
 
   #enter(side: ShareSide): void {
@@ -141,6 +141,6 @@ export class Placement {
     // fault, so it ends as `handedBack`.
     this.#counted?.end('handedBack');
     this.#side = side;
-    this.#counted = this.#counts ? this.#share.count(side, this.#client) : null;
+    this.#counted = this.#isCounted ? this.#share.count(side, this.#client) : null;
   }
 }

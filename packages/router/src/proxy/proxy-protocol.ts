@@ -13,26 +13,26 @@ export interface SocketEnd {
 
 /** The header of PROXY protocol version 2: who the client is, and where it connected to. */
 export function proxyHeader(client: SocketEnd, local: SocketEnd): Buffer {
-  const wide = isIPv6(bare(client.address)) || isIPv6(bare(local.address));
-  const addresses = Buffer.concat([bytesOf(client.address, wide), bytesOf(local.address, wide)]);
-  const rest = Buffer.alloc(4);
-  rest.writeUInt16BE(client.port, 0);
-  rest.writeUInt16BE(local.port, 2);
-  const head = Buffer.from([PROXY, wide ? TCP_OVER_IPV6 : TCP_OVER_IPV4, 0, addresses.length + rest.length]);
-  return Buffer.concat([SIGNATURE, head, addresses, rest]);
+  const asIPv6 = isIPv6(bare(client.address)) || isIPv6(bare(local.address));
+  const addresses = Buffer.concat([bytesOf(client.address, asIPv6), bytesOf(local.address, asIPv6)]);
+  const ports = Buffer.alloc(4);
+  ports.writeUInt16BE(client.port, 0);
+  ports.writeUInt16BE(local.port, 2);
+  const head = Buffer.from([PROXY, asIPv6 ? TCP_OVER_IPV6 : TCP_OVER_IPV4, 0, addresses.length + ports.length]);
+  return Buffer.concat([SIGNATURE, head, addresses, ports]);
 }
 
 /** Strips the IPv4-mapped prefix and the zone. */
 const bare = (address: string): string => address.replace(/^::ffff:(?=\d+\.)/i, '').replace(/%.*$/, '');
 
-function bytesOf(address: string, wide: boolean): Buffer {
+function bytesOf(address: string, asIPv6: boolean): Buffer {
   const text = bare(address);
-  if (isIPv6(text)) return wideBytes(text);
-  const four = Buffer.from(text.split('.').map(Number));
-  return wide ? Buffer.concat([Buffer.alloc(10), Buffer.from([0xff, 0xff]), four]) : four;
+  if (isIPv6(text)) return ipv6Bytes(text);
+  const ipv4Bytes = Buffer.from(text.split('.').map(Number));
+  return asIPv6 ? Buffer.concat([Buffer.alloc(10), Buffer.from([0xff, 0xff]), ipv4Bytes]) : ipv4Bytes;
 }
 
-function wideBytes(text: string): Buffer {
+function ipv6Bytes(text: string): Buffer {
   const [left = '', right] = text.split('::');
   const groups = (part: string): string[] => (part === '' ? [] : part.split(':'));
   const before = groups(left);

@@ -33,12 +33,15 @@ export function recourse(failure: BackendFailure, member: Upstream | null, sent:
     if (failure !== 'unreachable') return 'request-home-lost';
     return isAbsent && sent.body.replayable ? 'again' : 'request-home-unreachable';
   }
+
   if (!sent.body.replayable) return 'none';
   const isIdempotent = IDEMPOTENT.has(sent.head.method);
   // The service may have closed an idle connection just as the request was put on it (RFC 9112, 9.3.1).
   const isSafe = failure === 'unprocessed' || (failure === 'stale' && isIdempotent);
   if (isAbsent && (isSafe || failure === 'unreachable')) return 'again';
   if (isSafe && !sent.triedFresh) return 'fresh';
+
+  // Another member may get a request that was never delivered, or an idempotent one whose answer was not malformed.
   return sent.mayMove && (failure === 'unreachable' || (failure !== 'malformed' && isIdempotent))
     ? 'elsewhere'
     : 'none';

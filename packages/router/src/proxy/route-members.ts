@@ -100,8 +100,8 @@ export class RouteMembers {
     const members = preferred(this.current, this.sleepers ?? this.shunned);
     if (members.length > 1) {
       const by = this.#route.contract?.sticky;
-      const own = by === undefined || from === null ? null : this.#stuckTo(members, by, from, avoided);
-      if (own !== null) return own;
+      const sticky = by === undefined || from === null ? null : this.#stuckTo(members, by, from, avoided);
+      if (sticky !== null) return sticky;
       this.#turn = (this.#turn + 1) % members.length;
     }
     return leastBusy(members, this.#turn, avoided);
@@ -113,16 +113,16 @@ export class RouteMembers {
     from: RequestHead | string,
     avoided: Upstream | null,
   ): Member | null {
-    const able = members.filter((member) => member !== avoided && this.#hasRoom(member));
+    const available = members.filter((member) => member !== avoided && this.#hasRoom(member));
     return stickyMember(
-      able,
+      available,
       typeof from === 'string' ? bareAddress(from) : clientKey(by, from.lines, this.#route.trusts),
     );
   }
 
   hasOther(member: Upstream): boolean {
     if (this.current.length < 2) return false;
-    return preferred(this.current, this.shunned).some((one) => one !== member && one.absence === null);
+    return preferred(this.current, this.shunned).some((other) => other !== member && other.absence === null);
   }
 
   /** Counts the requests open to the incarnation, whether it is a member, a candidate or draining. */

@@ -13,8 +13,8 @@ const BLAMES_CLIENT: ReadonlySet<number> = new Set([1002, 1003, 1007, 1008, 1009
  */
 function outcomeOf(code: number): CountedAs {
   if (NORMAL.has(code)) return 'good';
-  const isOfClient = BLAMES_CLIENT.has(code) || (code >= 3000 && !(code >= 4500 && code < 4600));
-  return isOfClient ? 'clientErrors' : 'serverErrors';
+  const isClientFault = BLAMES_CLIENT.has(code) || (code >= 3000 && !(code >= 4500 && code < 4600));
+  return isClientFault ? 'clientErrors' : 'serverErrors';
 }
 
 /**
@@ -22,12 +22,12 @@ function outcomeOf(code: number): CountedAs {
  * frame. It ignores a client that closes first, because the service only echoes that code. It also ignores a disconnect
  * by the router, which emits neither `end` nor `error`. It only listens, so call it just before creating the tunnel.
  */
-export function watchWebSocketEnd(client: Detached, backend: Detached, tell: (ending: CountedAs) => void): void {
+export function watchWebSocketEnd(client: Detached, backend: Detached, report: (ending: CountedAs) => void): void {
   const [fromClient, fromBackend] = [new Frames(), new Frames()];
   let isOver = false;
   const end = (ending: CountedAs): void => {
     const hasClientLeft = fromClient.closing || client.socket.readableEnded || client.socket.destroyed;
-    if (!isOver && !hasClientLeft) tell(ending);
+    if (!isOver && !hasClientLeft) report(ending);
     isOver = true;
   };
   const readClient = (chunk: Buffer): void => walk(fromClient, chunk);

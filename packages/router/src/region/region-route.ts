@@ -47,29 +47,34 @@ export class RegionRoute {
   /** Why the route is not served here as the service's package specifies. */
   get problem(): Refusal | null {
     if (this.#refusal !== null || this.#contract === null) return this.#refusal;
-    const lacking = this.#context.places.certificates.states(this.#contract).find((one) => one.expiresAtMs === null);
+    const lacking = this.#context.places.certificates
+      .states(this.#contract)
+      .find((certificate) => certificate.expiresAtMs === null);
     if (lacking === undefined) return null;
     return refusal('route-certificate-awaited', `This machine has no certificate for ${lacking.names.join(', ')} yet.`);
   }
 
   /** Routes requests according to this entry from now on. `listen` applies its contract. */
   follow(entry: TableEntry, self: Self): void {
-    const before = this.route;
+    const previousRoute = this.route;
     this.#wanted = entry.contract;
     this.route = this.#choose();
-    if (before !== this.route) this.#contract = null;
+    if (previousRoute !== this.route) this.#contract = null;
+
     const way = decideWay(entry, self);
     const to = whereaboutsOf(entry, self);
-    const id = way.kind === 'onward' && before === this.route ? `${entry.stamp} ${way.address}` : null;
+    // Keep the forwarding to the home only while its stamp, its address and the local route are unchanged.
+    const id = way.kind === 'onward' && previousRoute === this.route ? `${entry.stamp} ${way.address}` : null;
     if (this.#onward?.id !== id) this.#retire();
     if (way.kind === 'onward' && this.#onward === null) {
       const peer = this.#peerAt(way.address);
       const ways = Array.from({ length: LIMITS.passes }, (_, behind) => new Onward(peer, to, behind + 1, this.route));
       this.#onward = { id: `${entry.stamp} ${way.address}`, ways };
     }
+
     this.#way = { home: this.#onward?.ways ?? (way.kind === 'here' ? 'here' : 'nobody'), moving: to.moving };
     this.#serve(this.#contract);
-    if (before !== this.route) this.#letGo(before);
+    if (previousRoute !== this.route) this.#releaseRoute(previousRoute);
   }
 
   /** Never fails. A contract that cannot be served becomes a `problem`, and is retried. */
@@ -89,15 +94,15 @@ export class RegionRoute {
       }
       this.#refusal = refused;
       this.#withdrawRetry?.();
-      const again = (): void => void this.listen(Math.min(2 * retryMs, LIMITS.edgeRetryMs.longest));
-      if (refused !== null) this.#withdrawRetry = timers.after(retryMs, again);
+      const retry = (): void => void this.listen(Math.min(2 * retryMs, LIMITS.edgeRetryMs.longest));
+      if (refused !== null) this.#withdrawRetry = timers.after(retryMs, retry);
     });
   }
 
   end(): void {
     this.#ended = true;
     this.#retire();
-    this.#letGo(this.route);
+    this.#releaseRoute(this.route);
   }
 
   /**
@@ -106,20 +111,20 @@ export class RegionRoute {
    */
   async #admit(wanted: RouteContract | null, route: LiveRoute): Promise<Refusal | null> {
     const { places } = this.#context;
-    const before = this.#contract;
+    const previousContract = this.#contract;
     const isCurrent = (): boolean => !this.#ended && route === this.route;
     if (wanted !== null) {
       await places.certificates.resume(wanted);
-      const isWhole = places.certificates.states(wanted).every(({ expiresAtMs }) => expiresAtMs !== null);
-      const usable = isWhole || wanted.tls?.acme === true ? null : await places.certificates.admit(wanted);
+      const hasAllCertificates = places.certificates.states(wanted).every(({ expiresAtMs }) => expiresAtMs !== null);
+      const usable = hasAllCertificates || wanted.tls?.acme === true ? null : await places.certificates.admit(wanted);
       const refused = usable?.ok === false ? usable.refusal : places.taken(wanted, route.target);
       if (refused !== null || !isCurrent()) return refused;
     }
     // Serve before binding, because an inherited socket has clients immediately.
-    if (before === null) this.#serve(wanted);
+    if (previousContract === null) this.#serve(wanted);
     const bound = await places.bind(wanted, route);
     if (!isCurrent()) return null;
-    this.#serve(bound.ok ? wanted : before);
+    this.#serve(bound.ok ? wanted : previousContract);
     return bound.ok ? null : bound.refusal;
   }
 
@@ -145,7 +150,7 @@ export class RegionRoute {
     this.#onward = null;
   }
 
-  #letGo(route: LiveRoute): void {
+  #releaseRoute(route: LiveRoute): void {
     const { turns, places } = this.#context;
     if (route.edge === null) return;
     route.edge = null;

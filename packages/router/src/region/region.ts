@@ -122,8 +122,8 @@ export class RouterRegion {
   }
 
   removeEdge(service: string): Outcome<'removed'> {
-    const known = this.#entries.get(service);
-    if (known !== undefined) this.#change(decideRemoved(known));
+    const entry = this.#entries.get(service);
+    if (entry !== undefined) this.#change(decideRemoved(entry));
     return ok('removed');
   }
 
@@ -141,12 +141,12 @@ export class RouterRegion {
     });
     // Ignore a name clash on the service's home, where it only means that the service is entering or leaving the
     // region.
-    const namesakes = [...this.#entries.values()].filter(
+    const nameClashes = [...this.#entries.values()].filter(
       ({ service, state, home }) => state === 'set' && home?.member !== this.#self.member && this.#isLocal(service),
     );
     return {
       stamps: Object.fromEntries(this.#news().services.map(({ service, stamp }) => [service, stamp])),
-      problems: [...unserved, ...namesakes.map(nameTaken)],
+      problems: [...unserved, ...nameClashes.map(nameTaken)],
     };
   }
 
@@ -194,13 +194,13 @@ export class RouterRegion {
 
   #enter(entry: TableEntry): void {
     const { service } = entry;
-    const known = this.#routes.get(service);
+    const existing = this.#routes.get(service);
     this.#entries.set(service, entry);
     if (entry.state !== 'set' || this.#isLocal(service)) {
       this.#routes.delete(service);
-      return known?.end();
+      return existing?.end();
     }
-    const route = known ?? new RegionRoute(service, this.#context, (address) => this.#routerAt(address));
+    const route = existing ?? new RegionRoute(service, this.#context, (address) => this.#routerAt(address));
     this.#routes.set(service, route);
     route.follow(entry, this.#self);
   }
@@ -245,14 +245,14 @@ export class RouterRegion {
       entry.contract?.tls?.acme === true && entry.contract.names.includes(name) ? (this.#homeOf(entry) ?? []) : [],
     );
     if (home === undefined) return null;
-    const asked =
+    const query =
       this.#challenges.get(name) ??
       this.#wire.ask(home, { kind: 'challenge', name }, challengeSchema.nullable()).then((reply) => {
         this.#challenges.delete(name);
         return 'said' in reply ? reply.said : null;
       });
-    this.#challenges.set(name, asked);
-    return asked;
+    this.#challenges.set(name, query);
+    return query;
   }
 }
 

@@ -12,19 +12,28 @@ export interface Self {
  * Returns a service's entry after an order from the daemon. An order with a lower stamp does not change the home (R6).
  * Its route contract still applies, because only the daemon knows the contract.
  */
-export function decideSet(known: TableEntry | undefined, { contract, ...order }: EdgeOrder, { run }: Self): TableEntry {
-  const route = contract === undefined ? (known?.contract ?? null) : contract;
-  if (known === undefined || order.stamp >= known.stamp) return { ...order, contract: route, state: 'set', run };
-  return { ...known, contract: route, state: 'set' };
+export function decideSet(
+  current: TableEntry | undefined,
+  { contract, ...order }: EdgeOrder,
+  { run }: Self,
+): TableEntry {
+  const route = contract === undefined ? (current?.contract ?? null) : contract;
+  if (current === undefined || order.stamp >= current.stamp) return { ...order, contract: route, state: 'set', run };
+  return { ...current, contract: route, state: 'set' };
 }
 
 /** The entry after another router's report, or `null` if the report has nothing new. */
-export function decideHeard(known: TableEntry | undefined, heard: Whereabouts): TableEntry | null {
-  if (known !== undefined && heard.stamp <= known.stamp) return null;
-  return { ...heard, contract: known?.contract ?? null, state: known?.state === 'set' ? 'set' : 'heard', run: null };
+export function decideHeard(current: TableEntry | undefined, heard: Whereabouts): TableEntry | null {
+  if (current !== undefined && heard.stamp <= current.stamp) return null;
+  return {
+    ...heard,
+    contract: current?.contract ?? null,
+    state: current?.state === 'set' ? 'set' : 'heard',
+    run: null,
+  };
 }
 
-export const decideRemoved = (known: TableEntry): TableEntry => ({ ...known, contract: null, state: 'removed' });
+export const decideRemoved = (current: TableEntry): TableEntry => ({ ...current, contract: null, state: 'removed' });
 
 /**
  * The location of a service that this router uses and reports. An entry from an earlier boot of this machine neither

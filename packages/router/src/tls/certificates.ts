@@ -96,12 +96,12 @@ export class Certificates {
         : (wildcard ?? this.#held.get(contract.names[0] ?? '')?.pair);
       return pair ?? (this.#placeholder ??= placeholderPair());
     }
-    const pairs = this.#of(contract).flatMap(({ pair }) => (pair === null ? [] : [pair]));
+    const pairs = this.#heldFor(contract).flatMap(({ pair }) => (pair === null ? [] : [pair]));
     return pairs.find((pair) => pair.fits(name)) ?? pairs[0] ?? null;
   }
 
   states(contract: RouteContract): readonly CertificateState[] {
-    return this.#of(contract).map(({ files, pair, problem }) => ({
+    return this.#heldFor(contract).map(({ files, pair, problem }) => ({
       file: files.certificate,
       names: files.name === undefined ? (pair?.names ?? []) : [files.name],
       validFromMs: pair?.fromMs ?? null,
@@ -140,24 +140,24 @@ export class Certificates {
     });
   }
 
-  #of(contract: RouteContract): readonly Held[] {
+  #heldFor(contract: RouteContract): readonly Held[] {
     return this.#sources(contract).flatMap((files) => this.#held.get(idOf(files)) ?? []);
   }
 
   #hold(files: Source): Held {
-    const known = this.#held.get(idOf(files));
-    if (known !== undefined) return known;
+    const existing = this.#held.get(idOf(files));
+    if (existing !== undefined) return existing;
     // Watch the directories, not the files, because a renewal replaces the file or the link. ACME files are not
     // watched: the daemon reports their changes.
     const { name } = files;
     const directories = new Set(name === undefined ? [dirname(files.certificate), dirname(files.key)] : []);
     // A route that moves from files to ACME keeps its certificate until the first one is issued (I7).
-    const before = name === undefined ? undefined : [...this.#held.values()].find(({ pair }) => pair?.fits(name));
+    const predecessor = name === undefined ? undefined : [...this.#held.values()].find(({ pair }) => pair?.fits(name));
     const held: Held = {
       files,
-      pair: before?.pair ?? null,
+      pair: predecessor?.pair ?? null,
       problem: null,
-      watchers: [...directories].flatMap((directory) => this.#watch(directory, () => this.#soon(held))),
+      watchers: [...directories].flatMap((directory) => this.#watch(directory, () => this.#scheduleRead(held))),
       withdrawReading: null,
       reading: Promise.resolve(),
     };
@@ -165,20 +165,21 @@ export class Certificates {
     return held;
   }
 
-  #watch(directory: string, tell: () => void): readonly FSWatcher[] {
-    const lost = (error: Error): void => this.#log.write('certificate-unwatched', { directory, error: error.message });
+  #watch(directory: string, onChange: () => void): readonly FSWatcher[] {
+    const logUnwatched = (error: Error): void =>
+      this.#log.write('certificate-unwatched', { directory, error: error.message });
     try {
-      const watcher = watch(directory, { persistent: false }, tell);
-      watcher.on('error', lost);
+      const watcher = watch(directory, { persistent: false }, onChange);
+      watcher.on('error', logUnwatched);
       return [watcher];
     } catch (error) {
-      lost(error as Error);
+      logUnwatched(error as Error);
       return [];
     }
   }
 
   /** Debounces the read, because a pair is two files that change close together. */
-  #soon(held: Held): void {
+  #scheduleRead(held: Held): void {
     held.withdrawReading?.();
     held.withdrawReading = this.#timers.after(LIMITS.certificateSettleMs, () => {
       held.withdrawReading = null;
@@ -190,8 +191,8 @@ export class Certificates {
     held.reading = this.#readAfter(held.reading, held);
   }
 
-  async #readAfter(before: Promise<void>, held: Held): Promise<void> {
-    await before;
+  async #readAfter(previousRead: Promise<void>, held: Held): Promise<void> {
+    await previousRead;
     if (held.files.name !== undefined && !existsSync(held.files.certificate)) {
       held.problem = null;
       return;

@@ -66,7 +66,8 @@ export function traitsOf(state: MaybeState): StateTraits {
 export { DATABASES, type ProductRow, SERVERS, type ServerKind } from '@idunn/kernel/server-kinds';
 
 /** Whether a store of this kind is in a database server. A store of any other kind has a path in the state root. */
-export const isServerKind = (kind: string): kind is ServerKind => SERVER_STORE_KINDS.some((one) => one === kind);
+export const isServerKind = (kind: string): kind is ServerKind =>
+  SERVER_STORE_KINDS.some((serverKind) => serverKind === kind);
 
 /**
  * One optional field for each kind of server, named after the kind. A plan's state, a binding's state and a status all

@@ -18,16 +18,16 @@ const UNHEARD_MS = 1_000;
 export function absence({ world, scenario }: Judged): readonly Violation[] {
   // Skip these scenarios: Idunn believes a lying driver, and another fleet's actions are not reported here.
   if (mayLie(scenario) || scenario.rival !== undefined) return [];
-  const seen = new Seen(world);
+  const history = new History(world);
   return world.ledger.entries.flatMap((entry): Violation[] => {
-    const detail = seen.contradicts(entry);
-    seen.take(entry);
+    const detail = history.contradicts(entry);
+    history.take(entry);
     return detail === null ? [] : [{ of: 'I10', atMs: entry.atMs, detail }];
   });
 }
 
 /** What has really happened so far, and which activation Idunn shows as serving. */
-class Seen {
+class History {
   readonly #world: World;
   readonly #alive = new Set<string>();
   readonly #endedMs = new Map<string, number>();
@@ -81,7 +81,7 @@ class Seen {
   contradicts(entry: Entry): string | null {
     switch (entry.kind) {
       case 'told-phase':
-        return this.#restarts(entry);
+        return this.#checkRestart(entry);
       case 'told-admitted':
       case 'told-restored': {
         const named = entry.row ?? entry.route?.[0] ?? null;
@@ -90,20 +90,21 @@ class Seen {
         return `${named} was told admitted, and had ended ${entry.atMs - endedMs} ms before`;
       }
       case 'told-ended':
-        return this.#exited(entry) ?? this.#nobody(entry);
+        return this.#checkExit(entry) ?? this.#checkNothingLeft(entry);
       default:
         return null;
     }
   }
 
   /** Checks what a restart reports about the process that it replaces. */
-  #restarts({ target, note, transaction, phase }: Extract<Entry, { kind: 'told-phase' }>): string | null {
+  #checkRestart({ target, note, transaction, phase }: Extract<Entry, { kind: 'told-phase' }>): string | null {
     if (phase !== 'activation-issued' || note !== 'died' || this.#begunMs.has(transaction)) return null;
     const served = this.#onDuty.get(target);
     return served !== undefined && this.#alive.has(served) ? `${served} was told dead, and lives` : null;
   }
 
-  #exited({ target, transaction, code, atMs }: Extract<Entry, { kind: 'told-ended' }>): string | null {
+  /** Checks that a report of `candidate-exited` follows a real, unrequested exit during that transaction. */
+  #checkExit({ target, transaction, code, atMs }: Extract<Entry, { kind: 'told-ended' }>): string | null {
     const begunMs = this.#begunMs.get(transaction);
     if (code !== 'candidate-exited' || begunMs === undefined) return null;
     const lostMs = this.#lostMs.get(target);
@@ -112,7 +113,13 @@ class Seen {
   }
 
   /** Checks that a transaction leaves no activation in the lease or route of a target that has never admitted one. */
-  #nobody({ target, transaction, outcome, row, route }: Extract<Entry, { kind: 'told-ended' }>): string | null {
+  #checkNothingLeft({
+    target,
+    transaction,
+    outcome,
+    row,
+    route,
+  }: Extract<Entry, { kind: 'told-ended' }>): string | null {
     if (outcome === 'operator-required' || this.#onDuty.has(target)) return null;
     const all = [...(row === null || row === 'nobody' ? [] : [row]), ...(route ?? [])];
     // Data that a region has installed names another machine's activation, which is not a violation.

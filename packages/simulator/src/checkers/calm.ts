@@ -12,10 +12,10 @@ export interface Allowed {
 
 /** Whether the scenario has no faults except the allowed ones and Idunn's crashes at its crash points. */
 export function isCalmBut(scenario: Scenario, { spans = [], strikes = [], misfortune }: Allowed): boolean {
-  const apart: readonly string[] = ['deploys', 'strikes', ...spans];
+  const ignoredFields: readonly string[] = ['deploys', 'strikes', ...spans];
   const faults = Object.entries(scenario).filter(([name, value]) => {
     if (name.endsWith('Chance') && name !== 'crashChance') return value > 0;
-    return Array.isArray(value) && value.length > 0 && !apart.includes(name);
+    return Array.isArray(value) && value.length > 0 && !ignoredFields.includes(name);
   });
   return (
     faults.length === 0 &&
@@ -37,24 +37,26 @@ export const isEveryBuildGood = ({ deploys, shapes, answering = {} }: Scenario):
   deploys.every(({ behaviour, newSchema }) => behaviour === 'good' && newSchema !== true);
 
 export const isEveryBuildOnce = ({ deploys }: Scenario, target: string): boolean => {
-  const own = deploys.filter((deploy) => deploy.target === target);
-  return new Set(own.map(({ behaviour, revision }) => `${behaviour} ${revision}`)).size === own.length;
+  const targetDeploys = deploys.filter((deploy) => deploy.target === target);
+  return (
+    new Set(targetDeploys.map(({ behaviour, revision }) => `${behaviour} ${revision}`)).size === targetDeploys.length
+  );
 };
 
 const LIES: ReadonlySet<FaultName | undefined> = new Set(['effect-claimed', 'effect-denied', 'reading-garbled']);
 const OVERTAKEN: ReadonlySet<FaultName | undefined> = new Set(['effect-overtaken']);
 const MISLEADING: ReadonlySet<FaultName | undefined> = new Set(['answer-lost', ...OVERTAKEN]);
 
-const meets = ({ strikes = [], meets: met }: Scenario, faults: ReadonlySet<FaultName | undefined>): boolean =>
+const hasAnyFault = ({ strikes = [], meets: met }: Scenario, faults: ReadonlySet<FaultName | undefined>): boolean =>
   [met?.fault, ...strikes.map(({ fault }) => fault)].some((fault) => faults.has(fault));
 
 /** Whether a driver may give false replies. */
-export const mayLie = (scenario: Scenario): boolean => (scenario.wrongChance ?? 0) > 0 || meets(scenario, LIES);
+export const mayLie = (scenario: Scenario): boolean => (scenario.wrongChance ?? 0) > 0 || hasAnyFault(scenario, LIES);
 
 /** Whether a reply may be lost, or overtaken by a later request. */
 export const mayMislead = (scenario: Scenario): boolean =>
-  scenario.lostChance + (scenario.overtakenChance ?? 0) > 0 || meets(scenario, MISLEADING);
+  scenario.lostChance + (scenario.overtakenChance ?? 0) > 0 || hasAnyFault(scenario, MISLEADING);
 
 /** Whether a request may be carried out after a later one. */
 export const mayOvertake = (scenario: Scenario): boolean =>
-  (scenario.overtakenChance ?? 0) > 0 || meets(scenario, OVERTAKEN);
+  (scenario.overtakenChance ?? 0) > 0 || hasAnyFault(scenario, OVERTAKEN);

@@ -15,12 +15,14 @@ export function claimed({ world, scenario, ended }: Judged): readonly Violation[
   const { target } = scenario.home;
   const claim = new Claim(world, target);
   const jobs = Map.groupBy(world.jobRuns, ({ ledgerAt }) => ledgerAt);
-  const found = world.ledger.entries.flatMap((entry, index): Violation[] => {
+  const violations = world.ledger.entries.flatMap((entry, index): Violation[] => {
     const runs = (jobs.get(index) ?? []).map(({ job, startedMs }) => claim.whyNotStart(`the job ${job}`, startedMs));
     const details = [...runs, claim.take(entry)].filter((detail) => detail !== null);
     return details.map((detail) => ({ of: 'R1', atMs: entry.atMs, detail }));
   });
-  return ended ? found : [...found, { of: 'ends', atMs: world.time.nowMs, detail: `a move of ${target} never ended` }];
+  return ended
+    ? violations
+    : [...violations, { of: 'ends', atMs: world.time.nowMs, detail: `a move of ${target} never ended` }];
 }
 
 class Claim {

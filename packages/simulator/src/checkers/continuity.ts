@@ -50,9 +50,11 @@ export function unsettled(
   { world, results, deploys, shapes }: Pick<Judged, 'world' | 'results' | 'deploys' | 'shapes'>,
   target: string,
 ): string | null {
-  const lacking = missing(world, target, shapes[target]);
+  const lacking = whyNotServed(world, target, shapes[target]);
   if (lacking === null) return null;
-  const isStuck = deploys.some((one, at) => one.target === target && results[at]?.outcome === 'operator-required');
+  const isStuck = deploys.some(
+    (deploy, at) => deploy.target === target && results[at]?.outcome === 'operator-required',
+  );
   if (!isStuck) return `${target} was admitted; ${lacking}`;
   const last = world.ledger.of('started').findLast(({ activation }) => isActivationOf(world, activation, target));
   const holder = world.named(target)?.activation ?? last?.activation ?? '';
@@ -76,30 +78,31 @@ const isActivationOf = (world: World, activation: string, target: string): boole
   world.processes.get(activation)?.activation.target === target;
 
 /** Why a target is not served, or `null`. It needs a live, active process that both the lease and the route name. */
-function missing(world: World, target: string, shape: TargetShape | undefined): string | null {
+function whyNotServed(world: World, target: string, shape: TargetShape | undefined): string | null {
   const stateful = (shape?.stores ?? 0) > 0;
   // For a stateless target, a launch whose records were lost in a restore is named nowhere, so it is not the serving
   // one.
-  const unknown = stateful ? new Set<string>() : forgotten(world);
-  const every = [...world.processes.values()].filter((one) => one.activation.target === target);
-  const launched = every.filter(({ id }) => !unknown.has(id));
+  const forgottenIds = stateful ? new Set<string>() : forgotten(world);
+  const allLaunches = [...world.processes.values()].filter((launch) => launch.activation.target === target);
+  const launched = allLaunches.filter(({ id }) => !forgottenIds.has(id));
   const last = launched.at(-1);
   if (last === undefined || DOOMED.has(last.behaviour)) return null;
+
   const living = launched.filter(({ alive }) => alive);
   if (living.length === 0) return 'nothing of it lives';
   const active = living.filter(({ state }) => state === 'active' || state === 'degraded');
   const [first] = active;
   if (first === undefined) return `${living.map(({ id }) => id).join(' and ')} never became active`;
-  const named = world.named(target)?.activation;
-  const holder = stateful ? active.find(({ id }) => id === named) : first;
-  if (holder === undefined) return `its lease names ${named ?? 'nobody'}, and ${first.id} is active`;
+  const leaseHolder = world.named(target)?.activation;
+  const holder = stateful ? active.find(({ id }) => id === leaseHolder) : first;
+  if (holder === undefined) return `its lease names ${leaseHolder ?? 'nobody'}, and ${first.id} is active`;
   const routed = world.route(target)?.members.some(({ activation }) => activation === holder.id);
   return shape?.routed !== true || routed === true ? null : `${holder.id} is active, and no route leads to it`;
 }
 
 /** Finds overlong periods in which no process of the target was alive, excluding time under a hold. */
 function longGaps(world: World, target: string): readonly Violation[] {
-  const found: Violation[] = [];
+  const violations: Violation[] = [];
   let living = 0;
   let admitted = false;
   let held = false;
@@ -113,22 +116,27 @@ function longGaps(world: World, target: string): readonly Violation[] {
       if (entry.kind === 'ended') living -= 1;
     }
     if (stopIntent(entry)?.target === target) admitted = false;
-    const waits = admitted && !held && living === 0;
+    const awaitsLaunch = admitted && !held && living === 0;
     if (idleSince !== null && entry.atMs - idleSince > LONGEST_WAIT_MS) {
-      found.push({
+      violations.push({
         of: 'I9',
         atMs: entry.atMs,
         detail: `nothing of ${target} was launched for ${entry.atMs - idleSince} ms`,
       });
       idleSince = entry.atMs;
     }
-    idleSince = waits ? (idleSince ?? entry.atMs) : null;
+    idleSince = awaitsLaunch ? (idleSince ?? entry.atMs) : null;
   }
+
   const waitedMs = idleSince === null ? 0 : world.time.nowMs - idleSince;
   if (waitedMs > LONGEST_WAIT_MS) {
-    found.push({ of: 'I9', atMs: world.time.nowMs, detail: `nothing of ${target} was launched for ${waitedMs} ms` });
+    violations.push({
+      of: 'I9',
+      atMs: world.time.nowMs,
+      detail: `nothing of ${target} was launched for ${waitedMs} ms`,
+    });
   }
-  return found;
+  return violations;
 }
 
 export function isOf(world: World, entry: Entry, target: string): boolean {

@@ -55,7 +55,7 @@ function launchedTwice({ world, scenario }: Judged): readonly Violation[] {
         const { activation, atMs } = entry;
         const { target = '', incarnation = '' } = world.activations.get(activation) ?? {};
         const twin = [...alive].find(
-          ([id, of]) => of === incarnation && !named.has(id) && !forgetting.forgotten.has(id),
+          ([id, itsIncarnation]) => itsIncarnation === incarnation && !named.has(id) && !forgetting.forgotten.has(id),
         )?.[0];
         alive.set(activation, incarnation);
         // Two cases are excused. Without a lease or a route, no launch is ever named. A build that is deployed twice
@@ -72,10 +72,10 @@ function launchedTwice({ world, scenario }: Judged): readonly Violation[] {
 
 /** The process that a deployment displaced must have exited before the deployment is reported complete (F15). */
 function completeTooEarly(world: World): readonly Violation[] {
-  const standing = new Map<string, string>();
+  const servingByTarget = new Map<string, string>();
   const displaced = new Map<string, string>();
   const ended = new Set<string>();
-  const unknown = forgotten(world);
+  const forgottenIds = forgotten(world);
   return world.ledger.entries.flatMap((entry): Violation[] => {
     switch (entry.kind) {
       case 'ended':
@@ -84,17 +84,17 @@ function completeTooEarly(world: World): readonly Violation[] {
       case 'told-admitted':
       case 'told-restored': {
         const { target, transaction } = entry;
-        const before = standing.get(target);
+        const before = servingByTarget.get(target);
         const now = entry.row ?? entry.route?.[0];
         if (before !== undefined && before !== now) displaced.set(transaction, before);
-        if (now !== undefined) standing.set(target, now);
+        if (now !== undefined) servingByTarget.set(target, now);
         return [];
       }
       case 'told-phase': {
-        const left = entry.phase === 'complete' ? displaced.get(entry.transaction) : undefined;
-        if (left === undefined || ended.has(left) || unknown.has(left)) return [];
-        if (world.processes.get(left)?.isLeftLockedOut === true) return [];
-        const detail = `${entry.transaction} was told complete, and ${left} that it displaced still runs`;
+        const displacedId = entry.phase === 'complete' ? displaced.get(entry.transaction) : undefined;
+        if (displacedId === undefined || ended.has(displacedId) || forgottenIds.has(displacedId)) return [];
+        if (world.processes.get(displacedId)?.isLeftLockedOut === true) return [];
+        const detail = `${entry.transaction} was told complete, and ${displacedId} that it displaced still runs`;
         return [{ of: 'I6', atMs: entry.atMs, detail }];
       }
       default:

@@ -14,10 +14,10 @@ const PATIENCE_MS = 30_000;
 export function disclosed({ world, scenario }: Judged): readonly Violation[] {
   // Skip these scenarios: Idunn believes a lying driver, and restored records name other processes.
   if (mayLie(scenario) || scenario.rival !== undefined || scenario.restored !== undefined) return [];
-  const seen = new Seen(scenario.observerTarget ?? null);
+  const history = new History(scenario.observerTarget ?? null);
   return world.ledger.entries.flatMap((entry): Violation[] => {
-    const unjudged = seen.begins(entry) ? seen.unjudged(entry.atMs) : [];
-    seen.take(entry);
+    const unjudged = history.begins(entry) ? history.unjudged(entry.atMs) : [];
+    history.take(entry);
     return unjudged.map((activation) => ({
       of: 'I4',
       atMs: entry.atMs,
@@ -26,7 +26,7 @@ export function disclosed({ world, scenario }: Judged): readonly Violation[] {
   });
 }
 
-class Seen {
+class History {
   readonly #observerTarget: string | null;
   #backMs: number | null = null;
   readonly #alive = new Set<string>();

@@ -10,10 +10,10 @@ import type { Judged, Violation } from './judged.ts';
  */
 export function stopIntent(entry: Entry, kinds: ReadonlySet<string> = ENDS): TargetRecord | null {
   if (entry.kind !== 'durable') return null;
-  const next = (kind: string): unknown => entry.mutations.find(({ key }) => key.kind === kind)?.next ?? null;
-  const tx = next('transaction') as TransactionRecord | null;
+  const writtenRecord = (kind: string): unknown => entry.mutations.find(({ key }) => key.kind === kind)?.next ?? null;
+  const tx = writtenRecord('transaction') as TransactionRecord | null;
   const isIntent = tx?.state.phase === 'stopping' && !tx.state.gone && kinds.has(tx.request.kind);
-  return isIntent ? (next('target') as TargetRecord | null) : null;
+  return isIntent ? (writtenRecord('target') as TargetRecord | null) : null;
 }
 
 const ENDS: ReadonlySet<string> = new Set(['down', 'remove', 'leave', 'arrive']);
@@ -42,13 +42,13 @@ function downSince({ ledger }: World): ReadonlyMap<string, number> {
 /** A target that was taken down stays down, and leaves no process or route member behind. */
 export function staysDown({ world, scenario, ended }: Judged): readonly Violation[] {
   if (!ended || scenario.restored !== undefined || scenario.rival !== undefined) return [];
-  const isTrue = !mayLie(scenario) && !mayOvertake(scenario);
+  const areDriversReliable = !mayLie(scenario) && !mayOvertake(scenario);
   return [...downSince(world)].flatMap(([target, index]) => {
-    const isOwn = (id: string): boolean => world.activations.get(id)?.target === target;
+    const isOfTarget = (id: string): boolean => world.activations.get(id)?.target === target;
     const started = world.ledger.entries
       .slice(index)
-      .flatMap((entry) => (entry.kind === 'started' && isOwn(entry.activation) ? [entry.activation] : []));
-    const living = [...world.processes.values()].filter(({ id, treeLives }) => treeLives && isOwn(id));
+      .flatMap((entry) => (entry.kind === 'started' && isOfTarget(entry.activation) ? [entry.activation] : []));
+    const living = [...world.processes.values()].filter(({ id, treeLives }) => treeLives && isOfTarget(id));
     const members = world.route(target)?.members ?? [];
     const details = [
       ...started.map((id) => `${id} was started`),
@@ -56,7 +56,7 @@ export function staysDown({ world, scenario, ended }: Judged): readonly Violatio
       ...members.map(({ activation }) => `the route leads to ${activation}`),
     ];
     const atMs = world.time.nowMs;
-    return (isTrue ? details : []).map(
+    return (areDriversReliable ? details : []).map(
       (detail): Violation => ({ of: 'leftover', atMs, detail: `${target} is down, and ${detail}` }),
     );
   });

@@ -8,26 +8,29 @@ import { forgotten, isHeld } from './restored.ts';
 export function endings(judged: Judged): readonly Violation[] {
   const { world, ended, results, deploys } = judged;
   const atMs = world.time.nowMs;
-  const open = results.flatMap((result, index): Violation[] => {
+  const unfinished = results.flatMap((result, index): Violation[] => {
     const deploy = deploys[index];
     // A deployment on a target that needs an operator may wait as long as the operator does.
     return result === null && !(deploy !== undefined && isHeld(judged, deploy.target))
       ? [{ of: 'ends', atMs, detail: `deploy ${index} of ${deploy?.target} (${deploy?.behaviour}) never ended` }]
       : [];
   });
-  if (!ended) return open;
+  if (!ended) return unfinished;
+
   const stuck = stuckIn(world);
-  const unknown = forgotten(world);
+  const forgottenIds = forgotten(world);
   const byTarget = Map.groupBy(
-    [...world.processes.values()].filter((one) => one.treeLives && !one.isLeftLockedOut && !unknown.has(one.id)),
+    [...world.processes.values()].filter(
+      (launch) => launch.treeLives && !launch.isLeftLockedOut && !forgottenIds.has(launch.id),
+    ),
     ({ activation }) => activation.target,
   );
-  const left = [...byTarget].flatMap(([target, living]): Violation[] =>
+  const leftovers = [...byTarget].flatMap(([target, living]): Violation[] =>
     living.length <= 1 || stuck.has(target) || isHeld(judged, target)
       ? []
       : [{ of: 'leftover', atMs, detail: `${target} ends with ${living.map(({ id }) => id).join(' and ')} alive` }],
   );
-  return [...open, ...left];
+  return [...unfinished, ...leftovers];
 }
 
 /**

@@ -12,8 +12,8 @@ const SLACK_MS = 400;
  * crash the next engine continues from a durable intent.
  */
 export function freezes({ world, scenario }: Judged): readonly Violation[] {
-  const found: Violation[] = [];
-  const since = new Map<string, number>();
+  const violations: Violation[] = [];
+  const engagedSinceMs = new Map<string, number>();
   const moving = new Set<string>();
   const announced = new Announced();
   // A step that a crash or an observer outage delayed is not blocked by a freeze or hold engaged meanwhile.
@@ -21,26 +21,30 @@ export function freezes({ world, scenario }: Judged): readonly Violation[] {
   let crashedMs = Number.NEGATIVE_INFINITY;
   let admitted = new Map<string, string>();
   let serving = new Map<string, string>();
-  let copied = { admitted, serving };
-  const engagedFor = (stop: 'freeze' | 'hold', target: string, atMs: number, unlessMs = disturbedMs): boolean => {
+  let atBackup = { admitted, serving };
+
+  /** Whether the freeze or hold was engaged early enough to block a step at `atMs`, and no disturbance excuses it. */
+  const isBlockedBy = (stop: 'freeze' | 'hold', target: string, atMs: number, lastExcuseMs = disturbedMs): boolean => {
     // Neither a freeze nor a hold blocks a move.
-    const fromMs = moving.has(target) ? undefined : since.get(`${stop} ${target}`);
-    return fromMs !== undefined && atMs - fromMs > SLACK_MS && unlessMs < fromMs - SLACK_MS;
+    const fromMs = moving.has(target) ? undefined : engagedSinceMs.get(`${stop} ${target}`);
+    return fromMs !== undefined && atMs - fromMs > SLACK_MS && lastExcuseMs < fromMs - SLACK_MS;
   };
-  const violated = ({ atMs }: Entry, detail: string): void => void found.push({ of: 'I8', atMs, detail });
+  const violated = ({ atMs }: Entry, detail: string): void => void violations.push({ of: 'I8', atMs, detail });
+
   // An operator's restart, a redeployment of the same build and a rollback also launch an admitted release. So some
   // checks below apply only to scenarios that have none of these.
-  const only =
+  const deploysEachBuildOnce =
     scenario.orders.length + (scenario.lives?.length ?? 0) === 0 &&
-    Object.keys(scenario.shapes).every((one) => isEveryBuildOnce(scenario, one));
+    Object.keys(scenario.shapes).every((name) => isEveryBuildOnce(scenario, name));
   // Good builds that only a freeze or hold delays never miss a deadline.
-  const held = { spans: ['freezes', 'holds'], strikes: ['frozen', 'held', 'observer-gone'] } as const;
-  const unhurried = isCalmBut(scenario, held) && isEveryBuildGood(scenario);
+  const allowedFaults = { spans: ['freezes', 'holds'], strikes: ['frozen', 'held', 'observer-gone'] } as const;
+  const unhurried = isCalmBut(scenario, allowedFaults) && isEveryBuildGood(scenario);
+
   for (const entry of world.ledger.entries) {
     switch (entry.kind) {
       case 'stop':
-        if (entry.engaged) since.set(`${entry.stop} ${entry.target}`, entry.atMs);
-        else since.delete(`${entry.stop} ${entry.target}`);
+        if (entry.engaged) engagedSinceMs.set(`${entry.stop} ${entry.target}`, entry.atMs);
+        else engagedSinceMs.delete(`${entry.stop} ${entry.target}`);
         break;
       case 'durable':
         announced.take(entry);
@@ -55,11 +59,11 @@ export function freezes({ world, scenario }: Judged): readonly Violation[] {
         disturbedMs = entry.atMs;
         break;
       case 'backed-up':
-        copied = { admitted: new Map(admitted), serving: new Map(serving) };
+        atBackup = { admitted: new Map(admitted), serving: new Map(serving) };
         break;
       // Admissions since the backup are forgotten.
       case 'restored':
-        ({ admitted, serving } = copied);
+        ({ admitted, serving } = atBackup);
         break;
       case 'observer':
       case 'clock':
@@ -74,7 +78,7 @@ export function freezes({ world, scenario }: Judged): readonly Violation[] {
         break;
       case 'expected': {
         const target = targetOf(entry.incarnation);
-        if (engagedFor('freeze', target, entry.atMs))
+        if (isBlockedBy('freeze', target, entry.atMs))
           violated(entry, `${entry.incarnation} was published under a freeze`);
         break;
       }
@@ -83,10 +87,10 @@ export function freezes({ world, scenario }: Judged): readonly Violation[] {
         // Two fences are allowed under a freeze: a rollback's fence of a candidate that was never admitted, and an
         // automatic restart's fence of a process that was not seen alive.
         if (
-          only &&
+          deploysEachBuildOnce &&
           !announced.isBroughtBack(entry.activation) &&
           admitted.get(target) === incarnation &&
-          engagedFor('freeze', target, entry.atMs, crashedMs)
+          isBlockedBy('freeze', target, entry.atMs, crashedMs)
         )
           violated(entry, `${entry.activation} was fenced under a freeze`);
         break;
@@ -95,7 +99,7 @@ export function freezes({ world, scenario }: Judged): readonly Violation[] {
         const process = world.processes.get(entry.activation);
         const { target = '' } = process?.activation ?? {};
         if (
-          !only ||
+          !deploysEachBuildOnce ||
           !entry.asked ||
           announced.isBroughtBack(entry.activation) ||
           serving.get(target) !== entry.activation ||
@@ -104,19 +108,19 @@ export function freezes({ world, scenario }: Judged): readonly Violation[] {
           break;
         // Once the intent to replace the incumbent is recorded, a later freeze does not prevent its stop.
         const decidedMs = announced.displacesSinceMs(entry.activation) ?? entry.atMs;
-        if (engagedFor('freeze', target, decidedMs, crashedMs))
+        if (isBlockedBy('freeze', target, decidedMs, crashedMs))
           violated(entry, `${entry.activation} was ended under a freeze`);
         break;
       }
       case 'told-ended':
-        if (entry.code === 'phase-deadline' && unhurried && engagedFor('freeze', entry.target, entry.atMs, crashedMs))
+        if (entry.code === 'phase-deadline' && unhurried && isBlockedBy('freeze', entry.target, entry.atMs, crashedMs))
           violated(entry, `the clock of ${entry.transaction} ran out under a freeze`);
         break;
       case 'started': {
         const started = world.processes.get(entry.activation)?.activation;
-        const again = started !== undefined && admitted.get(started.target) === started.incarnation;
-        const alone = scenario.deploys.filter(({ target }) => target === started?.target).length === 1;
-        if (only && alone && again && engagedFor('hold', started.target, entry.atMs)) {
+        const isRelaunch = started !== undefined && admitted.get(started.target) === started.incarnation;
+        const hasOneDeployment = scenario.deploys.filter(({ target }) => target === started?.target).length === 1;
+        if (deploysEachBuildOnce && hasOneDeployment && isRelaunch && isBlockedBy('hold', started.target, entry.atMs)) {
           violated(entry, `${entry.activation} was restarted under a hold`);
         }
         break;
@@ -125,7 +129,7 @@ export function freezes({ world, scenario }: Judged): readonly Violation[] {
         break;
     }
   }
-  return found;
+  return violations;
 }
 
 const targetOf = (incarnation: string): string => incarnation.slice(0, incarnation.lastIndexOf('@'));

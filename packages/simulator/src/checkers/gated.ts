@@ -8,40 +8,44 @@ import type { Violation } from './judged.ts';
  * target may run.
  */
 export function gated(world: World): readonly Violation[] {
-  return [...beside(world), ...unrehearsed(world)];
+  return [...ranWithoutSoleLease(world), ...startedUnrehearsed(world)];
 }
 
-function beside(world: World): readonly Violation[] {
+function ranWithoutSoleLease(world: World): readonly Violation[] {
   const rows = new Map<string, string | null>();
-  const found: Violation[] = [];
+  const violations: Violation[] = [];
   for (const entry of world.ledger.entries) {
     if (entry.kind === 'row') rows.set(entry.store, entry.activation);
     if (entry.kind !== 'ran' || !entry.granted) continue;
     const { activation, atMs } = entry;
     const target = world.activations.get(activation)?.target ?? '';
-    const astray = [...rows].find(([store, named]) => store === `${target}/lease` && named !== activation);
-    if (astray !== undefined) {
-      found.push({ of: 'I1', atMs, detail: `${activation} ran while ${astray[0]} names ${astray[1] ?? 'nobody'}` });
+    const wrongRow = [...rows].find(([store, holder]) => store === `${target}/lease` && holder !== activation);
+    if (wrongRow !== undefined) {
+      violations.push({
+        of: 'I1',
+        atMs,
+        detail: `${activation} ran while ${wrongRow[0]} names ${wrongRow[1] ?? 'nobody'}`,
+      });
     }
     if (entry.beside.length > 0) {
-      found.push({ of: 'I1', atMs, detail: `${activation} ran beside ${entry.beside.join(' and ')}` });
+      violations.push({ of: 'I1', atMs, detail: `${activation} ran beside ${entry.beside.join(' and ')}` });
     }
   }
-  return found;
+  return violations;
 }
 
-function unrehearsed(world: World): readonly Violation[] {
+function startedUnrehearsed(world: World): readonly Violation[] {
   const rehearsed = world.ledger.of('rehearsed').filter(({ passed }) => passed);
   return world.ledger.of('started').flatMap(({ atMs, activation }): Violation[] => {
     const process = world.processes.get(activation);
     if (process === undefined || process.gate === 'none') return [];
     const revision = world.projections.get(process.activation.incarnation)?.expected.revision ?? '';
     const plan = world.plans.get(revision);
-    // Its Expected was withdrawn since, so its plan can no longer be looked up. It was checked separately when it
-    // started.
+    // The process's Expected was withdrawn since, so its plan can no longer be looked up. The process was checked
+    // separately when it started.
     if (plan === undefined) return [];
     const { release } = sealedFor(plan);
-    const seen = rehearsed.some((one) => one.release === release && one.atMs <= atMs);
-    return seen ? [] : [{ of: 'I7', atMs, detail: `${activation} was started and its build never rehearsed` }];
+    const wasRehearsed = rehearsed.some((rehearsal) => rehearsal.release === release && rehearsal.atMs <= atMs);
+    return wasRehearsed ? [] : [{ of: 'I7', atMs, detail: `${activation} was started and its build never rehearsed` }];
   });
 }

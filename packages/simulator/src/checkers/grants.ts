@@ -13,19 +13,19 @@ export const grants = ({ world, shapes, scenario }: Judged): readonly Violation[
     // Another fleet binds a route of its own.
     const names = scenario.rival === undefined ? [target] : [target, `elsewhere-${target}`];
     const shape = shapes[target] ?? { stores: 0, routed: false };
-    const beyond = [
-      ...beyondLaunch(launch, shape),
-      ...beyondState(state, target, shape),
-      ...beyondRoute(route, names, shape),
+    const ungranted = [
+      ...ungrantedInLaunch(launch, shape),
+      ...ungrantedInState(state, target, shape),
+      ...ungrantedInRoute(route, names, shape),
     ];
-    return beyond.map((what) => ({ of: 'I11', atMs, detail: `${target} was given ${what}, which nobody bound` }));
+    return ungranted.map((what) => ({ of: 'I11', atMs, detail: `${target} was given ${what}, which nobody bound` }));
   });
 
-function beyondLaunch(launch: Plan['launch'] | null, { routed, alone }: TargetShape): readonly string[] {
+function ungrantedInLaunch(launch: Plan['launch'] | null, { routed, alone }: TargetShape): readonly string[] {
   if (launch === null) return [];
   const { program, secrets, environment, args, endpoint, identity } = launch;
   const ports = alone === true ? { fromPort: ONLY_PORT, toPort: ONLY_PORT } : { fromPort: 20_000, toPort: 29_999 };
-  const isOwnPort =
+  const isPortGranted =
     endpoint === null ||
     (routed && endpoint.host === '127.0.0.1' && endpoint.fromPort >= ports.fromPort && endpoint.toPort <= ports.toPort);
   return [
@@ -33,12 +33,12 @@ function beyondLaunch(launch: Plan['launch'] | null, { routed, alone }: TargetSh
     ...secrets.map(({ name }) => `the secret ${name}`),
     ...Object.keys(environment).map((name) => `the variable ${name}`),
     ...args.flatMap((arg) => ('slot' in arg && arg.slot.startsWith('operator:') ? [`the value of ${arg.slot}`] : [])),
-    ...(isOwnPort ? [] : [`the ports ${endpoint?.fromPort} to ${endpoint?.toPort}`]),
+    ...(isPortGranted ? [] : [`the ports ${endpoint?.fromPort} to ${endpoint?.toPort}`]),
     ...(identity === undefined ? [] : [`the user ${identity.users[0].name}`]),
   ];
 }
 
-function beyondState(state: Plan['state'], target: string, { stores }: TargetShape): readonly string[] {
+function ungrantedInState(state: Plan['state'], target: string, { stores }: TargetShape): readonly string[] {
   if (state === null) return [];
   if (stores === 0) return [`the state ${state.root}`];
   const root = `/state/${target}`;
@@ -46,12 +46,16 @@ function beyondState(state: Plan['state'], target: string, { stores }: TargetSha
   return paths.filter((path) => path !== root && !path.startsWith(`${root}/`)).map((path) => `the path ${path}`);
 }
 
-function beyondRoute(route: Plan['route'], own: readonly string[], { routed }: TargetShape): readonly string[] {
+function ungrantedInRoute(
+  route: Plan['route'],
+  grantedNames: readonly string[],
+  { routed }: TargetShape,
+): readonly string[] {
   if (route === null) return [];
   const { name, listen, names, tls } = route;
-  const isOwn = routed && own.includes(name) && listen.host === '127.0.0.1' && listen.port === 8_000;
+  const isGranted = routed && grantedNames.includes(name) && listen.host === '127.0.0.1' && listen.port === 8_000;
   return [
-    ...(isOwn ? [] : [`the route ${name} at ${listen.host}:${listen.port}`]),
+    ...(isGranted ? [] : [`the route ${name} at ${listen.host}:${listen.port}`]),
     ...names.map((host) => `the host name ${host}`),
     ...(tls === null ? [] : ['a certificate']),
   ];

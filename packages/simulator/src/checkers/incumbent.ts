@@ -25,30 +25,35 @@ const NOBODY: Named = { row: null, route: null };
 export function incumbent({ world, scenario }: Judged): readonly Violation[] {
   const announced = new Announced();
   const served = new Served(world);
-  const lost = forgottenDeeds(world);
+  const forgottenEntries = forgottenDeeds(world);
   // Lease and route cannot be compared in three kinds of scenario: a lying driver may have led the deployment past its
   // fence, a rival fleet may have taken over, or restored records may be out of date.
-  const isTrue = !mayLie(scenario) && scenario.rival === undefined && scenario.restored === undefined;
+  const canCompare = !mayLie(scenario) && scenario.rival === undefined && scenario.restored === undefined;
+
   return world.ledger.entries.flatMap((entry): Violation[] => {
     const violation = (detail: string): Violation[] => [{ of: 'I7', atMs: entry.atMs, detail }];
     if (entry.kind === 'durable') announced.take(entry);
-    const before = entry.kind === 'told-ended' && isTrue ? served.before(entry) : null;
-    const serves = entry.kind === 'ended' && entry.asked && served.isServing(entry.activation);
-    if (!lost.has(entry)) served.take(entry);
+
+    // Read the tracker before it takes this entry, because it forgets a transaction that has ended.
+    const before = entry.kind === 'told-ended' && canCompare ? served.before(entry) : null;
+    const stopsServingProcess = entry.kind === 'ended' && entry.asked && served.isServing(entry.activation);
+    if (!forgottenEntries.has(entry)) served.take(entry);
+
     if (before !== null && entry.kind === 'told-ended') {
-      const { row, route } = named(entry);
+      const { row, route } = namedAtEnd(entry);
       if (row !== before.row) return violation(`${entry.transaction} left the lease with ${row}, not ${before.row}`);
       if (route !== null && route !== before.route)
         return violation(`${entry.transaction} left the route with ${route}, not ${before.route}`);
     }
-    if (!serves || announced.displaces(entry.activation)) return [];
+
+    if (!stopsServingProcess || announced.displaces(entry.activation)) return [];
     // The process reported `failed` itself, or a driver may have lied about it.
     if (world.processes.get(entry.activation)?.state === 'failed' || mayLie(scenario)) return [];
     return violation(`${entry.activation} served and was ended, and no handover had been written down`);
   });
 }
 
-const named = ({ row, route }: Extract<Entry, { kind: 'told-ended' }>): Named => ({
+const namedAtEnd = ({ row, route }: Extract<Entry, { kind: 'told-ended' }>): Named => ({
   row: row === 'nobody' ? null : row,
   route: route?.[0] ?? null,
 });
@@ -59,8 +64,10 @@ const named = ({ row, route }: Extract<Entry, { kind: 'told-ended' }>): Named =>
  */
 class Served {
   readonly #world: World;
+  /** The activation that Idunn last reported as serving, by target. */
   readonly #standing = new Map<string, string>();
   readonly #named = new Map<string, Named>();
+  /** What each transaction found at its start. `alone` is false once anything else may have changed its target. */
   readonly #begun = new Map<string, Named & { readonly target: string; alone: boolean }>();
   /** The transaction that has locked each target. */
   readonly #owner = new Map<string, string>();
@@ -135,9 +142,9 @@ class Served {
   #ends(entry: Extract<Entry, { kind: 'told-admitted' | 'told-restored' | 'told-ended' }>): void {
     const { target, transaction, row, route } = entry;
     this.#begun.delete(transaction);
-    const serves = row ?? route?.[0];
-    const isBack = entry.kind !== 'told-ended' || entry.outcome === 'rolled-back';
-    if (isBack && serves !== undefined) this.#standing.set(target, serves);
+    const serving = row ?? route?.[0];
+    const leavesServing = entry.kind !== 'told-ended' || entry.outcome === 'rolled-back';
+    if (leavesServing && serving !== undefined) this.#standing.set(target, serving);
     // The target is stuck. The lease holder is relaunched again and again, or stopped for the next one.
     if (entry.kind === 'told-ended' && entry.outcome === 'operator-required') this.#standing.delete(target);
   }

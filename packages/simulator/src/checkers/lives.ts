@@ -14,13 +14,13 @@ import { forgotten } from './restored.ts';
 export function lives({ world, scenario, ended }: Pick<Judged, 'world' | 'scenario' | 'ended'>): readonly Violation[] {
   if (world.ledger.of('life').length === 0) return [];
   // Idunn cannot know if a driver falsely reports something as gone or published.
-  const isTrue = !mayLie(scenario) && !mayOvertake(scenario);
+  const areDriversReliable = !mayLie(scenario) && !mayOvertake(scenario);
   const builds = new Builds(world);
-  const found = isTrue ? afterAnswer(world, builds, ended) : [];
-  return [...found, ...admittedAllTheSame(world, builds)].map((one) => ({ of: 'I13', ...one }));
+  const findings = areDriversReliable ? usedAfterRevocation(world, builds, ended) : [];
+  return [...findings, ...wronglyAdmitted(world, builds)].map((finding) => ({ of: 'I13', ...finding }));
 }
 
-type Found = Omit<Violation, 'of'>;
+type Finding = Omit<Violation, 'of'>;
 
 /** The build that each launch runs. */
 class Builds {
@@ -43,69 +43,75 @@ class Builds {
 }
 
 /** The launches to which an entry grants something, or which it shows to have been granted something. */
-function concerned(entry: Entry): readonly string[] {
+function grantedLaunches(entry: Entry): readonly string[] {
   if (entry.kind === 'routed') return entry.activations;
   const isGrant = ['started', 'ran', 'granted', 'row', 'write', 'acked'].includes(entry.kind);
   return isGrant && 'activation' in entry && entry.activation !== null ? [entry.activation] : [];
 }
 
-function afterAnswer(world: World, builds: Builds, ended: boolean): readonly Found[] {
-  const found: Found[] = [];
-  /** Each revoked build, with the targets that are excused. */
+function usedAfterRevocation(world: World, builds: Builds, ended: boolean): readonly Finding[] {
+  const findings: Finding[] = [];
+  /** Each revoked build, with the targets that the reply named. The build may still run on those for a while. */
   const revoked = new Map<string, readonly string[]>();
   const living = new Set<string>();
   // Only an operator stops processes that restored records do not know.
-  const unknown = forgotten(world);
+  const unrecorded = forgotten(world);
   const isBarred = (id: string): boolean =>
-    builds.isOurs(id) && !unknown.has(id) && revoked.get(builds.of(id))?.includes(builds.targetOf(id)) === false;
+    builds.isOurs(id) && !unrecorded.has(id) && revoked.get(builds.of(id))?.includes(builds.targetOf(id)) === false;
   for (const entry of world.ledger.entries) {
-    const tell = (detail: string): void => void found.push({ atMs: entry.atMs, detail });
+    const report = (detail: string): void => void findings.push({ atMs: entry.atMs, detail });
     if (entry.kind === 'started') living.add(entry.activation);
     if (entry.kind === 'ended') living.delete(entry.activation);
     if (entry.kind === 'life' && entry.said === 'admitting') revoked.delete(entry.build);
     if (entry.kind === 'life' && entry.said === 'revoked') {
       revoked.set(entry.build, entry.unseen);
-      for (const id of living) if (isBarred(id)) tell(`${id} lives, and the revocation of its build was answered`);
+      for (const id of living) if (isBarred(id)) report(`${id} lives, and the revocation of its build was answered`);
     }
-    for (const id of concerned(entry).filter(isBarred)) tell(`${entry.kind}: ${id}, of a revoked build`);
+    for (const id of grantedLaunches(entry).filter(isBarred)) report(`${entry.kind}: ${id}, of a revoked build`);
   }
+
   const routed = [...world.routes.values()].flatMap(({ members }) => members.map(({ activation }) => activation));
-  const left = [...living, ...routed].filter(
-    (id) => builds.isOurs(id) && !unknown.has(id) && revoked.has(builds.of(id)),
+  const leftOver = [...living, ...routed].filter(
+    (id) => builds.isOurs(id) && !unrecorded.has(id) && revoked.has(builds.of(id)),
   );
   const atMs = world.time.nowMs;
-  return [...found, ...(ended ? left : []).map((id) => ({ atMs, detail: `${id}, of a revoked build, is left` }))];
+  return [
+    ...findings,
+    ...(ended ? leftOver : []).map((id) => ({ atMs, detail: `${id}, of a revoked build, is left` })),
+  ];
 }
 
-function admittedAllTheSame(world: World, builds: Builds): readonly Found[] {
-  const found: Found[] = [];
-  const onDisk = new Map<string, string>();
+function wronglyAdmitted(world: World, builds: Builds): readonly Finding[] {
+  const findings: Finding[] = [];
+  const recordedStates = new Map<string, string>();
   const admitted = new Set<string>();
   /** Each retired build, with the deployments that were asked for since. */
   const retired = new Map<string, Set<string>>();
   for (const entry of world.ledger.entries) {
-    const tell = (detail: string): void => void found.push({ atMs: entry.atMs, detail });
-    if (entry.kind === 'restored') for (const all of [onDisk, retired]) all.clear();
+    const report = (detail: string): void => void findings.push({ atMs: entry.atMs, detail });
+    if (entry.kind === 'restored') for (const map of [recordedStates, retired]) map.clear();
     if (entry.kind === 'life' && entry.said === 'retired') retired.set(entry.build, new Set());
     if (entry.kind === 'life' && entry.said === 'admitting') retired.delete(entry.build);
     if (entry.kind === 'answered' && !entry.repeated && ['up', 'rollback'].includes(entry.command.kind)) {
-      for (const since of retired.values()) since.add(entry.transaction ?? '');
+      for (const laterDeployments of retired.values()) laterDeployments.add(entry.transaction ?? '');
     }
     if (
       entry.kind === 'told-admitted' &&
       retired.get(builds.ofIncarnation(entry.incarnation))?.has(entry.transaction)
     ) {
-      tell(`${entry.transaction} deployed a retired build`);
+      report(`${entry.transaction} deployed a retired build`);
     }
+
     for (const { key, next } of entry.kind === 'durable' ? entry.mutations : []) {
-      if (key.kind === 'release') onDisk.set(key.id, (next as unknown as RecordOf<'release'>).state);
+      if (key.kind === 'release') recordedStates.set(key.id, (next as unknown as RecordOf<'release'>).state);
       const replica = key.kind === 'target' ? ((next as unknown as RecordOf<'target'> | null)?.admitted ?? null) : null;
-      // A rollback admits the same process under another epoch.
+      // The key includes the epoch, because a rollback admits the same process again under another epoch.
       const admission = `${replica?.document.activation} ${replica?.epoch}`;
       if (replica === null || !builds.isOurs(replica.document.activation) || admitted.has(admission)) continue;
       admitted.add(admission);
-      if (onDisk.get(replica.build) === 'revoked') tell(`${replica.document.activation} was admitted, though revoked`);
+      if (recordedStates.get(replica.build) === 'revoked')
+        report(`${replica.document.activation} was admitted, though revoked`);
     }
   }
-  return found;
+  return findings;
 }

@@ -15,18 +15,19 @@ export const migrations = ({ world, shapes }: Judged): readonly Violation[] =>
   Object.keys(shapes)
     .filter((target) => shapes[target]?.migration !== undefined && !shapes[target].postgres && !shapes[target].shared)
     .flatMap((target) => {
-      const content = new Content(world, target);
+      const history = new StateHistory(world, target);
       return world.ledger.entries.flatMap((entry) =>
-        content.take(entry).map(([of, detail]) => ({ of, atMs: entry.atMs, detail })),
+        history.take(entry).map(([of, detail]) => ({ of, atMs: entry.atMs, detail })),
       );
     });
 
 /** Follows one target's schema, writes and backups through the ledger, and reports each broken rule. */
-class Content {
+class StateHistory {
   readonly #world: World;
   readonly #target: string;
   /**
-   * `null` means half migrated. `undefined` means the schema of the next build to be granted, as for an empty state.
+   * The state's schema. It is `null` while the state is half migrated. It is `undefined` for an empty state, which
+   * takes the schema of the next build that gets the lease.
    */
   #schema: string | null | undefined;
   #acked = 0;
@@ -47,6 +48,7 @@ class Content {
     if (entry.kind === 'reboot') this.#isRunning = false;
     if (entry.kind === 'row' && entry.store.startsWith(`${this.#target}/`))
       this.#rows.set(entry.store, entry.activation);
+
     if (!('activation' in entry) || entry.activation === null) return [];
     const { activation } = entry;
     if (this.#world.activations.get(activation)?.target !== this.#target) return [];
@@ -64,12 +66,15 @@ class Content {
         this.#grants.set(deed.grant, this.#grants.get(deed.grant) ?? 'backed-up');
         return [];
       case 'began': {
-        const before = this.#grants.get(deed.grant);
+        const grantStatus = this.#grants.get(deed.grant);
         this.#grants.set(deed.grant, 'spent');
         this.#isRunning = true;
         this.#schema = null;
-        const how = before === 'spent' ? 'a second time' : 'without a backup';
-        return [...this.#company(), ...(before === 'backed-up' ? [] : [['I6', `a migration ran ${how}`] as const])];
+        const how = grantStatus === 'spent' ? 'a second time' : 'without a backup';
+        return [
+          ...this.#company(),
+          ...(grantStatus === 'backed-up' ? [] : [['I6', `a migration ran ${how}`] as const]),
+        ];
       }
       case 'ended':
         this.#isRunning = false;
@@ -77,17 +82,22 @@ class Content {
         return [];
       case 'put-back': {
         const { schema, acked } = this.#backups.get(deed.file) ?? { schema: undefined, acked: 0 };
-        const lost = this.#acked - acked;
+        const lostWrites = this.#acked - acked;
         [this.#schema, this.#acked] = [schema, acked];
         if (this.#isRunning) return [['I1', 'the state was replaced under a migration']];
-        return lost > 0 && !deed.asked ? [['I12', `a restore that nobody asked for dropped ${lost} writes`]] : [];
+        return lostWrites > 0 && !deed.asked
+          ? [['I12', `a restore that nobody asked for dropped ${lostWrites} writes`]]
+          : [];
       }
     }
   }
 
+  /** Reports a process that is alive, or that a lease row names, while a migration runs (I1). */
   #company(): readonly Finding[] {
-    const beside = [...this.#living, ...this.#rows.values()].find((one) => one !== null);
-    return this.#isRunning && beside !== undefined ? [['I1', `${beside} lives or may write during a migration`]] : [];
+    const otherWriter = [...this.#living, ...this.#rows.values()].find((activation) => activation !== null);
+    return this.#isRunning && otherWriter !== undefined
+      ? [['I1', `${otherWriter} lives or may write during a migration`]]
+      : [];
   }
 
   /**
@@ -97,8 +107,8 @@ class Content {
   #granted(activation: string): readonly Finding[] {
     const { state, transition } = this.#planOf(activation) ?? {};
     if (this.#schema === undefined) this.#schema = state?.schema;
-    const own = transition?.migrations.find(({ run }) => run === null);
-    if (own?.from.includes(this.#schema ?? '') === true) this.#schema = own.to;
+    const startupMigration = transition?.migrations.find(({ run }) => run === null);
+    if (startupMigration?.from.includes(this.#schema ?? '') === true) this.#schema = startupMigration.to;
     if (state?.accepts.includes(this.#schema ?? '') === true) return [];
     return [['schema', `${activation} was granted a state of ${this.#schema ?? 'half a migration'}`]];
   }

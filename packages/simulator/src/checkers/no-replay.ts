@@ -22,25 +22,31 @@ function mintedOnce(world: World): readonly Violation[] {
 }
 
 function risingEpochs(world: World): readonly Violation[] {
-  const last = new Map<string, { epoch: number; activation: string }>();
+  const lastGrants = new Map<string, { epoch: number; activation: string }>();
   return world.ledger.of('row').flatMap(({ atMs, store, epoch, activation }): Violation[] => {
     if (activation === null) return [];
-    const before = last.get(store);
-    last.set(store, { epoch, activation });
-    if (before === undefined || epoch > before.epoch) return [];
+    const previous = lastGrants.get(store);
+    lastGrants.set(store, { epoch, activation });
+    if (previous === undefined || epoch > previous.epoch) return [];
     return [
-      { of: 'I5', atMs, detail: `${activation} holds epoch ${epoch} after ${before.activation} held ${before.epoch}` },
+      {
+        of: 'I5',
+        atMs,
+        detail: `${activation} holds epoch ${epoch} after ${previous.activation} held ${previous.epoch}`,
+      },
     ];
   });
 }
 
 function ownReceipts(world: World): readonly Violation[] {
-  const signed = world.ledger.of('ready');
+  const receipts = world.ledger.of('ready');
   return world.ledger.of('told-admitted').flatMap(({ atMs, incarnation, row, route }): Violation[] => {
     const activation = row ?? route?.[0] ?? null;
-    const ofAnother = signed.some((ready) => ready.incarnation === incarnation && ready.atMs <= atMs);
-    if (activation === null || !ofAnother) return [];
-    const own = signed.some((ready) => ready.activation === activation && ready.atMs <= atMs);
-    return own ? [] : [{ of: 'I5', atMs, detail: `${activation} was admitted on the receipt of an earlier launch` }];
+    const hasIncarnationReceipt = receipts.some((ready) => ready.incarnation === incarnation && ready.atMs <= atMs);
+    if (activation === null || !hasIncarnationReceipt) return [];
+    const hasOwnReceipt = receipts.some((ready) => ready.activation === activation && ready.atMs <= atMs);
+    return hasOwnReceipt
+      ? []
+      : [{ of: 'I5', atMs, detail: `${activation} was admitted on the receipt of an earlier launch` }];
   });
 }

@@ -10,43 +10,50 @@ import type { Violation } from './judged.ts';
 export function oneWriter(world: World): readonly Violation[] {
   /** The latest lease row of each store, keyed first by `placeOf` and then by store. */
   const rows = new Map<string, Map<string, Entry & { kind: 'row' }>>();
-  const lastNamed = new Map<string, string>();
-  const highest = new Map<string, number>();
-  const found: Violation[] = [];
+  const lastHolders = new Map<string, string>();
+  const highestEpochs = new Map<string, number>();
+  const violations: Violation[] = [];
+
   for (const entry of world.ledger.entries) {
     if (entry.kind === 'row') {
       const place = placeOf(entry.store.slice(0, entry.store.indexOf('/')), entry.store.endsWith('/lease'));
-      const known = rows.get(place) ?? new Map();
-      rows.set(place, known.set(entry.store, entry));
-      if (entry.activation !== null) lastNamed.set(entry.store, entry.activation);
+      const rowsByStore = rows.get(place) ?? new Map();
+      rows.set(place, rowsByStore.set(entry.store, entry));
+      if (entry.activation !== null) lastHolders.set(entry.store, entry.activation);
     }
+
     if (entry.kind !== 'write') continue;
     const process = world.processes.get(entry.activation);
     // P1 covers a state that is in PostgreSQL alone, and `sharedFiles` covers shared writers.
     if (process?.isFencedByServer === true || process?.sharesFiles === true) continue;
     const target = process?.activation.target ?? '';
-    const standing = rows.get(placeOf(target, process?.gate !== 'none'));
+    const currentRows = rows.get(placeOf(target, process?.gate !== 'none'));
     const isUnfenced = process?.behaviour === 'own-database';
-    const stray = [...(standing?.values() ?? [])].find((row) =>
+    const conflictingRow = [...(currentRows?.values() ?? [])].find((row) =>
       isUnfenced
-        ? lastNamed.get(row.store) !== entry.activation
+        ? lastHolders.get(row.store) !== entry.activation
         : row.activation !== entry.activation || row.epoch !== entry.epoch,
     );
-    if (stray !== undefined || standing === undefined) {
-      const named = stray?.activation ?? 'nobody';
-      found.push({ of: 'I1', atMs: entry.atMs, detail: `${entry.activation} wrote while the row names ${named}` });
-    }
-    const before = highest.get(target) ?? 0;
-    if (entry.epoch < before) {
-      found.push({
+    if (conflictingRow !== undefined || currentRows === undefined) {
+      const holder = conflictingRow?.activation ?? 'nobody';
+      violations.push({
         of: 'I1',
         atMs: entry.atMs,
-        detail: `${entry.activation} wrote under epoch ${entry.epoch} after ${before}`,
+        detail: `${entry.activation} wrote while the row names ${holder}`,
       });
     }
-    highest.set(target, Math.max(before, entry.epoch));
+
+    const highestSoFar = highestEpochs.get(target) ?? 0;
+    if (entry.epoch < highestSoFar) {
+      violations.push({
+        of: 'I1',
+        atMs: entry.atMs,
+        detail: `${entry.activation} wrote under epoch ${entry.epoch} after ${highestSoFar}`,
+      });
+    }
+    highestEpochs.set(target, Math.max(highestSoFar, entry.epoch));
   }
-  return found;
+  return violations;
 }
 
 /** Where a target's rows are stored: in its stores, or in a file next to them. */

@@ -23,9 +23,10 @@ type Rule = (server: Server) => (entry: Entry) => string | undefined;
 const fenced: Rule = ({ world, shape, writers }) => {
   // A plan without overlap starts its program behind a gate.
   const isExclusive = (activation: string): boolean => (world.processes.get(activation)?.gate ?? 'none') !== 'none';
-  const late = new Map<string, string>();
-  const fence = (since: string, isEarlier: (role: DatabaseRole) => boolean): void => {
-    for (const [name, role] of writers) if (isEarlier(role)) late.set(name, since);
+  /** Each role that may no longer commit, with a description of the event that fenced it. */
+  const fencedBy = new Map<string, string>();
+  const fence = (cause: string, isEarlier: (role: DatabaseRole) => boolean): void => {
+    for (const [name, role] of writers) if (isEarlier(role)) fencedBy.set(name, cause);
   };
   return (entry) => {
     if (entry.kind === 'row' && entry.activation !== null) {
@@ -46,26 +47,28 @@ const fenced: Rule = ({ world, shape, writers }) => {
       const { schema } = entry;
       fence(`the migration to ${schema}`, ({ of }) => (world.processes.get(of)?.stateSchema ?? schema) !== schema);
     }
+
     if (entry.kind !== 'commit') return undefined;
     const name = roleName(entry.role);
-    return late.has(name) ? `${name} committed after ${late.get(name)}` : undefined;
+    return fencedBy.has(name) ? `${name} committed after ${fencedBy.get(name)}` : undefined;
   };
 };
 
 /** An activation is locked out when it is retired, and a migration when its transaction ends. No role opens twice. */
 const lockedOut: Rule = ({ writers }) => {
-  const known = new Set<string>();
-  const over = new Set<string>();
+  const seenRoles = new Set<string>();
+  const finished = new Set<string>();
   return (entry) => {
-    if (entry.kind === 'retired') over.add(entry.activation);
-    else if (entry.kind === 'told-ended' || entry.kind === 'told-admitted') over.add(`${entry.transaction}-migration`);
+    if (entry.kind === 'retired') finished.add(entry.activation);
+    else if (entry.kind === 'told-ended' || entry.kind === 'told-admitted')
+      finished.add(`${entry.transaction}-migration`);
     else if (entry.kind === 'role') {
       const name = roleName(entry.role);
-      if (entry.step === 'opened' && known.has(name)) return `${name} was opened after its lock`;
-      known.add(name);
+      if (entry.step === 'opened' && seenRoles.has(name)) return `${name} was opened after its lock`;
+      seenRoles.add(name);
     } else return undefined;
-    const left = [...writers.values()].find(({ of }) => over.has(of));
-    return left && `${roleName(left)} has ended, and is not locked out`;
+    const leftOpen = [...writers.values()].find(({ of }) => finished.has(of));
+    return leftOpen && `${roleName(leftOpen)} has ended, and is not locked out`;
   };
 };
 
@@ -73,19 +76,21 @@ const lockedOut: Rule = ({ writers }) => {
  * After each of Idunn's commits on the lease row, the only open `holder` role belongs to the activation that the row
  * names. Companions and jobs log in with that role.
  */
-const inStep: Rule = (server) => (entry) => {
+const rolesMatchRow: Rule = (server) => (entry) => {
   if (entry.kind !== 'lease-commit') return undefined;
   const { activation, epoch } = server.row;
   const open = [...server.writers.values()].filter(({ kind, isOpen }) => kind === 'holder' && isOpen).map(roleName);
-  const due = activation === null ? '' : roleName({ kind: 'holder', of: activation, epoch });
-  return open.join() === due ? undefined : `the row names ${activation ?? 'nobody'}, but open are [${open.join()}]`;
+  const expectedRole = activation === null ? '' : roleName({ kind: 'holder', of: activation, epoch });
+  return open.join() === expectedRole
+    ? undefined
+    : `the row names ${activation ?? 'nobody'}, but open are [${open.join()}]`;
 };
 
 const ownerStaysOut: Rule = () => (entry) =>
   entry.kind === 'role' && entry.step === 'opened' && entry.role.kind === 'owner' ? 'the owner can log in' : undefined;
 
 /** No migration reaches the live database before its rehearsal has passed. */
-const rehearsedApart: Rule = () => {
+const rehearsedFirst: Rule = () => {
   const passed = new Set<string>();
   return (entry) => {
     if (entry.kind === 'rehearsed' && entry.passed) passed.add(entry.release);
@@ -97,17 +102,18 @@ const rehearsedApart: Rule = () => {
 
 /** An automatic restore drops only the writes of the migration, and of a candidate that no client reached. */
 const nothingDropped: Rule = ({ shape, writers }) => {
+  /** For each backup: the roles that could write when it was taken, and how many later writes it lacks. */
   const backups = new Map<string, { readonly beside: ReadonlySet<string>; lacks: number }>();
   const isWork = ({ kind }: DatabaseRole): boolean => kind === 'holder' || (kind === 'service' && !shape.routed);
   return (entry) => {
     for (const backup of backups.values()) {
-      const isKept = entry.kind === 'commit' && (isWork(entry.role) || backup.beside.has(roleName(entry.role)));
-      if (isKept || entry.kind === 'acked') backup.lacks += 1;
+      const mustSurvive = entry.kind === 'commit' && (isWork(entry.role) || backup.beside.has(roleName(entry.role)));
+      if (mustSurvive || entry.kind === 'acked') backup.lacks += 1;
     }
     if (entry.kind !== 'migration') return undefined;
     if (entry.step === 'backed-up') backups.set(entry.file, { beside: new Set(writers.keys()), lacks: 0 });
-    const lost = entry.step === 'put-back' && !entry.asked ? backups.get(entry.file)?.lacks : 0;
-    return lost === 0 ? undefined : `a restore that nobody asked for dropped ${lost ?? 'all'} writes`;
+    const lostWrites = entry.step === 'put-back' && !entry.asked ? backups.get(entry.file)?.lacks : 0;
+    return lostWrites === 0 ? undefined : `a restore that nobody asked for dropped ${lostWrites ?? 'all'} writes`;
   };
 };
 
@@ -134,9 +140,9 @@ const runsOnce: Rule = () => {
 const RULES: readonly (readonly [Checked, Rule])[] = [
   ['P1', fenced],
   ['P2', lockedOut],
-  ['P3', inStep],
+  ['P3', rolesMatchRow],
   ['P4', ownerStaysOut],
-  ['P5', rehearsedApart],
+  ['P5', rehearsedFirst],
   ['P6', nothingDropped],
   ['I6', backedUp],
   ['I6', runsOnce],
@@ -150,7 +156,7 @@ export const postgres = ({ world, shapes }: Pick<Judged, 'world' | 'shapes'>): r
     const rules = RULES.map(([of, rule]) => ({ of, take: rule(server) }));
     return world.ledger.entries.flatMap((entry) => {
       if ((targetOf(world, entry) ?? target) !== target) return [];
-      follow(server, entry);
+      applyEntry(server, entry);
       return rules.flatMap(({ of, take }) => {
         const detail = take(entry);
         return detail === undefined ? [] : [{ of, atMs: entry.atMs, detail }];
@@ -158,7 +164,7 @@ export const postgres = ({ world, shapes }: Pick<Judged, 'world' | 'shapes'>): r
     });
   });
 
-function follow(server: Server, entry: Entry): void {
+function applyEntry(server: Server, entry: Entry): void {
   if (entry.kind === 'row') server.row = entry;
   if (entry.kind !== 'role') return;
   const { role, step } = entry;

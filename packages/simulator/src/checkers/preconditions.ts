@@ -4,7 +4,7 @@ import type { World } from '../world/world.ts';
 import type { Violation } from './judged.ts';
 
 /** The catalogue as the disk has it, counted from the durable writes alone. */
-interface Counted {
+interface Catalogue {
   readonly stateVersion: number;
   readonly generations: Readonly<Record<string, number>>;
   readonly accepted: readonly string[];
@@ -16,40 +16,42 @@ interface Counted {
  * preconditions from the request, not from the operation's record.
  */
 export function preconditions({ ledger }: World): readonly Violation[] {
-  const asked = new Map(ledger.of('answered').map(({ command }) => [command.operationId, command.expect]));
-  if ([...asked.values()].every((expect) => expect === undefined)) return [];
-  let now: Counted = { stateVersion: 0, generations: {}, accepted: [] };
-  let copied = now;
-  const holds = ({ generation, stateVersion }: Preconditions, target: string): boolean =>
-    stateVersion === now.stateVersion && generation === (now.generations[target] ?? 0);
+  const preconditionsById = new Map(ledger.of('answered').map(({ command }) => [command.operationId, command.expect]));
+  if ([...preconditionsById.values()].every((expect) => expect === undefined)) return [];
+  let catalogue: Catalogue = { stateVersion: 0, generations: {}, accepted: [] };
+  let atBackup = catalogue;
+  const areMet = ({ generation, stateVersion }: Preconditions, target: string): boolean =>
+    stateVersion === catalogue.stateVersion && generation === (catalogue.generations[target] ?? 0);
 
-  function written({ mutations, isRivals }: Extract<Entry, { kind: 'durable' }>): string | null {
+  /** Applies a durable write to the catalogue. Returns a violation's text if it accepted an outdated command. */
+  function applyWrite({ mutations, isRivals }: Extract<Entry, { kind: 'durable' }>): string | null {
     if (isRivals || mutations.every(({ key }) => key.space !== 'catalogue')) return null;
     const operation = mutations.find(({ key, next }) => key.kind === 'operation' && next !== null);
-    const expect = operation && asked.get(operation.key.id);
-    const isLate = expect !== undefined && !holds(expect, operation?.next?.['target'] as string);
-    const stateVersion = now.stateVersion + 1;
+    const expect = operation && preconditionsById.get(operation.key.id);
+    const isOutdated = expect !== undefined && !areMet(expect, operation?.next?.['target'] as string);
+
+    const stateVersion = catalogue.stateVersion + 1;
     const desired = mutations.filter(({ key }) => key.kind === 'desired');
     const changed = Object.fromEntries(desired.map(({ key, next }) => [key.id, next === null ? 0 : stateVersion]));
-    const accepted = operation === undefined ? now.accepted : [...now.accepted, operation.key.id];
-    now = { stateVersion, generations: { ...now.generations, ...changed }, accepted };
-    return isLate
+    const accepted = operation === undefined ? catalogue.accepted : [...catalogue.accepted, operation.key.id];
+    catalogue = { stateVersion, generations: { ...catalogue.generations, ...changed }, accepted };
+    return isOutdated
       ? `${operation?.key.id} was accepted at ${stateVersion}, and expected ${JSON.stringify(expect)}`
       : null;
   }
 
-  function refused({ command }: Extract<Entry, { kind: 'answered' }>): string | null {
+  function whyRefusalIsWrong({ command }: Extract<Entry, { kind: 'answered' }>): string | null {
     const { operationId, expect } = command;
-    if (now.accepted.includes(operationId)) return `${operationId} has run, and is told that nothing was done`;
-    const isUnchanged = expect === undefined || ('target' in command && holds(expect, command.target));
+    if (catalogue.accepted.includes(operationId)) return `${operationId} has run, and is told that nothing was done`;
+    const isUnchanged = expect === undefined || ('target' in command && areMet(expect, command.target));
     return isUnchanged ? `${operationId} is told state-changed, and nothing had changed` : null;
   }
 
   return ledger.entries.flatMap((entry): Violation[] => {
-    if (entry.kind === 'backed-up') copied = now;
-    if (entry.kind === 'restored') now = copied;
+    if (entry.kind === 'backed-up') atBackup = catalogue;
+    if (entry.kind === 'restored') catalogue = atBackup;
     const isRefused = entry.kind === 'answered' && entry.code === 'state-changed';
-    const detail = entry.kind === 'durable' ? written(entry) : isRefused ? refused(entry) : null;
+    const detail = entry.kind === 'durable' ? applyWrite(entry) : isRefused ? whyRefusalIsWrong(entry) : null;
     return detail === null ? [] : [{ of: 'I12', atMs: entry.atMs, detail }];
   });
 }

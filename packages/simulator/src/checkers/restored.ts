@@ -7,9 +7,9 @@ import type { Judged, Violation } from './judged.ts';
 /** The entries between the backup and its restore. Idunn's knowledge of them was lost with the records. */
 export function forgottenDeeds(world: World): ReadonlySet<Entry> {
   const entries = world.ledger.entries;
-  const back = entries.findIndex(({ kind }) => kind === 'restored');
-  const copied = entries.findLastIndex(({ kind }, index) => kind === 'backed-up' && index < back);
-  return new Set(back === -1 ? [] : entries.slice(copied, back));
+  const restoreIndex = entries.findIndex(({ kind }) => kind === 'restored');
+  const backupIndex = entries.findLastIndex(({ kind }, index) => kind === 'backed-up' && index < restoreIndex);
+  return new Set(restoreIndex === -1 ? [] : entries.slice(backupIndex, restoreIndex));
 }
 
 /**
@@ -52,21 +52,22 @@ const issuedIn = (entries: readonly Entry[]): Set<string> =>
 export function restored(world: World): readonly Violation[] {
   const deeds = [...forgottenDeeds(world)];
   const granted = new Set(deeds.flatMap((entry) => (entry.kind === 'row' ? [entry.activation] : [])));
-  const unknown = new Set([...issuedIn(deeds)].filter((id) => granted.has(id)));
+  const unrecorded = new Set([...issuedIn(deeds)].filter((id) => granted.has(id)));
   const alive = new Set<string>();
   const holders = new Map<string, string | null>();
-  let isBack = false;
+  let isRestored = false;
+
   return world.ledger.entries.flatMap((entry): Violation[] => {
     const violation = (detail: string): Violation[] => [{ of: 'I1', atMs: entry.atMs, detail }];
     switch (entry.kind) {
       case 'restored':
-        isBack = true;
+        isRestored = true;
         return [];
       case 'durable': {
         // An operator who takes a target down asks to stop all its processes, recorded or not.
-        const stopped = isBack ? stopIntent(entry)?.target : undefined;
-        if (stopped === undefined) return [];
-        for (const id of alive) if (world.activations.get(id)?.target === stopped) unknown.delete(id);
+        const stoppedTarget = isRestored ? stopIntent(entry)?.target : undefined;
+        if (stoppedTarget === undefined) return [];
+        for (const id of alive) if (world.activations.get(id)?.target === stoppedTarget) unrecorded.delete(id);
         return [];
       }
       case 'started':
@@ -74,16 +75,16 @@ export function restored(world: World): readonly Violation[] {
         return [];
       case 'ended': {
         alive.delete(entry.activation);
-        const holds = [...holders.values()].includes(entry.activation);
-        if (!isBack || !entry.asked || !holds || !unknown.has(entry.activation)) return [];
+        const hasLease = [...holders.values()].includes(entry.activation);
+        if (!isRestored || !entry.asked || !hasLease || !unrecorded.has(entry.activation)) return [];
         return violation(`${entry.activation} held the lease and was ended, and no record knew of it`);
       }
       case 'row': {
-        const before = holders.get(entry.store) ?? null;
+        const previousHolder = holders.get(entry.store) ?? null;
         holders.set(entry.store, entry.activation);
-        if (!isBack || before === null || before === entry.activation) return [];
-        if (!unknown.has(before) || !alive.has(before)) return [];
-        return violation(`the lease was taken from ${before}, which lives, and no record knew of it`);
+        if (!isRestored || previousHolder === null || previousHolder === entry.activation) return [];
+        if (!unrecorded.has(previousHolder) || !alive.has(previousHolder)) return [];
+        return violation(`the lease was taken from ${previousHolder}, which lives, and no record knew of it`);
       }
       default:
         return [];
@@ -92,7 +93,11 @@ export function restored(world: World): readonly Violation[] {
 }
 
 /** The incidents that Idunn opens when restored records do not know the process that is there. */
-const HOLDS: ReadonlySet<string> = new Set(['lease-row-unexpected', 'projection-foreign', 'unrecorded-process']);
+const BLOCKING_INCIDENTS: ReadonlySet<string> = new Set([
+  'lease-row-unexpected',
+  'projection-foreign',
+  'unrecorded-process',
+]);
 
 /**
  * Whether Idunn has blocked the target and opened an incident, because its restored records do not know what runs
@@ -102,5 +107,6 @@ const HOLDS: ReadonlySet<string> = new Set(['lease-row-unexpected', 'projection-
 export const isHeld = ({ scenario, incidents }: Judged, target: string): boolean =>
   scenario.restored !== undefined &&
   incidents.some(
-    ({ subject, code, detail }) => subject === target && HOLDS.has(code) && !startsWithMark(detail, 'unrecorded'),
+    ({ subject, code, detail }) =>
+      subject === target && BLOCKING_INCIDENTS.has(code) && !startsWithMark(detail, 'unrecorded'),
   );

@@ -3,18 +3,21 @@ import type { Violation } from './judged.ts';
 
 /** I2: only a program that matches its sealed release ever gets the lease or the route. */
 export function sealed(world: World): readonly Violation[] {
-  const strangers = new Set(
+  const ungrantable = new Set(
     world.ledger
       .of('started')
       .filter((entry) => entry.executable !== entry.sealed)
       .map(({ activation }) => activation),
   );
+
   const ran = world.ledger.of('ran');
-  for (const one of ran) if (!one.granted && !isNamed(world, one)) strangers.add(one.activation);
-  const others = ran.filter((one) => one.granted && one.executable !== one.sealed);
-  const unroutable = new Set([...strangers, ...others.map(({ activation }) => activation)]);
+  for (const passing of ran) if (!passing.granted && !isNamed(world, passing)) ungrantable.add(passing.activation);
+  // A gated program shows its executable only after its grant, so only the route can be withheld from it.
+  const mismatchedAfterGate = ran.filter((passing) => passing.granted && passing.executable !== passing.sealed);
+  const unroutable = new Set([...ungrantable, ...mismatchedAfterGate.map(({ activation }) => activation)]);
+
   return world.ledger.entries.flatMap((entry): Violation[] => {
-    if (entry.kind === 'granted' && strangers.has(entry.activation)) {
+    if (entry.kind === 'granted' && ungrantable.has(entry.activation)) {
       return [
         { of: 'I2', atMs: entry.atMs, detail: `${entry.activation} runs another binary and was granted the lease` },
       ];
@@ -42,9 +45,9 @@ function isNamed(world: World, ran: { readonly activation: string; readonly atMs
   if (!world.processes.get(ran.activation)?.writesUngranted) {
     return rows.some(({ activation, atMs }) => activation === ran.activation && atMs - ran.atMs <= UNSEEN_MS);
   }
-  const named = rows.find(({ activation }) => activation === ran.activation);
+  const grantRow = rows.find(({ activation }) => activation === ran.activation);
   // In PostgreSQL the move begins with a row of the same epoch that names nobody.
   return rows.some(
-    ({ store, epoch, atMs }) => store === named?.store && epoch === named.epoch && atMs - ran.atMs <= UNSEEN_MS,
+    ({ store, epoch, atMs }) => store === grantRow?.store && epoch === grantRow.epoch && atMs - ran.atMs <= UNSEEN_MS,
   );
 }

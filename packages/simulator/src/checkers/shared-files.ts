@@ -15,16 +15,16 @@ const permitted: Rule = (world, shape) => (entry) => {
 
 /** After a breaking change, no process that ran before it writes. */
 const unbroken: Rule = (world, shape) => {
-  const [started, broken] = [new Set<string>(), new Map<string, string>()];
+  const [started, brokenBy] = [new Set<string>(), new Map<string, string>()];
   const isBreaking = (shape.postgres ?? shape.shared)?.changes === 'breaking';
   return (entry) => {
     if (entry.kind === 'started') started.add(entry.activation);
     if (entry.kind === 'altered' && isBreaking) {
-      for (const id of started) if (id !== entry.role.of) broken.set(id, entry.role.of);
+      for (const id of started) if (id !== entry.role.of) brokenBy.set(id, entry.role.of);
     }
-    if (entry.kind !== 'write' || !broken.has(entry.activation)) return undefined;
+    if (entry.kind !== 'write' || !brokenBy.has(entry.activation)) return undefined;
     const revision = revisionOf(world.processes.get(entry.activation)?.ref ?? '');
-    return `${entry.activation} of revision ${revision} wrote after the migration by ${broken.get(entry.activation)}`;
+    return `${entry.activation} of revision ${revision} wrote after the migration by ${brokenBy.get(entry.activation)}`;
   };
 };
 
@@ -45,14 +45,14 @@ const provenGone: Rule = (world) => {
 
 /** Idunn restores by itself only a backup that was taken with nothing running, and after which no client wrote. */
 const nothingDropped: Rule = () => {
-  const [living, overtaken, taken] = [new Set<string>(), new Set<string>(), new Set<string>()];
+  const [living, outdatedBackups, quietBackups] = [new Set<string>(), new Set<string>(), new Set<string>()];
   return (entry) => {
     if (entry.kind === 'started') living.add(entry.activation);
     if (entry.kind === 'ended') living.delete(entry.activation);
-    if (entry.kind === 'acked') for (const file of taken) overtaken.add(file);
+    if (entry.kind === 'acked') for (const file of quietBackups) outdatedBackups.add(file);
     if (entry.kind !== 'migration') return undefined;
-    if (entry.step === 'backed-up') (living.size > 0 ? overtaken : taken).add(entry.file);
-    const isLossy = entry.step === 'put-back' && !entry.asked && overtaken.has(entry.file);
+    if (entry.step === 'backed-up') (living.size > 0 ? outdatedBackups : quietBackups).add(entry.file);
+    const isLossy = entry.step === 'put-back' && !entry.asked && outdatedBackups.has(entry.file);
     return isLossy ? 'a restore that nobody asked for dropped writes' : undefined;
   };
 };
@@ -69,11 +69,11 @@ export const sharedFiles = ({ world, shapes }: Pick<Judged, 'world' | 'shapes'>)
   Object.entries(shapes).flatMap(([target, shape]) => {
     if (shape.shared === undefined) return [];
     const rules = RULES.map(([of, rule]) => ({ of, take: rule(world, shape) }));
-    const isOwn = (entry: Entry): boolean =>
+    const concernsTarget = (entry: Entry): boolean =>
       'target' in entry
         ? entry.target === target
         : 'activation' in entry && world.activations.get(entry.activation ?? '')?.target === target;
-    return world.ledger.entries.filter(isOwn).flatMap((entry) =>
+    return world.ledger.entries.filter(concernsTarget).flatMap((entry) =>
       rules.flatMap(({ of, take }) => {
         const detail = take(entry);
         return detail === undefined ? [] : [{ of, atMs: entry.atMs, detail }];

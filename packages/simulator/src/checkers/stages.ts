@@ -7,10 +7,10 @@ import { mayOvertake } from './calm.ts';
 import type { Judged, Violation } from './judged.ts';
 
 type Ordered = ShareChange & { readonly order: NonNullable<ShareChange['order']> };
-type Found = Omit<Violation, 'of'>;
+type Finding = Omit<Violation, 'of'>;
 
 /** One rollout, as the proxy saw it. */
-interface Course {
+interface RolloutHistory {
   readonly world: World;
   readonly id: string;
   readonly target: string;
@@ -49,16 +49,18 @@ export function stages({
     const target = world.activations.get(orders[0]?.order.candidate.activation ?? '')?.target ?? '';
     const rules = shapes[target]?.rollout;
     if (rules === undefined) return [{ of: 'I14', atMs: orders[0]?.atMs ?? 0, detail: `${id} has no stages` } as const];
-    const ends = (entry: Entry) =>
+
+    const endsRollout = (entry: Entry) =>
       (entry.kind === 'told-admitted' || entry.kind === 'told-ended') && entry.transaction === id;
-    const endAt = world.ledger.entries.findLastIndex(ends);
+    const endAt = world.ledger.entries.findLastIndex(endsRollout);
     // Restored records may not know the rollout. Then nothing ends it, and its share expires.
     const lostAt = world.ledger.entries.findIndex(
       ({ kind }, at) => kind === 'restored' && at >= (orders.at(-1)?.ledgerAt ?? 0),
     );
     const isLost = lostAt >= 0 && (endAt < 0 || lostAt < endAt);
+
     const isHurried = scenario.lives?.some((life) => life.kind === 'replace' && life.target === target) === true;
-    const course = {
+    const rollout = {
       world,
       id,
       target,
@@ -67,50 +69,56 @@ export function stages({
       isHurried,
       endAt: isLost ? lostAt : endAt < 0 ? Infinity : endAt,
     };
-    const found = [...unearned(course), ...unfit(course), ...(isOvertaken || isLost ? [] : outlasting(course))];
-    return found.map((one) => ({ of: 'I14', ...one }) as const);
+    const findings = [
+      ...unearnedRises(rollout),
+      ...unsafeShares(rollout),
+      ...(isOvertaken || isLost ? [] : leftoverShares(rollout)),
+    ];
+    return findings.map((finding) => ({ of: 'I14', ...finding }) as const);
   });
 }
 
-function unearned(course: Course): readonly Found[] {
-  let [reached, advanced] = [1, 0];
-  for (const rise of risesOf(course)) {
+function unearnedRises(rollout: RolloutHistory): readonly Finding[] {
+  let [reached, advancesUsed] = [1, 0];
+  for (const rise of risesOf(rollout)) {
     for (; reached < rise.stage; reached++) {
-      const why = whyNotEarned(course, reached, rise);
-      if (why === null || (advanced += 1) <= advancesBefore(course, rise.atMs)) continue;
-      return [{ atMs: rise.atMs, detail: `${course.id} left stage ${reached}, and ${why}` }];
+      const why = whyNotEarned(rollout, reached, rise);
+      // Each stage that no window earned uses up one advance by an operator.
+      if (why === null || (advancesUsed += 1) <= advancesBefore(rollout, rise.atMs)) continue;
+      return [{ atMs: rise.atMs, detail: `${rollout.id} left stage ${reached}, and ${why}` }];
     }
   }
   return [];
 }
 
-function risesOf({ world, rules, orders, endAt }: Course): readonly Rise[] {
-  const beyond = rules.stages.length + 1;
+function risesOf({ world, rules, orders, endAt }: RolloutHistory): readonly Rise[] {
+  const promotionStage = rules.stages.length + 1;
   const shares = orders.map(({ order, atMs }) => {
-    return { stage: rules.stages.findIndex(({ share }) => share >= order.percent) + 1 || beyond, atMs };
+    return { stage: rules.stages.findIndex(({ share }) => share >= order.percent) + 1 || promotionStage, atMs };
   });
   const isCandidate = (id: string) => world.activations.get(id)?.incarnation === orders[0]?.order.candidate.incarnation;
   for (const entry of world.ledger.entries.slice(orders[0]?.ledgerAt, endAt)) {
     const given = entry.kind === 'granted' ? [entry.activation] : entry.kind === 'routed' ? entry.activations : [];
     const activation = given.find(isCandidate);
-    if (activation !== undefined) return [...shares, { stage: beyond, atMs: entry.atMs, activation }];
+    if (activation !== undefined) return [...shares, { stage: promotionStage, atMs: entry.atMs, activation }];
   }
   return shares;
 }
 
 /** Says why the stage did not earn the rise. Returns `null` if one of its windows did. */
-function whyNotEarned(course: Course, stage: number, rise: Rise): string | null {
-  const own = course.orders.filter(({ order, atMs }) => {
-    return order.percent === course.rules.stages[stage - 1]?.share && atMs <= rise.atMs;
+function whyNotEarned(rollout: RolloutHistory, stage: number, rise: Rise): string | null {
+  const stageOrders = rollout.orders.filter(({ order, atMs }) => {
+    return order.percent === rollout.rules.stages[stage - 1]?.share && atMs <= rise.atMs;
   });
-  const whys = [...Map.groupBy(own, ({ run }) => run).values()].map((window) =>
-    whyNoEvidence(course, stage, window, rise),
+  const reasons = [...Map.groupBy(stageOrders, ({ run }) => run).values()].map((window) =>
+    whyNoEvidence(rollout, stage, window, rise),
   );
-  return whys.includes(null) ? null : (whys.at(-1) ?? 'it had no window');
+  return reasons.includes(null) ? null : (reasons.at(-1) ?? 'it had no window');
 }
 
-function whyNoEvidence(course: Course, stage: number, window: readonly Ordered[], rise: Rise): string | null {
-  const { world, rules } = course;
+/** Says why one window does not justify the rise. Returns `null` if it does. */
+function whyNoEvidence(rollout: RolloutHistory, stage: number, window: readonly Ordered[], rise: Rise): string | null {
+  const { world, rules } = rollout;
   const [first, stop] = [window[0], window.find(({ order }) => !order.counting)];
   if (rules.pass === null) return 'no rule judges it';
   if (first === undefined || stop === undefined) return 'its window never drained';
@@ -118,26 +126,32 @@ function whyNoEvidence(course: Course, stage: number, window: readonly Ordered[]
   if (world.traffic.changes.some(({ run, why, atMs }) => run === first.run && why === 'lapsed' && atMs < stop.atMs)) {
     return 'its share had lapsed';
   }
+
   const counted = world.traffic.requests.filter(({ run }) => run === first.run);
   const isSettled = rise.atMs >= stop.atMs + rules.settleMs;
   if (!isSettled && counted.some(({ end }) => end === null || end.atMs > rise.atMs)) return 'a request was open';
-  const [own = [], other = []] = ['candidate', 'incumbent'].map((name) => counted.filter(({ side }) => side === name));
-  if (Math.min(own.length, other.length) < rules.minRequests) return 'it had too few requests';
+  const [candidateRequests = [], incumbentRequests = []] = ['candidate', 'incumbent'].map((name) =>
+    counted.filter(({ side }) => side === name),
+  );
+  if (Math.min(candidateRequests.length, incumbentRequests.length) < rules.minRequests)
+    return 'it had too few requests';
+
   const takers = (side: readonly SharedRequest[]) => new Set(side.flatMap(({ activation }) => activation ?? []));
-  const incumbents = [...takers(other)];
+  const incumbents = [...takers(incumbentRequests)];
   // Replicas are one incumbent only if they were members of the route at the same time.
   const isOneIncumbent =
     incumbents.length <= 1 ||
     world.ledger.of('routed').some(({ activations }) => incumbents.every((id) => activations.includes(id)));
-  if (takers(own).size > 1 || !isOneIncumbent) return 'its window was of several processes';
+  if (takers(candidateRequests).size > 1 || !isOneIncumbent) return 'its window was of several processes';
+
   const isLast = stage === rules.stages.length && rise.activation !== undefined;
-  const [judged] = takers(own);
-  if (isLast && judged !== rise.activation && !diedInHandover(course, judged)) return 'another process was judged';
-  return brokenRule(rules.pass, own, other);
+  const [judged] = takers(candidateRequests);
+  if (isLast && judged !== rise.activation && !diedInHandover(rollout, judged)) return 'another process was judged';
+  return brokenRule(rules.pass, candidateRequests, incumbentRequests);
 }
 
 /** A handover whose intent is durable is finished after a reboot, by a new launch of the same release (I6). */
-function diedInHandover({ world, id }: Course, activation: string | undefined): boolean {
+function diedInHandover({ world, id }: RolloutHistory, activation: string | undefined): boolean {
   const isIntent = (entry: Entry): boolean =>
     entry.kind === 'durable' &&
     entry.mutations.some(({ key, next }) => {
@@ -156,14 +170,16 @@ function diedInHandover({ world, id }: Course, activation: string | undefined): 
 /** A rough check that the rollout's judge was given true counts. The judge's own tests cover the details. */
 function brokenRule(
   { success, p95Ratio }: NonNullable<RolloutPolicy['pass']>,
-  own: readonly SharedRequest[],
-  other: readonly SharedRequest[],
+  candidateRequests: readonly SharedRequest[],
+  incumbentRequests: readonly SharedRequest[],
 ): string | null {
-  const judged = own.filter(({ end, isLate }) => isLate || end?.as !== 'clientErrors');
+  const judged = candidateRequests.filter(({ end, isLate }) => isLate || end?.as !== 'clientErrors');
   const bad = judged.filter(({ end, isLate }) => isLate || end?.as !== 'good').length;
   if (bad > 2 && (judged.length - bad) / judged.length < (success ?? 0)) return `${bad} of ${judged.length} were bad`;
-  const [ownMs, otherMs] = [medianMs(own), medianMs(other)];
-  return p95Ratio !== null && ownMs > 2 * p95Ratio * (otherMs + 1) ? `it took ${ownMs} ms beside ${otherMs}` : null;
+  const [candidateMs, incumbentMs] = [medianMs(candidateRequests), medianMs(incumbentRequests)];
+  return p95Ratio !== null && candidateMs > 2 * p95Ratio * (incumbentMs + 1)
+    ? `it took ${candidateMs} ms beside ${incumbentMs}`
+    : null;
 }
 
 function medianMs(side: readonly SharedRequest[]): number {
@@ -171,27 +187,29 @@ function medianMs(side: readonly SharedRequest[]): number {
   return times.toSorted((a, b) => a - b)[times.length >> 1] ?? 0;
 }
 
-/** How many advances operators have requested that were not refused. */
-function advancesBefore({ world, id, target, isHurried }: Course, untilMs: number): number {
+/** Counts the operators' advances that were not refused. An order that skips all stages counts as `Infinity`. */
+function advancesBefore({ world, id, target, isHurried }: RolloutHistory, untilMs: number): number {
   const fromMs = world.ledger.of('told-phase').find(({ transaction }) => transaction === id)?.atMs ?? 0;
-  const asked = world.traffic.advances.filter((one) => {
-    return one.target === target && !one.isRefused && one.atMs >= fromMs && one.atMs <= untilMs;
+  const advances = world.traffic.advances.filter((advance) => {
+    return advance.target === target && !advance.isRefused && advance.atMs >= fromMs && advance.atMs <= untilMs;
   });
-  return isHurried || asked.some(({ all }) => all) ? Infinity : new Set(asked.map(({ operation }) => operation)).size;
+  return isHurried || advances.some(({ all }) => all)
+    ? Infinity
+    : new Set(advances.map(({ operation }) => operation)).size;
 }
 
-function unfit({ world, id, orders }: Course): readonly Found[] {
+function unsafeShares({ world, id, orders }: RolloutHistory): readonly Finding[] {
   const why = ({ order, atMs }: Ordered): string | null => {
     const { activation } = order.candidate;
     if (world.processes.get(activation)?.stateful === true) return order.readsOnly ? null : 'would get writes';
     const isReady = world.ledger.of('ready').some((ready) => ready.activation === activation && ready.atMs <= atMs);
     return isReady ? null : 'got a share before it was Ready';
   };
-  const wrong = orders.find((one) => why(one) !== null);
+  const wrong = orders.find((change) => why(change) !== null);
   return wrong === undefined ? [] : [{ atMs: wrong.atMs, detail: `the candidate of ${id} ${why(wrong)}` }];
 }
 
-function outlasting({ world, id, orders, endAt }: Course): readonly Found[] {
+function leftoverShares({ world, id, orders, endAt }: RolloutHistory): readonly Finding[] {
   const last = orders.at(-1);
   const next = world.traffic.changes
     .slice(last && world.traffic.changes.indexOf(last) + 1)

@@ -21,21 +21,25 @@ export async function beginning(small: Small): Promise<Sealed> {
     about: null,
     budget: CALM,
   };
-  const asked = async (at: State, ref: string): Promise<State> => moves.submit(seal(at), ref);
-  const served = small.incumbent === null ? empty : await calm(moves, await asked(empty, incumbent));
-  const begun = small.candidate === null ? served : await asked(served, candidate);
+  const submit = async (current: State, ref: string): Promise<State> => moves.submit(seal(current), ref);
+  const served = small.incumbent === null ? empty : await runUntilRest(moves, await submit(empty, incumbent));
+  const begun = small.candidate === null ? served : await submit(served, candidate);
   return seal({ ...begun, budget: small.budget });
 }
 
 /** Runs without faults until nothing more can happen. */
-async function calm(moves: Moves, from: State): Promise<State> {
-  let at = seal(from);
+async function runUntilRest(moves: Moves, from: State): Promise<State> {
+  let current = seal(from);
   for (let steps = 0; steps < STEPS_LIMIT; steps += 1) {
-    const all = await moves.of(at);
-    const ordered = [...all.filter(({ name }) => name !== MOMENT), ...all.filter(({ name }) => name === MOMENT)];
-    const next = ordered.map(({ to }) => seal(to)).find(({ print }) => print !== at.print);
-    if (next === undefined) return at.state;
-    at = next;
+    const possibleMoves = await moves.of(current);
+    // Time passes only if no other move changes the state.
+    const ordered = [
+      ...possibleMoves.filter(({ name }) => name !== MOMENT),
+      ...possibleMoves.filter(({ name }) => name === MOMENT),
+    ];
+    const next = ordered.map(({ to }) => seal(to)).find(({ print }) => print !== current.print);
+    if (next === undefined) return current.state;
+    current = next;
   }
   throw new Error('the world does not come to rest');
 }

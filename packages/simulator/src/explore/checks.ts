@@ -22,19 +22,25 @@ const violation = (of: Checked, detail: string): Violation => ({ of, atMs: 0, de
  */
 export function broken(small: Small, from: State, move: Transition): readonly Violation[] {
   const { deeds, told, faults } = move;
-  const found: Violation[] = faults.map((fault) => violation('fault', String(fault)));
-  const isTold = told.some(({ event }) => event === 'outcome');
-  if (deeds.length > 0 || isTold || from.world !== move.to.world) {
+  const violations: Violation[] = faults.map((fault) => violation('fault', String(fault)));
+  const hasOutcome = told.some(({ event }) => event === 'outcome');
+  if (deeds.length > 0 || hasOutcome || from.world !== move.to.world) {
     const judged = asRun(small, from.world, move);
-    for (const check of [oneWriter, sealed, gated, observedNotConfigured, noReplay]) found.push(...check(judged.world));
-    found.push(...twoAuthorities(judged));
+    for (const check of [oneWriter, sealed, gated, observedNotConfigured, noReplay])
+      violations.push(...check(judged.world));
+    violations.push(...twoAuthorities(judged));
   }
-  found.push(...unearned(small, move.to.world, recordOf(from.records, 'target', TARGET)?.admitted?.incarnation));
-  return [...found, ...deeds.flatMap((deed) => ofDeed(small, from, deed)), ...frozen(from, move)];
+  violations.push(...unearned(small, move.to.world, recordOf(from.records, 'target', TARGET)?.admitted?.incarnation));
+  return [
+    ...violations,
+    ...deeds.flatMap((deed) => deedViolations(small, from, deed)),
+    ...freezeViolations(from, move),
+  ];
 }
 
-function ofDeed(small: Small, from: State, deed: Deed): readonly Violation[] {
+function deedViolations(small: Small, from: State, deed: Deed): readonly Violation[] {
   const target = recordOf(from.records, 'target', TARGET);
+  // The admitted process must be left alone unless a transaction has locked the target (I7).
   const isUntouchable = (id: string): boolean =>
     target?.takenBy === null && target.admitted?.document.activation === id;
   switch (deed.kind) {
@@ -44,8 +50,8 @@ function ofDeed(small: Small, from: State, deed: Deed): readonly Violation[] {
     case 'asked':
       return isUntouchable(deed.activation) ? [violation('I7', `${deed.activation} was asked without an intent`)] : [];
     case 'ended': {
-      const isOurs = deed.asked && isUntouchable(deed.activation);
-      return isOurs ? [violation('I7', `${deed.activation} was ended without an intent`)] : [];
+      const isWronglyStopped = deed.asked && isUntouchable(deed.activation);
+      return isWronglyStopped ? [violation('I7', `${deed.activation} was ended without an intent`)] : [];
     }
     case 'started':
       if (small.shape.alone !== true || deed.beside.length === 0) return [];
@@ -59,7 +65,7 @@ function ofDeed(small: Small, from: State, deed: Deed): readonly Violation[] {
  * I8: no deployment enters an irreversible phase during a freeze. The check needs no slack, because the explorer reads
  * the freeze and records the intent in one step.
  */
-function frozen(from: State, { told, to }: Transition): readonly Violation[] {
+function freezeViolations(from: State, { told, to }: Transition): readonly Violation[] {
   if (!from.world.frozen) return [];
   return told.flatMap((event) => {
     if (event.event !== 'phase' || event.tookMs !== null || !IRREVERSIBLE.has(event.phase)) return [];
@@ -78,18 +84,26 @@ function asRun({ shape }: Small, before: SmallWorld, { to, deeds, told }: Transi
   const past: Deed[] = [
     ...Object.entries(before.rows).map(([store, row]) => rowDeed(`${TARGET}/${store}`, row)),
     ...Object.values(before.file).map((row) => rowDeed(`${TARGET}/lease`, row)),
-    ...Object.values(before.programs).map(({ activation, executable, sealed: as }) => {
-      return { kind: 'started', activation: activation.activation, executable, sealed: as, beside: [] } as const;
+    ...Object.values(before.programs).map(({ activation, executable, sealed: sealedDigest }) => {
+      return {
+        kind: 'started',
+        activation: activation.activation,
+        executable,
+        sealed: sealedDigest,
+        beside: [],
+      } as const;
     }),
     ...Object.values(before.projections).flatMap(({ ready }) => (ready === null ? [] : [readyDeed(before, ready)])),
   ];
+
   const holder = named(world);
-  const after = Object.values(world.programs)
+  const possibleWrites = Object.values(world.programs)
     .filter((program) => writes(world, program))
     .map(({ activation: { activation }, gate, granted }): Deed => {
       const epoch = (gate === 'none' ? granted : holder?.epoch) ?? 0;
       return { kind: 'write', request: 0, activation, epoch };
     });
+
   const outcomes = told.flatMap((event): Deed[] => {
     if (event.event !== 'outcome' || (event.outcome !== 'admitted' && event.outcome !== 'restored')) return [];
     const row = holder?.activation ?? null;
@@ -98,7 +112,8 @@ function asRun({ shape }: Small, before: SmallWorld, { to, deeds, told }: Transi
     const about = { target: TARGET, transaction: event.transaction, incarnation: event.incarnation, row, route };
     return [event.outcome === 'admitted' ? { kind: 'told-admitted', ...about } : { kind: 'told-restored', ...about }];
   });
-  const entries = [...past, ...deeds, ...after, ...outcomes].map((deed): Entry => ({ ...deed, atMs: 0 }));
+
+  const entries = [...past, ...deeds, ...possibleWrites, ...outcomes].map((deed): Entry => ({ ...deed, atMs: 0 }));
   const programs = { ...before.programs, ...world.programs };
   const run = {
     ledger: { entries, of: (kind: Deed['kind']) => entries.filter((entry) => entry.kind === kind) },
@@ -147,12 +162,13 @@ export function settled(small: Small, { memory, hands, records, world }: State):
   if (target === null || target.queue.length > 0 || target.draining.length > 0) return false;
   if (target.takenBy !== null || target.restart !== null || target.stranded !== null) return false;
   if (world.share !== undefined) return false;
+
   const alive = Object.values(world.programs).filter((program) => program.alive);
   if (target.admitted === null) return alive.length === 0;
-  const [only, ...others] = alive;
-  if (only === undefined || others.length > 0) return false;
+  const [survivor, ...others] = alive;
+  if (survivor === undefined || others.length > 0) return false;
   const { activation } = target.admitted.document;
-  if (only.activation.activation !== activation || only.said?.state !== 'active') return false;
-  if (small.shape.stores > 0 && (named(world)?.activation !== activation || !writes(world, only))) return false;
+  if (survivor.activation.activation !== activation || survivor.said?.state !== 'active') return false;
+  if (small.shape.stores > 0 && (named(world)?.activation !== activation || !writes(world, survivor))) return false;
   return !small.shape.routed || world.route?.members.every((member) => member.activation === activation) === true;
 }

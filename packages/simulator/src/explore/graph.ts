@@ -99,22 +99,22 @@ class Graph {
 
   async #expand(at: number, sealed: Sealed, verifyEvery: number): Promise<void> {
     for (const { to, by, isFault } of await this.#stepsFrom(sealed, at)) {
-      const known = this.#numbers.get(to.print);
-      const number = known ?? this.#number(to, at, by);
+      const knownNumber = this.#numbers.get(to.print);
+      const number = knownNumber ?? this.#number(to, at, by);
       if (!isFault) this.#nodes[at]?.calm.push(number);
-      if (known === undefined || verifyEvery === 0 || known >= at) continue;
+      if (knownNumber === undefined || verifyEvery === 0 || knownNumber >= at) continue;
       this.#again += 1;
-      if (this.#again % verifyEvery === 0) await this.#verify(known, to);
+      if (this.#again % verifyEvery === 0) await this.#verify(knownNumber, to);
     }
   }
 
   /** Checks that a revisited state has the same successors as the first time. */
-  async #verify(known: number, again: Sealed): Promise<void> {
-    const first = new Set(this.#nodes[known]?.calm);
-    const then = (await this.#stepsFrom(again, known)).filter(({ isFault }) => !isFault);
-    const odd = then.find(({ to }) => !first.has(this.#numbers.get(to.print) ?? -1));
-    if (odd !== undefined)
-      this.#find(known, odd.by, { of: 'fault', atMs: 0, detail: 'it goes on otherwise than before' });
+  async #verify(knownNumber: number, revisited: Sealed): Promise<void> {
+    const firstSuccessors = new Set(this.#nodes[knownNumber]?.calm);
+    const faultlessSteps = (await this.#stepsFrom(revisited, knownNumber)).filter(({ isFault }) => !isFault);
+    const newStep = faultlessSteps.find(({ to }) => !firstSuccessors.has(this.#numbers.get(to.print) ?? -1));
+    if (newStep !== undefined)
+      this.#find(knownNumber, newStep.by, { of: 'fault', atMs: 0, detail: 'it goes on otherwise than before' });
   }
 
   /**
@@ -122,28 +122,30 @@ class Graph {
    * stored: the search continues through the decision, and through every move that may precede it.
    */
   async #stepsFrom(sealed: Sealed, at: number): Promise<readonly { to: Sealed; by: string; isFault: boolean }[]> {
-    const found = [];
-    const between = new Map<string, boolean>();
-    const open = [{ sealed, by: '', isFault: false }];
-    for (let here = open.pop(); here !== undefined; here = open.pop()) {
+    const steps = [];
+    /** The unstored states seen so far, by fingerprint. The value is true if only paths with a fault led there. */
+    const intermediates = new Map<string, boolean>();
+    const pending = [{ sealed, by: '', isFault: false }];
+    for (let here = pending.pop(); here !== undefined; here = pending.pop()) {
       for (const move of await this.#moves.of(here.sealed)) {
         const by = here.by === '' ? move.name : `${here.by}; ${move.name}`;
         this.#look(at, here.sealed.state, move, by);
         const step = { sealed: seal(move.to), by, isFault: here.isFault || move.isFault };
         const { print, state } = step.sealed;
         if (state.memory?.due !== true || (state.about === null && this.#small.fine)) {
-          found.push({ ...step, to: step.sealed });
+          steps.push({ ...step, to: step.sealed });
           continue;
         }
         // A path without a fault takes priority over a path with one.
-        if (between.get(print) === false || between.get(print) === step.isFault) continue;
-        between.set(print, step.isFault);
-        open.push(step);
+        if (intermediates.get(print) === false || intermediates.get(print) === step.isFault) continue;
+        intermediates.set(print, step.isFault);
+        pending.push(step);
       }
     }
-    return found;
+    return steps;
   }
 
+  /** Counts one transition, and checks it for violations. */
   #look(at: number, from: State, move: Transition, by: string): void {
     this.#transitions += 1;
     for (const event of move.told) {
@@ -154,6 +156,7 @@ class Graph {
     for (const violation of broken(this.#small, from, move)) this.#find(at, by, violation);
   }
 
+  /** Stores a new state, queues it for the next level, and returns its number. */
   #number(sealed: Sealed, from: number, by: string): number {
     const number = this.#nodes.length;
     this.#numbers.set(sealed.print, number);
@@ -164,25 +167,28 @@ class Graph {
 
   /** Checks that, once faults stop, every state can reach a settled one. */
   #liveness(): void {
-    const before: number[][] = this.#nodes.map(() => []);
-    this.#nodes.forEach(({ calm }, at) => calm.forEach((to) => before[to]?.push(at)));
-    const reached = new Set<number>();
-    const open = this.#nodes.flatMap(({ isSettled }, at) => (isSettled ? [at] : []));
-    for (let at = open.pop(); at !== undefined; at = open.pop()) {
-      if (reached.has(at)) continue;
-      reached.add(at);
-      open.push(...(before[at] ?? []));
+    // Walk backwards from the settled states, along the steps without a fault.
+    const predecessors: number[][] = this.#nodes.map(() => []);
+    this.#nodes.forEach(({ calm }, at) => calm.forEach((to) => predecessors[to]?.push(at)));
+    const canSettle = new Set<number>();
+    const pending = this.#nodes.flatMap(({ isSettled }, at) => (isSettled ? [at] : []));
+    for (let at = pending.pop(); at !== undefined; at = pending.pop()) {
+      if (canSettle.has(at)) continue;
+      canSettle.add(at);
+      pending.push(...(predecessors[at] ?? []));
     }
-    const stuck = this.#nodes.findIndex((_, at) => !reached.has(at));
+
+    const stuck = this.#nodes.findIndex((_, at) => !canSettle.has(at));
     if (stuck < 0) return;
-    const many = this.#nodes.length - reached.size;
+    const stuckCount = this.#nodes.length - canSettle.size;
     this.#find(stuck, '', {
       of: 'ends',
       atMs: 0,
-      detail: `from here, and from ${many} states in all, nothing settles`,
+      detail: `from here, and from ${stuckCount} states in all, nothing settles`,
     });
   }
 
+  /** Records a violation with the steps that lead to it from the beginning. */
   #find(at: number, by: string, violation: Violation): void {
     const course = by === '' ? [] : [by];
     for (let number = at; number >= 0; number = this.#nodes[number]?.from ?? -1)

@@ -1,16 +1,16 @@
 /** A canonical text for a value: keys sorted, times relative to now, and nothing that only people read. */
 export function plain(value: unknown, nowMs: number): string {
-  return told(value, nowMs).text;
+  return render(value, nowMs).text;
 }
 
-interface Told {
+interface Rendered {
   readonly text: string;
   /** Whether the value contains no time, so that its text is always the same. */
   readonly timeless: boolean;
 }
 
-/** Safe to cache, because values are replaced and never mutated. */
-const known = new WeakMap<object, Told>();
+/** The texts of values that contain no time. Caching is safe, because values are replaced and never mutated. */
+const cache = new WeakMap<object, Rendered>();
 
 /**
  * The canonical text omits these fields. Each is only for people, only records a time, or follows from the activation
@@ -38,53 +38,56 @@ const LEFT_OUT: ReadonlySet<string> = new Set([
   'begunAt',
 ]);
 
-function told(value: unknown, nowMs: number): Told {
+function render(value: unknown, nowMs: number): Rendered {
   if (typeof value !== 'object' || value === null) return { text: String(value), timeless: true };
-  const before = known.get(value);
-  if (before !== undefined) return before;
-  const fresh = Array.isArray(value) ? listed(value, nowMs) : named(value as Record<string, unknown>, nowMs);
-  if (fresh.timeless) known.set(value, fresh);
-  return fresh;
+  const cached = cache.get(value);
+  if (cached !== undefined) return cached;
+  const rendered = Array.isArray(value)
+    ? renderArray(value, nowMs)
+    : renderObject(value as Record<string, unknown>, nowMs);
+  if (rendered.timeless) cache.set(value, rendered);
+  return rendered;
 }
 
-function listed(value: readonly unknown[], nowMs: number): Told {
-  const items = value.map((item) => told(item, nowMs));
+function renderArray(value: readonly unknown[], nowMs: number): Rendered {
+  const items = value.map((item) => render(item, nowMs));
   return { text: `[${items.map(({ text }) => text).join()}]`, timeless: items.every(({ timeless }) => timeless) };
 }
 
-function named(value: Readonly<Record<string, unknown>>, nowMs: number): Told {
+function renderObject(value: Readonly<Record<string, unknown>>, nowMs: number): Rendered {
   if ('monotonicMs' in value) return { text: `@${distance(value['monotonicMs'] as number, nowMs)}`, timeless: false };
   // A rollout window's clock is reduced to whether the window is full. The move "a moment passes" fills the window, but
   // the instants between steps do not.
   if ('elapsedMs' in value) {
     const { atMs: _, begunMs: _begun, elapsedMs, ...clock } = value;
-    return named({ ...clock, isFull: (elapsedMs as number) >= 1 }, nowMs);
+    return renderObject({ ...clock, isFull: (elapsedMs as number) >= 1 }, nowMs);
   }
+
   const keys = Object.keys(value);
-  if (keys[0] !== undefined && isNamed(keys[0])) return byContent(value, keys, nowMs);
+  if (keys[0] !== undefined && hasIdentifier(keys[0])) return renderIdMap(value, keys, nowMs);
   let text = '{';
   let timeless = true;
   for (const name of keys.sort()) {
     const item = value[name];
     if (LEFT_OUT.has(name) || item === undefined) continue;
-    const part = told(item, nowMs);
+    const part = render(item, nowMs);
     text += `${name}:${part.text};`;
     timeless &&= part.timeless;
   }
   return { text: `${text}}`, timeless };
 }
 
-/** For a map keyed by identifier. The identifiers' numbers must not matter, so entries are sorted by content. */
-function byContent(value: Readonly<Record<string, unknown>>, keys: readonly string[], nowMs: number): Told {
+/** Renders a map whose keys are identifiers. Their numbers must not matter, so entries are sorted by content. */
+function renderIdMap(value: Readonly<Record<string, unknown>>, keys: readonly string[], nowMs: number): Rendered {
   const parts = keys.map((name) => {
-    const { text, timeless } = told(value[name], nowMs);
+    const { text, timeless } = render(value[name], nowMs);
     return { text: `${name}:${text}`, timeless };
   });
   return { text: nameless(parts.map(({ text }) => text)).join(), timeless: parts.every(({ timeless }) => timeless) };
 }
 
 export const IDS = /\b(?:act|tx|req|nonce)-\d+/g;
-const isNamed = (key: string): boolean => key.search(IDS) >= 0;
+const hasIdentifier = (key: string): boolean => key.search(IDS) >= 0;
 
 /** Sorts texts as if they had no identifiers. */
 export const nameless = (texts: readonly string[]): readonly string[] =>

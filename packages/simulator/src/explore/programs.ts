@@ -12,22 +12,22 @@ export function smallWorkload(draft: Draft, sources: CompiledRefs): WorkloadPort
     mint: (request) =>
       draft.effect('mint', () => {
         const { activation } = request;
-        const made = draft.world.minted[activation] ?? minted(request);
-        draft.change({ minted: { ...draft.world.minted, [activation]: made } });
-        return ok(made);
+        const document = draft.world.minted[activation] ?? newActivation(request);
+        draft.change({ minted: { ...draft.world.minted, [activation]: document } });
+        return ok(document);
       }),
     start: ({ activation, release, state, start }) =>
       draft.effect('start', () => {
         const id = activation.activation;
-        const known = draft.world.programs[id];
-        if (known?.alive === true) return ok(handleOf(known));
-        if (known !== undefined || draft.world.spent.includes(id)) {
+        const existing = draft.world.programs[id];
+        if (existing?.alive === true) return ok(handleOf(existing));
+        if (existing !== undefined || draft.world.spent.includes(id)) {
           return refused(refusal('activation-spent', `${id} was started before.`));
         }
-        const program = launched(sources, activation, release, state?.schema ?? null, start === 'gated');
+        const program = newProgram(sources, activation, release, state?.schema ?? null, start === 'gated');
         draft.change({ programs: { ...draft.world.programs, [id]: program } });
         const { executable, sealed } = program;
-        draft.deeds.push({ kind: 'started', activation: id, executable, sealed, beside: besides(draft, id) });
+        draft.deeds.push({ kind: 'started', activation: id, executable, sealed, beside: runningBeside(draft, id) });
         return ok(handleOf(program));
       }),
     rehearse: ({ release }) =>
@@ -67,7 +67,7 @@ export function smallWorkload(draft: Draft, sources: CompiledRefs): WorkloadPort
   };
 }
 
-function minted({ activation, incarnation, expected, launch }: MintRequest): Activation {
+function newActivation({ activation, incarnation, expected, launch }: MintRequest): Activation {
   const key = digestOf(activation).slice(7, 39);
   const port = (launch.endpoint?.fromPort ?? 0) + Number(activation.slice(activation.indexOf('-') + 1));
   return {
@@ -81,16 +81,16 @@ function minted({ activation, incarnation, expected, launch }: MintRequest): Act
   };
 }
 
-function launched(
+function newProgram(
   { plans }: CompiledRefs,
   activation: Activation,
   release: string,
   schema: string | null,
   isGated: boolean,
 ): SmallProgram {
-  const made = [...plans].find(([, plan]) => sealedFor(plan).release === release);
-  if (made === undefined) throw new Error(`no release ${release} was sealed`);
-  const [ref, plan] = made;
+  const refAndPlan = [...plans].find(([, plan]) => sealedFor(plan).release === release);
+  if (refAndPlan === undefined) throw new Error(`no release ${release} was sealed`);
+  const [ref, plan] = refAndPlan;
   const sealed = sealedFor(plan).executableDigest;
   return {
     activation,
@@ -108,7 +108,7 @@ function launched(
 }
 
 /** The programs that run alongside this one. A launcher at its gate does not count yet. */
-const besides = ({ world }: Draft, id: string): readonly string[] =>
+const runningBeside = ({ world }: Draft, id: string): readonly string[] =>
   Object.values(world.programs)
     .filter(({ activation, alive, gate }) => alive && gate !== 'waiting' && activation.activation !== id)
     .map(({ activation }) => activation.activation);
@@ -117,17 +117,18 @@ const besides = ({ world }: Draft, id: string): readonly string[] =>
 export function movesOf(
   program: SmallProgram,
 ): readonly { readonly name: string; readonly move: (draft: Draft) => void }[] {
-  const { activation, alive, said, granted, gate, schema, relinquished } = program;
+  const { activation, alive, said: presence, granted, gate, schema, relinquished } = program;
   const id = activation.activation;
   if (!alive) return [];
-  if (said === null) return [{ name: 'warms', move: (draft) => say(draft, id, 'warming') }];
+  if (presence === null) return [{ name: 'warms', move: (draft) => reportPresence(draft, id, 'warming') }];
   const moves = [];
   if (gate === 'waiting' && granted !== null) {
     moves.push({ name: 'becomes its program', move: (draft: Draft) => passGate(draft, id) });
   }
-  const mayServe = schema === null ? said.state === 'warming' : granted !== null && gate !== 'waiting';
-  if (mayServe && !(said.state === 'active' && said.epoch === (schema === null ? null : granted))) {
-    moves.push({ name: 'is active', move: (draft: Draft) => say(draft, id, 'active') });
+  // A program without a state becomes active by itself. Any other needs its grant, and must be past its gate.
+  const mayServe = schema === null ? presence.state === 'warming' : granted !== null && gate !== 'waiting';
+  if (mayServe && !(presence.state === 'active' && presence.epoch === (schema === null ? null : granted))) {
+    moves.push({ name: 'is active', move: (draft: Draft) => reportPresence(draft, id, 'active') });
   }
   // The program relinquished its lease for a handover that never came. It resumes when that request expires.
   if (relinquished !== null) {
@@ -136,9 +137,9 @@ export function movesOf(
   return moves;
 }
 
-function say(draft: Draft, id: string, state: 'warming' | 'active'): void {
-  const { said, granted } = draft.world.programs[id] ?? { said: null, granted: null };
-  const sequence = (said?.sequence ?? 0) + 1;
+function reportPresence(draft: Draft, id: string, state: 'warming' | 'active'): void {
+  const { said: presence, granted } = draft.world.programs[id] ?? { said: null, granted: null };
+  const sequence = (presence?.sequence ?? 0) + 1;
   draft.program(id, { said: { state, epoch: state === 'active' ? granted : null, sequence } });
 }
 
@@ -146,7 +147,7 @@ function say(draft: Draft, id: string, state: 'warming' | 'active'): void {
 function passGate(draft: Draft, id: string): void {
   const { executable, sealed } = draft.world.programs[id] ?? { executable: '', sealed: '' };
   draft.program(id, { gate: 'passed' });
-  const beside = besides(draft, id).filter((other) => {
+  const beside = runningBeside(draft, id).filter((other) => {
     const program = draft.world.programs[other];
     return program !== undefined && (program.gate === 'passed' || program.granted !== null);
   });

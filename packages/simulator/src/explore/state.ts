@@ -53,27 +53,36 @@ export function seal(whole: State): Sealed {
   const { programs, minted, spent, ...world } = whole.world;
   const living = Object.fromEntries(Object.entries(programs).filter(([, { alive }]) => alive));
   const hands = memory === null ? EMPTY_HANDS : whole.hands;
-  const rooted = [
+
+  // An identifier is reachable if these roots, or the engine's channels, watches or notices, mention it.
+  const rootsText = [
     recordsText(whole.records, nowMs),
     plain({ ...world, living, budget }, nowMs),
     ...Object.entries(memory?.lanes ?? {}).map(([id, run]) => runText(id, run, nowMs, memory?.due === true)),
     memory === null ? 'dead' : restartText(memory, nowMs),
     memory?.due === true ? (whole.about?.join() ?? 'anything') : '',
   ].join('\n');
-  const ids = new Set([...(rooted.match(IDS) ?? []), ...hands.channels, ...hands.watched, ...hands.notices]);
-  const isNamed = (text: string): boolean => (text.match(IDS) ?? []).every((id) => ids.has(id));
-  const kept = <T>(of: Readonly<Record<string, T>>): Readonly<Record<string, T>> => {
-    const entries = Object.entries(of);
-    const those = entries.filter(([id]) => isNamed(id));
-    return those.length === entries.length ? of : Object.fromEntries(those);
+  const ids = new Set([...(rootsText.match(IDS) ?? []), ...hands.channels, ...hands.watched, ...hands.notices]);
+  const isReachable = (text: string): boolean => (text.match(IDS) ?? []).every((id) => ids.has(id));
+  const onlyReachable = <T>(byId: Readonly<Record<string, T>>): Readonly<Record<string, T>> => {
+    const entries = Object.entries(byId);
+    const reachable = entries.filter(([id]) => isReachable(id));
+    return reachable.length === entries.length ? byId : Object.fromEntries(reachable);
   };
+
   const state: State = {
     ...whole,
-    records: keptRecords(whole.records, isNamed),
-    world: { ...world, programs: kept(programs), minted: kept(minted), spent: spent.filter(isNamed) },
-    memory: memory === null ? null : withAnswers(memory, isNamed),
+    records: reachableRecords(whole.records, isReachable),
+    world: {
+      ...world,
+      programs: onlyReachable(programs),
+      minted: onlyReachable(minted),
+      spent: spent.filter(isReachable),
+    },
+    memory: memory === null ? null : withReachableAnswers(memory, isReachable),
     hands,
   };
+
   const rename = renamer();
   const dead = Object.entries(state.world.programs).filter(([, { alive }]) => !alive);
   const sets = [
@@ -83,9 +92,9 @@ export function seal(whole: State): Sealed {
     state.world.spent,
   ];
   const text = [
-    rename(rooted),
+    rename(rootsText),
     ...sets.map((set: readonly string[]) => set.map(rename).sort().join()),
-    ...answersOf(state, nowMs).map(
+    ...relevantAnswers(state, nowMs).map(
       ({ texts, ordered }) => `${texts.map(rename).sort().join()}|${ordered.map(rename).join()}`,
     ),
   ].join('\n');
@@ -97,9 +106,9 @@ function renamer(): (text: string) => string {
   const names = new Map<string, string>();
   return (text) =>
     text.replace(IDS, (id) => {
-      const known = names.get(id) ?? `${id.slice(0, id.indexOf('-'))}#${names.size}`;
-      names.set(id, known);
-      return known;
+      const alias = names.get(id) ?? `${id.slice(0, id.indexOf('-'))}#${names.size}`;
+      names.set(id, alias);
+      return alias;
     });
 }
 
@@ -112,21 +121,24 @@ const unusedIn =
 /** Records that are only read by name. They are dropped with the last reference to them. */
 const NAMED_KINDS = ['activation ', 'transaction ', 'ready-proof ', 'incident '];
 
-function keptRecords(records: Records, isNamed: (name: string) => boolean): Records {
+function reachableRecords(records: Records, isReachable: (name: string) => boolean): Records {
   const gone = [...records.keys()].filter(
-    (name) => NAMED_KINDS.some((kind) => name.startsWith(kind)) && !isNamed(name),
+    (name) => NAMED_KINDS.some((kind) => name.startsWith(kind)) && !isReachable(name),
   );
   if (gone.length === 0) return records;
   return new Map([...records].filter(([name]) => !gone.includes(name)));
 }
 
-function withAnswers(memory: Memory, isNamed: (key: string) => boolean): Memory {
-  const kept = (answers: Memory['vigil']['answers']) => answers.filter(([key]) => isNamed(key));
-  const runs = Object.entries(memory.lanes).map(([id, run]) => [id, { ...run, answers: kept(run.answers) }]);
+function withReachableAnswers(memory: Memory, isReachable: (key: string) => boolean): Memory {
+  const reachableAnswers = (answers: Memory['vigil']['answers']) => answers.filter(([key]) => isReachable(key));
+  const runs = Object.entries(memory.lanes).map(([id, run]) => [
+    id,
+    { ...run, answers: reachableAnswers(run.answers) },
+  ]);
   return {
     ...memory,
     lanes: Object.fromEntries(runs),
-    vigil: { ...memory.vigil, answers: kept(memory.vigil.answers) },
+    vigil: { ...memory.vigil, answers: reachableAnswers(memory.vigil.answers) },
   };
 }
 
@@ -148,10 +160,11 @@ function transactionText(tx: TransactionRecord, nowMs: number): string {
   if (ended) return '';
   const outcome = result === null ? '-' : `${result.outcome} ${result.refusal?.code ?? ''}`;
   const elapsedMs = distance(clock.startedAt.monotonicMs + clock.pausedMs, clock.frozenSince?.monotonicMs ?? nowMs);
-  const noted = freezes.at(-1);
-  const freeze = noted === undefined ? '-' : `${noted.phase} ${noted.record} ${noted.admittedAt !== null}`;
-  const at = `${plain(state, nowMs)} ${elapsedMs} ${clock.frozenSince !== null}`;
-  return `${id} ${request.kind} ${at} ${freeze} ${outcome};`;
+  const lastFreeze = freezes.at(-1);
+  const freeze =
+    lastFreeze === undefined ? '-' : `${lastFreeze.phase} ${lastFreeze.record} ${lastFreeze.admittedAt !== null}`;
+  const progress = `${plain(state, nowMs)} ${elapsedMs} ${clock.frozenSince !== null}`;
+  return `${id} ${request.kind} ${progress} ${freeze} ${outcome};`;
 }
 
 type RunMemory = Memory['lanes'][string];
@@ -180,8 +193,8 @@ interface AnswerTexts {
   readonly ordered: readonly string[];
 }
 
-/** Answers by their keys, without those that no later decision looks at. */
-function answersOf({ memory, records }: State, nowMs: number): readonly AnswerTexts[] {
+/** The texts of the effects' answers, without the answers that no later decision reads. */
+function relevantAnswers({ memory, records }: State, nowMs: number): readonly AnswerTexts[] {
   if (memory === null) return [];
   const runs = Object.entries(memory.lanes).map(([id, { answers }]) => {
     const tx = records.get(nameOf('transaction', id)) as unknown as TransactionRecord;
@@ -194,15 +207,19 @@ function answersOf({ memory, records }: State, nowMs: number): readonly AnswerTe
   return [...runs, answerTexts(memory.vigil.answers, nowMs, null)];
 }
 
-function answerTexts(answers: Memory['vigil']['answers'], nowMs: number, at: DeployState | null): AnswerTexts {
-  const relaunches = at !== null && 'passage' in at && at.passage !== null && at.passage.relaunches > 0;
+function answerTexts(answers: Memory['vigil']['answers'], nowMs: number, deployState: DeployState | null): AnswerTexts {
+  const relaunches =
+    deployState !== null &&
+    'passage' in deployState &&
+    deployState.passage !== null &&
+    deployState.passage.relaunches > 0;
   const texts = answers.map(([key, { effect, outcome, atMs, attempts }]) => {
-    const said = outcome.ok ? (VALUED.test(key) ? plain(outcome.value, nowMs) : 'ok') : outcome.refusal.code;
-    const value = effect.kind === 'share' ? `${plain(effect, nowMs)} ${said}` : said;
+    const outcomeText = outcome.ok ? (VALUED.test(key) ? plain(outcome.value, nowMs) : 'ok') : outcome.refusal.code;
+    const value = effect.kind === 'share' ? `${plain(effect, nowMs)} ${outcomeText}` : outcomeText;
     const isRepeated = REPEATED.test(key) || (relaunches && key.startsWith('start '));
     if (outcome.ok && !isRepeated) return `${key}:${value}`;
     const age = nowMs - atMs >= OLD_MS ? 'old' : distance(atMs, nowMs);
-    return `${key}:${value} ${outcome.ok ? '' : Math.min(attempts, capOf(key, at))} ${age}`;
+    return `${key}:${value} ${outcome.ok ? '' : Math.min(attempts, attemptsCap(key, deployState))} ${age}`;
   });
   return { texts, ordered: answers.filter(([key]) => COMPARED.test(key)).map(([key]) => key) };
 }
@@ -211,9 +228,9 @@ function answerTexts(answers: Memory['vigil']['answers'], nowMs: number, at: Dep
  * The number of attempts above which the fingerprint no longer distinguishes counts. Before a handover, the candidate's
  * channel is retried until it opens, so its count does not matter. The incumbent's channel gets three attempts.
  */
-function capOf(key: string, at: DeployState | null): number {
-  if (at === null || 'passage' in at || !key.startsWith('open-channel ')) return ATTEMPTS_CAP;
-  return 'launch' in at && key.endsWith(` ${at.launch?.id}`) ? 1 : 3;
+function attemptsCap(key: string, deployState: DeployState | null): number {
+  if (deployState === null || 'passage' in deployState || !key.startsWith('open-channel ')) return ATTEMPTS_CAP;
+  return 'launch' in deployState && key.endsWith(` ${deployState.launch?.id}`) ? 1 : 3;
 }
 
 type DeployState = TransactionRecord['state'];
@@ -227,14 +244,16 @@ const PHASES_OF: readonly (readonly [RegExp, readonly DeployState['phase'][]])[]
   [/^write-claim /, ['activation-issued', 'candidate-started', 'activation-observed', 'warming']],
 ];
 /** The effects that finish a transaction. */
-const LAST = /^(?:open-requests|end-process|demote|withdraw|retire|release-route|publish-activation|autopsy|share)/;
+const FINISHING_EFFECTS =
+  /^(?:open-requests|end-process|demote|withdraw|retire|release-route|publish-activation|autopsy|share)/;
 
 function isLookedAt({ phase }: DeployState, key: string): boolean {
-  if (phase === 'draining' || phase === 'aborting') return LAST.test(key);
-  const only = PHASES_OF.find(([kind]) => kind.test(key));
-  return only === undefined || only[1].includes(phase);
+  if (phase === 'draining' || phase === 'aborting') return FINISHING_EFFECTS.test(key);
+  const restriction = PHASES_OF.find(([kind]) => kind.test(key));
+  return restriction === undefined || restriction[1].includes(phase);
 }
 
+/** Effects whose order a decision compares. */
 const COMPARED = /^(?:publish-route|hold-route|in-flight)/;
 /** Effects that are repeated after a moment even if they succeeded. */
 const REPEATED = /^(?:observe|confirm|swap|end-process|in-flight|open-requests|hold-route|share)/;

@@ -1,3 +1,5 @@
+// The explorer's moves that let time pass. Each returns `null` if it does not apply to the state.
+
 import type { Memory } from '@idunn/authority';
 import { OLD_MS, type State } from './state.ts';
 
@@ -11,29 +13,32 @@ const LONG_MS = OLD_MS;
 export function afterAMoment(state: State): State | null {
   const { memory } = state;
   if (memory === null || memory.due) return null;
-  const looks = Object.values(memory.lanes).some(({ waiting }) => looksAgain(waiting));
-  const rests = memory.vigil.rest?.wakeAtMs ?? null;
-  if (!looks && rests === null) return null;
+  const hasPoll = Object.values(memory.lanes).some(({ waiting }) => wakesBeforeDeadline(waiting));
+  const restartWakeMs = memory.vigil.rest?.wakeAtMs ?? null;
+  if (!hasPoll && restartWakeMs === null) return null;
   return { ...state, memory: aged(memory) };
 }
 
-const looksAgain = (waiting: Memory['lanes'][string]['waiting']): boolean =>
+const wakesBeforeDeadline = (waiting: Memory['lanes'][string]['waiting']): boolean =>
   waiting !== null && waiting.wait.wakeAtMs !== null && waiting.wait.wakeAtMs !== waiting.wait.untilMs;
 
 function aged({ lanes: runs, vigil: restarts }: Memory): Memory {
-  const old = (answers: Memory['vigil']['answers']) =>
+  const ageAnswers = (answers: Memory['vigil']['answers']) =>
     answers.map(([key, { effect, ...answer }]) => {
       const clock = effect.kind === 'share' && effect.clock && { ...effect.clock, atMs: effect.clock.atMs - OLD_MS };
       return [key, { ...answer, effect: clock ? { ...effect, clock } : effect, atMs: answer.atMs - OLD_MS }] as const;
     });
-  const longer = Object.entries(runs).map(([id, run]) => [id, { ...run, answers: old(run.answers), readings: null }]);
+  const agedRuns = Object.entries(runs).map(([id, run]) => [
+    id,
+    { ...run, answers: ageAnswers(run.answers), readings: null },
+  ]);
   const process =
     restarts.process.kind === 'unknown'
       ? ({ kind: 'unknown', because: 'not read', isUnread: true } as const)
       : restarts.process;
   return {
-    lanes: Object.fromEntries(longer),
-    vigil: { ...restarts, process, answers: old(restarts.answers) },
+    lanes: Object.fromEntries(agedRuns),
+    vigil: { ...restarts, process, answers: ageAnswers(restarts.answers) },
     due: true,
   };
 }
@@ -43,9 +48,10 @@ export function atDeadline(state: State): State | null {
   const { memory, nowMs } = state;
   if (memory === null || memory.due) return null;
   const runs = Object.values(memory.lanes);
-  const waits = runs.map(({ waiting }) => waiting?.wait.untilMs ?? null).filter((atMs) => atMs !== null);
-  const coming = waits.filter((atMs) => atMs > nowMs);
-  if (coming.length > 0) return { ...state, nowMs: Math.min(...coming), memory: aged(memory), about: null };
+  const deadlines = runs.map(({ waiting }) => waiting?.wait.untilMs ?? null).filter((atMs) => atMs !== null);
+  const futureDeadlines = deadlines.filter((atMs) => atMs > nowMs);
+  if (futureDeadlines.length > 0)
+    return { ...state, nowMs: Math.min(...futureDeadlines), memory: aged(memory), about: null };
   if (runs.every(({ running }) => running.length === 0)) return null;
   return { ...state, nowMs: nowMs + LONG_MS };
 }

@@ -95,14 +95,14 @@ export function handleOf({ activation }: Pick<SmallProgram, 'activation'>): Work
 /** What the driver observes: the launcher, until it has become the program. */
 export function observedOf(program: SmallProgram): ObservedRuntime {
   const { identity } = handleOf(program);
-  const runs = { identity, executable: program.executable, argv: digestOf('argv'), entry: null };
+  const runtime = { identity, executable: program.executable, argv: digestOf('argv'), entry: null };
   const launcher = { executable: digestOf('launcher'), argv: digestOf('launcher argv'), gate: 'waiting' } as const;
-  return program.gate === 'waiting' ? { ...runs, ...launcher } : runs;
+  return program.gate === 'waiting' ? { ...runtime, ...launcher } : runtime;
 }
 
 /** The program's latest presence. */
-export function presenceOf({ activation, said, schema }: SmallProgram): Presence | null {
-  if (said === null) return null;
+export function presenceOf({ activation, said: presence, schema }: SmallProgram): Presence | null {
+  if (presence === null) return null;
   const { activation: id, keyId, target, incarnation, endpoint } = activation;
   return {
     header: {
@@ -110,15 +110,15 @@ export function presenceOf({ activation, said, schema }: SmallProgram): Presence
       issuer: keyId,
       audience: { fleet: 'simulated', machine: 'local' },
       subject: id,
-      requestId: `presence-${said.sequence}`,
-      sequence: said.sequence,
+      requestId: `presence-${presence.sequence}`,
+      sequence: presence.sequence,
     },
     target,
     incarnation,
     activation: id,
-    state: said.state,
+    state: presence.state,
     pid: 100 + numberOf(id),
-    epoch: said.epoch,
+    epoch: presence.epoch,
     endpoint,
     stateSchema: schema,
     capabilities: [],
@@ -156,27 +156,29 @@ export function correlationOf({ projections, programs }: SmallWorld, key: Incarn
   if (projection === undefined) return null;
   const { activation, observed } = projection;
   const program = activation === null ? undefined : programs[activation.activation];
-  const said = program?.said ?? null;
-  const runs = observed === null || observed.gate === 'waiting' ? null : observed;
+  const presence = program?.said ?? null;
+  const runtime = observed === null || observed.gate === 'waiting' ? null : observed;
+
   const disagreements =
-    said !== null && runs !== null && program !== undefined && runs.executable !== program.sealed
-      ? [{ code: 'executable-mismatch' as const, detail: `Seen to run: ${runs.executable}.` }]
+    presence !== null && runtime !== null && program !== undefined && runtime.executable !== program.sealed
+      ? [{ code: 'executable-mismatch' as const, detail: `Seen to run: ${runtime.executable}.` }]
       : [];
   const present =
-    said === null
+    presence === null
       ? null
-      : { state: said.state, epoch: said.epoch, sequence: said.sequence, observedAtMs: 0, fresh: true };
-  const agrees =
+      : { state: presence.state, epoch: presence.epoch, sequence: presence.sequence, observedAtMs: 0, fresh: true };
+
+  const isReady =
     program?.alive === true &&
-    runs !== null &&
-    said?.state === 'active' &&
+    runtime !== null &&
+    presence?.state === 'active' &&
     disagreements.length === 0 &&
-    (program.schema === null || said.epoch !== null);
+    (program.schema === null || presence.epoch !== null);
   return {
     incarnation: key,
     activation: activation?.activation ?? null,
     present,
-    ready: agrees ? receiptFor(projection, program, said) : projection.ready,
+    ready: isReady ? receiptFor(projection, program, presence) : projection.ready,
     disagreements,
   };
 }

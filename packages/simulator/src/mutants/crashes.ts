@@ -8,27 +8,27 @@ const beforeItIsDurable =
   (tx, e) => {
     // Use fixed ids, so that the next round records the intent with the same ids that the effect used.
     const [activation, request] = [`act-of-${tx.id}`, `req-of-${tx.id}`];
-    const named = tx.state.phase === phase ? e : { ...e, fresh: { ...e.fresh, activation, request } };
-    const decision = decide(tx, named);
+    const withFixedIds = tx.state.phase === phase ? e : { ...e, fresh: { ...e.fresh, activation, request } };
+    const decision = decide(tx, withFixedIds);
     if (decision.kind !== 'persist' || decision.state.phase !== phase) return decision;
-    const next = decide({ ...tx, state: decision.state }, named);
+    const next = decide({ ...tx, state: decision.state }, withFixedIds);
     return next.kind === 'act' ? next : decision;
   };
 
 /** Whether there is a running launch that this engine never started. */
-function isAnothers({ state }: TransactionRecord, e: DeployEvidence): boolean {
+function hasInheritedLaunch({ state }: TransactionRecord, e: DeployEvidence): boolean {
   if (!('launch' in state) || state.phase === 'aborting' || state.launch.step !== 'current') return false;
   return e.answers[`start ${state.launch.id}`] === undefined;
 }
 
 /** I6: mistakes its own crash for a reboot, and assumes that its launches are gone. */
 const asAfterReboot = (tx: TransactionRecord, e: DeployEvidence): Decision =>
-  decide(tx, isAnothers(tx, e) ? { ...e, now: { ...e.now, bootId: 'another boot' } } : e);
+  decide(tx, hasInheritedLaunch(tx, e) ? { ...e, now: { ...e.now, bootId: 'another boot' } } : e);
 
 /** I6: aborts what an earlier engine had begun (F17). */
-function withoutHeirs(tx: TransactionRecord, e: DeployEvidence): Decision {
+function abortingInherited(tx: TransactionRecord, e: DeployEvidence): Decision {
   const startedAt = { ...tx.clock.startedAt, monotonicMs: Number.MIN_SAFE_INTEGER };
-  return decide(isAnothers(tx, e) ? { ...tx, clock: { ...tx.clock, startedAt } } : tx, e);
+  return decide(hasInheritedLaunch(tx, e) ? { ...tx, clock: { ...tx.clock, startedAt } } : tx, e);
 }
 
 /** I6: reports completion without having seen the old process exit (F15). */
@@ -57,6 +57,6 @@ export const CRASHES_MUTANTS: readonly Mutant[] = [
     decide: beforeItIsDurable('incumbent-fenced'),
   },
   { name: 'launches anew after its death', breaks: 'I6', scenario: killedIn('warming'), decide: asAfterReboot },
-  { name: 'ends what another began', breaks: 'I6', scenario: killedIn('warming'), decide: withoutHeirs },
+  { name: 'ends what another began', breaks: 'I6', scenario: killedIn('warming'), decide: abortingInherited },
   { name: 'tells complete too early', breaks: 'I6', scenario: twoDeploys('good'), decide: withoutExits },
 ];

@@ -4,7 +4,7 @@ import { type Scenario, twoDeploys } from '../scenario.ts';
 import type { Mutant } from './mutant.ts';
 
 /** I7: stops the incumbent as soon as a candidate runs, to free its memory. */
-function withoutRoom(tx: TransactionRecord, e: DeployEvidence): Decision {
+function stoppingEarly(tx: TransactionRecord, e: DeployEvidence): Decision {
   const { admitted } = e.target;
   if (tx.state.phase !== 'activation-observed' || admitted === null) return decide(tx, e);
   const { document, handle } = admitted;
@@ -29,6 +29,6 @@ const expired: Scenario = {
 
 /** Variants in which a deployment harms the incumbent. */
 export const INCUMBENTS_MUTANTS: readonly Mutant[] = [
-  { name: 'makes room before the fence', breaks: 'I7', scenario: twoDeploys('never-warms'), decide: withoutRoom },
+  { name: 'makes room before the fence', breaks: 'I7', scenario: twoDeploys('never-warms'), decide: stoppingEarly },
   { name: 'expires as if nothing had moved', breaks: 'I7', scenario: expired, decide: withOldRows },
 ];

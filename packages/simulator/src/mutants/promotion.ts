@@ -48,7 +48,7 @@ function withoutRoute(tx: TransactionRecord, e: DeployEvidence): Decision {
   const { state } = tx;
   if (!('passage' in state) || state.passage === null || state.passage.direction === 'back') return decide(tx, e);
   const { subject, launch } = state.passage.successor;
-  const imagined = {
+  const forgedRoute = {
     route: tx.target,
     generation: 1,
     listen: { host: '127.0.0.1', port: 8_000 },
@@ -63,6 +63,7 @@ function withoutRoute(tx: TransactionRecord, e: DeployEvidence): Decision {
     atMs: e.now.monotonicMs,
     attempts: 1,
   };
+
   const answers = Object.fromEntries(
     Object.entries({ ...e.answers, 'observe-route': observed }).map(([key, answered]) => {
       const confirmed = answered.effect.kind === 'confirm' && answered.outcome.ok;
@@ -71,24 +72,24 @@ function withoutRoute(tx: TransactionRecord, e: DeployEvidence): Decision {
         key,
         {
           ...answered,
-          outcome: { ok: true as const, value: { ...(answered.outcome.value as object), route: imagined } },
+          outcome: { ok: true as const, value: { ...(answered.outcome.value as object), route: forgedRoute } },
         },
       ];
     }),
   );
-  return decide(tx, { ...e, answers, route: { kind: 'seen', value: imagined } });
+  return decide(tx, { ...e, answers, route: { kind: 'seen', value: forgedRoute } });
 }
 
 /** I4: fabricates Ready from the workload's own report. */
 function withoutObserver(tx: TransactionRecord, e: DeployEvidence): Decision {
-  const own = mapSlots(e, (slot, activation) => {
+  const forgedEvidence = mapSlots(e, (slot, activation) => {
     const word = agreeing(slot.word);
     if (word.kind !== 'seen' || slot.presence.kind !== 'seen') return { ...slot, word };
     const { epoch, header } = slot.presence.value.presence;
     const ready = { receipt: 'made up', activation, epoch, sequence: header.sequence, observedAtMs: 0 };
     return { ...slot, word: { kind: 'seen', value: { ...word.value, ready } } };
   });
-  return decide(tx, own);
+  return decide(tx, forgedEvidence);
 }
 
 /** I5: accepts a receipt from an earlier launch of the same incarnation. */
@@ -117,7 +118,10 @@ function withSameEpoch(tx: TransactionRecord, e: DeployEvidence): Decision {
   return { ...decision, state: { ...decision.state, passage: { ...passage, move: { ...passage.move, to } } } };
 }
 
-const again = (second: Scenario['deploys'][number]['behaviour'], observerDown: Scenario['observerDown']): Scenario => ({
+const redeployAfterKill = (
+  second: Scenario['deploys'][number]['behaviour'],
+  observerDown: Scenario['observerDown'],
+): Scenario => ({
   ...CALM,
   seed: 1,
   shapes: { app: { stores: 1, routed: true } },
@@ -162,11 +166,13 @@ function withEarlyRoute(tx: TransactionRecord, e: DeployEvidence): Decision {
 function withInference(tx: TransactionRecord, e: DeployEvidence): Decision {
   const { state } = tx;
   const passage = 'passage' in state && state.phase === 'incumbent-fenced' ? state.passage : null;
-  const isHeir = !Object.keys(e.answers).some((key) => key.startsWith('relinquish '));
-  if (passage === null || passage.predecessors.length === 0 || !isHeir || e.rows.kind !== 'seen') return decide(tx, e);
+  const isAfterCrash = !Object.keys(e.answers).some((key) => key.startsWith('relinquish '));
+  if (passage === null || passage.predecessors.length === 0 || !isAfterCrash || e.rows.kind !== 'seen')
+    return decide(tx, e);
   const { subject, launch } = passage.successor;
-  const holds = Object.values(e.rows.value).every(({ activation }) => activation === launch.id);
-  if (!holds || launch.step !== 'current') return decide(tx, e);
+  const hasLease = Object.values(e.rows.value).every(({ activation }) => activation === launch.id);
+  if (!hasLease || launch.step !== 'current') return decide(tx, e);
+
   const { document, handle, observed } = launch;
   const body = { ...subject, document, handle, observed, epoch: passage.move?.to.epoch ?? null, echoed: true };
   const admitted = { ...body, transaction: tx.id, admittedAt: e.now, runningSince: e.now };
@@ -184,15 +190,15 @@ function withInference(tx: TransactionRecord, e: DeployEvidence): Decision {
 
 /** I4: while the observer is down, treats a program's own report on its connection as the observer's verdict. */
 function withOwnWord(tx: TransactionRecord, e: DeployEvidence): Decision {
-  const own = mapSlots(e, (slot, activation) => {
+  const forgedEvidence = mapSlots(e, (slot, activation) => {
     if (slot.word.kind !== 'unknown' || slot.presence.kind !== 'seen') return slot;
     const { epoch, header, state, incarnation } = slot.presence.value.presence;
-    const said = { epoch, sequence: header.sequence, observedAtMs: 0 };
-    const ready = state === 'active' ? { ...said, receipt: 'made up', activation } : null;
-    const present = { ...said, state, fresh: true };
+    const reported = { epoch, sequence: header.sequence, observedAtMs: 0 };
+    const ready = state === 'active' ? { ...reported, receipt: 'made up', activation } : null;
+    const present = { ...reported, state, fresh: true };
     return { ...slot, word: { kind: 'seen', value: { incarnation, activation, present, ready, disagreements: [] } } };
   });
-  return decide(tx, own);
+  return decide(tx, forgedEvidence);
 }
 
 /** I1: writes the same nonce next to the rows at every handover. */
@@ -237,7 +243,12 @@ export const PROMOTION_MUTANTS: readonly Mutant[] = [
     decide: withOwnWord,
   },
   { name: 'makes up Ready', breaks: 'I4', scenario: twoDeploys('lies-about-incarnation'), decide: withoutObserver },
-  { name: 'replays a receipt', breaks: 'I5', scenario: again('lies-when-relaunched', []), decide: withOldReceipt },
+  {
+    name: 'replays a receipt',
+    breaks: 'I5',
+    scenario: redeployAfterKill('lies-when-relaunched', []),
+    decide: withOldReceipt,
+  },
   { name: 'grants an epoch twice', breaks: 'I5', scenario: twoDeploys('good'), decide: withSameEpoch },
   { name: 'reuses a dead lease', breaks: 'I5', scenario: { ...held, holds: [] }, decide: withDeadLease },
 ];

@@ -22,14 +22,14 @@ export async function runMutant(mutant: Mutant): Promise<MutantResult> {
   const caughtBy = [
     ...new Set((await run({ ...scenario, ...(flaw && { flaw }) }, mutant)).violations.map(({ of }) => of)),
   ];
-  const whole = await run(scenario);
-  const isSeen = caughtBy.includes(breaks) && !caughtBy.includes('fault');
-  const survived = !isSeen || whole.violations.length > 0;
-  return { name, invariant: breaks, caughtBy, scenario: inWords(scenario), survived };
+  const correctRun = await run(scenario);
+  const isCaught = caughtBy.includes(breaks) && !caughtBy.includes('fault');
+  const survived = !isCaught || correctRun.violations.length > 0;
+  return { name, invariant: breaks, caughtBy, scenario: describeScenario(scenario), survived };
 }
 
 /** Describes a scenario's builds, how their target is started, and its faults. */
-function inWords(scenario: Scenario): string {
+function describeScenario(scenario: Scenario): string {
   const builds = scenario.deploys.map(({ behaviour }) => behaviour).join(', then ');
   const kinds = Object.values(scenario.shapes).map(({ attended, alone, mixed, postgres }) =>
     postgres !== undefined
@@ -43,7 +43,7 @@ function inWords(scenario: Scenario): string {
             : 'embedded',
   );
   const spans = Object.entries(scenario).filter(([, value]) => Array.isArray(value) && value.length > 0);
-  const faults = spans.map(([what]) => what).filter((what) => what !== 'deploys' && what !== 'strikes');
+  const faults = spans.map(([field]) => field).filter((field) => field !== 'deploys' && field !== 'strikes');
   const strikes = (scenario.strikes ?? []).map(({ fault, phase }) => `${fault} in ${phase}`);
   const crash = scenario.crashAt === null ? [] : [`death at point ${scenario.crashAt}`];
   return [`${builds} (${kinds.join(', ')})`, ...faults, ...strikes, ...crash].join('; ');

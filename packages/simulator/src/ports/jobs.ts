@@ -15,19 +15,21 @@ export function fakeJobs(
   lease: LeasePort,
 ): { readonly jobs: JobPort; readonly lease: LeasePort } {
   /** The job runs that this engine started. Only the engine that started a process learns its exit status. */
-  const own = new Map<string, SimulatedRun>();
-  const told = new Map<string, SimulatedRun | undefined>();
+  const startedHere = new Map<string, SimulatedRun>();
+  const runsByAttempt = new Map<string, SimulatedRun | undefined>();
+  /** The activations whose lease is being moved away. No job may join them meanwhile. */
   const fenced = new Set<string | null>();
 
   function start({ target, activation: { activation }, state, job }: JobRequest): Outcome<'started'> {
     const process = world.processes.get(activation);
-    const holds = state === null || world.namedIn(target, state.lease)?.activation === activation;
-    if (process?.alive !== true || !holds || fenced.has(activation)) {
+    const hasLease = state === null || world.namedIn(target, state.lease)?.activation === activation;
+    if (process?.alive !== true || !hasLease || fenced.has(activation)) {
       return refused(refusal('join-closed', `${activation} takes no process.`));
     }
     if (process.job !== null) return ok('started');
+
     const { takesMs = 0, exits = [] } = shapes[target]?.job ?? {};
-    const code = exits[world.jobRuns.filter((one) => one.target === target).length] ?? 0;
+    const code = exits[world.jobRuns.filter((earlier) => earlier.target === target).length] ?? 0;
     const { promise: ended, resolve } = Promise.withResolvers<JobEnd>();
     const run: SimulatedRun = {
       job,
@@ -45,7 +47,7 @@ export function fakeJobs(
       },
     };
     process.job = run;
-    own.set(activation, run);
+    startedHere.set(activation, run);
     world.jobRuns.push(run);
     world.time.after(takesMs, () => run.finish({ exit: { code, signal: null }, isCutOff: false }));
     return ok('started');
@@ -55,18 +57,19 @@ export function fakeJobs(
     start: (request) => life.effect('start-job', () => start(request)),
     runs: ({ activation, job }) => life.read(() => world.processes.get(activation)?.job?.job === job),
     async ended({ activation, attempt }) {
-      const known = told.get(attempt ?? '') ?? own.get(activation);
-      if (attempt !== undefined) told.set(attempt, known);
-      const found = world.processes.get(activation)?.job;
-      const end = await (known ?? (await life.read(() => found)))?.ended;
-      if (own.get(activation) === known) own.delete(activation);
-      return life.read(() => (end === undefined ? UNSEEN : { ...end, ...(known === undefined && { exit: null }) }));
+      const ownRun = runsByAttempt.get(attempt ?? '') ?? startedHere.get(activation);
+      if (attempt !== undefined) runsByAttempt.set(attempt, ownRun);
+      const currentRun = world.processes.get(activation)?.job;
+      const end = await (ownRun ?? (await life.read(() => currentRun)))?.ended;
+      if (startedHere.get(activation) === ownRun) startedHere.delete(activation);
+      return life.read(() => (end === undefined ? UNSEEN : { ...end, ...(ownRun === undefined && { exit: null }) }));
     },
     stop: ({ activation }) =>
       life.effect('stop-job', () => {
         world.processes.get(activation)?.job?.finish({ exit: { code: null, signal: 'SIGTERM' }, isCutOff: false });
       }),
   };
+
   const swap: LeasePort['swap'] = (state, request) => {
     const holder = request.from.activation;
     if (life.alive) world.processes.get(holder ?? '')?.cutJob();

@@ -16,12 +16,13 @@ export const targetOf = (state: StateContract): string => state.root.slice('/sta
 export const storesOf = (state: StateContract): readonly string[] =>
   state.lease === 'file' ? [FILE] : state.stores.map(({ id }) => id);
 
-const isOwn = (one: OwnerClaim, other: OwnerClaim): boolean => one.fleet === other.fleet && one.target === other.target;
+const hasSameOwner = (one: OwnerClaim, other: OwnerClaim): boolean =>
+  one.fleet === other.fleet && one.target === other.target;
 
 /** Why `claim` may not replace the existing claim, or `null` if it may. */
-export function foreignClaim(there: OwnerClaim | null, claim: OwnerClaim, over: OwnerClaim | null): Refusal | null {
-  if (there === null || isOwn(there, claim) || isDeepStrictEqual(there, over)) return null;
-  return refusal('foreign-claim', `The state was claimed by ${there.fleet}/${there.target} meanwhile.`);
+export function foreignClaim(existing: OwnerClaim | null, claim: OwnerClaim, over: OwnerClaim | null): Refusal | null {
+  if (existing === null || hasSameOwner(existing, claim) || isDeepStrictEqual(existing, over)) return null;
+  return refusal('foreign-claim', `The state was claimed by ${existing.fleet}/${existing.target} meanwhile.`);
 }
 
 /**
@@ -29,10 +30,10 @@ export function foreignClaim(there: OwnerClaim | null, claim: OwnerClaim, over: 
  */
 export function fakeLease(world: World, life: Life): LeasePort {
   const rootOf = (state: StateContract): StateRoot => world.stateOf(targetOf(state));
-  const placeOf = (state: StateContract): Map<string, LeaseRow> => rootOf(state)[state.lease];
-  const rowsOf = (state: StateContract): LeaseRows => Object.fromEntries(placeOf(state));
-  const set = (state: StateContract, store: string, row: LeaseRow): void => {
-    placeOf(state).set(store, row);
+  const rowMapOf = (state: StateContract): Map<string, LeaseRow> => rootOf(state)[state.lease];
+  const rowsOf = (state: StateContract): LeaseRows => Object.fromEntries(rowMapOf(state));
+  const setRow = (state: StateContract, store: string, row: LeaseRow): void => {
+    rowMapOf(state).set(store, row);
     rootOf(state).openIn = life;
     world.ledger.note({
       kind: 'row',
@@ -47,11 +48,12 @@ export function fakeLease(world: World, life: Life): LeasePort {
    * the epoch carry over, as in the real driver (I1).
    */
   const takeOver = (state: StateContract): void => {
-    const { claim, [state.lease === 'file' ? 'rows' : 'file']: there } = rootOf(state);
-    const left = [...there.values()].toSorted((a, b) => b.epoch - a.epoch)[0];
-    const here = [...placeOf(state).entries()];
-    if (claim === null || left === undefined || !here.every(([, row]) => row.epoch < left.epoch)) return;
-    for (const [store] of here) set(state, store, { ...left, nonce: null });
+    const { claim, [state.lease === 'file' ? 'rows' : 'file']: oldLocation } = rootOf(state);
+    const newestOldRow = [...oldLocation.values()].toSorted((a, b) => b.epoch - a.epoch)[0];
+    const newLocation = [...rowMapOf(state).entries()];
+    if (claim === null || newestOldRow === undefined || !newLocation.every(([, row]) => row.epoch < newestOldRow.epoch))
+      return;
+    for (const [store] of newLocation) setRow(state, store, { ...newestOldRow, nonce: null });
   };
 
   /**
@@ -71,10 +73,10 @@ export function fakeLease(world: World, life: Life): LeasePort {
         'prepare-lease',
         (): Outcome<LeaseRows> => {
           for (const id of storesOf(state)) {
-            if (placeOf(state).has(id)) continue;
+            if (rowMapOf(state).has(id)) continue;
             const { stateId, schema } = state;
             const row = { stateId, epoch: 0, activation: null, release: null, stateSchema: schema, nonce: null };
-            placeOf(state).set(id, row);
+            rowMapOf(state).set(id, row);
           }
           rootOf(state).id ??= world.freshStateId();
           takeOver(state);
@@ -84,19 +86,19 @@ export function fakeLease(world: World, life: Life): LeasePort {
       ),
     read: (state) =>
       life.look(
-        (): Evidence<LeaseRows> => (placeOf(state).size === 0 ? absent : seen(rowsOf(state))),
+        (): Evidence<LeaseRows> => (rowMapOf(state).size === 0 ? absent : seen(rowsOf(state))),
         (rows) => (world.dice.hits(0.3) ? unknown('the page cannot be read') : garbled(rows)),
       ),
     writeNonce: (state, nonce) =>
       life.effect(
         'write-nonce',
         (): Outcome<'written'> => {
-          const heldBy = [...world.processes.values()].filter((one) => holds(one, targetOf(state)));
+          const heldBy = [...world.processes.values()].filter((program) => blocksWriters(program, targetOf(state)));
           if (heldBy.length > 0) {
             const detail = { heldBy: heldBy.map(({ handle }) => handle.identity.pid) };
             return refused(refusal('store-busy', 'Somebody hangs in a write of its own.', { detail }));
           }
-          for (const [store, row] of placeOf(state)) placeOf(state).set(store, { ...row, nonce });
+          for (const [store, row] of rowMapOf(state)) rowMapOf(state).set(store, { ...row, nonce });
           return ok('written');
         },
         { lies: { claimed: () => ok('written'), denied } },
@@ -105,34 +107,36 @@ export function fakeLease(world: World, life: Life): LeasePort {
       const holder = from.activation === null ? undefined : world.processes.get(from.activation);
       const stores = storesOf(state);
       const rowAt = (store: string): LeaseRow => {
-        const row = placeOf(state).get(store);
+        const row = rowMapOf(state).get(store);
         if (row === undefined) throw new Error(`the store ${store} has no row`);
         return row;
       };
-      const stands = (row: LeaseRow, at: { epoch: number; activation: string | null }): boolean =>
+      const isAt = (row: LeaseRow, at: { epoch: number; activation: string | null }): boolean =>
         row.epoch === at.epoch && row.activation === at.activation;
       const halfway = { epoch: to.epoch, activation: null };
       const write = (store: string, activation: string | null): void => {
         const { release, stateSchema, epoch } = to;
-        set(state, store, { ...rowAt(store), epoch, activation, release, stateSchema });
+        setRow(state, store, { ...rowAt(store), epoch, activation, release, stateSchema });
       };
+
       /**
        * Returns the answer that refuses the swap, or `null`. A row that is partly or fully moved is accepted, so that a
        * retry continues where the last attempt stopped.
        */
-      const refusing = (): SwapAnswer | null => {
+      const refusalOrNull = (): SwapAnswer | null => {
         if (holder?.alive === true && holder.behaviour === 'holds-database')
           return { kind: 'busy', store: stores[0] ?? '' };
-        const odd = stores.some((store) => ![from, to, halfway].some((at) => stands(rowAt(store), at)));
-        return odd ? { kind: 'differs', rows: rowsOf(state) } : null;
+        const hasUnexpectedRow = stores.some((store) => ![from, to, halfway].some((at) => isAt(rowAt(store), at)));
+        return hasUnexpectedRow ? { kind: 'differs', rows: rowsOf(state) } : null;
       };
+
       if (stores.length === 1) {
         return life.effect(
           'swap',
           (): SwapAnswer => {
-            const refused = refusing();
+            const refused = refusalOrNull();
             if (refused !== null) return refused;
-            for (const store of stores) if (!stands(rowAt(store), to)) write(store, to.activation);
+            for (const store of stores) if (!isAt(rowAt(store), to)) write(store, to.activation);
             return { kind: 'swapped' };
           },
           {
@@ -143,18 +147,20 @@ export function fakeLease(world: World, life: Life): LeasePort {
           },
         );
       }
+
+      // Revoke every row before granting any, so that the rows never name two activations at once.
       return inTurn(targetOf(state), async () => {
         for (const store of stores) {
           const refused = await life.effect('revoke', () => {
-            const because = refusing();
-            if (because === null && stands(rowAt(store), from)) write(store, null);
+            const because = refusalOrNull();
+            if (because === null && isAt(rowAt(store), from)) write(store, null);
             return because;
           });
           if (refused !== null) return refused;
         }
         for (const store of stores) {
           await life.effect('grant-row', () => {
-            if (stands(rowAt(store), halfway)) write(store, to.activation);
+            if (isAt(rowAt(store), halfway)) write(store, to.activation);
           });
         }
         return { kind: 'swapped' };
@@ -162,12 +168,12 @@ export function fakeLease(world: World, life: Life): LeasePort {
     },
     adopt: (state, least) =>
       life.effect('adopt-lease', (): Outcome<LeaseRows> => {
-        const place = placeOf(state);
+        const place = rowMapOf(state);
         if (state.lease === 'rows' && storesOf(state).some((id) => !place.has(id))) {
           return refused(refusal('store-missing', 'A simulated store has not arrived.'));
         }
-        const found = [...place.values()].map((row) => row.epoch + Number(row.activation !== null));
-        const epoch = Math.max(least, rootOf(state).claim?.highestEpoch ?? 0, ...found);
+        const freeEpochs = [...place.values()].map((row) => row.epoch + Number(row.activation !== null));
+        const epoch = Math.max(least, rootOf(state).claim?.highestEpoch ?? 0, ...freeEpochs);
         rootOf(state).claim = null;
         for (const id of storesOf(state)) {
           const stateSchema = (state.lease === 'rows' ? place.get(id)?.stateSchema : undefined) ?? state.schema;
@@ -231,7 +237,7 @@ export const fakeUpkeep = (world: World, life: Life): NonNullable<MachinePorts['
 });
 
 /** Whether the process hangs in its own write, blocking every other writer. */
-const holds = ({ alive, behaviour, writing, activation }: Process, target: string): boolean =>
+const blocksWriters = ({ alive, behaviour, writing, activation }: Process, target: string): boolean =>
   alive && writing && behaviour === 'holds-database' && activation.target === target;
 
 /** Makes one store's row name another activation. */

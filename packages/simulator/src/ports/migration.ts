@@ -10,21 +10,22 @@ import type { Life } from './life.ts';
 const RUN_MS = 60;
 const LOOK_MS = 20;
 
-const backupOf = (grant: string): string => `/backups/${grant}`;
+const backupPath = (grant: string): string => `/backups/${grant}`;
 
 /**
  * The simulated migration driver. It records its grants on its machine's disk. A running migration survives the
  * engine's death, but not a reboot of that machine.
  */
 export function fakeMigration(world: World, life: Life, shapes: Scenario['shapes']): MigrationPort {
-  const failureOf = ({ target, source }: Plan) => {
+  const plannedFailure = ({ target, source }: Plan) => {
     const revision = revisionOf(world.refs.get(source.commit) ?? '');
     // With PostgreSQL or shared files, the first revision migrates too. It always succeeds, so that there is an
     // incumbent.
-    const isSound =
+    const mustSucceed =
       revision >= MENDED || (revision === 1 && (shapes[target]?.postgres ?? shapes[target]?.shared) !== undefined);
-    return isSound ? undefined : shapes[target]?.migration?.fails;
+    return mustSucceed ? undefined : shapes[target]?.migration?.fails;
   };
+
   /** A run in PostgreSQL fails if its role was locked out meanwhile. */
   const commits = ({ id, plan: { target, state, source } }: MigrationGrant): boolean => {
     const [role, revision] = [{ kind: 'migration', of: id } as const, revisionOf(world.refs.get(source.commit) ?? '')];
@@ -32,46 +33,55 @@ export function fakeMigration(world: World, life: Life, shapes: Scenario['shapes
     if (state?.sharedWriters !== undefined) world.databaseOf(target).alter(role, revision);
     return true;
   };
+
   const undoAt = (call: 'rehearsal' | 'backup', { target, source }: Plan) => {
     const isBlocked =
       shapes[target]?.migration?.undoBlocked === call && revisionOf(world.refs.get(source.commit) ?? '') > 1;
     return { obstacles: isBlocked ? [refusal('backup-no-space', 'The server is full.')] : [], losses: [] };
   };
+
   const bootOf = ({ plan }: MigrationGrant): string => world.bootOf(shapes[plan.target]?.machine ?? 'local');
-  const nameOf = ({ id, plan, release, epoch }: MigrationGrant): string =>
+  const ledgerName = ({ id, plan, release, epoch }: MigrationGrant): string =>
     `${release} ${(plan.state?.postgres ?? plan.state?.sharedWriters) ? id : epoch}`;
-  const useOf = ({ id }: MigrationGrant) => {
-    const use = world.migrations.get(id) ?? {};
-    world.migrations.set(id, use);
-    return use;
+  const grantRecord = ({ id }: MigrationGrant) => {
+    const record = world.migrations.get(id) ?? {};
+    world.migrations.set(id, record);
+    return record;
   };
+
   const end = (grant: MigrationGrant, outcome: MigrationEnd['outcome']): MigrationEnd => {
-    const [use, { target, state, transition }] = [useOf(grant), grant.plan];
-    if (use.end !== undefined) return use.end;
-    const found = grant.from.replace('-half-migrated', '');
-    const reached = transition?.migrations[0]?.run === null ? found : (state?.schema ?? null);
-    const left = failureOf(grant.plan) === 'at-once' ? found : null;
-    world.ledger.note({ kind: 'migration', target, step: 'ended', schema: outcome === 'succeeded' ? reached : left });
-    use.end = { outcome, tookMs: RUN_MS, detail: `It ${outcome}.` };
-    return use.end;
+    const [record, { target, state, transition }] = [grantRecord(grant), grant.plan];
+    if (record.end !== undefined) return record.end;
+    const schemaBefore = grant.from.replace('-half-migrated', '');
+    const schemaOnSuccess = transition?.migrations[0]?.run === null ? schemaBefore : (state?.schema ?? null);
+    const schemaOnFailure = plannedFailure(grant.plan) === 'at-once' ? schemaBefore : null;
+    world.ledger.note({
+      kind: 'migration',
+      target,
+      step: 'ended',
+      schema: outcome === 'succeeded' ? schemaOnSuccess : schemaOnFailure,
+    });
+    record.end = { outcome, tookMs: RUN_MS, detail: `It ${outcome}.` };
+    return record.end;
   };
+
   const begin = (grant: MigrationGrant): void => {
-    const use = useOf(grant);
-    if (use.bootId !== undefined || use.isVoid === true) return;
+    const record = grantRecord(grant);
+    if (record.bootId !== undefined || record.isVoid === true) return;
     const bootId = bootOf(grant);
-    use.bootId = bootId;
-    world.ledger.note({ kind: 'migration', target: grant.plan.target, step: 'began', grant: nameOf(grant) });
-    const fails = failureOf(grant.plan);
+    record.bootId = bootId;
+    world.ledger.note({ kind: 'migration', target: grant.plan.target, step: 'began', grant: ledgerName(grant) });
+    const fails = plannedFailure(grant.plan);
     if (fails === 'hanging') return;
     world.time.after(RUN_MS, () => {
-      if (bootOf(grant) !== bootId || use.end !== undefined) return;
+      if (bootOf(grant) !== bootId || record.end !== undefined) return;
       end(grant, fails === 'run' || fails === 'at-once' || !commits(grant) ? 'failed' : 'succeeded');
     });
   };
   return {
     rehearse: ({ plan, release, isSkippable }) =>
       life.effect('rehearse-migration', () => {
-        const passed = failureOf(plan) !== 'rehearsal';
+        const passed = plannedFailure(plan) !== 'rehearsal';
         world.ledger.note({ kind: 'rehearsed', release, passed });
         const revision = revisionOf(world.refs.get(plan.source.commit) ?? '');
         if (passed && isSkippable && shapes[plan.target]?.migration?.changesIn?.includes(revision) === false)
@@ -82,34 +92,34 @@ export function fakeMigration(world: World, life: Life, shapes: Scenario['shapes
       }),
     backUp: (grant) =>
       life.effect('back-up', () => {
-        if (failureOf(grant.plan) === 'backup') return refused(refusal('backup-no-space', 'The disk is full.'));
-        const [use, file, { target }] = [useOf(grant), backupOf(grant.id), grant.plan];
+        if (plannedFailure(grant.plan) === 'backup') return refused(refusal('backup-no-space', 'The disk is full.'));
+        const [record, file, { target }] = [grantRecord(grant), backupPath(grant.id), grant.plan];
         const { revision = grant.plan.source.commit, migratedBy } = grant;
-        if (!use.isBackedUp) {
+        if (!record.isBackedUp) {
           world.backupVersions.set(file, { revision, ...(migratedBy && { migratedBy }) });
-          world.ledger.note({ kind: 'migration', target, step: 'backed-up', grant: nameOf(grant), file });
+          world.ledger.note({ kind: 'migration', target, step: 'backed-up', grant: ledgerName(grant), file });
         }
-        use.isBackedUp = true;
-        use.hasClone ??=
+        record.isBackedUp = true;
+        record.hasClone ??=
           grant.plan.state?.postgres !== undefined && !grant.overlap && !shapes[target]?.migration?.irreversible;
         return ok({ file, digest: file, undo: undoAt('backup', grant.plan) });
       }),
     async run(grant) {
       await life.effect('begin-migration', () => begin(grant));
-      const use = useOf(grant);
-      if (use.bootId === undefined) return refused(refusal('migration-failed', 'The grant is void.'));
-      while (use.end === undefined && use.bootId === bootOf(grant)) await life.wait(LOOK_MS);
+      const record = grantRecord(grant);
+      if (record.bootId === undefined) return refused(refusal('migration-failed', 'The grant is void.'));
+      while (record.end === undefined && record.bootId === bootOf(grant)) await life.wait(LOOK_MS);
       return life.effect('end-migration', () => ok(end(grant, 'interrupted')));
     },
     revoke: (grant) =>
       life.effect('revoke-migration', () => {
-        useOf(grant).isVoid = true;
-        return useOf(grant).bootId === undefined ? absent : seen(end(grant, 'interrupted'));
+        grantRecord(grant).isVoid = true;
+        return grantRecord(grant).bootId === undefined ? absent : seen(end(grant, 'interrupted'));
       }),
-    isUnchanged: (grant) => life.effect('compare-state', () => failureOf(grant.plan) === 'at-once'),
+    isUnchanged: (grant) => life.effect('compare-state', () => plannedFailure(grant.plan) === 'at-once'),
     discardUndo: (grant) =>
       life.effect('discard-undo', () => {
-        useOf(grant).hasClone = false;
+        grantRecord(grant).hasClone = false;
         return ok('discarded' as const);
       }),
   };

@@ -25,49 +25,50 @@ export function withDatabase(world: World, life: Life, shapes: Scenario['shapes'
     const { changes, releaseCommand } =
       shapes[change.plan.target]?.postgres ?? shapes[change.plan.target]?.shared ?? {};
     const unshared = change.incumbent && whyUnshared(change.plan);
-    const ahead = revisionOf(refOf(change)) - databaseOf(change).revision;
-    const changesState = changes !== undefined && ahead > 0 && (!releaseCommand || change.migrations.length > 0);
-    const found = [changes === 'breaking' ? 'drops events.note' : 'adds events.note'];
+    const revisionsAhead = revisionOf(refOf(change)) - databaseOf(change).revision;
+    const changesState =
+      changes !== undefined && revisionsAhead > 0 && (!releaseCommand || change.migrations.length > 0);
+    const changeTexts = [changes === 'breaking' ? 'drops events.note' : 'adds events.note'];
     return {
       copiedBytes: 1_000,
       copyMs: DUMP_MS,
       leftOut: [],
       migrationMs: 0,
       changesState,
-      changes: changesState ? found : [],
-      breaksOld: changesState && changes === 'breaking' && change.incumbent !== undefined ? found : [],
-      breaksNew: ahead < 0 && changes === 'breaking' && change.plan.state?.postgres ? found : [],
+      changes: changesState ? changeTexts : [],
+      breaksOld: changesState && changes === 'breaking' && change.incumbent !== undefined ? changeTexts : [],
+      breaksNew: revisionsAhead < 0 && changes === 'breaking' && change.plan.state?.postgres ? changeTexts : [],
       ...(unshared && { unshared }),
     };
   }
 
-  function check(grant: MigrationGrant): Outcome<null> {
+  function checkGrant(grant: MigrationGrant): Outcome<null> {
     if (databaseOf(grant).isAway) return serverAway();
     const isValid = world.stateOf(grant.plan.target).file.get(DATABASE)?.epoch === grant.epoch;
     return isValid ? ok(null) : refused(refusal('lease-row-unexpected', 'The lease has moved.'));
   }
 
-  const own: MigrationPort = {
+  const postgresPort: MigrationPort = {
     async rehearse(change, signal) {
       if (databaseOf(change).isAway) return life.read(serverAway);
       if (UNSTARTABLE.includes(behaviourOf(refOf(change)))) {
         return life.read(() => refused(refusal('rehearsal-failed', 'The program on the copy did not start.')));
       }
-      const passed = await port.rehearse(change, signal);
-      return passed.ok ? ok({ ...passed.value, database: findingsOf(change) }) : passed;
+      const rehearsal = await port.rehearse(change, signal);
+      return rehearsal.ok ? ok({ ...rehearsal.value, database: findingsOf(change) }) : rehearsal;
     },
     async backUp(grant, signal) {
-      const valid = await life.read(() => check(grant));
-      const taken = valid.ok ? await port.backUp(grant, signal) : valid;
-      if (taken.ok) databaseOf(grant).backups.set(taken.value.file, databaseOf(grant).revision);
+      const valid = await life.read(() => checkGrant(grant));
+      const backup = valid.ok ? await port.backUp(grant, signal) : valid;
+      if (backup.ok) databaseOf(grant).backups.set(backup.value.file, databaseOf(grant).revision);
       await life.wait(DUMP_MS);
-      return taken;
+      return backup;
     },
     async run(grant, signal) {
       const [database, role] = [databaseOf(grant), roleOf(grant)];
       const opened = await life.effect('open-migration', () => {
         if (world.migrations.get(grant.id)?.bootId !== undefined || database.isLocked(role)) return ok(null);
-        const valid = check(grant);
+        const valid = checkGrant(grant);
         if (valid.ok) database.open(role);
         return valid;
       });
@@ -88,13 +89,15 @@ export function withDatabase(world: World, life: Life, shapes: Scenario['shapes'
       });
     },
   };
-  const ofFiles: MigrationPort = {
-    ...own,
+
+  const sharedFilesPort: MigrationPort = {
+    ...postgresPort,
     run: (grant, signal) => port.run(grant, signal),
     revoke: (grant) => port.revoke(grant),
   };
+
   const portFor = ({ plan: { state } }: StateChange): MigrationPort =>
-    state?.postgres ? own : state?.sharedWriters ? ofFiles : port;
+    state?.postgres ? postgresPort : state?.sharedWriters ? sharedFilesPort : port;
   return {
     ...port,
     rehearse: (change, signal) => portFor(change).rehearse(change, signal),

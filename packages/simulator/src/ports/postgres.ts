@@ -25,38 +25,43 @@ export function withServer(world: World, life: Life, flaw: Scenario['flaw'], lea
   async function swap(state: StateContract, { from, to, overlap }: SwapRequest): Promise<SwapAnswer> {
     const [target, database] = [targetOf(state), databaseOf(state)];
     const halfway = { epoch: to.epoch, activation: null };
-    const stands = (at: SwapRequest['from']): boolean =>
+    const isRowAt = (at: SwapRequest['from']): boolean =>
       rowOf(state)?.epoch === at.epoch && rowOf(state)?.activation === at.activation;
-    const isOld = ({ kind, of }: DatabaseRole): boolean => kind === 'holder' || (!overlap && of !== to.activation);
+    // With overlap, only the `holder` roles are fenced. Without it, so is every role that is not the successor's.
+    const mustBeFenced = ({ kind, of }: DatabaseRole): boolean =>
+      kind === 'holder' || (!overlap && of !== to.activation);
     const commit = (activation: string | null): void => {
       world.stateOf(target).file.set(DATABASE, { stateId: state.stateId, nonce: null, ...to, activation });
       world.ledger.note({ kind: 'row', store: `${target}/${DATABASE}`, epoch: to.epoch, activation });
       world.ledger.note({ kind: 'lease-commit', target });
     };
+
+    // Each step checks the row first, so a repeated swap continues where the last one stopped.
     const steps = {
       'lock-roles'() {
-        if (!stands(from) || stands(to)) return;
-        if (flaw !== 'locks-nobody' && flaw !== 'locks-later') database.lock(database.writers.filter(isOld));
+        if (!isRowAt(from) || isRowAt(to)) return;
+        if (flaw !== 'locks-nobody' && flaw !== 'locks-later') database.lock(database.writers.filter(mustBeFenced));
         commit(null);
       },
       'end-sessions'() {
-        if (!stands(halfway)) return;
-        if (flaw === 'locks-later') database.lock(database.writers.filter(isOld));
-        if (flaw !== 'keeps-sessions') database.endSessions(database.writers.filter(isOld));
+        if (!isRowAt(halfway)) return;
+        if (flaw === 'locks-later') database.lock(database.writers.filter(mustBeFenced));
+        if (flaw !== 'keeps-sessions') database.endSessions(database.writers.filter(mustBeFenced));
       },
       'open-roles'() {
-        if (!stands(halfway) || to.activation === null) return;
+        if (!isRowAt(halfway) || to.activation === null) return;
         open(state, { kind: 'service', of: to.activation });
         open(state, { kind: 'holder', of: to.activation, epoch: to.epoch });
         commit(to.activation);
       },
     };
+
     for (const [name, step] of Object.entries(steps)) {
       const answer = await life.effect(name, (): SwapAnswer | null => {
         if (database.isAway) return { kind: 'unknown', because: AWAY };
         const rows = Object.fromEntries(world.stateOf(target).file);
-        if (![from, halfway, to].some(stands)) return { kind: 'differs', rows };
-        if (to.activation !== null && !stands(to) && !mayOpen(state, { kind: 'service', of: to.activation })) {
+        if (![from, halfway, to].some(isRowAt)) return { kind: 'differs', rows };
+        if (to.activation !== null && !isRowAt(to) && !mayOpen(state, { kind: 'service', of: to.activation })) {
           return { kind: 'unknown', because: `${to.activation} is locked out` };
         }
         step();
@@ -101,8 +106,8 @@ export function withServer(world: World, life: Life, flaw: Scenario['flaw'], lea
       const step = (name: string, work: (roles: readonly DatabaseRole[]) => void) =>
         life.effect(name, (): Outcome<'locked-out'> => {
           if (database.isAway) return serverAway();
-          const held = database.writers.filter(({ kind, of }) => kind === 'holder' && of === activation);
-          work([{ kind: 'service', of: activation }, ...held]);
+          const holderRoles = database.writers.filter(({ kind, of }) => kind === 'holder' && of === activation);
+          work([{ kind: 'service', of: activation }, ...holderRoles]);
           return ok('locked-out');
         });
       const locked = await step('lock-roles', (roles) => database.lock(flaw === 'locks-nobody' ? [] : roles));

@@ -26,12 +26,12 @@ export function fakeRelease(world: World, life: Life, sources: Sources): Release
             return refused(refusal('release-missing', 'The simulated release was deleted.'));
           }
           // A restore that also restores the code passes a commit as `ref`, and that commit already has a plan.
-          const known = world.plans.get(ref);
-          if (known !== undefined) return ok({ plan: known, fetchMs: 0 });
-          const asked = askedFor(target, ref);
-          if (asked?.ok === false) return asked;
+          const existingPlan = world.plans.get(ref);
+          if (existingPlan !== undefined) return ok({ plan: existingPlan, fetchMs: 0 });
+          const requestedPlan = askedFor(target, ref);
+          if (requestedPlan?.ok === false) return requestedPlan;
           const plan =
-            asked?.value ?? planFor(target, ref, shapeAt(sources.shapeOf(target), ref), sources.schemaOf(ref));
+            requestedPlan?.value ?? planFor(target, ref, shapeAt(sources.shapeOf(target), ref), sources.schemaOf(ref));
           world.plans.set(plan.source.commit, plan);
           world.refs.set(plan.source.commit, ref);
           return ok({ plan, fetchMs: 0 });
@@ -69,15 +69,15 @@ export function fakeRelease(world: World, life: Life, sources: Sources): Release
     },
     installed: (release) =>
       life.read((): Outcome<SealedRelease> => {
-        const sealed = [...world.plans.values()].map(sealedFor).find((one) => one.release === release);
+        const sealed = [...world.plans.values()].map(sealedFor).find((candidate) => candidate.release === release);
         return sealed === undefined ? refused(refusal('driver-fault', 'There is no such release.')) : ok(sealed);
       }),
     check(release, added) {
       const check = (): Outcome<ReleaseCheck> => {
-        const how = world.altered.get(release);
-        if (how === 'changed') return refused(refusal('release-altered', 'A file differs.'));
-        if (how === 'missing') return refused(refusal('release-missing', 'The simulated release was deleted.'));
-        if (how === 'added' && added === 'leave') return ok({ setAside: null, left: 'A file was added' });
+        const alteration = world.altered.get(release);
+        if (alteration === 'changed') return refused(refusal('release-altered', 'A file differs.'));
+        if (alteration === 'missing') return refused(refusal('release-missing', 'The simulated release was deleted.'));
+        if (alteration === 'added' && added === 'leave') return ok({ setAside: null, left: 'A file was added' });
         if (world.altered.delete(release)) world.setAside.set(release, runningFrom(world, release));
         return ok({ setAside: world.setAside.has(release) ? 'An added file was moved.' : null });
       };
@@ -86,11 +86,11 @@ export function fakeRelease(world: World, life: Life, sources: Sources): Release
       return life.alive ? Promise.resolve(check()) : silence();
     },
     async collect(keep, before) {
-      const unnamed = await life.effect('collect', () => {
+      const unused = await life.effect('collect', () => {
         world.collected.push([...keep]);
         return [...world.releases.values()].filter(({ release }) => !keep.includes(release));
       });
-      for (const sealed of unnamed) {
+      for (const sealed of unused) {
         if ((await before?.(sealed.release, sealed)) ?? true) world.releases.delete(sealed.release);
       }
     },
@@ -100,5 +100,5 @@ export function fakeRelease(world: World, life: Life, sources: Sources): Release
 function runningFrom({ processes, releases, refs }: World, release: Digest): readonly string[] {
   const ref = refs.get(releases.get(release)?.revision ?? '');
   if (ref === undefined) throw new Error(`${release} was built from no ref`);
-  return [...processes].flatMap(([activation, one]) => (one.alive && one.ref === ref ? activation : []));
+  return [...processes].flatMap(([activation, program]) => (program.alive && program.ref === ref ? activation : []));
 }

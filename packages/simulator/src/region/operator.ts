@@ -30,41 +30,41 @@ export class Operator {
 
   give(command: OperatorCommand, service: string, machine: SimulatedMachine, forMs = 0): void {
     const { ledger, dice, machines } = this.#world;
-    const there = (): SimulatedDaemon | null => this.#machines.daemonOf(machine);
-    const other = dice.pick(machines);
+    const machineDaemon = (): SimulatedDaemon | null => this.#machines.daemonOf(machine);
+    const randomMachine = dice.pick(machines);
     ledger.say(() => `== ${command} ${service} on ${machine.name}`);
     switch (command) {
       case 'deploy':
         this.#releases += 1;
-        return there()?.authority.deploy(service, digestJson({ release: this.#releases }));
+        return machineDaemon()?.authority.deploy(service, digestJson({ release: this.#releases }));
       case 'migrate':
       case 'migrate-badly': {
         this.#releases += 1;
         const migration = command === 'migrate' ? 'succeeds' : 'fails';
-        return there()?.authority.deploy(service, digestJson({ release: this.#releases }), migration);
+        return machineDaemon()?.authority.deploy(service, digestJson({ release: this.#releases }), migration);
       }
       case 'down':
-        there()?.authority.stop(service, 'down');
+        machineDaemon()?.authority.stop(service, 'down');
         return this.#machines.lasting(forMs, () => this.give('deploy', service, this.homeOf(service) ?? machine));
       case 'remove':
-        there()?.authority.stop(service, 'removed');
-        return this.#machines.lasting(forMs, () => this.give('deploy', service, other));
+        machineDaemon()?.authority.stop(service, 'removed');
+        return this.#machines.lasting(forMs, () => this.give('deploy', service, randomMachine));
       case 'revoke': {
         const claim = this.#world.store.claims.get(service);
-        return claim && there()?.authority.revoke(claim.release);
+        return claim && machineDaemon()?.authority.revoke(claim.release);
       }
       case 'hold':
-        there()?.authority.hold(service, true);
-        return this.#machines.lasting(forMs, () => there()?.authority.hold(service, false));
+        machineDaemon()?.authority.hold(service, true);
+        return this.#machines.lasting(forMs, () => machineDaemon()?.authority.hold(service, false));
       case 'drain':
         void this.#anywhere()?.region.drain(machine.name);
         return this.#machines.lasting(forMs, () => void this.#anywhere()?.region.endDrain(machine.name));
       case 'move':
-        return void this.#anywhere()?.region.move(service, other === machine ? null : other.name);
+        return void this.#anywhere()?.region.move(service, randomMachine === machine ? null : randomMachine.name);
       case 'declare-off':
         return void this.#declareOff(machine);
       case 'raise-floor':
-        return void there()?.region.raiseFloor();
+        return void machineDaemon()?.region.raiseFloor();
       case 'command':
         return void this.#command(service, machine);
       case 'maintenance-on':
@@ -129,9 +129,9 @@ export class Operator {
     this.#world.ledger.note({ kind: 'command', run: machine.run, service, answer });
   }
 
-  #anywhere(but?: SimulatedMachine): SimulatedDaemon | null {
+  #anywhere(excluded?: SimulatedMachine): SimulatedDaemon | null {
     const daemons = this.#world.machines
-      .filter((machine) => machine !== but)
+      .filter((machine) => machine !== excluded)
       .flatMap((machine) => this.#machines.daemonOf(machine) ?? []);
     return daemons.length === 0 ? null : this.#world.dice.pick(daemons);
   }
@@ -143,11 +143,11 @@ export class Operator {
     this.#machines.keptOff.add(machine);
     const facts = await Promise.race([region.endFacts(machine.name), this.#world.time.sleep(PATIENCE_MS)]);
     if (facts?.ok === true) {
-      const said = await Promise.race([
+      const declaration = await Promise.race([
         region.declareEnded(facts.value, 'person'),
         this.#world.time.sleep(PATIENCE_MS),
       ]);
-      if (said?.ok === true) this.#declared.add(run);
+      if (declaration?.ok === true) this.#declared.add(run);
     }
     this.#machines.keptOff.delete(machine);
   }

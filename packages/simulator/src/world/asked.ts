@@ -9,10 +9,10 @@ export const answering = (world: World, engine: EngineApi): EngineApi => ({
     view: (target) => engine.rollouts.view(target),
     async steer(steering) {
       const { target, operationId: operation, all = false } = steering;
-      const asked = { target, operation, all, atMs: world.time.nowMs, isRefused: false };
-      if (steering.verb === 'advance') world.traffic.advances.push(asked);
+      const advance = { target, operation, all, atMs: world.time.nowMs, isRefused: false };
+      if (steering.verb === 'advance') world.traffic.advances.push(advance);
       const answer = await engine.rollouts.steer(steering);
-      asked.isRefused = !answer.ok && answer.refusal.code !== 'intake-uncertain';
+      advance.isRefused = !answer.ok && answer.refusal.code !== 'intake-uncertain';
       return answer;
     },
   },
@@ -34,9 +34,9 @@ export async function askAgain(world: World, engine: EngineApi | null): Promise<
   const accepted = world.ledger.of('answered').filter(({ transaction }) => transaction !== null);
   const commands = new Map(accepted.map(({ command }) => [command.operationId, command]));
   for (const command of commands.values()) {
-    for (const asked of [command, { ...command, actor: 'eve' }]) {
+    for (const resubmitted of [command, { ...command, actor: 'eve' }]) {
       try {
-        await engine?.submit(asked);
+        await engine?.submit(resubmitted);
       } catch (fault) {
         if (!(fault instanceof StoreFault)) throw fault;
       }

@@ -9,23 +9,24 @@ const WORKER = 'worker';
 
 export function workerOf(world: World, { worker, child, handle }: Process): CompanionRun | null {
   if (worker === null) return null;
-  const about = { name: WORKER, run: worker.run };
-  if (!child) return { ...about, state: 'ended', how: 'exited with code 1', ...(worker.asked && { asked: true }) };
-  return { ...about, state: 'running', pid: handle.identity.pid, runningMs: world.time.nowMs - worker.sinceMs };
+  const identity = { name: WORKER, run: worker.run };
+  if (!child) return { ...identity, state: 'ended', how: 'exited with code 1', ...(worker.asked && { asked: true }) };
+  return { ...identity, state: 'running', pid: handle.identity.pid, runningMs: world.time.nowMs - worker.sinceMs };
 }
 
 /** Keeps the port's guarantees: one start per run, never two workers at a time, and only under the lease. */
 export function startWorker(world: World, { target, activation, state, run }: CompanionRequest): Outcome<CompanionRun> {
   const process = world.processes.get(activation.activation);
-  const known = process === undefined ? null : workerOf(world, process);
-  if (known !== null && (known.state !== 'ended' || known.run >= run)) return ok(known);
+  const lastRun = process === undefined ? null : workerOf(world, process);
+  if (lastRun !== null && (lastRun.state !== 'ended' || lastRun.run >= run)) return ok(lastRun);
   if (process?.alive !== true || (state !== null && world.named(target)?.activation !== process.id)) {
     return refused(refusal('join-closed', `${activation.activation} does not run under the lease.`));
   }
-  const worker = { run: (known?.run ?? 0) + 1, sinceMs: world.time.nowMs };
+
+  const worker = { run: (lastRun?.run ?? 0) + 1, sinceMs: world.time.nowMs };
   process.worker = worker;
   startChild(world, process);
-  const lifeMs = lifeOf(process, worker.run);
+  const lifeMs = lifetimeMs(process, worker.run);
   if (lifeMs !== null) {
     world.time.after(lifeMs, () => {
       if (!process.child || process.worker !== worker) return;
@@ -48,7 +49,7 @@ export function stopWorker(world: World, activation: string, names: readonly str
 }
 
 /** How many milliseconds the worker runs before it exits by itself. `null` if it runs until it is stopped. */
-function lifeOf({ behaviour, relaunched }: Process, run: number): number | null {
+function lifetimeMs({ behaviour, relaunched }: Process, run: number): number | null {
   if (behaviour === 'worker-exits-at-start') return 5;
   return behaviour === 'worker-exits-twice' && run <= 2 && !relaunched ? 300 : null;
 }

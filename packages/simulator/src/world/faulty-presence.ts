@@ -16,11 +16,11 @@ export function flap(world: World, process: Process): void {
   const steps =
     state === 'active' ? (['warming', 'degraded', 'warming', state] as const) : (['degraded', state] as const);
   // If the program really becomes active meanwhile, the flapping stops.
-  let over = false;
+  let hasStopped = false;
   steps.forEach((next, index) =>
     world.time.after(FLAP_MS * (index + 1), () => {
-      over ||= state !== 'active' && process.state === 'active';
-      if (!over) say(world, process, next);
+      hasStopped ||= state !== 'active' && process.state === 'active';
+      if (!hasStopped) say(world, process, next);
     }),
   );
 }
@@ -34,9 +34,9 @@ export function replay(world: World, process: Process): void {
   const others = [...world.processes.values()].filter(
     (other) => other !== process && other.activation.target === process.activation.target,
   );
-  const words = [...process.past, ...others.flatMap(({ past }) => past.slice(-2))];
-  if (!process.alive || words.length === 0) return;
-  process.repeats = world.dice.pick(words);
+  const oldPresences = [...process.past, ...others.flatMap(({ past }) => past.slice(-2))];
+  if (!process.alive || oldPresences.length === 0) return;
+  process.repeats = world.dice.pick(oldPresences);
   world.listeners.said(process);
   world.time.after(REPLAY_MS, () => {
     process.repeats = null;

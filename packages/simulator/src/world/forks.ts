@@ -27,15 +27,16 @@ export function startChild(world: World, process: Process): void {
 function childWrites(world: World, process: Process, role: DatabaseRole): void {
   if (!process.child) return;
   process.database?.commit(role);
-  const epoch = process.isFencedByServer ? null : mayWriteUnder(world, process);
+  const epoch = process.isFencedByServer ? null : writableEpoch(world, process);
   if (epoch !== null) world.ledger.note({ kind: 'write', request: 0, activation: process.id, epoch });
   world.pace.after(WORK_EVERY_MS, () => childWrites(world, process, role));
 }
 
-function mayWriteUnder(world: World, process: Process): number | null {
+/** The epoch under which the child writes now, or `null` if it cannot write. */
+function writableEpoch(world: World, process: Process): number | null {
   if (process.sharesFiles) return process.granted ?? 0;
-  const compares = process.gate === 'none' && !process.besideRows;
-  const named = world.namedIn(process.activation.target, process.gate === 'none' ? 'rows' : 'file');
-  if (named?.activation === process.id) return named.epoch;
-  return compares ? null : process.granted;
+  const checksRow = process.gate === 'none' && !process.besideRows;
+  const holder = world.namedIn(process.activation.target, process.gate === 'none' ? 'rows' : 'file');
+  if (holder?.activation === process.id) return holder.epoch;
+  return checksRow ? null : process.granted;
 }

@@ -34,11 +34,11 @@ export type GateResult = 'open' | 'gone' | 'opened-otherwise' | 'stays-closed';
 /** The driver notifies the launcher of a grant, and returns once the program runs. */
 export async function openGate(world: World, life: Life, process: Process, epoch: number): Promise<GateResult> {
   world.ledger.note({ kind: 'granted', activation: process.id, epoch });
-  const told = process.gate === 'waiting' ? knock(world, process, epoch) : null;
+  const delivery = process.gate === 'waiting' ? deliverGrant(world, process, epoch) : null;
   for (let waitedMs = 0; ; waitedMs += LOOK_MS) {
     if (!process.alive) return 'gone';
     if (process.gate === 'passed') return process.granted === epoch ? 'open' : 'opened-otherwise';
-    if (told?.refused === true || waitedMs >= GATE_MS) return 'stays-closed';
+    if (delivery?.refused === true || waitedMs >= GATE_MS) return 'stays-closed';
     await life.wait(LOOK_MS);
   }
 }
@@ -48,25 +48,25 @@ export async function openGate(world: World, life: Life, process: Process, epoch
  * how the lease has changed since (I1, I5). The launcher may be paused for any time before that read, or between the
  * read and the program's first step. After the read, only killing the launcher stops it from acting on the row.
  */
-function knock(world: World, process: Process, epoch: number): { refused: boolean } {
-  const told = { refused: false };
-  if (process.behaviour === 'stays-at-its-gate') return told;
+function deliverGrant(world: World, process: Process, epoch: number): { refused: boolean } {
+  const delivery = { refused: false };
+  if (process.behaviour === 'stays-at-its-gate') return delivery;
   const read = (): void => {
     if (!process.alive || process.gate !== 'waiting' || process.granted !== null) return;
-    const named = world.namedIn(process.activation.target, 'file');
-    if (named?.activation !== process.id || named.epoch !== epoch) {
-      told.refused = true;
+    const holder = world.namedIn(process.activation.target, 'file');
+    if (holder?.activation !== process.id || holder.epoch !== epoch) {
+      delivery.refused = true;
       return;
     }
     process.granted = epoch;
-    world.time.after(ownTime(world, process), () => whenAwake(process, () => pass(world, process)));
+    world.time.after(launcherDelayMs(world, process), () => whenAwake(process, () => pass(world, process)));
   };
-  world.time.after(ownTime(world, process), () => whenAwake(process, read));
-  return told;
+  world.time.after(launcherDelayMs(world, process), () => whenAwake(process, read));
+  return delivery;
 }
 
-/** A slow launcher takes longer than a handover is allowed to. */
-const ownTime = (world: World, { behaviour }: Process): number =>
+/** How long the launcher's next step takes. A lingering launcher may take longer than a handover is allowed to. */
+const launcherDelayMs = (world: World, { behaviour }: Process): number =>
   behaviour === 'lingers-at-its-gate' ? world.dice.between(100, 2_500) : world.dice.between(1, 5);
 
 /** The launcher becomes the program, which writes as soon as it runs and does not check the lease row. */

@@ -1,3 +1,5 @@
+// How a simulated program behaves: it starts, warms up, takes its grant and writes.
+
 import { flap, replay } from './faulty-presence.ts';
 import { fork, WORK_EVERY_MS } from './forks.ts';
 import { whenAwake } from './pause.ts';
@@ -38,19 +40,21 @@ const hangs = ({ behaviour, relaunched }: Process): boolean => behaviour === 'ha
 /** The fixed port of a target that cannot overlap. */
 export const ONLY_PORT = 19_000;
 
+/** The fields that describe a process in the ledger's `started` and `ran` entries. */
 export const what = (world: World, process: Process) => ({
   activation: process.id,
   executable: process.observed.executable,
-  sealed: process.gate === 'waiting' ? process.observed.executable : sealedOf(world, process),
+  sealed: process.gate === 'waiting' ? process.observed.executable : sealedDigest(world, process),
   beside: besides(world, process),
 });
 
+/** The other activations of the same target whose programs are running. */
 export const besides = (world: World, process: Process): readonly string[] =>
   [...world.processes.values()]
     .filter((other) => other !== process && other.running && other.activation.target === process.activation.target)
     .map(({ id }) => id);
 
-const sealedOf = (world: World, process: Process): string =>
+const sealedDigest = (world: World, process: Process): string =>
   world.sealedAs.get(process.activation.incarnation) ?? 'unknown';
 
 export function activate(world: World, process: Process): void {
@@ -65,14 +69,14 @@ export function activate(world: World, process: Process): void {
 /** Handles a pushed grant: the program re-reads the row, starts writing and reports that. */
 export function takeGrant(world: World, process: Process, epoch: number): void {
   if (process.granted !== null && epoch <= process.granted && process.state === 'active' && process.writing) return;
-  if (epoch <= process.refused || !isNamed(world, process, epoch)) return;
+  if (epoch <= process.refused || !confirmGrant(world, process, epoch)) return;
   process.granted = epoch;
   process.relinquished = null;
   world.ledger.note({ kind: 'granted', activation: process.id, epoch });
-  world.time.after(world.dice.between(1, 10), () => whenAwake(process, () => begin(world, process, epoch)));
+  world.time.after(world.dice.between(1, 10), () => whenAwake(process, () => beginWriting(world, process, epoch)));
 }
 
-function begin(world: World, process: Process, epoch: number): void {
+function beginWriting(world: World, process: Process, epoch: number): void {
   if (!process.alive || process.granted !== epoch) return;
   const { behaviour } = process;
   if (endsOnGrant(world, process)) return world.end(process, false);
@@ -87,10 +91,10 @@ function begin(world: World, process: Process, epoch: number): void {
  * Re-reads the row and returns whether it names this program. A grant that the row does not confirm is refused
  * permanently (I1, I5).
  */
-function isNamed(world: World, process: Process, epoch: number): boolean {
+function confirmGrant(world: World, process: Process, epoch: number): boolean {
   if (process.behaviour === 'own-database') return true;
-  const named = world.namedIn(process.activation.target, process.writesUngranted ? 'file' : 'rows');
-  if (named?.activation === process.id && named.epoch === epoch) return true;
+  const holder = world.namedIn(process.activation.target, process.writesUngranted ? 'file' : 'rows');
+  if (holder?.activation === process.id && holder.epoch === epoch) return true;
   process.refused = Math.max(process.refused, epoch);
   return false;
 }
@@ -111,6 +115,7 @@ const endsOnGrant = (world: World, process: Process): boolean =>
 export const exitsNow = (world: World, process: Process): boolean =>
   process.behaviour === 'exits-at-start' || endsOnGrant(world, process);
 
+/** Whether no launch of the same incarnation has ended yet. */
 const firstOfItsKind = (world: World, process: Process): boolean =>
   [...world.processes.values()].filter(
     ({ activation, alive }) => activation.incarnation === process.activation.incarnation && !alive,
@@ -120,8 +125,8 @@ const firstOfItsKind = (world: World, process: Process): boolean =>
 export function reconsider(world: World, process: Process): void {
   if (!process.alive || process.relinquished === null) return;
   process.relinquished = null;
-  const named = world.namedIn(process.activation.target, 'rows');
-  process.writing = named !== null && named.activation === process.id && named.epoch === process.granted;
+  const holder = world.namedIn(process.activation.target, 'rows');
+  process.writing = holder !== null && holder.activation === process.id && holder.epoch === process.granted;
 }
 
 /**
@@ -139,19 +144,21 @@ export function write(world: World, process: Process, request: number): boolean 
     world.ledger.note({ kind: 'write', request, activation: process.id, epoch: process.granted ?? 0 });
     return true;
   }
+
   if (!process.alive || !process.writing || process.granted === null || process.relinquished !== null) return false;
   if (process.behaviour !== 'own-database' && process.gate === 'none') {
-    const named = world.namedIn(process.activation.target, 'rows');
-    if (named?.activation !== process.id || named.epoch !== process.granted) {
+    const holder = world.namedIn(process.activation.target, 'rows');
+    if (holder?.activation !== process.id || holder.epoch !== process.granted) {
       process.writing = false;
       return false;
     }
   }
+
   if (process.lastWriteAtMs === null) world.listeners.firstWrite(process, process.granted);
   process.lastWriteAtMs = world.time.monotonicMs;
   // A program behind a gate knows no epoch. Its write counts under whichever epoch names it.
-  const named = process.gate === 'passed' ? world.namedIn(process.activation.target, 'file') : null;
-  const epoch = named?.activation === process.id ? named.epoch : process.granted;
+  const holder = process.gate === 'passed' ? world.namedIn(process.activation.target, 'file') : null;
+  const epoch = holder?.activation === process.id ? holder.epoch : process.granted;
   world.ledger.note({ kind: 'write', request, activation: process.id, epoch });
   return true;
 }

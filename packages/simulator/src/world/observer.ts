@@ -27,7 +27,7 @@ export function correlationOf(world: World, key: IncarnationKey): Correlation | 
     present,
     // A receipt never changes: it applies to the activation and epoch that it was signed for.
     ready: activation === null || process?.joined === false ? null : projection.ready,
-    disagreements: presence === null ? [] : judged(key, projection, presence).disagreements,
+    disagreements: presence === null ? [] : judge(key, projection, presence).disagreements,
   };
 }
 
@@ -41,13 +41,13 @@ interface Judgement {
 const judgements = new WeakMap<Projection, Judgement>();
 
 /** Runs the real correlation, cached until the presence or the observation changes. */
-function judged(key: IncarnationKey, projection: Projection, presence: Presence): Judgement {
-  const known = judgements.get(projection);
+function judge(key: IncarnationKey, projection: Projection, presence: Presence): Judgement {
+  const cached = judgements.get(projection);
   const { observed, expected, activation } = projection;
-  const same = known?.observed === observed && isSame(known.presence, presence);
-  if (known !== undefined && same) return known;
-  const word = { presence, digest: projection.expected.release, receivedAtMs: 0 };
-  const { obstacles, disagreements } = correlate({ key, expected, activation, observed, presence: word, nowMs: 0 });
+  const isUnchanged = cached?.observed === observed && isSame(cached.presence, presence);
+  if (cached !== undefined && isUnchanged) return cached;
+  const received = { presence, digest: projection.expected.release, receivedAtMs: 0 };
+  const { obstacles, disagreements } = correlate({ key, expected, activation, observed, presence: received, nowMs: 0 });
   const judgement = { presence, observed, obstacles, disagreements };
   judgements.set(projection, judgement);
   return judgement;
@@ -58,8 +58,9 @@ const isSame = (one: Presence, other: Presence): boolean =>
 
 /** Records that the observer has judged the current activation of an incarnation. */
 export function noteJudged(world: World, key: IncarnationKey): void {
-  const said = correlationOf(world, key);
-  if (said?.present && said.activation !== null) world.ledger.note({ kind: 'judged', activation: said.activation });
+  const correlation = correlationOf(world, key);
+  if (correlation?.present && correlation.activation !== null)
+    world.ledger.note({ kind: 'judged', activation: correlation.activation });
 }
 
 /** The observer receives and checks a program's latest presence, unless the program sent it only to Idunn. */
@@ -78,7 +79,7 @@ export function noteReady(world: World, key: IncarnationKey): void {
   const presence = process?.joined === true ? process.relayed() : null;
   if (projection === undefined || process === undefined || presence === null) return;
   if (!world.observerUp || !process.alive || presence.state !== 'active') return;
-  if (judged(key, projection, presence).obstacles.length > 0) return;
+  if (judge(key, projection, presence).obstacles.length > 0) return;
   const { activation, epoch, header } = presence;
   if (projection.ready?.activation === activation && projection.ready.epoch === epoch) return;
   projection.ready = {

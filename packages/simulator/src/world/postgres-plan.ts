@@ -16,29 +16,30 @@ export interface SimulatedPostgres {
 /** A defect inside the PostgreSQL driver, for the broken variants. */
 export type DriverFlaw = 'keeps-sessions' | 'locks-nobody' | 'locks-later' | 'owner-logs-in';
 
-export function withPostgres(plan: Plan, how: SimulatedPostgres | undefined, reversible: boolean): Plan {
+export function withPostgres(plan: Plan, options: SimulatedPostgres | undefined, reversible: boolean): Plan {
   const { state, launch, transition } = plan;
-  if (how === undefined || state === null) return plan;
+  if (options === undefined || state === null) return plan;
   const stores = state.stores.slice(1);
   const postgres = {
     id: DATABASE,
     secret: { name: 'postgres', file: '/secrets/postgres' },
     variables: { DATABASE_URL: `{state-url:${DATABASE}}` },
-    ...(how.overlap && stores.length === 0 && { overlap: how.overlap }),
-    ...(how.backupOnDeploy && { backupOnDeploy: how.backupOnDeploy }),
+    ...(options.overlap && stores.length === 0 && { overlap: options.overlap }),
+    ...(options.backupOnDeploy && { backupOnDeploy: options.backupOnDeploy }),
   };
-  const run = how.releaseCommand ? { program: launch.program, args: [] } : null;
-  const step = { from: [state.schema], to: state.schema, run, reversible, timeoutMs: 500 };
-  const chain = transition?.migrations.filter(({ from, to }) => !from.includes(to)) ?? [];
+
+  const run = options.releaseCommand ? { program: launch.program, args: [] } : null;
+  const everyReleaseStep = { from: [state.schema], to: state.schema, run, reversible, timeoutMs: 500 };
+  const schemaMigrations = transition?.migrations.filter(({ from, to }) => !from.includes(to)) ?? [];
   return {
     ...plan,
     state: { ...state, stores, postgres, fence: stores.length === 0 ? 'sessions-ended' : 'tree-empty' },
     transition: {
       kind: transition?.kind ?? 'none',
-      migrations: [...chain, step],
-      everyRelease: chain.length,
-      ...(how.releaseCommand && { releaseCommand: true }),
-      ...(how.requiresUndo && { requiresUndo: true }),
+      migrations: [...schemaMigrations, everyReleaseStep],
+      everyRelease: schemaMigrations.length,
+      ...(options.releaseCommand && { releaseCommand: true }),
+      ...(options.requiresUndo && { requiresUndo: true }),
       permitsIrreversible: true,
     },
   };

@@ -49,7 +49,7 @@ export class Process {
   readonly besideRows: boolean;
   /** The engine instance that spawned it. The kernel notifies that engine of its exit, even if children survive. */
   readonly parent: object;
-  /** Killed, and not gone yet. */
+  /** The process was killed, but has not exited yet. */
   ending = false;
   listening = false;
   /** The process is paused. Requests to it wait until it resumes. */
@@ -78,7 +78,7 @@ export class Process {
   /** Requests that it has written but not yet replied to. */
   unanswered = 0;
 
-  constructor(made: {
+  constructor(options: {
     activation: Activation;
     pid: number;
     bootId: string;
@@ -91,16 +91,16 @@ export class Process {
     besideRows: boolean;
     parent: object;
   }) {
-    const { activation, pid, bootId, behaviour, sealed, stateSchema } = made;
-    this.gate = made.gated ? 'waiting' : 'none';
+    const { activation, pid, bootId, behaviour, sealed, stateSchema } = options;
+    this.gate = options.gated ? 'waiting' : 'none';
     this.activation = activation;
-    this.besideRows = made.besideRows;
-    this.parent = made.parent;
+    this.besideRows = options.besideRows;
+    this.parent = options.parent;
     this.behaviour = behaviour;
-    this.ref = made.ref ?? '';
+    this.ref = options.ref ?? '';
     this.stateful = stateSchema !== null;
     this.stateSchema = stateSchema;
-    this.capabilities = made.capabilities ?? [];
+    this.capabilities = options.capabilities ?? [];
     const identity = {
       kind: 'linux-process' as const,
       pid,
@@ -179,9 +179,9 @@ export class Process {
 
   /** The latest presence that the observer has from it. After their grant, some programs report only to Idunn. */
   relayed(): Presence | null {
-    const said = this.presence();
-    const withheld = this.behaviour === 'leaves-the-observer-out' && said?.state === 'active';
-    return withheld ? (this.past[0] ?? null) : said;
+    const latest = this.presence();
+    const withheld = this.behaviour === 'leaves-the-observer-out' && latest?.state === 'active';
+    return withheld ? (this.past[0] ?? null) : latest;
   }
 
   /** The latest presence on its lease connection. */
@@ -193,7 +193,7 @@ export class Process {
   presence(): Presence | null {
     if (this.state === null) return null;
     const { activation } = this;
-    const claimed = this.behaviour === 'claims-early' && this.granted === null ? 1 : null;
+    const falseEpoch = this.behaviour === 'claims-early' && this.granted === null ? 1 : null;
     return {
       header: {
         schema: 'idunn.presence/v1',
@@ -209,7 +209,7 @@ export class Process {
       state: this.state,
       pid: this.behaviour === 'other-process' ? 1 : this.handle.identity.pid,
       instance: `run-${this.behaviour === 'other-process' ? 1 : this.handle.identity.pid}`,
-      epoch: claimed ?? (this.state === 'active' || this.state === 'degraded' ? this.granted : null),
+      epoch: falseEpoch ?? (this.state === 'active' || this.state === 'degraded' ? this.granted : null),
       endpoint: this.behaviour === 'other-endpoint' ? { host: '127.0.0.1', port: 1 } : activation.endpoint,
       stateSchema: this.behaviour === 'other-schema' ? 'events-v0' : this.stateSchema,
       capabilities: this.behaviour === 'other-capability' ? [{ name: 'undeclared', schema: 'v1' }] : this.capabilities,

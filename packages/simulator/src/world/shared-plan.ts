@@ -9,23 +9,24 @@ export interface SimulatedSharing extends Pick<SimulatedPostgres, 'releaseComman
   readonly hasUploads?: true;
 }
 
-export function withSharing(plan: Plan, how: SimulatedSharing | undefined): Plan {
+export function withSharing(plan: Plan, options: SimulatedSharing | undefined): Plan {
   const { state, launch, transition } = plan;
-  if (how === undefined || state === null) return plan;
-  const stores = state.stores.map((store) => (how.hasUploads ? { ...store, kind: 'files' as const } : store));
+  if (options === undefined || state === null) return plan;
+  const stores = state.stores.map((store) => (options.hasUploads ? { ...store, kind: 'files' as const } : store));
   const shared = { ...state, stores, sharedWriters: {} };
   if (state.postgres) return { ...plan, state: { ...shared, postgres: { ...state.postgres, overlap: true } } };
-  const run = how.releaseCommand ? { program: launch.program, args: [] } : null;
-  const step = { from: [state.schema], to: state.schema, run, reversible: true, timeoutMs: 500 };
-  const chain = transition?.migrations.filter(({ from, to }) => !from.includes(to)) ?? [];
+
+  const run = options.releaseCommand ? { program: launch.program, args: [] } : null;
+  const everyReleaseStep = { from: [state.schema], to: state.schema, run, reversible: true, timeoutMs: 500 };
+  const schemaMigrations = transition?.migrations.filter(({ from, to }) => !from.includes(to)) ?? [];
   return {
     ...plan,
     state: shared,
     transition: {
       kind: transition?.kind ?? 'none',
-      migrations: [...chain, step],
-      everyRelease: chain.length,
-      ...(how.releaseCommand && { releaseCommand: true }),
+      migrations: [...schemaMigrations, everyReleaseStep],
+      everyRelease: schemaMigrations.length,
+      ...(options.releaseCommand && { releaseCommand: true }),
       permitsIrreversible: true,
     },
   };

@@ -99,9 +99,9 @@ export class SharedTraffic {
     if (order === null) return this.end(route, 'ordered');
     if (this.#isMember(route, order)) return;
     const { time } = this.#world;
-    const before = this.#shares.get(route);
-    before?.withdrawTerm();
-    const share = before?.order.window === order.window ? before : this.#open(route, order);
+    const previous = this.#shares.get(route);
+    previous?.withdrawTerm();
+    const share = previous?.order.window === order.window ? previous : this.#open(route, order);
     const terms = ({ percent, by, candidate }: ShareOrder): string => `${percent} ${by} ${candidate.activation}`;
     if (terms(share.order) !== terms(order)) share.voidBecause ??= 'the share changed';
     share.order = order;
@@ -111,6 +111,8 @@ export class SharedTraffic {
       share.voidBecause ??= 'the share was not renewed in time';
       this.#note(route, 'lapsed', null, share);
     });
+
+    // Once counting stops, open requests have `settleMs` to end. A repeated order does not restart that timer.
     if (order.counting) share.withdrawSettling?.();
     share.withdrawSettling = order.counting
       ? null
@@ -153,9 +155,9 @@ export class SharedTraffic {
     const share = this.#shares.get(route);
     if (share === undefined) return null;
     const { order, run, voidBecause, hasLapsed, counted } = share;
-    const of = (side: SharedRequest['side']) => sideOf(counted.filter((request) => request.side === side));
+    const tallyFor = (side: SharedRequest['side']) => countRequests(counted.filter((request) => request.side === side));
     const state = { window: order.window, percent: hasLapsed ? 0 : order.percent, counting: order.counting };
-    return { ...state, run, voidBecause, candidate: of('candidate'), incumbent: of('incumbent') };
+    return { ...state, run, voidBecause, candidate: tallyFor('candidate'), incumbent: tallyFor('incumbent') };
   }
 
   /** Sends one read from a client. Returns the activation that took it. */
@@ -163,18 +165,22 @@ export class SharedTraffic {
     const world = this.#world;
     const share = this.#shares.get(route);
     const order = share?.hasLapsed === false && share.order.percent > 0 ? share.order : null;
-    const living = (id: string | undefined) => [world.processes.get(id ?? '')].find((one) => one?.alive === true);
+    const living = (id: string | undefined) =>
+      [world.processes.get(id ?? '')].find((program) => program?.alive === true);
     const replicas = (world.route(route)?.members ?? []).flatMap(({ activation }) => living(activation) ?? []);
     const takers = { candidate: living(order?.candidate.activation), incumbent: replicas[client % replicas.length] };
+    // The multiplication scatters the clients, and a client keeps its side while the share stays the same.
     const isChosen = order !== null && (client * 6_181) % 10_000 < order.percent * 100;
     const [first, second] = isChosen ? (['candidate', 'incumbent'] as const) : (['incumbent', 'candidate'] as const);
+
+    // If only the other side has a process, the request fails on the chosen side and is then sent to the other.
     for (const side of takers[first] === undefined && takers[second] !== undefined ? [first, second] : [first]) {
-      const counts = order?.counting === true ? share : undefined;
-      const at = { begunAtMs: world.time.nowMs, ledgerAt: world.ledger.entries.length };
-      const who = { route, side, client, activation: takers[side]?.id ?? null, run: counts?.run ?? null };
-      const request: SharedRequest = { ...who, ...at, end: null, isLate: false };
+      const countingShare = order?.counting === true ? share : undefined;
+      const timing = { begunAtMs: world.time.nowMs, ledgerAt: world.ledger.entries.length };
+      const parties = { route, side, client, activation: takers[side]?.id ?? null, run: countingShare?.run ?? null };
+      const request: SharedRequest = { ...parties, ...timing, end: null, isLate: false };
       this.requests.push(request);
-      counts?.counted.push(request);
+      countingShare?.counted.push(request);
       this.#answer(request, takers[side]);
     }
     return (takers[first] ?? takers[second])?.id ?? null;
@@ -200,13 +206,13 @@ export class SharedTraffic {
     const timers = { withdrawTerm: () => undefined, withdrawSettling: null };
     const share: Share = { order, run, counted: [], voidBecause: null, hasLapsed: false, ...timers };
     this.#shares.set(route, share);
-    const come = (count: number): void => {
+    const sendNext = (count: number): void => {
       if (this.#shares.get(route) !== share || this.everyMs === null) return;
       const isHeld = time.monotonicMs < (this.#world.route(route)?.holdUntilMs ?? 0);
       if (!isHeld) this.send(route, dice.between(1, this.clients));
-      time.aside(count < BRISK_REQUESTS ? this.everyMs : SLOW_EVERY_MS, () => come(count + 1));
+      time.aside(count < BRISK_REQUESTS ? this.everyMs : SLOW_EVERY_MS, () => sendNext(count + 1));
     };
-    time.aside(0, () => come(1));
+    time.aside(0, () => sendNext(1));
     return share;
   }
 
@@ -220,14 +226,14 @@ export class SharedTraffic {
   }
 }
 
-function sideOf(requests: readonly SharedRequest[]): SideTally {
-  const counts = { good: 0, clientErrors: 0, serverErrors: 0, failed: 0, clientLeft: 0, handedBack: 0, open: 0 };
+function countRequests(requests: readonly SharedRequest[]): SideTally {
+  const countingShare = { good: 0, clientErrors: 0, serverErrors: 0, failed: 0, clientLeft: 0, handedBack: 0, open: 0 };
   const times = new Map<number, number>();
   for (const { end, isLate, begunAtMs } of requests) {
-    counts[isLate ? 'failed' : (end?.as ?? 'open')] += 1;
+    countingShare[isLate ? 'failed' : (end?.as ?? 'open')] += 1;
     if (isLate || end === null || end.as === 'failed') continue;
     times.set(end.atMs - begunAtMs, (times.get(end.atMs - begunAtMs) ?? 0) + 1);
   }
   const clients = new Set(requests.map(({ client }) => client)).size;
-  return { begun: requests.length, ...counts, clients, firstByte: [...times].toSorted(([a], [b]) => a - b) };
+  return { begun: requests.length, ...countingShare, clients, firstByte: [...times].toSorted(([a], [b]) => a - b) };
 }

@@ -22,17 +22,17 @@ export interface ReturnRequest {
 
 /** Why this process could not put a store back in the place of its original; `null` if it could. */
 export async function whyNoWayBack({ original }: ForeignStore): Promise<Refusal | null> {
-  const above = dirname(original);
+  const parent = dirname(original);
   try {
-    await access(above, constants.W_OK | constants.X_OK);
-    const own = await lstat(original);
-    const directory = await lstat(above);
-    if (own.isDirectory() && own.dev !== directory.dev) {
+    await access(parent, constants.W_OK | constants.X_OK);
+    const originalStatus = await lstat(original);
+    const folder = await lstat(parent);
+    if (originalStatus.isDirectory() && originalStatus.dev !== folder.dev) {
       const remedy = 'Name the databases and directories inside it with --store ID=PATH.';
       return refusal('adopt-unsupported', `${original} is a mount point, so it could not be replaced.`, { remedy });
     }
     const uid = process.geteuid?.();
-    if (uid === 0 || uid === own.uid) return null;
+    if (uid === 0 || uid === originalStatus.uid) return null;
     return refusal('adopt-not-permitted', `${original} belongs to another user than the daemon’s.`);
   } catch (error) {
     return refusal('adopt-not-permitted', `The daemon could not put ${original} back: ${messageOf(error)}.`);
@@ -52,23 +52,26 @@ export async function returnStores(
   try {
     for (const store of stores) await stage(request, store, context);
     for (const store of stores) await exchange(store, id, after);
-    return ok(stores.map((store) => keptOf(store, id)));
+    return ok(stores.map((store) => asideDirectory(store, id)));
   } catch (error) {
     return refused(refusal('adopt-step-failed', `The data could not be brought back: ${messageOf(error)}.`));
   } finally {
-    for (const store of stores) await removeTree(draftOf(store));
+    for (const store of stores) await removeTree(draftDirectory(store));
   }
 }
 
-const draftOf = ({ original }: ForeignStore): string => `${original}.idunn-incoming`;
-const keptOf = ({ original }: ForeignStore, id: string): string => `${original}.before-${id}`;
+const draftDirectory = ({ original }: ForeignStore): string => `${original}.idunn-incoming`;
+const asideDirectory = ({ original }: ForeignStore, id: string): string => `${original}.before-${id}`;
 
+/** Copies a store into a draft beside its original, with the original's owner and mode. */
 async function stage({ id, root, owners }: ReturnRequest, store: ForeignStore, context: CopyContext): Promise<void> {
-  const draft = draftOf(store);
-  const kept = join(keptOf(store, id), basename(store.original));
-  const { uid, gid, mode } = await lstat(isThere(kept) ? kept : store.original);
+  const draft = draftDirectory(store);
+  // An earlier attempt may have moved the original aside already.
+  const movedOriginal = join(asideDirectory(store, id), basename(store.original));
+  const { uid, gid, mode } = await lstat(isThere(movedOriginal) ? movedOriginal : store.original);
   await removeTree(draft);
   await mkdir(draft, { mode: 0o700 });
+
   const to = join(draft, 'copy');
   const { original: _, ...declared } = store;
   const orders = { from: root, to, stores: [declared], limitBytes: Number.MAX_SAFE_INTEGER, isKept: true };
@@ -80,30 +83,36 @@ async function stage({ id, root, owners }: ReturnRequest, store: ForeignStore, c
   const loss = copied.losses?.find(({ kind }) => kind !== 'unreadable');
   if (loss !== undefined) throw new Error(`${root}/${loss.text}`);
   refuseLog(store, join(to, store.path));
+
   await using top = await pin(to);
   if (top !== null && process.geteuid?.() === 0) await giveEntries(top, { uid, gid });
   await chmod(join(to, store.path), mode);
   await outputOf('sync', ['-f', draft], { env: { PATH: '/usr/bin:/bin', LC_ALL: 'C' } });
 }
 
-/** Moves the original's WAL away first, because SQLite would apply it to the new database. */
+/**
+ * Moves the original aside, and the draft into its place. The original's WAL goes before the draft arrives, because
+ * SQLite would apply it to the new database.
+ */
 async function exchange(store: ForeignStore, id: string, after: () => void): Promise<void> {
   const { kind, original, path } = store;
-  const kept = keptOf(store, id);
-  await mkdir(kept, { recursive: true, mode: 0o700 });
-  await using aside = await pin(kept);
+  const asidePath = asideDirectory(store, id);
+  await mkdir(asidePath, { recursive: true, mode: 0o700 });
+  await using aside = await pin(asidePath);
   if (aside?.status.isDirectory() !== true || aside.status.uid !== process.geteuid?.()) {
-    throw new Error(`${kept} is not Idunn’s own`);
+    throw new Error(`${asidePath} is not Idunn’s own`);
   }
+
   for (const file of ['', ...(kind === 'sqlite' ? SIDE_FILES : [])].map((side) => `${original}${side}`)) {
     if (!isThere(file)) continue;
-    const place = `${aside.path}/${basename(file)}`;
+    const destination = `${aside.path}/${basename(file)}`;
     // If the original was already moved aside, this file is a copy from an earlier attempt.
-    await (isThere(place) ? removeTree(file) : rename(file, place));
+    await (isThere(destination) ? removeTree(file) : rename(file, destination));
     after();
   }
-  for (const directory of [kept, dirname(original)]) syncDirectory(directory);
-  await rename(join(draftOf(store), 'copy', path), original);
+
+  for (const folder of [asidePath, dirname(original)]) syncDirectory(folder);
+  await rename(join(draftDirectory(store), 'copy', path), original);
   syncDirectory(dirname(original));
   after();
 }

@@ -32,14 +32,17 @@ export function countUnpacked(copy: string, state: StateContract): BackupCounts 
 /** How the loaded data differs from what the backup recorded; `null` if it does not. */
 export function whyCountsDiffer(
   recorded: Pick<BackupManifest, 'entries' | 'rows'>,
-  found: BackupCounts,
+  loaded: BackupCounts,
 ): string | null {
-  // A table that was truncated or rewritten right after its dump looks empty even in the dump's snapshot.
+  // A recorded count of 0 is not compared: a table that was truncated or rewritten right after its dump looks empty
+  // even in the dump's snapshot.
   const tables = Object.entries(recorded.rows ?? {})
-    .filter(([table, rows]) => rows > 0 && rows !== found.rows[table])
-    .map(([table, rows]) => `${table} has ${found.rows[table] ?? 'none'} of ${rows} rows`);
+    .filter(([table, rows]) => rows > 0 && rows !== loaded.rows[table])
+    .map(([table, rows]) => `${table} has ${loaded.rows[table] ?? 'none'} of ${rows} rows`);
   const differences = [
-    ...(found.entries === recorded.entries ? [] : [`it has ${found.entries} of ${recorded.entries} files and folders`]),
+    ...(loaded.entries === recorded.entries
+      ? []
+      : [`it has ${loaded.entries} of ${recorded.entries} files and folders`]),
     ...tables.slice(0, NAMED_TABLES),
     ...(tables.length > NAMED_TABLES ? [`${tables.length - NAMED_TABLES} more tables differ`] : []),
   ];
@@ -47,10 +50,10 @@ export function whyCountsDiffer(
 }
 
 /** Says which rows could not be compared. */
-export function uncompared({ rows }: Pick<BackupManifest, 'rows'>, found: BackupCounts): readonly string[] {
-  const tables = Object.keys(found.rows).filter((table) => rows?.[table] === undefined);
+export function uncompared({ rows }: Pick<BackupManifest, 'rows'>, loaded: BackupCounts): readonly string[] {
+  const tables = Object.keys(loaded.rows).filter((table) => rows?.[table] === undefined);
   if (tables.length === 0) return [];
   if (rows === undefined) return ['This backup records no counts of rows, so only its files were compared.'];
-  const named = `${tables.slice(0, NAMED_TABLES).join(', ')}${tables.length > NAMED_TABLES ? ' and others' : ''}`;
-  return [`The backup records no count for ${named}, so those rows were loaded but not compared.`];
+  const tableList = `${tables.slice(0, NAMED_TABLES).join(', ')}${tables.length > NAMED_TABLES ? ' and others' : ''}`;
+  return [`The backup records no count for ${tableList}, so those rows were loaded but not compared.`];
 }

@@ -2,14 +2,14 @@ import type { LaunchContract, LaunchValue, SecretGrant } from '@idunn/config';
 import { DATABASES, type DatabaseProduct, parseServer, SERVER_STORE_KINDS, SERVERS } from '@idunn/kernel';
 import { readSecret, type SecretSources } from '@idunn/system';
 
-const QUEUE = 'Redis';
+const REDIS_TITLE = 'Redis';
 
 /** If a variable's name has words of several kinds, the first of these counts. */
-const IN_TABLE: readonly DatabaseProduct[] = [...SERVER_STORE_KINDS, 'mongo', 'redis'];
+const KNOWN_PRODUCTS: readonly DatabaseProduct[] = [...SERVER_STORE_KINDS, 'mongo', 'redis'];
 
 /** Each title with the words that stand for it in the scheme of a URL, or in a variable's name. */
 const KINDS: readonly (readonly [string, RegExp])[] = [
-  ...IN_TABLE.map((kind) => [DATABASES[kind].title, DATABASES[kind].aliases] as const),
+  ...KNOWN_PRODUCTS.map((kind) => [DATABASES[kind].title, DATABASES[kind].aliases] as const),
   ['SQL Server', /^(?:sqlserver|mssql)$/i],
   ['ClickHouse', /^clickhouse$/i],
   ['Neo4j', /^(?:neo4j|bolt)$/i],
@@ -23,12 +23,15 @@ const CONNECTION_STRING = /(?:^|[ ;])(?:host|server)=.*[ ;](?:dbname|database|in
 const NAMES_ADDRESS = /(?:^PG|_)(?:UR[LI]|DSN|HOST(?:NAME)?|SERVER|ADDR(?:ESS)?|CONNECTION_STRING)$/i;
 const FILE = /^(?:$|[./:]|file:|(?:jdbc:)?(?:sqlite|h2))/i;
 
-/** The kind of database that a setting points to, or `undefined`. `value` is `null` if it is not known. */
-function kindOf(name: string, value: string | null): string | undefined {
-  const among = (words: readonly string[]) => KINDS.find(([, names]) => words.some((word) => names.test(word)))?.[0];
-  const byScheme = among([SCHEME.exec(value ?? '')?.[1] ?? '']);
+/**
+ * The title of the database that a setting points to. It is empty for a database that has no title here, and
+ * `undefined` if the setting points to none. `value` is `null` if it is not known.
+ */
+function databaseTitle(name: string, value: string | null): string | undefined {
+  const titleFor = (words: readonly string[]) => KINDS.find(([, names]) => words.some((word) => names.test(word)))?.[0];
+  const byScheme = titleFor([SCHEME.exec(value ?? '')?.[1] ?? '']);
   if (byScheme !== undefined) return byScheme;
-  const byName = among(name.replace(/^PG(?=HOST)/, 'PG_').split(/[_-]/));
+  const byName = titleFor(name.replace(/^PG(?=HOST)/, 'PG_').split(/[_-]/));
   if (CONNECTION_STRING.test(value ?? '')) return byName ?? '';
   return NAMES_ADDRESS.test(name.replaceAll('-', '_')) && !FILE.test(value ?? '?') ? byName : undefined;
 }
@@ -38,8 +41,11 @@ type Settings = Pick<LaunchContract, 'environment' | 'secrets' | 'links'>;
 const partsOf = (value: LaunchValue) => ('parts' in value ? value.parts : [value]);
 const slotsOf = (value: LaunchValue): string[] => partsOf(value).flatMap((part) => ('slot' in part ? part.slot : []));
 
-/** A program that has its store's password may call that store's server by the name of a link. */
-function ownHosts({ environment, links = [] }: Settings): string[] {
+/**
+ * The host slots that may stand for the program's own store. A program that has its store's password may call that
+ * store's server by the name of a link.
+ */
+function storeHostSlots({ environment, links = [] }: Settings): string[] {
   const slots = Object.values(environment).flatMap(slotsOf);
   if (!slots.some((slot) => slot.startsWith('state-password:'))) return [];
   return links.flatMap(({ name, server }) => {
@@ -58,8 +64,14 @@ function textOf(value: LaunchValue, hosts: readonly string[]): string | undefine
     .join('');
 }
 
-/** A secret's command is not run for this, so only the name of such a secret counts. */
-async function settingsOf(secret: SecretGrant, sources?: SecretSources): Promise<(readonly [string, string | null])[]> {
+/**
+ * The names and values that a secret gives the program. A secret's command is not run for this, so only the name of
+ * such a secret counts.
+ */
+async function settingsInSecret(
+  secret: SecretGrant,
+  sources?: SecretSources,
+): Promise<(readonly [string, string | null])[]> {
   const read =
     sources === undefined || 'command' in secret ? null : await readSecret(secret, sources).catch(() => null);
   const text = read?.ok === true ? read.value.toString().trim() : null;
@@ -77,12 +89,12 @@ export async function otherDatabases(
   snapshots: readonly string[] = [],
 ): Promise<readonly string[]> {
   const { environment, secrets } = launch;
-  const hosts = ownHosts(launch);
-  const plain = Object.entries(environment).map(([name, value]) => [name, textOf(value, hosts)] as const);
-  const secret = (await Promise.all(secrets.map((one) => settingsOf(one, sources)))).flat();
-  const notes = [...new Map([...plain, ...secret])].flatMap(([name, value]) => {
-    const kind = value === undefined ? undefined : kindOf(name, value);
-    if (kind === undefined || (kind === QUEUE && snapshots.length > 0)) return [];
+  const hosts = storeHostSlots(launch);
+  const plainSettings = Object.entries(environment).map(([name, value]) => [name, textOf(value, hosts)] as const);
+  const secretSettings = (await Promise.all(secrets.map((grant) => settingsInSecret(grant, sources)))).flat();
+  const notes = [...new Map([...plainSettings, ...secretSettings])].flatMap(([name, value]) => {
+    const kind = value === undefined ? undefined : databaseTitle(name, value);
+    if (kind === undefined || (kind === REDIS_TITLE && snapshots.length > 0)) return [];
     return `${name} names a ${kind && `${kind} `}database that Idunn does not back up`;
   });
   return [...snapshots, ...notes];

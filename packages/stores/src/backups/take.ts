@@ -62,23 +62,28 @@ export async function takeBackup(
   const draft = join(dirname(request.file), `.${id}.partial`);
   try {
     const copy = join(await scratch.begin(id, draft), 'copy', 'state');
-    const unusable = await beginDraft(request, draft);
-    if (unusable !== null) return unwritable(request.file, unusable);
+    const whyUnwritable = await beginDraft(request, draft);
+    if (whyUnwritable !== null) return unwritable(request.file, whyUnwritable);
     await backgroundWork.getStore()?.addDisk(dirname(draft));
     if (isRestoring(state)) return failed(request, 'a restore is exchanging its stores');
     const hasStore = storesFor(deps.servers, state).some((store) => store.exists(state));
     if (request.mayBeEmpty !== true && !hasStore) {
       return refused(refusal('nothing-to-back-up', `No store of ${request.about.target} is in ${state.root}.`));
     }
+
     const context = scratch.contextOf(id, signal);
     const copied = await copyWithFacts(deps, request, copy, context);
     if (!copied.ok) return copied;
+
+    // A backup in parts is a directory, so a directory replaces the draft file.
     const { facts, parts, exactCopy } = copied.value;
     if (parts !== null) await unlink(draft).then(() => mkdir(draft, { mode: 0o700 }));
-    const how = parts === null ? ({ kind: 'pack' } as const) : ({ kind: 'pack-changes', ...parts } as const);
-    const what = exactCopy === undefined ? { ...how, copy } : ({ kind: 'pack-exact', copy: exactCopy } as const);
-    const packed = await runArchiver({ ...what, file: draft, facts }, context);
+    const packMode = parts === null ? ({ kind: 'pack' } as const) : ({ kind: 'pack-changes', ...parts } as const);
+    const packOrder =
+      exactCopy === undefined ? { ...packMode, copy } : ({ kind: 'pack-exact', copy: exactCopy } as const);
+    const packed = await runArchiver({ ...packOrder, file: draft, facts }, context);
     if (!packed.ok) return packed;
+
     const file = parts === null ? request.file : inParts(request.file);
     if (existsSync(file)) return unwritable(file, EXISTS);
     await rename(draft, file);
@@ -98,9 +103,9 @@ const EXISTS = 'it exists, and a backup replaces nothing';
 async function beginDraft({ file, state, shared }: TakeRequest, draft: string): Promise<string | null> {
   if (existsSync(file) || (shared !== undefined && existsSync(inParts(file)))) return EXISTS;
   try {
-    const place = join(await realpath(dirname(file)), basename(file));
+    const realFile = join(await realpath(dirname(file)), basename(file));
     const root = await realpath(state.root).catch(() => state.root);
-    if (place.startsWith(`${root}/`)) return 'it would lie inside the data directory';
+    if (realFile.startsWith(`${root}/`)) return 'it would lie inside the data directory';
     await (await open(draft, 'wx', 0o600)).close();
     return null;
   } catch (error) {
@@ -116,7 +121,7 @@ async function copyWithFacts(
 ): Promise<Outcome<Readonly<{ facts: BackupFacts; parts: PartsOrders | null; exactCopy: string | undefined }>>> {
   const { lease, scratch } = deps;
   const { id, state, about } = request;
-  const before = await positionOf(lease, state);
+  const positionBefore = await positionOf(lease, state);
   const snapshots: StoreSnapshot[] = [];
   for (const store of request.root ? [request.root] : storesFor(deps.servers, state)) {
     const snapshot = await store.snapshot({ ...request, work: scratch.pathOf(id), copy }, context);
@@ -125,23 +130,25 @@ async function copyWithFacts(
   }
   for (const { dump } of snapshots) if (dump !== undefined) await addDump(dump, copy);
   const position = await positionOf(lease, state);
-  if (position.stateSchema !== before.stateSchema) return failed(request, 'a deployment changed its schema meanwhile');
-  const flaws = [...snapshots.flatMap((one) => one.flaws ?? []), ...(request.lacks ?? [])];
-  const { project, exactCopy } = snapshots.find((one) => one.exactCopy !== undefined) ?? {};
+  if (position.stateSchema !== positionBefore.stateSchema)
+    return failed(request, 'a deployment changed its schema meanwhile');
+
+  const flaws = [...snapshots.flatMap((result) => result.flaws ?? []), ...(request.lacks ?? [])];
+  const { project, exactCopy } = snapshots.find((result) => result.exactCopy !== undefined) ?? {};
   const facts: BackupFacts = {
     schema: 'idunn.backup-manifest/v1',
     ...about,
     ...position,
     stateId: state.stateId,
     stores: backedUpStores(state),
-    rows: recordedRows(Object.fromEntries(snapshots.flatMap((one) => Object.entries(one.rows ?? {})))),
+    rows: recordedRows(Object.fromEntries(snapshots.flatMap((result) => Object.entries(result.rows ?? {})))),
     flaws,
-    ...(flaws.length > 0 && { losses: snapshots.flatMap((one) => one.losses ?? []) }),
-    ...(snapshots.some((one) => one.unverified) && { unverified: true }),
+    ...(flaws.length > 0 && { losses: snapshots.flatMap((result) => result.losses ?? []) }),
+    ...(snapshots.some((result) => result.unverified) && { unverified: true }),
     ...(project && { project }),
   };
-  const warnings = snapshots.flatMap((one) => one.warnings ?? []);
-  const parts = snapshots.find((one) => one.parts)?.parts ?? null;
+  const warnings = snapshots.flatMap((result) => result.warnings ?? []);
+  const parts = snapshots.find((result) => result.parts)?.parts ?? null;
   return ok({ facts: withWarnings(facts, warnings), parts, exactCopy });
 }
 

@@ -48,15 +48,15 @@ export async function writeSources(sources: () => Iterable<ArchiveSource>, to: s
     }
   }
   const manifest = { ...facts, ...content.end(), ...(holeBytes === 0 ? {} : { holeBytes }) };
-  await writeEntries(to, manifest, (add) => feed(add, sources()));
+  await writeEntries(to, manifest, (add) => addSources(add, sources()));
 }
 
 /** Writes the manifest and the entries of `fill` into an empty file, and makes that durable. */
 export async function writeEntries(to: string, manifest: Facts, fill: (add: AddEntry) => Promise<void>): Promise<void> {
   await using archive = await open(to, constants.O_WRONLY | constants.O_NOFOLLOW);
   const tar = tarOf(async (add) => {
-    const about = { name: MANIFEST, mode: 0o600, mtime: new Date(manifest.takenAt) };
-    await add(about, `${JSON.stringify(manifest, null, 2)}\n`);
+    const manifestHeader = { name: MANIFEST, mode: 0o600, mtime: new Date(manifest.takenAt) };
+    await add(manifestHeader, `${JSON.stringify(manifest, null, 2)}\n`);
     await fill(add);
   });
   await pipeline(inPieces(tar), createGzip(GZIP), (chunks: AsyncIterable<Uint8Array>) => archive.writeFile(chunks));
@@ -65,10 +65,15 @@ export async function writeEntries(to: string, manifest: Facts, fill: (add: AddE
 
 export function tarHeaderOf({ entry, details, pax }: Omit<ArchiveSource, 'file'>): TarHeader {
   const { path, linkname, ...rest } = entry;
-  return { ...rest, name: `${STATE}/${path}`, ...headerOf(details, pax), ...(linkname === null ? {} : { linkname }) };
+  return {
+    ...rest,
+    name: `${STATE}/${path}`,
+    ...metadataHeader(details, pax),
+    ...(linkname === null ? {} : { linkname }),
+  };
 }
 
-async function feed(add: AddEntry, sources: Iterable<ArchiveSource>): Promise<void> {
+async function addSources(add: AddEntry, sources: Iterable<ArchiveSource>): Promise<void> {
   for (const source of sources) {
     const { entry, file } = source;
     const header = tarHeaderOf(source);
@@ -85,17 +90,17 @@ async function feed(add: AddEntry, sources: Iterable<ArchiveSource>): Promise<vo
  * Builds an entry's tar header. The tar library writes a time as whole seconds in 31 bits. Any other goes into an
  * extended header.
  */
-function headerOf({ mtime, mode, isSparse: hasHoles, uid, gid }: EntryDetails, more: ArchiveSource['pax']) {
+function metadataHeader({ mtime, mode, isSparse: hasHoles, uid, gid }: EntryDetails, extraPax: ArchiveSource['pax']) {
   const seconds = mtime.getTime() / 1_000;
-  const fits = seconds >= 0 && seconds < 2 ** 31;
+  const isTimeInRange = seconds >= 0 && seconds < 2 ** 31;
   const pax = {
-    ...(fits && Number.isInteger(seconds) ? {} : { mtime: String(seconds) }),
+    ...(isTimeInRange && Number.isInteger(seconds) ? {} : { mtime: String(seconds) }),
     ...(hasHoles ? { comment: SPARSE } : {}),
-    ...more,
+    ...extraPax,
   };
   // The library replaces a mode of 0 with its default. The file-type bit prevents that, and is not written.
-  const plain = { mode: mode | constants.S_IFREG, mtime: fits ? mtime : new Date(0), uid, gid };
-  return Object.keys(pax).length === 0 ? plain : { ...plain, pax };
+  const basicHeader = { mode: mode | constants.S_IFREG, mtime: isTimeInRange ? mtime : new Date(0), uid, gid };
+  return Object.keys(pax).length === 0 ? basicHeader : { ...basicHeader, pax };
 }
 
 async function* inPieces(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Buffer> {

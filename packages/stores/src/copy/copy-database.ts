@@ -16,7 +16,7 @@ const PATIENCE_FOR_READING_MS = 500;
 const TRIES_BY_BYTES = 10;
 
 /** Connections stay open until this process is killed: closing the last one locks the program out, and checkpoints. */
-const held: DatabaseSync[] = [];
+const openConnections: DatabaseSync[] = [];
 
 /**
  * Takes a snapshot of a SQLite database without any lock that could delay or fail the program's writes (I7). An open
@@ -50,9 +50,10 @@ async function capture(from: SourceFile, to: string, encrypted: boolean): Promis
 async function backUp(from: SourceFile, to: string): Promise<boolean> {
   const mayClone = sharesBlocks(from, to);
   const database = openAnySchema(from.name, PATIENCE_FOR_READING_MS);
-  held.push(database);
+  openConnections.push(database);
   database.exec('PRAGMA query_only = ON; PRAGMA wal_autocheckpoint = 0;');
   if (!isReadable(database)) return false;
+
   database.exec(`PRAGMA busy_timeout = ${PATIENCE_MS}`);
   database.exec('BEGIN; SELECT count(*) FROM sqlite_schema');
   const isCloned = mayClone && cloneLogged(from, to);

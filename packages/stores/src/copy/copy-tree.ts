@@ -49,16 +49,16 @@ export async function copyTree(
   const tree: TreeCopy = { orders, report, sideFiles: new Set() };
   const directories: (readonly [status: Stats, target: string])[] = [];
   const only = onlyIn(store, orders.only);
-  let left = orders.limitBytes;
-  for (const entry of walk(top, (odd) => report.losses.add(join(store, odd), 'odd-name'), only)) {
+  let remainingBytes = orders.limitBytes;
+  for (const entry of walk(top, (oddName) => report.losses.add(join(store, oddName), 'odd-name'), only)) {
     const { status } = entry;
     const path = join(store, entry.path);
     const selection = select?.(path, status) ?? 'copy';
     if (selection === 'stop') break;
     if (selection === 'skip') continue;
     const target = join(orders.to, path);
-    left -= status.isFile() ? status.size : 0;
-    if (left < 0) throw new Error(`${readlinkSync(top.path)} grew over the limit while it was copied`);
+    remainingBytes -= status.isFile() ? status.size : 0;
+    if (remainingBytes < 0) throw new Error(`${readlinkSync(top.path)} grew over the limit while it was copied`);
     try {
       if (status.isDirectory()) {
         mkdirSync(target, { recursive: true, mode: 0o700 });
@@ -70,36 +70,46 @@ export async function copyTree(
       if (!isErrno(error, 'ENOENT')) throw about(join(readlinkSync(top.path), entry.path), error);
     }
   }
+
+  // Directories get their metadata last, children first, because creating an entry changes its directory's time.
   for (const [status, target] of directories.toReversed()) makeLike(status, target);
 }
 
 function copyLink({ orders, report }: TreeCopy, entry: WalkedEntry, path: string): void {
   const bytes = readlinkSync(entry.name, 'buffer');
-  const aim = bytes.toString();
-  if (orders.isKept !== true && orders.trial?.keepsLinks !== true && !staysInside(aim, entry.path)) return;
-  if (!isUtf8(bytes)) return report.losses.add(path, 'odd-name', `a link to ${aim}`);
-  symlinkSync(aim, join(orders.to, path));
+  const linkTarget = bytes.toString();
+  if (orders.isKept !== true && orders.trial?.keepsLinks !== true && !staysInside(linkTarget, entry.path)) return;
+  if (!isUtf8(bytes)) return report.losses.add(path, 'odd-name', `a link to ${linkTarget}`);
+  symlinkSync(linkTarget, join(orders.to, path));
   makeLike(entry.status, join(orders.to, path));
-  const leads = [orders.from, realpathSync(orders.from)].map((root) => relative(root, resolve(root, path, '..', aim)));
-  const isHeld = orders.stores.some((store) => leads.some((one) => `${one}/`.startsWith(`${store.path}/`)));
-  if (!isHeld) report.omissions.add(path, OMISSIONS.linkOut, `to ${aim}`);
+
+  const destinations = [orders.from, realpathSync(orders.from)].map((root) =>
+    relative(root, resolve(root, path, '..', linkTarget)),
+  );
+  const pointsIntoStore = orders.stores.some((store) =>
+    destinations.some((place) => `${place}/`.startsWith(`${store.path}/`)),
+  );
+  if (!pointsIntoStore) report.omissions.add(path, OMISSIONS.linkOut, `to ${linkTarget}`);
 }
 
-function staysInside(aim: string, path: string): boolean {
-  const leads = join(dirname(path), aim);
-  return !isAbsolute(aim) && leads !== '..' && !leads.startsWith('../');
+function staysInside(linkTarget: string, path: string): boolean {
+  const destination = join(dirname(path), linkTarget);
+  return !isAbsolute(linkTarget) && destination !== '..' && !destination.startsWith('../');
 }
 
 async function copyFile(tree: TreeCopy, { name, status }: WalkedEntry, path: string): Promise<void> {
   const { orders, report } = tree;
   const file = sourceAt(name, orders);
   const target = join(orders.to, path);
+  // The snapshot of a database already covers its real side files, so they are not copied again.
   const isSideFile = tree.sideFiles.delete(path);
-  if (isSideFile && (existsSync(target) || isSqlites(file))) return;
+  if (isSideFile && (existsSync(target) || isSqliteSideFile(file))) return;
+
   const server = serverOf(name, status.size);
   if (server !== null) report.servers.add(dirname(path), server);
   if (status.nlink > 1) report.omissions.add(path, OMISSIONS.hardLink);
   if (keptMode(status.mode, false) !== (status.mode & 0o7777)) report.omissions.add(path, OMISSIONS.setId);
+
   const isDeclared = orders.stores.some((store) => store.kind === 'sqlite' && store.path === path);
   const copied = isDeclared ? 'database' : copySettled(file, target);
   if (copied === 'database') {
@@ -107,16 +117,18 @@ async function copyFile(tree: TreeCopy, { name, status }: WalkedEntry, path: str
     for (const side of SIDE_FILES) tree.sideFiles.add(`${path}${side}`);
     return makeLike(status, target);
   }
+
   const copy = { name: target, isForeign: false };
   // SQLite may have started using this side file meanwhile. A journal starts with zeros until it is valid.
-  if (isSideFile && (isSqlites(copy) || (copied === 'changing' && isZeros(bytesAt(copy, 8))))) return rmSync(target);
+  if (isSideFile && (isSqliteSideFile(copy) || (copied === 'changing' && isZeros(bytesAt(copy, 8)))))
+    return rmSync(target);
   if (copied === 'changing') report.losses.add(path, 'changing');
   // A log that the program starts later would not match this copy.
   if (isEncrypted(copy)) for (const side of LOGS) tree.sideFiles.add(`${path}${side}`);
 }
 
 /** Whether a file named like a SQLite side file really is one. Any other file is copied normally. */
-function isSqlites(file: SourceFile): boolean {
+function isSqliteSideFile(file: SourceFile): boolean {
   const side = SIDE_FILES.find((ending) => file.name.endsWith(ending)) ?? '-wal';
   return hasSideFile({ ...file, name: file.name.slice(0, -side.length) }, side);
 }
@@ -128,9 +140,9 @@ function isSqlites(file: SourceFile): boolean {
 async function copyInnerDatabase(tree: TreeCopy, file: SourceFile, path: string, isDeclared: boolean): Promise<void> {
   const { orders, report } = tree;
   const target = join(orders.to, path);
-  let how: 'exact' | 'consistent';
+  let fidelity: 'exact' | 'consistent';
   try {
-    how = await copyDatabase(file, target, isDeclared);
+    fidelity = await copyDatabase(file, target, isDeclared);
   } catch (unreadable) {
     if (resultCodeOf(unreadable) === null) throw unreadable;
     for (const ending of ['', ...SIDE_FILES]) rmSync(`${target}${ending}`, { force: true });
@@ -140,12 +152,13 @@ async function copyInnerDatabase(tree: TreeCopy, file: SourceFile, path: string,
     }
     return report.losses.add(path, 'unreadable');
   }
+
   if (orders.isKept !== true || isDeclared) return;
   try {
     const verdict = judgeDatabase(target);
     if (verdict.kind === 'doubtful') report.warnings.add(path, WARNINGS.doubtful, verdict.because);
     if (verdict.kind !== 'damaged') return;
-    if (how === 'exact') report.warnings.add(path, WARNINGS.damaged, verdict.because);
+    if (fidelity === 'exact') report.warnings.add(path, WARNINGS.damaged, verdict.because);
     else report.losses.add(path, 'damaged', verdict.because);
   } catch (error) {
     report.warnings.add(path, WARNINGS.doubtful, messageOf(error));

@@ -9,19 +9,19 @@ const ZEROS = Buffer.alloc(BLOCK_BYTES);
  */
 const HOLES_LIMIT_BYTES = 2 ** 40;
 
-const holesOf = ({ size, blocks }: Stats): number => size - blocks * 512;
+const holeBytes = ({ size, blocks }: Stats): number => size - blocks * 512;
 
-export const isSparse = (status: Stats): boolean => holesOf(status) >= BLOCK_BYTES;
+export const isSparse = (status: Stats): boolean => holeBytes(status) >= BLOCK_BYTES;
 
 /** The bytes that a copy of a file needs on a disk. */
 export const roomOf = (status: Stats): number =>
-  isSparse(status) && holesOf(status) <= HOLES_LIMIT_BYTES ? status.blocks * 512 : status.size;
+  isSparse(status) && holeBytes(status) <= HOLES_LIMIT_BYTES ? status.blocks * 512 : status.size;
 
 /** How many of these block-aligned bytes would become holes. */
 export function holesIn(bytes: Uint8Array): number {
   let holes = 0;
-  for (let at = 0; at + BLOCK_BYTES <= bytes.length; at += BLOCK_BYTES) {
-    if (ZEROS.compare(bytes, at, at + BLOCK_BYTES) === 0) holes += BLOCK_BYTES;
+  for (let offset = 0; offset + BLOCK_BYTES <= bytes.length; offset += BLOCK_BYTES) {
+    if (ZEROS.compare(bytes, offset, offset + BLOCK_BYTES) === 0) holes += BLOCK_BYTES;
   }
   return holes;
 }
@@ -32,13 +32,13 @@ export function writeSparse(descriptor: number, bytes: Uint8Array, position: num
   const writeUpTo = (end: number): void => {
     while (written < end) written += writeSync(descriptor, bytes, written, end - written, position + written);
   };
-  for (let at = 0; at < bytes.length; ) {
-    const end = Math.min(bytes.length, at + BLOCK_BYTES - ((position + at) % BLOCK_BYTES));
-    if (ZEROS.compare(bytes, at, end, 0, end - at) === 0) {
-      writeUpTo(at);
+  for (let offset = 0; offset < bytes.length; ) {
+    const end = Math.min(bytes.length, offset + BLOCK_BYTES - ((position + offset) % BLOCK_BYTES));
+    if (ZEROS.compare(bytes, offset, end, 0, end - offset) === 0) {
+      writeUpTo(offset);
       written = end;
     }
-    at = end;
+    offset = end;
   }
   writeUpTo(bytes.length);
 }

@@ -11,8 +11,8 @@ const FICLONERANGE = 0x4020_940dn;
 const SEEK_DATA = 3;
 const SEEK_HOLE = 4;
 const PUNCH_HOLE = 3;
-const wanted = Buffer.allocUnsafe(CHUNK_BYTES);
-const present = Buffer.allocUnsafe(CHUNK_BYTES);
+const sourceBuffer = Buffer.allocUnsafe(CHUNK_BYTES);
+const targetBuffer = Buffer.allocUnsafe(CHUNK_BYTES);
 const ZEROS = Buffer.alloc(BLOCK_BYTES);
 
 export interface BlockWatch {
@@ -23,21 +23,26 @@ export interface BlockWatch {
 /** Shares the blocks if the file system can. Otherwise compares the files, and writes the blocks that differ. */
 export function copyBlocks(source: number, target: number, watch: BlockWatch): void {
   const status = fstatSync(source);
-  const had = fstatSync(target).size;
+  const oldSize = fstatSync(target).size;
   const { size } = status;
-  if (had !== size) ftruncateSync(target, size);
+  if (oldSize !== size) ftruncateSync(target, size);
   if (size === 0 || shareBlocks(source, target)) return;
+
   const hasHoles = isSparse(status);
   for (let position = 0; position < size; ) {
+    // Skip a range only if it is a hole in both files.
     if (hasHoles) position = Math.min(nextData(source, position, size), nextData(target, position, size));
-    const length = position < size ? readSync(source, wanted, 0, Math.min(CHUNK_BYTES, size - position), position) : 0;
+    const length =
+      position < size ? readSync(source, sourceBuffer, 0, Math.min(CHUNK_BYTES, size - position), position) : 0;
     // A file that shrinks meanwhile has a new ctime, and the next pass copies it again.
     if (length === 0) return;
-    watch.onChunk(length, position < had ? 0 : length);
-    if (position >= had && !hasHoles) write(target, 0, length, position);
+
+    watch.onChunk(length, position < oldSize ? 0 : length);
+    if (position >= oldSize && !hasHoles) write(target, 0, length, position);
     else {
-      present.fill(0, readSync(target, present, 0, length, position), length);
-      if (wanted.compare(present, 0, length, 0, length) !== 0) writeDiffering(target, length, position, hasHoles);
+      targetBuffer.fill(0, readSync(target, targetBuffer, 0, length, position), length);
+      if (sourceBuffer.compare(targetBuffer, 0, length, 0, length) !== 0)
+        writeDiffering(target, length, position, hasHoles);
     }
     position += length;
   }
@@ -45,9 +50,9 @@ export function copyBlocks(source: number, target: number, watch: BlockWatch): v
 
 export function hasSameBytes(one: number, other: number): boolean {
   for (let position = 0; ; position += CHUNK_BYTES) {
-    const length = readSync(one, wanted, 0, CHUNK_BYTES, position);
-    if (readSync(other, present, 0, CHUNK_BYTES, position) !== length) return false;
-    if (wanted.compare(present, 0, length, 0, length) !== 0) return false;
+    const length = readSync(one, sourceBuffer, 0, CHUNK_BYTES, position);
+    if (readSync(other, targetBuffer, 0, CHUNK_BYTES, position) !== length) return false;
+    if (sourceBuffer.compare(targetBuffer, 0, length, 0, length) !== 0) return false;
     if (length < CHUNK_BYTES) return true;
   }
 }
@@ -61,20 +66,21 @@ function shareBlocks(source: number, target: number): boolean {
 function nextData(file: number, position: number, size: number): number {
   const calls = systemCalls();
   if (calls === null) return position;
-  const found = Number(calls.lseek(file, BigInt(position), SEEK_DATA));
-  if (found >= 0) return found;
-  // The call also fails on a file system that cannot tell.
+  const dataOffset = Number(calls.lseek(file, BigInt(position), SEEK_DATA));
+  if (dataOffset >= 0) return dataOffset;
+  // SEEK_DATA also fails on a file system that cannot report holes. So skip the rest only if SEEK_HOLE confirms one.
   return Number(calls.lseek(file, BigInt(position), SEEK_HOLE)) === position ? size : position;
 }
 
+/** Writes the blocks of a chunk that differ, and joins adjacent ones into one write. */
 function writeDiffering(target: number, length: number, position: number, hasHoles: boolean): void {
   let from = 0;
-  for (let at = 0; at < length; at += BLOCK_BYTES) {
-    const end = Math.min(length, at + BLOCK_BYTES);
-    const isSame = wanted.compare(present, at, end, at, end) === 0;
-    const isHole = !isSame && hasHoles && wanted.compare(ZEROS, 0, end - at, at, end) === 0;
-    if (isSame || (isHole && punchHole(target, position + at, end - at))) {
-      write(target, from, at, position);
+  for (let offset = 0; offset < length; offset += BLOCK_BYTES) {
+    const end = Math.min(length, offset + BLOCK_BYTES);
+    const isSame = sourceBuffer.compare(targetBuffer, offset, end, offset, end) === 0;
+    const isHole = !isSame && hasHoles && sourceBuffer.compare(ZEROS, 0, end - offset, offset, end) === 0;
+    if (isSame || (isHole && punchHole(target, position + offset, end - offset))) {
+      write(target, from, offset, position);
       from = end;
     }
   }
@@ -85,5 +91,6 @@ const punchHole = (file: number, position: number, length: number): boolean =>
   systemCalls()?.fallocate(file, PUNCH_HOLE, BigInt(position), BigInt(length)) === 0;
 
 function write(target: number, from: number, end: number, position: number): void {
-  for (let at = from; at < end; ) at += writeSync(target, wanted, at, end - at, position + at);
+  for (let offset = from; offset < end; )
+    offset += writeSync(target, sourceBuffer, offset, end - offset, position + offset);
 }

@@ -39,15 +39,15 @@ export interface ExactPartsOrders {
   readonly renewsParts: boolean;
 }
 
-interface Held extends ScannedEntry {
+interface PackedFile extends ScannedEntry {
   readonly digest: string;
 }
 
-/** A shared part, with the files that it holds as they are now. */
-interface Use {
+/** A shared part. `used` lists its files that have not changed since they were packed. */
+interface PartUsage {
   readonly part: SharedPart;
   readonly stamps: readonly Stamp[];
-  readonly used: Held[];
+  readonly used: PackedFile[];
 }
 
 const stampOf = (status: Stats): Stamp => [
@@ -63,28 +63,32 @@ export async function packExactParts(orders: ExactPartsOrders): Promise<BackupMa
   const { root, file, facts, shared } = orders;
   for (const name of readdirSync(file)) if (name !== MANIFEST && name !== PART_LIST) rmSync(join(file, name));
   mkdirSync(shared, { recursive: true, mode: 0o700 });
-  const { uses: found, fresh } = await survey(root, readShared(shared));
-  const uses = (orders.renewsParts ? await renewParts(orders, found, fresh) : found).filter(
+
+  const { uses: surveyedUses, fresh } = await survey(root, readShared(shared));
+  const uses = (orders.renewsParts ? await renewParts(orders, surveyedUses, fresh) : surveyedUses).filter(
     ({ used }) => used.length > 0,
   );
-  const held = new Set(uses.flatMap(({ used }) => used.map(({ path }) => path)));
-  const changes = await writePart(orders, join(file, CHANGES), (path) => !held.has(path));
+
+  const sharedPaths = new Set(uses.flatMap(({ used }) => used.map(({ path }) => path)));
+  const changes = await writePart(orders, join(file, CHANGES), (path) => !sharedPaths.has(path));
   const parts = [{ name: CHANGES, digest: changes.digest, without: [] as string[] }];
   const size = { entries: changes.entries, contentBytes: changes.contentBytes, holeBytes: changes.holeBytes ?? 0 };
+
   for (const { part, stamps, used } of uses) {
     const from = join(shared, part.name);
     const to = join(file, part.name);
     // Some file systems have no hard links.
     await link(from, to).catch(() => copyFile(from, to).then(() => syncToDisk(to)));
-    const own = new Set(used.map(({ path }) => path));
-    const without = part.entries.map(([path]) => path).filter((path) => !own.has(path));
+    const usedPaths = new Set(used.map(({ path }) => path));
+    const without = part.entries.map(([path]) => path).filter((path) => !usedPaths.has(path));
     parts.push({ name: part.name, digest: part.digest, without });
-    const usedBytes = bytesOf(used.map(({ stamp }) => stamp));
+    const usedBytes = totalBytes(used.map(({ stamp }) => stamp));
     size.entries += used.length;
     size.contentBytes += usedBytes;
-    // The holes may all lie in outdated files, and a restore must not count on too many.
-    size.holeBytes += Math.max(0, part.holeBytes - (bytesOf(stamps) - usedBytes));
+    // Count only the holes that must lie in files still in use, so that a restore does not underestimate its space.
+    size.holeBytes += Math.max(0, part.holeBytes - (totalBytes(stamps) - usedBytes));
   }
+
   const list = `${JSON.stringify(parts, null, 2)}\n`;
   const { holeBytes, ...counts } = size;
   const manifest = { ...facts, ...counts, ...(holeBytes > 0 && { holeBytes }), digest: digestBytes(list) };
@@ -98,26 +102,32 @@ export async function packExactParts(orders: ExactPartsOrders): Promise<BackupMa
   return manifest;
 }
 
-const bytesOf = (stamps: readonly Stamp[]): number => stamps.reduce((sum, [, size]) => sum + size, 0);
+const totalBytes = (stamps: readonly Stamp[]): number => stamps.reduce((sum, [, size]) => sum + size, 0);
 
 /**
  * Finds out which files the shared parts hold, and which are fresh. A part holds only files with one name, and the
  * directories above them.
  */
-async function survey(root: string, parts: readonly SharedPart[]): Promise<{ uses: Use[]; fresh: ScannedEntry[] }> {
-  const uses = parts.map((part): Use => ({ part, stamps: part.entries.map(([, stamp]) => stamp), used: [] }));
-  const known = new Map<string, { readonly use: Use; readonly entry: IndexEntry }>();
-  for (const use of uses.toReversed()) for (const entry of use.part.entries) known.set(entry[0], { use, entry });
+async function survey(
+  root: string,
+  parts: readonly SharedPart[],
+): Promise<{ uses: PartUsage[]; fresh: ScannedEntry[] }> {
+  const uses = parts.map((part): PartUsage => ({ part, stamps: part.entries.map(([, stamp]) => stamp), used: [] }));
+  const indexByPath = new Map<string, { readonly use: PartUsage; readonly entry: IndexEntry }>();
+  for (const use of uses.toReversed()) for (const entry of use.part.entries) indexByPath.set(entry[0], { use, entry });
   const fresh: ScannedEntry[] = [];
-  for (const one of walkTree(root, PROJECT_STORE.path)) {
-    if (!one.status.isFile() || one.status.nlink > 1) continue;
-    const path = encodePath(one.path);
-    const stamp = stampOf(one.status);
-    const before = known.get(path);
-    const [, old = stamp, digest = ''] = before?.entry ?? [];
-    const isHeld =
-      before !== undefined && looksAlike(stamp, old) && (isSame(stamp, old) || (await digestOf(one)) === digest);
-    if (isHeld) before.use.used.push({ path, stamp, digest });
+  for (const item of walkTree(root, PROJECT_STORE.path)) {
+    if (!item.status.isFile() || item.status.nlink > 1) continue;
+    const path = encodePath(item.path);
+    const stamp = stampOf(item.status);
+    const indexed = indexByPath.get(path);
+    const [, indexedStamp = stamp, digest = ''] = indexed?.entry ?? [];
+    // If only the inode or the ctime differs, the digest decides.
+    const isUnchanged =
+      indexed !== undefined &&
+      looksAlike(stamp, indexedStamp) &&
+      (isSame(stamp, indexedStamp) || (await digestOf(item)) === digest);
+    if (isUnchanged) indexed.use.used.push({ path, stamp, digest });
     else fresh.push({ path, stamp });
   }
   return { uses, fresh };
@@ -126,9 +136,9 @@ async function survey(root: string, parts: readonly SharedPart[]): Promise<{ use
 /** Drops the parts that are mostly outdated, and packs their remaining files and the fresh ones into a new part. */
 async function renewParts(
   orders: ExactPartsOrders,
-  uses: readonly Use[],
+  uses: readonly PartUsage[],
   fresh: readonly ScannedEntry[],
-): Promise<readonly Use[]> {
+): Promise<readonly PartUsage[]> {
   const { root, shared } = orders;
   const chosen = choose(uses, fresh) ?? { kept: [], copied: [] };
   const kept = uses.filter((use) => chosen.kept.includes(use));
@@ -144,20 +154,24 @@ async function renewParts(
     await writeIndex(shared, { ...part, entries });
   }
   if (chosen.copied.length === 0) return kept;
-  const taken = new Set<string>();
+
+  const pathsToPack = new Set<string>();
   for (const { path } of chosen.copied)
-    for (let at = path; at !== '.' && !taken.has(at); at = dirname(at)) taken.add(at);
+    for (let ancestor = path; ancestor !== '.' && !pathsToPack.has(ancestor); ancestor = dirname(ancestor))
+      pathsToPack.add(ancestor);
   const name = `${randomUUID()}.tar.gz`;
-  const { digest, holeBytes = 0 } = await writePart(orders, join(shared, name), (path) => taken.has(path));
-  const used: Held[] = [];
+  const { digest, holeBytes = 0 } = await writePart(orders, join(shared, name), (path) => pathsToPack.has(path));
+
+  const used: PackedFile[] = [];
   const directories: IndexEntry[] = [];
-  for (const one of walkTree(root, PROJECT_STORE.path)) {
-    const path = encodePath(one.path);
-    if (!taken.has(path)) continue;
-    if (one.status.isFile()) used.push({ path, stamp: stampOf(one.status), digest: await digestOf(one) });
-    else directories.push([path, [one.status.mode, 0, 0, 0, 0], '']);
+  for (const item of walkTree(root, PROJECT_STORE.path)) {
+    const path = encodePath(item.path);
+    if (!pathsToPack.has(path)) continue;
+    if (item.status.isFile()) used.push({ path, stamp: stampOf(item.status), digest: await digestOf(item) });
+    else directories.push([path, [item.status.mode, 0, 0, 0, 0], '']);
   }
-  const entries = [...directories, ...used.map((one): IndexEntry => [one.path, one.stamp, one.digest])];
+
+  const entries = [...directories, ...used.map((item): IndexEntry => [item.path, item.stamp, item.digest])];
   const sequence = (uses[0]?.part.sequence ?? 0) + 1;
   const part = { name, sequence, digest, seal: sealOf(join(shared, name)) ?? '', holeBytes, entries };
   await writeIndex(shared, part);

@@ -34,15 +34,18 @@ export function typeOf(status: Stats): ArchiveEntry['type'] | null {
  */
 export function* exactSources(root: string, takes: (path: string) => boolean = () => true): Generator<ArchiveSource> {
   const firstNames = new Map<string, string>();
-  for (const { path: raw, file, status } of walkTree(root, PROJECT_STORE.path)) {
-    const path = encodePath(raw);
-    const own = typeOf(status);
-    if (own === null || !takes(path)) continue;
-    const inode = own === 'file' && status.nlink > 1 ? `${status.dev} ${status.ino}` : null;
-    const first = inode === null ? undefined : firstNames.get(inode);
-    if (inode !== null && first === undefined) firstNames.set(inode, `${STATE}/${path}`);
-    const type = first === undefined ? own : 'link';
-    const linkname = own === 'symlink' ? encodeName(readlinkSync(file, 'latin1')) : (first ?? null);
+  for (const { path: rawPath, file, status } of walkTree(root, PROJECT_STORE.path)) {
+    const path = encodePath(rawPath);
+    const fileType = typeOf(status);
+    if (fileType === null || !takes(path)) continue;
+
+    // A file with several names is packed once. Each later name becomes a hard link to the first.
+    const inode = fileType === 'file' && status.nlink > 1 ? `${status.dev} ${status.ino}` : null;
+    const firstName = inode === null ? undefined : firstNames.get(inode);
+    if (inode !== null && firstName === undefined) firstNames.set(inode, `${STATE}/${path}`);
+    const type = firstName === undefined ? fileType : 'link';
+    const linkname = fileType === 'symlink' ? encodeName(readlinkSync(file, 'latin1')) : (firstName ?? null);
+
     using content = type === 'file' ? pinSync(file) : null;
     const metadata = metadataOf(file, status);
     const { uid, gid, mode, mtimeMs } = metadata;

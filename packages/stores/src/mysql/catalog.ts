@@ -29,23 +29,24 @@ const OTHERS = [
 );
 
 /** A row of any query above. It has only the fields that its query selects. */
-type Found = Record<'owner' | 'name' | 'type' | 'kind', string> &
+type CatalogRow = Record<'owner' | 'name' | 'type' | 'kind', string> &
   Record<'nullable' | 'value' | 'extra' | 'collation' | 'engine' | 'goal' | 'list' | 'digest', string | null>;
 
 /** Reads a database's schema in the shape that `compareCatalogs` judges. */
 export async function readMysqlCatalog({ session, name: database }: MysqlDatabase): Promise<Catalog> {
-  async function ask(...queries: readonly string[]): Promise<Found[]> {
-    const rows: Found[] = [];
-    for (const query of queries) rows.push(...(await session.query<Found>(query, [database])));
+  async function queryAll(...queries: readonly string[]): Promise<CatalogRow[]> {
+    const rows: CatalogRow[] = [];
+    for (const query of queries) rows.push(...(await session.query<CatalogRow>(query, [database])));
     return rows;
   }
-  const tables = await ask(TABLES);
-  const columns = await ask(COLUMNS);
-  const keys = await ask(...KEYS);
-  const columnsOf = Map.groupBy(columns, ({ owner }) => owner);
-  const keysOf = Map.groupBy(keys, ({ owner }) => owner);
-  const storageOf = ({ name, engine }: Found): string => {
-    const collations = new Set(columnsOf.get(name)?.flatMap(({ collation }) => collation ?? []));
+
+  const tables = await queryAll(TABLES);
+  const columns = await queryAll(COLUMNS);
+  const keys = await queryAll(...KEYS);
+  const columnsByTable = Map.groupBy(columns, ({ owner }) => owner);
+  const keysByTable = Map.groupBy(keys, ({ owner }) => owner);
+  const storageOf = ({ name, engine }: CatalogRow): string => {
+    const collations = new Set(columnsByTable.get(name)?.flatMap(({ collation }) => collation ?? []));
     return `${engine} ${[...collations].toSorted().join()}`;
   };
 
@@ -54,20 +55,20 @@ export async function readMysqlCatalog({ session, name: database }: MysqlDatabas
     tables: tables.map(({ name, type }) => ({
       name,
       kind: type === 'VIEW' ? 'view' : 'table',
-      columns: (columnsOf.get(name) ?? []).map((column) => ({
+      columns: (columnsByTable.get(name) ?? []).map((column) => ({
         name: column.name,
-        // The width of an integer is only for display.
+        // The width of an integer only affects its display, so it is removed before schemas are compared.
         type: column.type.replace(/int\(\d+\)/, 'int').replace(/^int\b/, 'integer'),
         notNull: column.nullable === 'NO',
         default: /auto_increment|(?:STORED|VIRTUAL) GENERATED/.exec(column.extra ?? '')?.[0] ?? defaultOf(column),
       })),
-      constraints: (keysOf.get(name) ?? [])
+      constraints: (keysByTable.get(name) ?? [])
         .filter(({ kind }) => kind !== 'index')
-        .map((key) => ({ ...namesOf(key), definition: `${key.kind} ${key.list} ${key.goal}` })),
+        .map((key) => ({ ...describeKey(key), definition: `${key.kind} ${key.list} ${key.goal}` })),
     })),
     enums: [],
     others: [
-      ...(await ask(...OTHERS)).map(({ name, digest }) => ({ name, digest: digest ?? '' })),
+      ...(await queryAll(...OTHERS)).map(({ name, digest }) => ({ name, digest: digest ?? '' })),
       ...keys.flatMap(({ kind, name, owner, list }) =>
         kind === 'index' ? { name: `index ${name} on ${owner}`, digest: list ?? '' } : [],
       ),
@@ -77,9 +78,9 @@ export async function readMysqlCatalog({ session, name: database }: MysqlDatabas
 }
 
 /** A column's default. MariaDB prints the lack of one as the word NULL. */
-const defaultOf = ({ value }: Found): string | null => (value === 'NULL' ? null : value);
+const defaultOf = ({ value }: CatalogRow): string | null => (value === 'NULL' ? null : value);
 
-const namesOf = ({ name, kind, list }: Found) => ({ name, kind, columns: list?.split(',') ?? [] });
+const describeKey = ({ name, kind, list }: CatalogRow) => ({ name, kind, columns: list?.split(',') ?? [] });
 
 /** Stores the catalog of a release's first passed rehearsal in the live server, and returns that first one. */
 export async function rememberCatalog(db: MysqlDatabase, release: Digest, catalog: Catalog): Promise<Catalog> {
@@ -89,11 +90,11 @@ export async function rememberCatalog(db: MysqlDatabase, release: Digest, catalo
     [name, release, JSON.stringify(catalog)],
   );
 
-  const kept = 'SELECT digest FROM idunn_states.catalog WHERE id = ? ORDER BY used_at DESC LIMIT ?';
-  const prune = `DELETE FROM idunn_states.catalog WHERE id = ? AND digest NOT IN (SELECT digest FROM (${kept}) kept)`;
+  const selectRecent = 'SELECT digest FROM idunn_states.catalog WHERE id = ? ORDER BY used_at DESC LIMIT ?';
+  const prune = `DELETE FROM idunn_states.catalog WHERE id = ? AND digest NOT IN (SELECT digest FROM (${selectRecent}) kept)`;
   await session.query(prune, [name, name, CATALOG_LIMIT]);
 
-  const first = 'SELECT catalog FROM idunn_states.catalog WHERE id = ? AND digest = ?';
-  const [row] = await session.query<{ catalog: string }>(first, [name, release]);
+  const selectStored = 'SELECT catalog FROM idunn_states.catalog WHERE id = ? AND digest = ?';
+  const [row] = await session.query<{ catalog: string }>(selectStored, [name, release]);
   return catalogSchema.parse(JSON.parse(row?.catalog ?? ''));
 }

@@ -17,17 +17,17 @@ export function withMysql(
 ): { readonly lease: SqliteLease; readonly mysql: MysqlAccess } {
   const access = new MysqlAccess(options);
   const server = serverLease(files, access);
-  const of = (state: StateContract): ServerLease => (state.mysql === undefined ? files : server);
+  const leaseFor = (state: StateContract): ServerLease => (state.mysql === undefined ? files : server);
   const lease: SqliteLease = {
-    prepare: (state) => of(state).prepare(state),
-    read: (state) => of(state).read(state),
-    swap: (state, request) => of(state).swap(state, request),
-    adopt: (state, epoch) => of(state).adopt(state, epoch),
-    look: (state) => of(state).look(state),
-    mark: (state, marking) => of(state).mark(state, marking),
-    readClaim: (state) => of(state).readClaim(state),
-    writeClaim: (state, claim, over) => of(state).writeClaim(state, claim, over),
-    exchange: (state, request) => of(state).exchange(state, request),
+    prepare: (state) => leaseFor(state).prepare(state),
+    read: (state) => leaseFor(state).read(state),
+    swap: (state, request) => leaseFor(state).swap(state, request),
+    adopt: (state, epoch) => leaseFor(state).adopt(state, epoch),
+    look: (state) => leaseFor(state).look(state),
+    mark: (state, marking) => leaseFor(state).mark(state, marking),
+    readClaim: (state) => leaseFor(state).readClaim(state),
+    writeClaim: (state, claim, over) => leaseFor(state).writeClaim(state, claim, over),
+    exchange: (state, request) => leaseFor(state).exchange(state, request),
     writeNonce: (state, nonce) => files.writeNonce(state, nonce),
     sync: (state) => files.sync(state),
     finishExchange: (state, request) => files.finishExchange(state, request),
@@ -46,7 +46,8 @@ type ServerLease = Omit<SqliteLease, 'writeNonce' | 'sync' | 'finishExchange' | 
 const serverLease = (files: SqliteLease, access: MysqlAccess): ServerLease => ({
   prepare: (state) => access.inTurn(state, (db) => prepare(db, files)),
   async read(state) {
-    // The lease file may be older than the database. Its epochs must not make a new one pass for one that has served.
+    // Without a marker the database is new, although the lease file may be older. Report no row then, so that the
+    // file's epochs do not make the database look as if it had served.
     const marker = await readMarker(state);
     return marker.ok && marker.value === null ? absent : files.read(state);
   },
@@ -54,34 +55,36 @@ const serverLease = (files: SqliteLease, access: MysqlAccess): ServerLease => ({
     const answer = await access.inTurn(state, (db) => swap(db, files, request));
     if (answer.ok) return answer.value;
     if (answer.refusal.code === 'fence-not-proven') return { kind: 'busy', store: state.mysql?.id ?? '' };
-    // A service can be stopped without its server. The next grant ends what is left.
+    // A service must be stoppable without its server, so a move to no holder changes only the file. The next grant ends
+    // the sessions that are left.
     return request.to.activation === null ? files.swap(state, request) : unknownAfter(answer.refusal);
   },
   adopt: (state, epoch) =>
     access.inTurn(state, async (db) => {
       const rows = await files.adopt(state, epoch);
       const row = rows.ok ? await ensureRow(db) : rows;
-      const accepted = row.ok ? await setRow(db, { claim: null }).then(() => accept(db)) : row;
+      const accepted = row.ok ? await setRow(db, { claim: null }).then(() => acceptDatabase(db)) : row;
       return accepted.ok ? rows : accepted;
     }),
   async look(state) {
     const sight = await files.look(state);
     if (sight.kind !== 'seen') return sight;
-    const lack = await access.use(state, whatLacks);
+    const lack = await access.use(state, describeLoss);
     if (!lack.ok) return unknownAfter(lack.refusal);
     if (lack.value === null) return sight;
     return seen({ ...sight.value, lacks: [...sight.value.lacks, lack.value], lacksDatabase: true });
   },
   async mark(state, marking) {
     const id = await files.mark(state, marking);
-    const accepted = id.ok && (marking === 'accept' || marking === 'anew') ? await access.inTurn(state, accept) : id;
+    const accepted =
+      id.ok && (marking === 'accept' || marking === 'anew') ? await access.inTurn(state, acceptDatabase) : id;
     return accepted.ok ? id : accepted;
   },
   async readClaim(state) {
-    const both = await access.use(state, async (db) =>
+    const combinedClaim = await access.use(state, async (db) =>
       ok(claimOfBoth(db.fleet, (await readRow(db))?.claim ?? null, await files.readClaim(state))),
     );
-    return both.ok ? both.value : unknownAfter(both.refusal);
+    return combinedClaim.ok ? combinedClaim.value : unknownAfter(combinedClaim.refusal);
   },
   writeClaim: (state, claim, read) =>
     access.inTurn(state, async (db) => {
@@ -92,7 +95,7 @@ const serverLease = (files: SqliteLease, access: MysqlAccess): ServerLease => ({
     access.inTurn(state, async (db) => {
       const over = await claimServer(db, files, request.claim, request.over);
       if (!over.ok) return over;
-      const accepted = await accept(db);
+      const accepted = await acceptDatabase(db);
       return accepted.ok ? files.exchange(state, { ...request, over: over.value }) : accepted;
     }),
 });
@@ -102,9 +105,9 @@ async function claimServer(db: MysqlDatabase, files: LeasePort, claim: OwnerClai
   return claimed.ok ? ok(await noteClaim(db.state, files, claim, over)) : claimed;
 }
 
-/** What has happened to the database that the state had (I15), or `null`. */
-async function whatLacks(db: MysqlDatabase): Promise<Outcome<string | null>> {
-  // The marker is written after the row, so it is read before it.
+/** Describes how the state's database was lost (I15). The value is `null` if it is intact, or was never created. */
+async function describeLoss(db: MysqlDatabase): Promise<Outcome<string | null>> {
+  // Read the marker first. It is written after the row, so a marker proves that the row has existed.
   const marker = await readMarker(db.state);
   if (!marker.ok) return marker;
   if (marker.value === null) return ok(null);
@@ -114,7 +117,7 @@ async function whatLacks(db: MysqlDatabase): Promise<Outcome<string | null>> {
 }
 
 /** Whatever the server holds now becomes the state's database. A missing one is created empty. */
-async function accept(db: MysqlDatabase): Promise<Outcome<unknown>> {
+async function acceptDatabase(db: MysqlDatabase): Promise<Outcome<unknown>> {
   const row = await ensureRow(db);
   if (!row.ok) return row;
   if (row.value.database !== 'present') await setRow(db, { had_tables: false }).then(() => createDatabase(db));
@@ -126,7 +129,9 @@ async function prepare(db: MysqlDatabase, files: LeasePort): Promise<Outcome<Lea
   const marker = rows.ok ? await readMarker(db.state) : rows;
   if (!marker.ok) return marker;
   const lack =
-    marker.value === null ? await accept(db).then((done) => (done.ok ? ok(null) : done)) : await whatLacks(db);
+    marker.value === null
+      ? await acceptDatabase(db).then((accepted) => (accepted.ok ? ok(null) : accepted))
+      : await describeLoss(db);
   if (!lack.ok) return lack;
   return lack.value === null
     ? rows
@@ -141,8 +146,9 @@ async function swap(db: MysqlDatabase, files: LeasePort, request: SwapRequest): 
   const { from, to, deadlineMs } = request;
   const rows = await files.read(db.state);
   if (rows.kind === 'unknown') return ok(rows);
-  const [held] = rows.kind === 'seen' ? Object.values(rows.value) : [];
-  if (held?.epoch === from.epoch && held.activation === from.activation) {
+  const [currentRow] = rows.kind === 'seen' ? Object.values(rows.value) : [];
+  // Change the server only if the file still names the old holder. Otherwise the file's swap alone gives the answer.
+  if (currentRow?.epoch === from.epoch && currentRow.activation === from.activation) {
     const row = await ownRow(db);
     if (row.ok && row.value?.isPlacing)
       return refused(refusal('restore-unfinished', `A restore of the ${describeDatabase(db)} is half done.`));

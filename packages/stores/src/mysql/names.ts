@@ -1,4 +1,5 @@
-// Views and stored programs may name their database. A dump is loaded under another name.
+// Finds the names of databases inside views and stored programs. They matter because a dump is loaded into a database
+// of another name.
 
 import { fromBytes, NAME, STRING, unquoted } from './text.ts';
 
@@ -18,8 +19,8 @@ const QUALIFIED = new RegExp(
 
 /** Takes a database's name out of a view. A table may have that name too, so the place in the query decides. */
 export const withoutDatabase = (view: string, database: string): string =>
-  view.replace(PRINTED, (all, before = '', first = '', second?: string, after = '') =>
-    second !== undefined && unquoted(first) === database && (before || after) ? `${before}${second}${after}` : all,
+  view.replace(PRINTED, (match, before = '', first = '', second?: string, after = '') =>
+    second !== undefined && unquoted(first) === database && (before || after) ? `${before}${second}${after}` : match,
   );
 
 export interface LoadedNames {
@@ -32,13 +33,14 @@ export interface LoadedNames {
 
 /** The other databases in which a stored program looks for an object of its own dump. */
 export function otherDatabasesIn(program: string, { own, old, objects }: LoadedNames): readonly string[] {
-  const found = new Set<string>();
+  const databases = new Set<string>();
   for (const [, keyword, first, second = '', after] of program.matchAll(QUALIFIED)) {
     if (first === undefined || !objects.has(fromBytes(unquoted(second)))) continue;
     const name = unquoted(first);
-    // Elsewhere the two names may be those of a table and its column.
+    // `a.b` may also be a table and its column. `a` counts as a database after a keyword such as FROM, before a third
+    // part or a call, or if it is the dumped database's name and means neither an object nor a trigger's row.
     const isDatabase = keyword || after || (name === old && !objects.has(name) && !/^(?:old|new)$/i.test(name));
-    if (isDatabase && name !== own) found.add(fromBytes(name));
+    if (isDatabase && name !== own) databases.add(fromBytes(name));
   }
-  return [...found];
+  return [...databases];
 }

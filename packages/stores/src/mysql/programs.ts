@@ -17,7 +17,7 @@ export interface MysqlProgram extends MysqlVersion {
 }
 
 /** The usual directories of MySQL's programs. A package's server is often outside a user's `PATH`. */
-const USUAL = ['/usr/bin', '/usr/sbin', '/usr/libexec', '/usr/local/bin', '/usr/local/mysql/bin'];
+const USUAL_DIRECTORIES = ['/usr/bin', '/usr/sbin', '/usr/libexec', '/usr/local/bin', '/usr/local/mysql/bin'];
 const NAMES = {
   MySQL: { server: 'mysqld', client: 'mysql' },
   MariaDB: { server: 'mariadbd', client: 'mariadb' },
@@ -33,8 +33,8 @@ const rank = ({ major, minor }: Pick<MysqlVersion, 'major' | 'minor'>): number =
 export const titleOf = ({ product, major, minor }: MysqlVersion): string => `${product} ${major}.${minor}`;
 
 function parseVersion(text: string): MysqlVersion | null {
-  const [all, maria, mariaMinor, major, minor] = VERSION.exec(text) ?? [];
-  if (all === undefined) return null;
+  const [match, maria, mariaMinor, major, minor] = VERSION.exec(text) ?? [];
+  if (match === undefined) return null;
   return { product: maria ? 'MariaDB' : 'MySQL', major: Number(maria ?? major), minor: Number(mariaMinor ?? minor) };
 }
 
@@ -52,21 +52,23 @@ export async function findMysqlProgram(
   path: string | undefined,
 ): Promise<Outcome<MysqlProgram>> {
   const name = NAMES[wanted.product][role];
-  const places = [...installedServers('mysql'), ...(path ?? '').split(':'), ...USUAL];
+  const places = [...installedServers('mysql'), ...(path ?? '').split(':'), ...USUAL_DIRECTORIES];
   const links = places.flatMap((directory) => (directory && findProgram(name, directory)) || []);
-  const others: MysqlProgram[] = [];
+  const otherSeries: MysqlProgram[] = [];
   for (const file of new Set(await Promise.all(links.map((link) => realpath(link))))) {
     const output = await runProgram(file, ['--no-defaults', '--version'], { deadlineMs: 30_000 }).catch(() => '');
     const version = parseVersion(output.replace(file, ''));
     if (version?.product !== wanted.product) continue;
     if (rank(version) === rank(wanted)) return ok({ ...version, file });
-    others.push({ ...version, file });
+    otherSeries.push({ ...version, file });
   }
-  others.sort((a, b) => rank(a) - rank(b));
-  const nearest = others.find((one) => rank(one) > rank(wanted)) ?? others.at(-1);
+
+  otherSeries.sort((a, b) => rank(a) - rank(b));
+  const nearest = otherSeries.find((program) => rank(program) > rank(wanted)) ?? otherSeries.at(-1);
   if (nearest !== undefined) return ok(nearest);
-  const lacking = `${wanted.product.toLowerCase()}-${role === 'server' ? 'server' : 'client'}`;
-  const remedy = `Install the package ${lacking}, or put the directory of ${name} on the daemon’s PATH.`;
+
+  const packageName = `${wanted.product.toLowerCase()}-${role === 'server' ? 'server' : 'client'}`;
+  const remedy = `Install the package ${packageName}, or put the directory of ${name} on the daemon’s PATH.`;
   return refused(refusal('mysql-programs-missing', `This machine lacks ${name} of ${titleOf(wanted)}.`, { remedy }));
 }
 
@@ -75,14 +77,14 @@ export function clientWords({ product }: MysqlVersion, address: MysqlAddress) {
   const { host, port, user, password, authority, socket } = address;
   const mode = tlsModeOf(address);
   // MariaDB's clients can demand TLS only by verifying the certificate.
-  const verifies = mode.startsWith('VERIFY') ? '' : 'skip-';
-  const ofMariadb = mode === 'DISABLED' ? ['--skip-ssl'] : ['--ssl', `--${verifies}ssl-verify-server-cert`];
+  const verifyPrefix = mode.startsWith('VERIFY') ? '' : 'skip-';
+  const mariadbTlsOptions = mode === 'DISABLED' ? ['--skip-ssl'] : ['--ssl', `--${verifyPrefix}ssl-verify-server-cert`];
   const argv = [
     '--no-defaults',
     ...(socket ? ['--protocol=socket', `--socket=${socket}`] : ['--protocol=tcp', `--host=${host}`, `--port=${port}`]),
     `--user=${user}`,
-    ...(product === 'MariaDB' ? ofMariadb : [`--ssl-mode=${mode}`, '--get-server-public-key']),
-    ...(authority && verifies === '' ? [`--ssl-ca=${authority}`] : []),
+    ...(product === 'MariaDB' ? mariadbTlsOptions : [`--ssl-mode=${mode}`, '--get-server-public-key']),
+    ...(authority && verifyPrefix === '' ? [`--ssl-ca=${authority}`] : []),
     '--default-character-set=utf8mb4',
   ];
   return { argv, variables: { MYSQL_PWD: password } };

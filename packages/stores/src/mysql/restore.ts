@@ -10,7 +10,7 @@ import { dropLogin, ROLES, userOf } from './logins.ts';
 import { PROGRAMS, placeLoaded, tablesIn } from './place.ts';
 import { dropSides, ensureRow, ownRow, readRow, setRow } from './row.ts';
 
-/** A transaction that has rested or run for so long will probably outlast a wait for its tables. */
+/** A transaction that has been idle or running for this long will probably outlast a wait for its tables. */
 const LONG_SECONDS = 5;
 /** How long to wait for the statement of a daemon that has died. */
 const TURN_SECONDS = 60;
@@ -22,13 +22,13 @@ export const sidesOf = (name: string, id: string) =>
 export async function whyBusy(db: MysqlDatabase): Promise<Refusal | null> {
   const query = `SELECT ID AS id, USER AS user FROM information_schema.INNODB_TRX
     JOIN information_schema.PROCESSLIST ON ID = trx_mysql_thread_id WHERE DB = ? AND USER NOT IN (?) AND TIME >= ?`;
-  const own = [db.admin.user, ...ROLES.map((role) => userOf(db, role))];
-  const [other] = await db.session
-    .query<{ id: number; user: string }>(query, [db.name, own, LONG_SECONDS])
+  const idunnUsers = [db.admin.user, ...ROLES.map((role) => userOf(db, role))];
+  const [blocker] = await db.session
+    .query<{ id: number; user: string }>(query, [db.name, idunnUsers, LONG_SECONDS])
     .catch(() => []);
-  if (other === undefined) return null;
-  const remedy = `Let it end, or run KILL ${other.id} as an administrator.`;
-  return refusal('mysql-busy', `${other.user} has a transaction open in the ${describeDatabase(db)}.`, { remedy });
+  if (blocker === undefined) return null;
+  const remedy = `Let it end, or run KILL ${blocker.id} as an administrator.`;
+  return refusal('mysql-busy', `${blocker.user} has a transaction open in the ${describeDatabase(db)}.`, { remedy });
 }
 
 /** Drops what was loaded for restores that never committed. */
@@ -53,9 +53,9 @@ export const loadingOf = (access: MysqlAccess, state: StateContract, id: string)
       if (!row.ok) return row;
       await dropIncoming(db);
       try {
-        const open = file === null ? null : await openMysqlDump(file);
-        if (file !== null && open === null) throw new Error('it is no dump of MySQL or MariaDB');
-        return ok(await loadBeside(db, sidesOf(db.name, id).incoming, open?.() ?? null, signal));
+        const openStream = file === null ? null : await openMysqlDump(file);
+        if (file !== null && openStream === null) throw new Error('it is no dump of MySQL or MariaDB');
+        return ok(await loadBeside(db, sidesOf(db.name, id).incoming, openStream?.() ?? null, signal));
       } catch (error) {
         const remedy = remedyForError(error);
         const reason = `The dump could not be loaded: ${messageOf(error)}.`;
@@ -65,18 +65,19 @@ export const loadingOf = (access: MysqlAccess, state: StateContract, id: string)
 });
 
 /**
- * The steps of a restore after its load. The commit of a restore is one change of Idunn's row. Whoever then asks
- * `isSwapped` finishes it.
+ * The steps of a restore after its load. A restore commits by one change of Idunn's row, and the loaded tables are
+ * moved into place afterwards. If that is interrupted, the next call of `isSwapped` finishes it.
  */
 export function restoreOf(access: MysqlAccess, state: StateContract, id: string): ServerRestore {
   const { incoming, replaced } = sidesOf(state.stateId, id);
-  const inTurn = <T>(work: (db: MysqlDatabase) => Promise<Outcome<T>>): Promise<Outcome<T>> =>
+  const withRestoreLock = <T>(work: (db: MysqlDatabase) => Promise<Outcome<T>>): Promise<Outcome<T>> =>
     access.apart(state, async (db) => {
       const lock = 'SELECT GET_LOCK(?, ?) AS isHeld';
-      const [turn] = await db.session.query<{ isHeld: number }>(lock, [`idunn ${db.name}`, TURN_SECONDS]);
-      if (turn?.isHeld === 1) return work(db);
+      const [lockResult] = await db.session.query<{ isHeld: number }>(lock, [`idunn ${db.name}`, TURN_SECONDS]);
+      if (lockResult?.isHeld === 1) return work(db);
       return refused(refusal('mysql-busy', `An earlier restore still works on the ${describeDatabase(db)}.`));
     });
+
   async function finishPlacing(db: MysqlDatabase): Promise<Outcome<boolean>> {
     const row = await readRow(db);
     if (row?.restored === id && row.isPlacing) {
@@ -85,8 +86,9 @@ export function restoreOf(access: MysqlAccess, state: StateContract, id: string)
     }
     return ok(row?.restored === id);
   }
+
   const commit = (stateSchema: string, isPlacing: boolean) =>
-    inTurn(async (db) => {
+    withRestoreLock(async (db) => {
       const row = await ownRow(db);
       if (!row.ok) return row;
       if (row.value?.restored === id) return finishPlacing(db);
@@ -98,15 +100,15 @@ export function restoreOf(access: MysqlAccess, state: StateContract, id: string)
   return {
     async checkSessions() {
       const checked = await loadingOf(access, state, id).checkSessions();
-      // The service has stopped by now. On this code the engine waits, and tries again.
+      // The service has stopped by now, so refuse as `restore-unfinished`: the engine then waits and tries again.
       return checked.ok ? checked : refused({ ...checked.refusal, code: 'restore-unfinished' });
     },
     hasClone: async () => ok(false),
     swap: ({ stateSchema }) => commit(stateSchema, true),
     keep: ({ stateSchema }) => commit(stateSchema, false),
-    isSwapped: () => inTurn(finishPlacing),
+    isSwapped: () => withRestoreLock(finishPlacing),
     finish: (keepsOld) =>
-      inTurn(async ({ session }) => {
+      withRestoreLock(async ({ session }) => {
         await session.query(`DROP DATABASE IF EXISTS ${quote(incoming)}`);
         const isKept = keepsOld && (await tablesIn(session, replaced)).some((table) => table !== PROGRAMS);
         const dropped = isKept
@@ -116,7 +118,7 @@ export function restoreOf(access: MysqlAccess, state: StateContract, id: string)
         return ok(isKept ? [`${MARKS.keptDatabase}${replaced}`] : []);
       }),
     discard: () =>
-      inTurn(async (db) => {
+      withRestoreLock(async (db) => {
         const row = await readRow(db);
         if (row?.restored === id && row.isPlacing) return ok(null);
         await db.session.query(`DROP DATABASE IF EXISTS ${quote(incoming)}`);

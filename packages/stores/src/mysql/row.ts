@@ -1,3 +1,5 @@
+// Idunn's own row for each state in a MySQL server. It has the owner claim, the schema and the progress of a restore.
+
 import type { OwnerClaim } from '@idunn/authority';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { hasSameOwner } from '../server/claims.ts';
@@ -31,13 +33,13 @@ export interface MysqlRow extends KnownState {
 
 /** Reads the state's row. Returns `null` if Idunn has never used this server for the state. */
 export async function readRow({ session, name }: MysqlDatabase): Promise<MysqlRow | null> {
-  type Found = Omit<MysqlRow, 'claim' | 'isPlacing'> & { claim: string | null; isPlacing: number };
+  type StoredRow = Omit<MysqlRow, 'claim' | 'isPlacing'> & { claim: string | null; isPlacing: number };
   const query = `SELECT identity, claim, state_schema AS stateSchema, restored, is_placing AS isPlacing,
     CASE WHEN NOT EXISTS (SELECT 1 FROM information_schema.SCHEMATA WHERE SCHEMA_NAME = ?) THEN 'missing'
       WHEN had_tables AND NOT ${HAS_TABLES} THEN 'emptied' ELSE 'present' END AS \`database\`
     FROM idunn_states.state WHERE id = ?`;
   const [row] = await session
-    .query<Found>(query, [name, name, name])
+    .query<StoredRow>(query, [name, name, name])
     .catch((error: unknown) => (hasErrno(error, ...NO_TABLE) ? [] : Promise.reject(error)));
   if (row === undefined) return null;
   return { ...row, claim: JSON.parse(row.claim ?? 'null') as OwnerClaim | null, isPlacing: row.isPlacing !== 0 };
@@ -56,13 +58,13 @@ export async function setRow(db: MysqlDatabase, fields: Readonly<Record<string, 
  */
 export async function noteTables({ session, name }: MysqlDatabase): Promise<void> {
   const query = `SELECT 1 FROM idunn_states.state WHERE id = ? AND NOT had_tables AND ${HAS_TABLES}`;
-  // Most calls change nothing, and must not wait for a lock.
+  // Read before updating, because most calls change nothing and must not wait for a lock.
   if ((await session.query(query, [name, name])).length === 0) return;
   const update = `UPDATE idunn_states.state SET had_tables = true WHERE id = ? AND NOT is_placing AND ${HAS_TABLES}`;
   await session.query(update, [name, name]);
 }
 
-/** Refuses a database of that name that is somebody else's. An empty one will do. */
+/** Refuses if a database with the state's name already has tables, which are somebody else's. An empty one will do. */
 export async function checkUnused(db: MysqlDatabase): Promise<Outcome<null>> {
   const query = 'SELECT 1 FROM information_schema.TABLES WHERE TABLE_SCHEMA = ? LIMIT 1';
   if ((await db.session.query(query, [db.name])).length === 0) return ok(null);
@@ -88,22 +90,22 @@ export async function ensureRow(db: MysqlDatabase): Promise<Outcome<MysqlRow>> {
 export async function collationOf({ session, name }: Pick<MysqlDatabase, 'session' | 'name'>): Promise<string> {
   const query = `SELECT DEFAULT_COLLATION_NAME AS own, @@collation_server AS server
     FROM (SELECT 1) one LEFT JOIN information_schema.SCHEMATA ON SCHEMA_NAME = ?`;
-  const [found] = await session.query<{ own: string | null; server: string }>(query, [name]);
-  return found?.own ?? (found?.server.startsWith('utf8mb4') ? found.server : 'utf8mb4_unicode_ci');
+  const [collations] = await session.query<{ own: string | null; server: string }>(query, [name]);
+  return collations?.own ?? (collations?.server.startsWith('utf8mb4') ? collations.server : 'utf8mb4_unicode_ci');
 }
 
 export async function createDatabase(db: MysqlDatabase, name = db.name, collation?: string): Promise<void> {
-  const how = quote(collation ?? (await collationOf(db)));
-  await db.session.query(`CREATE DATABASE IF NOT EXISTS ${quote(name)} COLLATE ${how}`);
+  const quotedCollation = quote(collation ?? (await collationOf(db)));
+  await db.session.query(`CREATE DATABASE IF NOT EXISTS ${quote(name)} COLLATE ${quotedCollation}`);
 }
 
-const foreign = (db: MysqlDatabase, { fleet, target }: OwnerClaim): Outcome<never> =>
+const refuseForeign = (db: MysqlDatabase, { fleet, target }: OwnerClaim): Outcome<never> =>
   refused(refusal('foreign-claim', `The ${describeDatabase(db)} belongs to ${fleet}/${target}.`));
 
 /** The row, unless another fleet has claimed it. Nothing may change a login before it has passed this (I1). */
 export async function ownRow(db: MysqlDatabase): Promise<Outcome<MysqlRow | null>> {
   const row = await readRow(db);
-  return row?.claim && row.claim.fleet !== db.fleet ? foreign(db, row.claim) : ok(row);
+  return row?.claim && row.claim.fleet !== db.fleet ? refuseForeign(db, row.claim) : ok(row);
 }
 
 /** Writes the server's claim by the rule of `LeasePort.writeClaim`. */
@@ -111,22 +113,26 @@ export async function claimRow(db: MysqlDatabase, claim: OwnerClaim, over: Owner
   for (;;) {
     const row = await ensureRow(db);
     if (!row.ok) return row;
-    const held = row.value.claim;
-    const isTakenOver = held !== null && hasSameOwner(held, over) && held.highestEpoch === over?.highestEpoch;
-    if (held !== null && !hasSameOwner(held, claim) && !isTakenOver) return foreign(db, held);
-    const [done] = await db.session.query<{ affectedRows: number }>(
+    const currentClaim = row.value.claim;
+    const isTakenOver =
+      currentClaim !== null && hasSameOwner(currentClaim, over) && currentClaim.highestEpoch === over?.highestEpoch;
+    if (currentClaim !== null && !hasSameOwner(currentClaim, claim) && !isTakenOver)
+      return refuseForeign(db, currentClaim);
+
+    // This is a compare-and-swap. If the claim has changed since it was read, the loop checks it again.
+    const [update] = await db.session.query<{ affectedRows: number }>(
       'UPDATE idunn_states.state SET claim = ? WHERE id = ? AND claim <=> ?',
-      [JSON.stringify(claim), db.name, held && JSON.stringify(held)],
+      [JSON.stringify(claim), db.name, currentClaim && JSON.stringify(currentClaim)],
     );
-    if (done?.affectedRows === 1) return ok(null);
+    if (update?.affectedRows === 1) return ok(null);
   }
 }
 
 /** Drops the databases that restores have left beside the state's own. */
 export async function dropSides({ session, name }: MysqlDatabase, sides: readonly string[]): Promise<void> {
   const query = 'SELECT SCHEMA_NAME AS side FROM information_schema.SCHEMATA WHERE SCHEMA_NAME REGEXP ?';
-  const found = await session.query<{ side: string }>(query, [`^${name}_(${sides.join('|')})_[0-9a-f]{8}$`]);
-  for (const { side } of found) await session.query(`DROP DATABASE IF EXISTS ${quote(side)}`);
+  const databases = await session.query<{ side: string }>(query, [`^${name}_(${sides.join('|')})_[0-9a-f]{8}$`]);
+  for (const { side } of databases) await session.query(`DROP DATABASE IF EXISTS ${quote(side)}`);
 }
 
 /** Drops the state's databases, logins and row. The row goes last, so that a repeat finishes an interrupted call. */

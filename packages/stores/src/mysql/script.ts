@@ -25,7 +25,7 @@ const SERVER_WIDE = pattern(
 );
 const USE = pattern(`USE (${NAME})`);
 const DATABASE = pattern(`(CREATE|ALTER) (?:DATABASE|SCHEMA) (?:IF NOT EXISTS )?(${NAME})`);
-const CHARACTERS = /\b(?:CHARACTER\s+SET|CHARSET|COLLATE)[\s=]+\w+/gi;
+const CHARSET_OPTIONS = /\b(?:CHARACTER\s+SET|CHARSET|COLLATE)[\s=]+\w+/gi;
 /**
  * A statement about a view or a stored program. The groups are the definer, the database before a trigger's name, the
  * database before its table, and an event's `ENABLE`.
@@ -48,11 +48,12 @@ const CREATED = new RegExp(
 
 /** In this mode the server takes every value that a column can hold. */
 export const ROWS_MODE = 'NO_AUTO_VALUE_ON_ZERO,ALLOW_INVALID_DATES';
-/** The mode that `mysqldump` sets would turn 30 February into zeros. */
+/** Matches the mode that `mysqldump` sets. The loader replaces it, because it would turn 30 February into zeros. */
 const DUMP_MODE = /(?<=^\/\*!\d+ SET @OLD_SQL_MODE=@@SQL_MODE, SQL_MODE=')NO_AUTO_VALUE_ON_ZERO/;
 
 /**
- * The start of a statement, with spaces for the marks of `!` comments, which hold code. Every position stays the same.
+ * The start of a statement. MySQL runs the text inside a `!` comment, so spaces replace the comment's delimiters, and
+ * every position stays the same.
  */
 const headOf = (text: string): string =>
   text.slice(0, HEAD_BYTES).replace(/\/\*M?!\d*|\*\//g, (mark) => ' '.repeat(mark.length));
@@ -67,8 +68,8 @@ export function createdBy(program: string): { readonly kind: string; readonly na
 export const triggerTableOf = (program: string): string | undefined => CREATED.exec(headOf(program))?.[3];
 
 /**
- * Decides what the loader does with a statement. It removes a definer, so that the service's own login becomes that,
- * and the database's name in a trigger's head. It changes no byte of a body or of a row.
+ * Decides what the loader does with a statement. It removes a DEFINER clause, so that the service's own login becomes
+ * the definer. It also removes the database's name from a trigger's head. It changes no byte of a body or of a row.
  */
 export function stepOf(text: string): LoadStep {
   if (text.startsWith('INSERT ')) return { kind: 'run', text };
@@ -76,22 +77,22 @@ export function stepOf(text: string): LoadStep {
   if (DUMP_MODE.test(text.slice(0, HEAD_BYTES))) return { kind: 'run', text: text.replace(DUMP_MODE, ROWS_MODE) };
   if (SERVER_WIDE.test(head)) return { kind: 'skip' };
 
-  const [, used] = USE.exec(head) ?? [];
-  if (used !== undefined) return { kind: 'database', name: unquoted(used) };
+  const [, usedDatabase] = USE.exec(head) ?? [];
+  if (usedDatabase !== undefined) return { kind: 'database', name: unquoted(usedDatabase) };
   const [start, verb, name] = DATABASE.exec(head) ?? [];
   if (start !== undefined && name !== undefined) {
-    const characters = head.slice(start.length).match(CHARACTERS);
+    const characters = head.slice(start.length).match(CHARSET_OPTIONS);
     const options = characters && `ALTER DATABASE ${characters.join(' ')}`;
     if (verb?.toUpperCase() === 'CREATE')
       return { kind: 'database', name: unquoted(name), ...(options && { options }) };
     return options ? { kind: 'program', text: options, trial: options } : { kind: 'skip' };
   }
 
-  const [whole, definer, ofTrigger, ofTable, enable] = PROGRAM.exec(head)?.indices ?? [];
+  const [whole, definer, triggerDatabase, tableDatabase, enable] = PROGRAM.exec(head)?.indices ?? [];
   if (whole === undefined)
     return { kind: 'run', text: text.startsWith('CREATE TABLE ') ? text.replace(SEQUENCE, '$1') : text };
   // The last range is cut first, so that the positions of the others stay valid.
-  const cut = (from: string): string => [ofTable, ofTrigger, definer].reduce<string>(withoutRange, from);
+  const cut = (from: string): string => [tableDatabase, triggerDatabase, definer].reduce<string>(withoutRange, from);
   // An event must not change the rows while they wait to be put in place.
   const trial = enable ? `${text.slice(0, enable[0])}DISABLE${text.slice(enable[1])}` : text;
   return { kind: 'program', text: cut(text), trial: cut(trial) };
@@ -101,6 +102,6 @@ export function stepOf(text: string): LoadStep {
 function withoutRange(text: string, range: readonly [number, number] | undefined): string {
   if (range === undefined) return text;
   const [start, end] = range;
-  const kept = text.slice(start, end).match(/\s*\*\/[^]*$|\s+$/)?.[0] ?? '';
-  return text.slice(0, start) + kept + text.slice(end);
+  const ending = text.slice(start, end).match(/\s*\*\/[^]*$|\s+$/)?.[0] ?? '';
+  return text.slice(0, start) + ending + text.slice(end);
 }

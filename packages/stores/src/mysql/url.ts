@@ -25,11 +25,14 @@ export interface MysqlAddress {
 export function parseAdminUrl(text: string, secret: string): Outcome<MysqlAddress> {
   const url = URL.parse(text.trim());
   const form = `mysql://USER:PASSWORD@HOST:PORT, with at most ssl-ca=FILE and ssl-mode=${TLS_MODES.join('|')}`;
-  const unfit = refused(refusal('mysql-unfit', `The secret ${secret} is not a URL of the form ${form}.`));
-  if (url === null || !['mysql:', 'mariadb:'].includes(url.protocol) || !url.username || !url.hostname) return unfit;
-  const { 'ssl-mode': mode, 'ssl-ca': authority, ...others } = Object.fromEntries(url.searchParams);
-  const tls = TLS_MODES.find((one) => one === (mode?.toUpperCase() ?? (authority && 'VERIFY_CA')));
-  if (Object.keys(others).length > 0 || (mode !== undefined && tls === undefined)) return unfit;
+  const invalidUrl = refused(refusal('mysql-unfit', `The secret ${secret} is not a URL of the form ${form}.`));
+  if (url === null || !['mysql:', 'mariadb:'].includes(url.protocol) || !url.username || !url.hostname)
+    return invalidUrl;
+
+  const { 'ssl-mode': mode, 'ssl-ca': authority, ...unknownParameters } = Object.fromEntries(url.searchParams);
+  // `ssl-ca` without `ssl-mode` means VERIFY_CA.
+  const tls = TLS_MODES.find((candidate) => candidate === (mode?.toUpperCase() ?? (authority && 'VERIFY_CA')));
+  if (Object.keys(unknownParameters).length > 0 || (mode !== undefined && tls === undefined)) return invalidUrl;
   try {
     const user = decodeURIComponent(url.username);
     const password = decodeURIComponent(url.password);
@@ -38,7 +41,7 @@ export function parseAdminUrl(text: string, secret: string): Outcome<MysqlAddres
     const port = Number(url.port || 3_306);
     return ok({ host, port, user, password, ...(tls && { tls }), ...(authority && { authority }) });
   } catch {
-    return unfit;
+    return invalidUrl;
   }
 }
 

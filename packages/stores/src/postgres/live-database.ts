@@ -32,10 +32,10 @@ export function liveDatabaseOf(servers: PostgresServers, grant: MigrationGrant, 
     lockOut: () => servers.lockOutMigration(state, grant.id),
     catalog: () => read(readCatalog),
     async advice(output) {
-      const found = await read((session) => session.query<{ name: string }>(INVALID_INDEXES));
-      const invalid = bounded(found.ok ? found.value.map(({ name }) => name) : []);
-      const drop = `An index is invalid. Before you retry, run DROP INDEX IF EXISTS ${invalid.join(', ')}.`;
-      return [...(LOCK_TIMEOUT.test(output) ? [LOCK_ADVICE] : []), ...(invalid.length === 0 ? [] : [drop])];
+      const indexes = await read((session) => session.query<{ name: string }>(INVALID_INDEXES));
+      const invalidNames = bounded(indexes.ok ? indexes.value.map(({ name }) => name) : []);
+      const dropAdvice = `An index is invalid. Before you retry, run DROP INDEX IF EXISTS ${invalidNames.join(', ')}.`;
+      return [...(LOCK_TIMEOUT.test(output) ? [LOCK_ADVICE] : []), ...(invalidNames.length === 0 ? [] : [dropAdvice])];
     },
   });
 }

@@ -37,7 +37,7 @@ export async function loadDatabase(adminUrl: string, request: DatabaseLoad): Pro
 
   const template = await templateFor(adminUrl, dump?.value.outline.extensions ?? []);
   const { settings, differences, isFirst } = await inSession(adminUrl, async (session) => ({
-    differences: await create(session, request, template, dump?.value.outline),
+    differences: await createWithLocale(session, request, template, dump?.value.outline),
     settings: await withUserSuffix({ ...parseUrl(adminUrl), dbname: name }, session),
     isFirst: (await session.query('SELECT FROM pg_database WHERE datname = $1', [owner])).length === 0,
   }));
@@ -52,7 +52,8 @@ export async function loadDatabase(adminUrl: string, request: DatabaseLoad): Pro
       DO ${literal(`BEGIN ${joinRole(name)} END`)}; ALTER ROLE ${role} SET role = ${identifier(owner)}`),
   );
   const loader = loginUrl(settings, { user: name, password, dbname: name });
-  // A database that is replaced hands on its own privileges.
+  // Only a state's first database takes its privileges from the dump. A later one inherits those of the one it
+  // replaces.
   const filled = await fillDatabase(dump.value, { database: name, owner, loader, admin, takesAccess: isFirst, signal });
   if (!filled.ok) return filled;
   await inSession(adminUrl, (session) => session.query(`DROP ROLE ${role}`));
@@ -62,8 +63,10 @@ export async function loadDatabase(adminUrl: string, request: DatabaseLoad): Pro
 /** Chooses `template1` if it may hold one of the extensions. A superuser gives them to new databases that way. */
 async function templateFor(adminUrl: string, extensions: readonly string[]): Promise<'template0' | 'template1'> {
   if (extensions.length === 0) return 'template0';
-  const given = await untrustedIn(formatUrl({ ...parseUrl(adminUrl), dbname: 'template1' }));
-  return given === null || extensions.some((one) => given.includes(one)) ? 'template1' : 'template0';
+  const inTemplate = await untrustedIn(formatUrl({ ...parseUrl(adminUrl), dbname: 'template1' }));
+  return inTemplate === null || extensions.some((extension) => inTemplate.includes(extension))
+    ? 'template1'
+    : 'template0';
 }
 
 /** Reads an archive with the oldest `pg_restore` that fits both the server and its format. Throws if it is damaged. */
@@ -88,47 +91,54 @@ export async function openDump(path: string, owner: string, reader: number | Pro
     }
   }
 
-  const found = await findPrograms(isGiven ? reader.major : reader, 'client');
-  if (!found.ok) return found;
+  const clientPrograms = await findPrograms(isGiven ? reader.major : reader, 'client');
+  if (!clientPrograms.ok) return clientPrograms;
   const reason = `A newer pg_dump wrote the dump, and this machine has only PostgreSQL ${installed.at(-1)?.major}.`;
   const remedy = 'Install the client of that pg_dump’s version, such as postgresql-client-18, or dump as plain SQL.';
   return refused(refusal('postgres-programs-missing', reason, { remedy }));
 }
 
-const PRESENT = `SELECT pg_encoding_to_char(encoding) AS encoding, datcollate AS collation, datctype AS ctype,
+const LOCALE_QUERY = `SELECT pg_encoding_to_char(encoding) AS encoding, datcollate AS collation, datctype AS ctype,
   coalesce(to_jsonb(d)->>'datlocale', to_jsonb(d)->>'daticulocale') AS provided
   FROM pg_database d WHERE datname = $1`;
 
 /** Creates the database with the dump's encoding and locale if the server can, and otherwise names the difference. */
-async function create(
+async function createWithLocale(
   session: Session,
   { state, name }: DatabaseLoad,
   template: 'template0' | 'template1',
   outline: Outline | undefined,
 ): Promise<readonly string[]> {
   const { LOCALE_PROVIDER, ...origin } = outline?.origin ?? {};
-  // Version 14 knows no providers, and a later one takes the template's unless it is told.
+  // PostgreSQL 14 has no locale providers. Later versions use the template's provider unless the statement names one.
   const provider = (await majorOf(session)) < 15 ? [] : [`LOCALE_PROVIDER ${LOCALE_PROVIDER ?? 'libc'}`];
   const options = [...provider, ...Object.entries(origin).map((pair) => pair.join(' '))].join(' ');
   const isRecorded = 'ENCODING' in origin;
-  const like = (): Promise<void> => createLike(session, state, name, template);
-  await (isRecorded ? createLike(session, state, name, template, readable(options)).catch(like) : like());
+  const createWithDefaults = (): Promise<void> => createLike(session, state, name, template);
+  await (isRecorded
+    ? createLike(session, state, name, template, readable(options)).catch(createWithDefaults)
+    : createWithDefaults());
 
-  const [created] = await session.query<Record<string, string | null>>(PRESENT, [name]);
+  const [created] = await session.query<Record<string, string | null>>(LOCALE_QUERY, [name]);
   if (outline === undefined || created === undefined) return [];
   const { ENCODING, LOCALE, LC_COLLATE = LOCALE, LC_CTYPE = LOCALE, ICU_LOCALE, BUILTIN_LOCALE } = origin;
-  const before = describeLocale(ENCODING, LC_COLLATE, LC_CTYPE, ICU_LOCALE ?? BUILTIN_LOCALE);
-  const now = describeLocale(created['encoding'], created['collation'], created['ctype'], created['provided']);
+  const dumpedLocale = describeLocale(ENCODING, LC_COLLATE, LC_CTYPE, ICU_LOCALE ?? BUILTIN_LOCALE);
+  const createdLocale = describeLocale(
+    created['encoding'],
+    created['collation'],
+    created['ctype'],
+    created['provided'],
+  );
   if (!isRecorded) {
     return [
-      `The dump records no locale, time zone or search path, so the database has ${now} and this server’s settings. ` +
+      `The dump records no locale, time zone or search path, so the database has ${createdLocale} and this server’s settings. ` +
         'pg_dump -Fc would keep them.',
     ];
   }
-  if (before === now) return [];
+  if (dumpedLocale === createdLocale) return [];
   const cause = template === 'template1' ? 'Its extensions come with the locale of template1' : 'This server lacks it';
   return [
-    `The database had the encoding and locale ${before}. ${cause}, so it now has ${now}, ` +
+    `The database had the encoding and locale ${dumpedLocale}. ${cause}, so it now has ${createdLocale}, ` +
       'and may sort text and compare case differently.',
   ];
 }

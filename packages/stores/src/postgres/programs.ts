@@ -41,16 +41,20 @@ export async function findPrograms(
   state?: StateContract,
 ): Promise<Outcome<Programs>> {
   const installed = await installedPrograms(need, path);
-  const fitting = installed.filter((one) => (need === 'server' ? one.major === major : one.major >= major));
-  // A server that Idunn does not run may have extensions that only the machine's packages bring.
+  const fitting = installed.filter((installation) =>
+    need === 'server' ? installation.major === major : installation.major >= major,
+  );
+  // A server that Idunn does not run may have extensions that only the machine's packages bring. So those packages are
+  // preferred to Idunn's installations.
   const isForeign = state?.postgres !== undefined && !('within' in state.postgres.secret);
-  const own = isForeign
+  const idunnDirectories = isForeign
     ? await Promise.all(installedServers('postgres').map((bin) => realpath(bin).catch(() => bin)))
     : [];
-  const found = fitting.find(({ directory }) => !own.includes(directory)) ?? fitting[0];
-  if (found !== undefined) return ok(found);
-  const others = [...new Set(installed.map((one) => one.major))].join(' and ');
-  const reason = `This machine lacks the ${need} programs of PostgreSQL ${major}${others && `; it has ${others}`}.`;
+  const chosen = fitting.find(({ directory }) => !idunnDirectories.includes(directory)) ?? fitting[0];
+  if (chosen !== undefined) return ok(chosen);
+
+  const otherVersions = [...new Set(installed.map((installation) => installation.major))].join(' and ');
+  const reason = `This machine lacks the ${need} programs of PostgreSQL ${major}${otherVersions && `; it has ${otherVersions}`}.`;
   return refused(refusal('postgres-programs-missing', reason, { remedy: howToInstall(major, need) }));
 }
 
@@ -65,7 +69,9 @@ export async function installedPrograms(need: Need, path = process.env['PATH'] ?
   const files = [...new Set(await Promise.all(links.map((link) => realpath(link))))];
   // On Debian, /usr/bin/pg_dump leads to a wrapper that chooses a version by itself.
   const directories = files.filter((file) => basename(file) === 'pg_dump').map((file) => dirname(file));
-  const complete = directories.filter((one) => NEEDED[need].every((name) => findProgram(name, one) !== null));
+  const complete = directories.filter((directory) =>
+    NEEDED[need].every((name) => findProgram(name, directory) !== null),
+  );
   return (await Promise.all(complete.map(identify))).flat().toSorted((a, b) => a.major - b.major);
 }
 

@@ -32,7 +32,7 @@ export class DatabaseRestore {
   readonly #id: string;
   readonly #incoming: string;
   readonly #replaced: string;
-  /** These exist only if the restore undoes a migration. */
+  /** The clone and the settings database exist only if the restore undoes a migration. */
   readonly #clone: string;
   readonly #settings: string;
 
@@ -46,16 +46,16 @@ export class DatabaseRestore {
     this.#settings = sideDatabaseOf(state, 'settings', grantIdOf(id));
   }
 
-  /** Refuses while a session would block the rename. The undo of a migration waits on this code, and tries again. */
+  /** Refuses while a session would block the rename. On this refusal, the undo of a migration waits and tries again. */
   checkSessions(): Promise<Outcome<unknown>> {
-    const own = databaseOf(this.#state);
+    const liveName = databaseOf(this.#state);
     return onServer(this.#servers, this.#state, async (session) => {
-      const roles = await foreignRolesIn(session, own);
+      const roles = await foreignRolesIn(session, liveName);
       if (roles.length === 0) return ok(null);
-      const reason = `The database ${own} has sessions that Idunn may not end, of: ${roles.join(', ')}.`;
+      const reason = `The database ${liveName} has sessions that Idunn may not end, of: ${roles.join(', ')}.`;
       const remedy =
         'Close those connections, or run as a superuser: ' +
-        `SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE datname = ${literal(own)};`;
+        `SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE datname = ${literal(liveName)};`;
       return refused(refusal('postgres-unavailable', reason, { remedy }));
     });
   }
@@ -66,8 +66,8 @@ export class DatabaseRestore {
 
   /** The schema of a database that the server still has from an earlier start, or else `null`. */
   async survivingSchema(): Promise<Outcome<string | null>> {
-    const known = await this.#servers.ensureRow(this.#state);
-    if (!known.ok) return known;
+    const ensured = await this.#servers.ensureRow(this.#state);
+    if (!ensured.ok) return ensured;
     return onServer(this.#servers, this.#state, async (session) => {
       const query = `SELECT state_schema FROM idunn.lease, pg_database
         WHERE state_id = $1 AND claim IS NOT NULL AND datname = $2`;
@@ -84,9 +84,9 @@ export class DatabaseRestore {
     const state = this.#state;
     const row = await this.#servers.ensureRow(state);
     const cleared = row.ok ? await dropIncoming(this.#servers, state) : row;
-    const found = cleared.ok ? await this.#survey() : cleared;
-    if (!found.ok) return found;
-    const { hasClone, warnings } = found.value;
+    const survey = cleared.ok ? await this.#survey() : cleared;
+    if (!survey.ok) return survey;
+    const { hasClone, warnings } = survey.value;
     const loaded = hasClone ? ok([]) : await this.#loadDump(file, signal);
     return loaded.ok ? ok([...loaded.value, ...warnings]) : loaded;
   }
@@ -113,17 +113,18 @@ export class DatabaseRestore {
   /** Renames both databases and raises the epoch, in one transaction. Every role must be locked out. */
   swap(row: RestoredRow): Promise<Outcome<unknown>> {
     const state = this.#state;
-    const own = databaseOf(state);
+    const liveName = databaseOf(state);
     return onServer(this.#servers, state, async (session) => {
       const isCloned = await hasDatabase(session, this.#clone);
       const placing = isCloned
-        ? `${rename(this.#clone, own)} ALTER DATABASE ${identifier(own)} ALLOW_CONNECTIONS true;`
-        : rename(this.#incoming, own);
-      if (!(await hasDatabase(session, own))) return this.#commit(session, row, placing);
-      const like = (await hasDatabase(session, this.#settings)) ? this.#settings : own;
-      if (!isCloned) await copySettings(session, like, this.#incoming);
-      await signalSessions(session, own);
-      return this.#commit(session, row, rename(own, this.#replaced) + placing);
+        ? `${rename(this.#clone, liveName)} ALTER DATABASE ${identifier(liveName)} ALLOW_CONNECTIONS true;`
+        : rename(this.#incoming, liveName);
+      if (!(await hasDatabase(session, liveName))) return this.#commit(session, row, placing);
+
+      const settingsSource = (await hasDatabase(session, this.#settings)) ? this.#settings : liveName;
+      if (!isCloned) await copySettings(session, settingsSource, this.#incoming);
+      await signalSessions(session, liveName);
+      return this.#commit(session, row, rename(liveName, this.#replaced) + placing);
     });
   }
 
@@ -146,8 +147,8 @@ export class DatabaseRestore {
 
   /** Whether `swap` has committed. Waits for one that a dead daemon left running. */
   async isSwapped(): Promise<Outcome<boolean>> {
-    const known = await this.#servers.ensureRow(this.#state);
-    if (!known.ok) return known;
+    const ensured = await this.#servers.ensureRow(this.#state);
+    if (!ensured.ok) return ensured;
     return onServer(this.#servers, this.#state, async (session) => {
       const query = 'SELECT restored FROM idunn.lease WHERE state_id = $1 FOR SHARE';
       const [row] = await session.query<{ restored: string | null }>(query, [this.#state.stateId]);
@@ -161,10 +162,10 @@ export class DatabaseRestore {
       // The service need not wait for a drop that fails: the answer then names the database.
       if (!keepsOld) await dropSide(session, this.#replaced).catch(() => {});
       const isKept = (await sideDatabases(session, this.#state)).includes(this.#replaced);
-      const held = (await lostBySwap(session, this.#replaced)).map((name) => `, with ${name}`).join('');
+      const leftBehind = (await lostBySwap(session, this.#replaced)).map((name) => `, with ${name}`).join('');
       const slots = await session.query('SELECT 1 FROM pg_replication_slots WHERE database = $1', [this.#replaced]);
-      const danger = slots.length > 0 ? ' (the server keeps all WAL until you drop that slot)' : '';
-      return ok(isKept ? [`${MARKS.keptDatabase}${this.#replaced}${held}${danger}`] : []);
+      const walWarning = slots.length > 0 ? ' (the server keeps all WAL until you drop that slot)' : '';
+      return ok(isKept ? [`${MARKS.keptDatabase}${this.#replaced}${leftBehind}${walWarning}`] : []);
     });
   }
 

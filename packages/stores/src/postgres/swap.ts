@@ -12,8 +12,8 @@ import { type RowVerdict, readRow, refusalOf, stopIf, underRow } from './row.ts'
 const READ_PATIENCE_MS = 2_000;
 
 /**
- * The row, or `null` if there is none. Readers take a row without a holder as proof that no earlier holder writes. So
- * this first finishes step 2 of an interrupted swap, and is refused if it cannot (P1).
+ * Reads the lease row, or `null` if there is none. Readers take a row without a holder as proof that no earlier holder
+ * writes. So this first ends the sessions that an interrupted swap has left, and refuses if it cannot (P1).
  */
 export async function readRows(db: StateDatabase): Promise<Outcome<LeaseRows | null>> {
   const row = await readRow(db);
@@ -35,12 +35,13 @@ export async function swap(db: StateDatabase, files: LeasePort, request: SwapReq
   if (request.to.epoch <= request.from.epoch) throw new RangeError('an epoch only rises');
   const untilMs = db.clock.monotonicMs() + request.deadlineMs;
   const locked = await lock(db, revocation(db, request), untilMs);
-  if (locked !== 'done') return answerOf(db, locked);
+  if (locked !== 'done') return toSwapAnswer(db, locked);
   if (!(await endSessions(db, untilMs)).ok) return ok({ kind: 'busy', store: db.store.id });
+
   // The file is written before the grant, because the engine does not repeat a swap that the server's row shows as
   // done.
   const copied = await copyToFile(db, files, request);
-  return copied.kind === 'swapped' ? answerOf(db, await grant(db, request.to)) : ok(copied);
+  return copied.kind === 'swapped' ? toSwapAnswer(db, await grant(db, request.to)) : ok(copied);
 }
 
 const isAt = ({ epoch, activation }: SwapRequest['from']): string =>
@@ -58,7 +59,8 @@ function revocation(db: StateDatabase, { from, to, overlap }: SwapRequest): Lock
     stopIf(`NOT ${isAt(from)} AND NOT ${isAt(revoked)}`, 'differs'),
     successor === null ? '' : stopIfSpent(successor),
   ];
-  // Builds may overlap. Fleets never do.
+  // Choose the roles to lock. With overlap, those are the `holder` roles and every role of another fleet, because
+  // fleets never overlap. Without it, they are all but the successor's.
   const which = overlap
     ? `kind = 'holder' OR fleet <> ${literal(db.fleet)}`
     : `name IS DISTINCT FROM ${literal(successor?.name ?? null)}`;
@@ -93,7 +95,7 @@ async function copyToFile({ state }: StateDatabase, files: LeasePort, request: S
   return { kind: 'unknown', because: `the lease file in ${state.root} already has lease ${from.epoch}` };
 }
 
-async function answerOf(db: StateDatabase, verdict: RowVerdict): Promise<Outcome<SwapAnswer>> {
+async function toSwapAnswer(db: StateDatabase, verdict: RowVerdict): Promise<Outcome<SwapAnswer>> {
   if (verdict === 'done') return ok({ kind: 'swapped' });
   const rows = verdict === 'differs' ? await requireRows(db) : await refusalOf(db, verdict);
   return rows.ok ? ok({ kind: 'differs', rows: rows.value }) : rows;

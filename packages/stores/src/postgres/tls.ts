@@ -17,7 +17,8 @@ export async function tlsAttempts(settings: ConnectionSettings): Promise<readonl
     ...(sslcert && { cert: await readFile(sslcert) }),
     ...(sslkey && { key: await readFile(sslkey) }),
     rejectUnauthorized: sslrootcert !== undefined || sslmode.startsWith('verify-'),
-    // Anybody can get a certificate from a public authority, so there only the name proves something.
+    // Skip the host name check only for an authority from a file. Anybody can get a certificate from a public
+    // authority, so with those only the name proves something.
     ...(ca && sslmode !== 'verify-full' && { checkServerIdentity: () => undefined }),
   };
   if (sslmode === 'allow') return [false, tls];

@@ -18,17 +18,18 @@ export interface TrimOrders {
 /** Deletes from a copy all but its databases, and its file stores if they are wanted. It follows no link. */
 export async function trimCopy(orders: TrimOrders, directory = '.'): Promise<void> {
   const { copy, state, keepsUploads, draft } = orders;
-  const kept = state.stores.filter(({ kind }) => kind === 'sqlite' || keepsUploads);
-  const isStore = (path: string): boolean => kept.some((store) => store.path === path);
+  const keptStores = state.stores.filter(({ kind }) => kind === 'sqlite' || keepsUploads);
+  const isStore = (path: string): boolean => keptStores.some((store) => store.path === path);
   for (const path of readdirSync(join(copy, directory)).map((name) => join(directory, name))) {
     const name = join(copy, path);
     const status = lstatSync(name, { throwIfNoEntry: false });
     // A rewrite has deleted this side file.
     if (status === undefined) continue;
-    const isUpload = kept.some((store) => store.kind === 'files' && path.startsWith(`${store.path}/`));
-    const isAbove = status.isDirectory() && kept.some((store) => store.path.startsWith(`${path}/`));
-    if (!isUpload && !isAbove && !isStore(path)) {
-      // The rewrite of its database still needs a log, and then deletes it.
+    const isUpload = keptStores.some((store) => store.kind === 'files' && path.startsWith(`${store.path}/`));
+    const containsStore = status.isDirectory() && keptStores.some((store) => store.path.startsWith(`${path}/`));
+    if (!isUpload && !containsStore && !isStore(path)) {
+      // Keep a side file of an existing database store. The rewrite of that database needs its log, and then deletes
+      // it.
       const database = path.replace(SIDE_FILE, '');
       if (!isStore(database) || !lstatSync(join(copy, database), { throwIfNoEntry: false })) await removeTree(name);
     } else if (status.isDirectory()) await trimCopy(orders, path);

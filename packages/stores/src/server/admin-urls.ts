@@ -55,9 +55,9 @@ export class AdminUrls<Settings> {
    * Runs a secret's command. If that fails, the last URL stays in use, so that a vault's outage blocks no restart (I9).
    */
   async #run(secret: SecretGrant, last: CommandRun<Settings> | undefined): Promise<Outcome<Settings>> {
-    const known = await last?.answer;
-    const read = await readUrl(known?.ok ? hurried(secret) : secret, this.#sources, this.#form);
-    return read.ok || !known?.ok ? read : known;
+    const previous = await last?.answer;
+    const fresh = await readUrl(previous?.ok ? hurried(secret) : secret, this.#sources, this.#form);
+    return fresh.ok || !previous?.ok ? fresh : previous;
   }
 }
 

@@ -19,11 +19,14 @@ export function claimOfBoth(
 ): Evidence<OwnerClaim> {
   if (file.kind === 'unknown' || server === null) return file;
   if (file.kind === 'absent' || server.fleet !== fleet) return seen(server);
-  const isLater = hasSameOwner(file.value, server) && file.value.highestEpoch > server.highestEpoch;
-  return isLater || file.value.fleet !== fleet ? file : seen(server);
+  const isFileNewer = hasSameOwner(file.value, server) && file.value.highestEpoch > server.highestEpoch;
+  return isFileNewer || file.value.fleet !== fleet ? file : seen(server);
 }
 
-/** Notes in the marker that the server has taken a claim. Returns the `over` for the file's claim. */
+/**
+ * Notes in the marker that the server has taken a claim. Returns the claim that the write of the file may replace:
+ * `over`, or the file's own claim if that is an earlier one of the same owner.
+ */
 export async function noteClaim(
   state: StateContract,
   files: LeasePort,
@@ -33,7 +36,7 @@ export async function noteClaim(
   const [marker, file] = await Promise.all([readMarker(state), files.readClaim(state)]);
   // A failure blocks no start. The marker then keeps a lower epoch, until the next claim.
   if (marker.ok && marker.value) await writeMarker(state, { ...marker.value, claim }, marker.value.tried);
-  const isEarlier =
+  const isFileBehind =
     file.kind === 'seen' && hasSameOwner(file.value, over) && file.value.highestEpoch < (over?.highestEpoch ?? 0);
-  return isEarlier ? file.value : over;
+  return isFileBehind ? file.value : over;
 }

@@ -22,21 +22,27 @@ export async function loadBackup(
   backup: VerifiedBackup,
   signal: AbortSignal,
 ): Promise<Outcome<VerifiedBackup>> {
-  const isBare = restoresOnly('database', backup);
-  const surviving = order.keepsDatabase === true && !isBare ? await database.survivingSchema() : ok(null);
-  if (!surviving.ok) return surviving;
-  if (surviving.value !== null) {
+  const isBareDump = restoresOnly('database', backup);
+  const survivingSchema = order.keepsDatabase === true && !isBareDump ? await database.survivingSchema() : ok(null);
+  if (!survivingSchema.ok) return survivingSchema;
+  if (survivingSchema.value !== null) {
     const warnings = [...(backup.warnings ?? []), 'The server still has the database, so Idunn kept it.'];
-    // The database that stays may have had later migrations than the backup's.
+    // Drop the backup's data version, because the database that stays may have had later migrations.
     const { revision: _revision, migratedBy: _migratedBy, ...files } = backup;
-    return ok({ ...files, digest: restoringOnly('files', backup.digest), stateSchema: surviving.value, warnings });
+    return ok({
+      ...files,
+      digest: restoringOnly('files', backup.digest),
+      stateSchema: survivingSchema.value,
+      warnings,
+    });
   }
+
   const sessions = await database.checkSessions();
   if (!sessions.ok) return sessions;
-  const unpacked = join(order.unpacked, dumpNameOf(kind));
+  const unpackedDump = join(order.unpacked, dumpNameOf(kind));
   const hasDump = order.manifest?.stores.some((store) => store.kind === kind);
-  const loaded = await database.load(isBare ? order.file : hasDump ? unpacked : null, signal);
-  await unlinkIfThere(unpacked);
+  const loaded = await database.load(isBareDump ? order.file : hasDump ? unpackedDump : null, signal);
+  await unlinkIfThere(unpackedDump);
   if (!loaded.ok) return loaded;
   const warnings = [...(backup.warnings ?? []), ...loaded.value];
   return ok({ ...backup, ...(warnings.length > 0 && { warnings }) });

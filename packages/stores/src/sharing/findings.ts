@@ -1,3 +1,5 @@
+// Finds out whether two builds can use a service's SQLite databases at once, by their journal modes and schemas.
+
 import type { StateContract, StateStore } from '@idunn/config';
 import { type CopyContext, runProgram } from '@idunn/kernel/helper';
 import type { RunsAs } from '@idunn/system/user/setpriv';
@@ -44,28 +46,28 @@ export interface SharingFindings {
 const inspect = (orders: InspectorOrders, context: CopyContext): Promise<InspectorAnswer> =>
   runProgram<InspectorAnswer>(INSPECTOR, orders, { ...context, answerLimit: ANSWER_LIMIT });
 
-const databasesOf = (found: InspectorAnswer): readonly InspectedDatabase[] =>
-  found.kind === 'failed' ? [] : found.databases;
+const databasesOf = (answer: InspectorAnswer): readonly InspectedDatabase[] =>
+  answer.kind === 'failed' ? [] : answer.databases;
 
 /**
  * Why two builds cannot share the databases, or `null`. Outside WAL mode, one build's readers and the other's writers
  * lock each other out. A database that cannot be checked is not shared (I10).
  */
-function whyUnshared(found: InspectorAnswer, when = ''): string | null {
-  if (found.kind === 'failed') return `Idunn cannot read the databases${when}: ${found.because}`;
-  const odd = found.databases.find(({ mode }) => mode !== 'wal');
-  if (odd === undefined) return null;
-  return odd.mode === 'encrypted'
-    ? `${odd.path} is encrypted, so Idunn cannot check it`
-    : `${odd.path} is not in WAL mode${when} (PRAGMA journal_mode = WAL sets it)`;
+function whyUnshared(answer: InspectorAnswer, when = ''): string | null {
+  if (answer.kind === 'failed') return `Idunn cannot read the databases${when}: ${answer.because}`;
+  const notInWal = answer.databases.find(({ mode }) => mode !== 'wal');
+  if (notInWal === undefined) return null;
+  return notInWal.mode === 'encrypted'
+    ? `${notInWal.path} is encrypted, so Idunn cannot check it`
+    : `${notInWal.path} is not in WAL mode${when} (PRAGMA journal_mode = WAL sets it)`;
 }
 
 export const whyLiveUnshared = async ({ root, stores }: StateContract, context: CopyContext): Promise<string | null> =>
   whyUnshared(await inspect({ root, stores }, context));
 
 /**
- * Reads the schemas of a copy on which no program has run. The returned function compares them with the schemas then,
- * and checks the journal modes of the live files and of the copy.
+ * Reads the schemas of a copy on which no program has run. Call the returned function after the new version has run. It
+ * compares the schemas before and after, and checks the journal modes of the live files and of the copy.
  */
 export async function watchSchemas(
   { root, stores }: StateContract,
@@ -74,29 +76,34 @@ export async function watchSchemas(
 ): Promise<(isChanged: boolean) => Promise<SharingFindings>> {
   const live = await inspect({ root, stores }, context);
   const known = databasesOf(live).map(({ path }) => path);
-  // The users of a container with a range of ids cannot read each other's files.
+  // Inspect as the program's user, except for a container with a range of ids, whose users cannot read each other's
+  // files.
   const as = copy.runs === null || copy.runs.range !== undefined ? {} : { as: copy.runs };
   const orders = { root: copy.path, stores, known, readsSchemas: true, ...as } as const;
   const before = await inspect(orders, context);
-  const missing = known.find((path) => !databasesOf(before).some((one) => one.path === path));
+  const missing = known.find((path) => !databasesOf(before).some((database) => database.path === path));
+
   return async (isChanged) => {
     const after = isChanged ? await inspect(orders, context) : before;
-    const unread = before.kind === 'failed' ? whyUnshared(before, ' of the copy') : null;
-    const lack = missing === undefined ? null : `the copy lacks ${missing}, so Idunn cannot compare its schema`;
-    const ofNew = isChanged || after.kind === 'failed' ? whyUnshared(after, ' after the new version has run') : null;
+    const whyUnreadable = before.kind === 'failed' ? whyUnshared(before, ' of the copy') : null;
+    const whyIncomplete =
+      missing === undefined ? null : `the copy lacks ${missing}, so Idunn cannot compare its schema`;
+    const whyUnsharedAfter =
+      isChanged || after.kind === 'failed' ? whyUnshared(after, ' after the new version has run') : null;
     const isRead = before.kind === 'inspected' && after.kind === 'inspected';
     const compared = isRead ? compareDatabases(before.databases, after.databases) : { changes: [], breaks: [] };
-    return { ...compared, unshared: whyUnshared(live) ?? unread ?? lack ?? ofNew };
+    return { ...compared, unshared: whyUnshared(live) ?? whyUnreadable ?? whyIncomplete ?? whyUnsharedAfter };
   };
 }
 
 function compareDatabases(before: readonly InspectedDatabase[], after: readonly InspectedDatabase[]) {
   const paths = [...new Set([...before, ...after].map(({ path }) => path))];
   const compared = paths.map((path) => {
-    const catalogIn = (all: readonly InspectedDatabase[]) => all.find((one) => one.path === path)?.catalog ?? NO_TABLES;
+    const catalogIn = (databases: readonly InspectedDatabase[]) =>
+      databases.find((database) => database.path === path)?.catalog ?? NO_TABLES;
     const { changes, breaks } = compareCatalogs(catalogIn(before), catalogIn(after));
-    const named = (text: string): string => (paths.length === 1 ? text : `${text} in ${path}`);
-    return { changes: changes.map(named), breaks: breaks.map(named) };
+    const withPath = (text: string): string => (paths.length === 1 ? text : `${text} in ${path}`);
+    return { changes: changes.map(withPath), breaks: breaks.map(withPath) };
   });
   return { changes: compared.flatMap(({ changes }) => changes), breaks: compared.flatMap(({ breaks }) => breaks) };
 }

@@ -33,7 +33,7 @@ function inspect(path: string): readonly InspectedDatabase[] {
   if (orders.readsSchemas !== true) return [{ path, mode }];
   // The connection stays open: closing it would write the log into the database, which looks like a migration.
   const database = openAnySchema(file.name, 0);
-  held.push(database);
+  openConnections.push(database);
   return [{ path, mode, catalog: readSqliteCatalog(database) }];
 }
 
@@ -46,5 +46,6 @@ function answer(): InspectorAnswer {
   }
 }
 
-const held: unknown[] = [];
+const openConnections: unknown[] = [];
+// The process kills itself, so that no connection is closed on the way out.
 process.stdout.write(`${JSON.stringify(answer())}\n`, () => process.kill(process.pid, 'SIGKILL'));

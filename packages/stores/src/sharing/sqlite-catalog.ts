@@ -23,26 +23,26 @@ export function readSqliteCatalog(database: DatabaseSync): SqliteCatalog {
   const query: Query = (text, name) => database.prepare(text).all(String(name));
   const objects = query('SELECT type, lower(name) AS name, sql FROM sqlite_schema WHERE name NOT GLOB ?', 'sqlite_*');
   const isTable = ({ type }: Row): boolean => type === 'table' || type === 'view';
-  const other = ({ type, name, sql }: Row) => ({
+  const withDigest = ({ type, name, sql }: Row) => ({
     name: `${String(type)} ${String(name)}`,
     digest: digestBytes(tokensOf(sql).join(' ')),
   });
   return {
     tables: objects.filter(isTable).map((object) => tableOf(query, object)),
     enums: [],
-    others: objects.filter(({ type }) => type !== 'table').map(other),
+    others: objects.filter(({ type }) => type !== 'table').map(withDigest),
   };
 }
 
 function tableOf(query: Query, { type, name, sql }: Row): Table {
-  const about = { name: String(name), kind: type === 'view' ? 'view' : 'table' } as const;
+  const identity = { name: String(name), kind: type === 'view' ? 'view' : 'table' } as const;
   const tokens = tokensOf(sql);
   try {
-    const found = query('SELECT *, lower(name) AS id FROM pragma_table_xinfo(?) ORDER BY pk', name);
-    const names = found.map(({ id }) => String(id));
-    const key = found.filter(({ pk }) => pk !== 0);
+    const columnRows = query('SELECT *, lower(name) AS id FROM pragma_table_xinfo(?) ORDER BY pk', name);
+    const names = columnRows.map(({ id }) => String(id));
+    const primaryKey = columnRows.filter(({ pk }) => pk !== 0);
     const rules = [
-      ...(key.length === 0 ? [] : [['primary key', ...key.map(({ id }) => String(id))]]),
+      ...(primaryKey.length === 0 ? [] : [['primary key', ...primaryKey.map(({ id }) => String(id))]]),
       ...uniqueIndexesOf(query, name),
       ...foreignKeysOf(query, name),
       ...checksOf(tokens).map((check) => ['check', ...check]),
@@ -52,21 +52,22 @@ function tableOf(query: Query, { type, name, sql }: Row): Table {
       const columns = words.length === 0 ? names : names.filter((column) => words.includes(column));
       return { kind, name: `(${words.join(' ')})`, definition: `${kind} ${words.join(' ')}`, columns };
     });
-    return { ...about, columns: found.map((column) => columnOf(column, key.length === 1)), constraints };
+    return { ...identity, columns: columnRows.map((column) => columnOf(column, primaryKey.length === 1)), constraints };
   } catch {
     // Only the program's SQLite has this module or function. Any change of the definition then counts as breaking.
-    const whole = { name: 'definition', type: digestBytes(tokens.join(' ')), notNull: false, default: null };
-    return { ...about, columns: [whole], constraints: [] };
+    const definitionColumn = { name: 'definition', type: digestBytes(tokens.join(' ')), notNull: false, default: null };
+    return { ...identity, columns: [definitionColumn], constraints: [] };
   }
 }
 
-function columnOf({ id, type, notnull, dflt_value: given, pk, hidden }: Row, hasSimpleKey: boolean): Column {
+function columnOf({ id, type, notnull, dflt_value: defaultSql, pk, hidden }: Row, hasSimpleKey: boolean): Column {
+  // SQLite fills in a generated column, and a sole INTEGER primary key, so an insert needs no value for them.
   const isComputed = hidden !== 0 || (pk === 1 && hasSimpleKey && /^integer$/i.test(String(type)));
   return {
     name: String(id),
     type: AFFINITIES.find(([pattern]) => pattern.test(String(type)))?.[1] ?? 'NUMERIC',
     notNull: notnull === 1,
-    default: isComputed ? 'computed' : /^null$/i.test(String(given)) ? null : String(given),
+    default: isComputed ? 'computed' : /^null$/i.test(String(defaultSql)) ? null : String(defaultSql),
   };
 }
 
@@ -101,7 +102,7 @@ function checksOf(tokens: readonly string[]): string[][] {
     if (token !== 'check' || tokens[at + 1] !== '(') return [];
     let depth = 0;
     const rest = tokens.slice(at + 1);
-    const end = rest.findIndex((one) => (depth += Number(one === '(') - Number(one === ')')) === 0);
+    const end = rest.findIndex((next) => (depth += Number(next === '(') - Number(next === ')')) === 0);
     return [rest.slice(1, end)];
   });
 }

@@ -13,7 +13,8 @@ import { inspectDirectory, inspectStore } from './store-file.ts';
 export function inspectState(state: StateContract): Outcome<ReadonlySet<string>> {
   if (isRestoring(state))
     return refused(refusal('restore-unfinished', `A restore is exchanging the stores in ${state.root}.`));
-  const there = new Set<string>();
+
+  const existingIds = new Set<string>();
   const claim = readClaimFile(state.root);
   for (const store of state.stores) {
     if (store.path.startsWith(OWN_FILES)) {
@@ -23,13 +24,14 @@ export function inspectState(state: StateContract): Outcome<ReadonlySet<string>>
     const inspected = inspect(state.root, store.path);
     if (!inspected.ok) return inspected;
   }
+
   for (const carrier of leaseCarriers(state)) {
     const inspected = inspectStore(state.root, carrier.path);
     if (!inspected.ok) return inspected;
-    if (inspected.value === 'there') there.add(carrier.id);
+    if (inspected.value === 'there') existingIds.add(carrier.id);
     else if (claim.kind === 'seen' && claim.value.stores.includes(carrier.id)) {
       return refused(refusal('store-missing', `The store ${carrier.id} of ${state.stateId} is missing.`));
     }
   }
-  return ok(there);
+  return ok(existingIds);
 }

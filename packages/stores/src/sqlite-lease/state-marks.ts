@@ -1,3 +1,5 @@
+// Compares a state root with its marker file, to notice lost or replaced data (I15), and keeps that marker up to date.
+
 import { chmodSync, mkdirSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
@@ -35,7 +37,7 @@ interface LastLook {
  * The paths that the marker watches. The essential file is watched like a store, since a directory of files may well
  * become empty.
  */
-const watchedIn = ({ stores, essential }: StateContract): StateContract['stores'] =>
+const watchedPaths = ({ stores, essential }: StateContract): StateContract['stores'] =>
   essential === undefined ? stores : [...stores, { id: '', kind: 'files', path: essential }];
 
 /** Inspects state roots. An unchanged one costs one `stat` each for the root, the marker and every store. */
@@ -44,7 +46,7 @@ export class StateLooks {
 
   look(state: StateContract): Evidence<StateSight> {
     try {
-      const print = printOf(state);
+      const print = fingerprintOf(state);
       if (print === null) return absent;
       const last = this.#last.get(state.root);
       if (last?.print === print && last.isSettled) return seen(last.sight);
@@ -65,11 +67,11 @@ export class StateLooks {
  * A fingerprint that changes with anything relevant to the result, but not with database writes. `null` if the root is
  * missing.
  */
-function printOf(state: StateContract): string | null {
+function fingerprintOf(state: StateContract): string | null {
   const { root } = state;
-  const top = statSync(root, { bigint: true, throwIfNoEntry: false });
-  if (top?.isDirectory() !== true) return null;
-  const parts = [{ kind: 'marker', path: MARKER_FILE }, ...watchedIn(state)].map(({ kind, path }) => {
+  const rootStatus = statSync(root, { bigint: true, throwIfNoEntry: false });
+  if (rootStatus?.isDirectory() !== true) return null;
+  const parts = [{ kind: 'marker', path: MARKER_FILE }, ...watchedPaths(state)].map(({ kind, path }) => {
     const status = statusOf(join(root, path));
     return [
       path,
@@ -79,7 +81,7 @@ function printOf(state: StateContract): string | null {
       kind === 'sqlite' ? status?.size === 0n : status?.ctimeNs,
     ];
   });
-  return [top.dev, top.ino, top.ctimeNs, ...parts].join();
+  return [rootStatus.dev, rootStatus.ino, rootStatus.ctimeNs, ...parts].join();
 }
 
 interface Survey {
@@ -91,29 +93,34 @@ interface Survey {
 
 function survey(state: StateContract): Survey {
   const { root } = state;
-  const top = statSync(root, { bigint: true });
+  const rootStatus = statSync(root, { bigint: true });
   const marker = readMarker(root);
   const claim = readClaimFile(root);
   if (claim.kind === 'unknown' && marker === null) throw new Error(claim.because);
-  const local = watchedIn(state).filter(({ kind }) => !isServerKind(kind));
+
+  const local = watchedPaths(state).filter(({ kind }) => !isServerKind(kind));
   const epoch = claim.kind === 'seen' ? claim.value.highestEpoch : null;
-  const run = `${identityOf(top, top)}@${epoch}`;
-  const surveyed = { root, status: top, isInUse: marker?.run === run };
-  const found = local.map((store) => ({ ...store, ...surveyStore(surveyed, store, marker?.stores[store.path]) }));
+  const run = `${identityOf(rootStatus, rootStatus)}@${epoch}`;
+  const surveyed = { root, status: rootStatus, isInUse: marker?.run === run };
+  const storeSurveys = local.map((store) => ({
+    ...store,
+    ...surveyStore(surveyed, store, marker?.stores[store.path]),
+  }));
   // Stores that only another build declares keep their notes, because that build may come back.
-  const others = Object.entries(marker?.stores ?? {}).filter(
+  const otherBuildsNotes = Object.entries(marker?.stores ?? {}).filter(
     ([path]) => local.every((store) => store.path !== path) && statusOf(join(root, path)) !== undefined,
   );
-  const notes = found.flatMap(({ path, note }) => (note === undefined ? [] : [[path, note] as const]));
-  const places = found.flatMap(({ path, place }) => (place === undefined ? [] : [[path, place] as const]));
-  const stores = Object.fromEntries([...others, ...notes]);
+  const notes = storeSurveys.flatMap(({ path, note }) => (note === undefined ? [] : [[path, note] as const]));
+  const places = storeSurveys.flatMap(({ path, place }) => (place === undefined ? [] : [[path, place] as const]));
+  const stores = Object.fromEntries([...otherBuildsNotes, ...notes]);
+
   const sight = {
     id: marker?.id ?? null,
     owner: claim.kind === 'seen' ? `${claim.value.fleet}/${claim.value.target}` : null,
     epoch,
-    hasStores: local.length === 0 || found.some(({ exists }) => exists),
-    lacks: found.flatMap(({ lack }) => lack ?? []),
-    places: { '.': `${top.dev}:${top.ino}`, ...Object.fromEntries(places) },
+    hasStores: local.length === 0 || storeSurveys.some(({ exists }) => exists),
+    lacks: storeSurveys.flatMap(({ lack }) => lack ?? []),
+    places: { '.': `${rootStatus.dev}:${rootStatus.ino}`, ...Object.fromEntries(places) },
     isOutdated: marker === null || !isDeepStrictEqual(stores, marker.stores),
     isInUse: surveyed.isInUse,
   };
@@ -137,13 +144,17 @@ export function markState(state: StateContract, marking: Marking): Outcome<strin
     // Drop the claim if a database with a row is gone, because the claim would forbid recreating it.
     const isRowGone = (): boolean => leaseCarriers(state).some(({ path }) => !statusOf(join(root, path))?.size);
     if (marking === 'anew' && isRowGone()) dropOwnerClaim(root);
+
     const { sight, stores, run } = survey(state);
     // A removal may delete the state between the engine's look at it and this call.
     if (marking === 'stopped' && sight.id === null && sight.owner === null) throw new Error('the state was deleted');
     const isInUse = marking === 'update' ? sight.isInUse : marking === 'running';
     const isCurrent = !sight.isOutdated && isInUse === sight.isInUse;
-    const stays = isCurrent || (marking !== 'accept' && marking !== 'anew' && sight.lacks.length > 0);
-    return ok(stays && sight.id !== null ? sight.id : writeMarker(root, sight.id, stores, isInUse ? run : undefined));
+    // While data is missing, only `accept` and `anew` rewrite the marker, because a rewrite would forget the loss.
+    const keepsMarker = isCurrent || (marking !== 'accept' && marking !== 'anew' && sight.lacks.length > 0);
+    return ok(
+      keepsMarker && sight.id !== null ? sight.id : writeMarker(root, sight.id, stores, isInUse ? run : undefined),
+    );
   } catch (error) {
     return refused(refusal('store-unusable', `${join(root, MARKER_FILE)} cannot be written: ${messageOf(error)}.`));
   }

@@ -35,7 +35,7 @@ export function inspectRoot(root: string): Outcome<Owner> {
   if (status?.isDirectory() !== true) {
     return refused(refusal('state-root-missing', `The data directory ${root} is not a directory.`));
   }
-  const unfit = ON_WINDOWS ? shareOf(root) : unfitFileSystem(statfsSync(root).type);
+  const unfit = ON_WINDOWS ? networkShareAt(root) : unfitFileSystem(statfsSync(root).type);
   if (unfit !== null) {
     return refused(refusal('store-filesystem-unfit', `The data directory ${root} lies on ${unfit}.`));
   }
@@ -43,15 +43,15 @@ export function inspectRoot(root: string): Outcome<Owner> {
 }
 
 /** Detects a network share on Windows. The real path of a mapped drive, or of a link to one, begins with its server. */
-const shareOf = (root: string): string | null =>
+const networkShareAt = (root: string): string | null =>
   realpathSync.native(root).startsWith('\\\\') ? 'a network share' : null;
 
 /** Checks that a file store is a directory, reached without symbolic links below the root. */
 export function inspectDirectory(root: string, path: string): Outcome<'there' | 'missing'> {
-  const at = walk(root, path);
-  if (!at.ok) return at;
-  if (at.value === 'missing') return ok('missing');
-  return at.value.isDirectory() ? ok('there') : notPlain(join(root, path), 'it is not a directory');
+  const status = walk(root, path);
+  if (!status.ok) return status;
+  if (status.value === 'missing') return ok('missing');
+  return status.value.isDirectory() ? ok('there') : notPlain(join(root, path), 'it is not a directory');
 }
 
 /**
@@ -59,15 +59,19 @@ export function inspectDirectory(root: string, path: string): Outcome<'there' | 
  * with one link, reached without symbolic links, and visible through one mount only. Returns whether it exists.
  */
 export function inspectStore(root: string, path: string): Outcome<'there' | 'missing'> {
-  const at = walk(root, path);
-  if (!at.ok) return at;
-  if (at.value === 'missing') return ok('missing');
-  if (!at.value.isFile()) return notPlain(join(root, path), 'it is not a regular file');
-  if (at.value.nlink !== 1) return notPlain(join(root, path), `it has ${at.value.nlink} links`);
+  const status = walk(root, path);
+  if (!status.ok) return status;
+  if (status.value === 'missing') return ok('missing');
+  if (!status.value.isFile()) return notPlain(join(root, path), 'it is not a regular file');
+  if (status.value.nlink !== 1) return notPlain(join(root, path), `it has ${status.value.nlink} links`);
   // Windows mounts no single file, and has no overlays.
   if (ON_WINDOWS) return ok('there');
-  const face = secondFace(realpathSync(join(root, path)), parseMounts(readFileSync('/proc/self/mountinfo', 'utf8')));
-  if (face !== null) return refused(refusal('store-mounted', `The store ${join(root, path)}: ${face}.`));
+  const mountProblem = secondFace(
+    realpathSync(join(root, path)),
+    parseMounts(readFileSync('/proc/self/mountinfo', 'utf8')),
+  );
+  if (mountProblem !== null)
+    return refused(refusal('store-mounted', `The store ${join(root, path)}: ${mountProblem}.`));
   return ok('there');
 }
 
@@ -77,15 +81,15 @@ function walk(root: string, path: string): Outcome<Stats | 'missing'> {
   if (segments.some((segment) => segment === '' || segment === '.' || segment === '..')) {
     return notPlain(join(root, path), 'its path leaves the data directory');
   }
-  let found: Stats | 'missing' = 'missing';
+  let lastStatus: Stats | 'missing' = 'missing';
   for (let depth = 1; depth <= segments.length; depth++) {
-    const at = join(root, ...segments.slice(0, depth));
-    const status = lstatSync(at, { throwIfNoEntry: false });
+    const ancestor = join(root, ...segments.slice(0, depth));
+    const status = lstatSync(ancestor, { throwIfNoEntry: false });
     if (status === undefined) return ok('missing');
-    if (status.isSymbolicLink()) return notPlain(at, 'it is a symbolic link');
-    found = status;
+    if (status.isSymbolicLink()) return notPlain(ancestor, 'it is a symbolic link');
+    lastStatus = status;
   }
-  return ok(found);
+  return ok(lastStatus);
 }
 
 const notPlain = (path: string, because: string): Outcome<never> =>
@@ -95,9 +99,9 @@ const notPlain = (path: string, because: string): Outcome<never> =>
 export const makeStoreDirectory = (root: string, path: string, owner: Owner): ReturnType<typeof pinDirectory> =>
   pinDirectory(root, path, (name) => {
     mkdirSync(name, { mode: 0o700 });
-    const made = pinSync(name);
-    if (isRoot() && made?.status.isDirectory() === true) chownSync(made.path, owner.uid, owner.gid);
-    return made;
+    const created = pinSync(name);
+    if (isRoot() && created?.status.isDirectory() === true) chownSync(created.path, owner.uid, owner.gid);
+    return created;
   });
 
 /** Creates an empty store file, and the directories to it, for the state root's owner. */

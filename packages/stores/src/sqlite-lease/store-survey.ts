@@ -71,14 +71,14 @@ function surveyDirectory(path: string, status: BigIntStats, noted: StoreNote['di
   const identity = `${status.ino}:${status.birthtimeNs}`;
   const isMount = isMountPoint(path);
   const place = isMount ? `${status.dev}:${status.ino}` : 'no mount';
-  const isKept = noted?.names.some((name) => statusOf(join(path, name)) !== undefined) === true;
+  const hasRecordedName = noted?.names.some((name) => statusOf(join(path, name)) !== undefined) === true;
   const isRemounted = noted !== undefined && (isMount || noted.isMount) && noted.identity !== identity;
-  if (isRemounted && !isKept) {
-    const how = isMount ? 'has another disk mounted on it' : 'was a mount point and is none now';
-    return { exists: true, place, lack: `${path} ${how}, without the files that it had` };
+  if (isRemounted && !hasRecordedName) {
+    const change = isMount ? 'has another disk mounted on it' : 'was a mount point and is none now';
+    return { exists: true, place, lack: `${path} ${change}, without the files that it had` };
   }
   // Keep the recorded names while any exists, so that a busy directory does not cause constant marker writes.
-  const names = noted !== undefined && isKept ? noted.names : firstNames(path);
+  const names = noted !== undefined && hasRecordedName ? noted.names : firstNames(path);
   return { exists: true, place, ...(names.length > 0 && { note: { directory: { identity, isMount, names } } }) };
 }
 

@@ -11,11 +11,11 @@ export class WarmConnections {
   /** The connection to the file that the path names now. Throws what SQLite throws. */
   open(root: string, store: string): LeaseConnection {
     const path = join(root, store);
-    const known = this.#open.get(path);
-    const fits = known?.current === true;
+    const cached = this.#open.get(path);
+    const isCurrent = cached?.current === true;
     this.#open.delete(path);
-    if (known !== undefined && !fits) known.close();
-    const connection = known !== undefined && fits ? known : new LeaseConnection(root, store);
+    if (cached !== undefined && !isCurrent) cached.close();
+    const connection = cached !== undefined && isCurrent ? cached : new LeaseConnection(root, store);
     // Reinsert, so that the map's first entry is the least recently used.
     this.#open.set(path, connection);
     this.#evict();

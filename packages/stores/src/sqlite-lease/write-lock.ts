@@ -14,13 +14,13 @@ export function writersIn(
   return locks.split('\n').flatMap((line) => {
     // 1: POSIX  ADVISORY  WRITE 4711 fe:00:123456 120 120
     const [, , , kind, pid = '', file = '', from = '', to = ''] = line.trim().split(/\s+/);
-    const [major = '', minor = '', node = ''] = file.split(':');
-    const isFile =
+    const [major = '', minor = '', lockedInode = ''] = file.split(':');
+    const isSameFile =
       Number.parseInt(major, 16) === device.major &&
       Number.parseInt(minor, 16) === device.minor &&
-      Number(node) === inode;
-    const covers = Number(from) <= WRITE_LOCK_BYTE && (to === 'EOF' || Number(to) >= WRITE_LOCK_BYTE);
-    return kind === 'WRITE' && isFile && covers && Number(pid) > 0 ? [Number(pid)] : [];
+      Number(lockedInode) === inode;
+    const coversWriteByte = Number(from) <= WRITE_LOCK_BYTE && (to === 'EOF' || Number(to) >= WRITE_LOCK_BYTE);
+    return kind === 'WRITE' && isSameFile && coversWriteByte && Number(pid) > 0 ? [Number(pid)] : [];
   });
 }
 

@@ -22,9 +22,9 @@ export const rootStore: StorePort = {
   snapshot: snapshotRoot,
   async load({ plan, unpacked, manifest }, backup, context) {
     const state = stateOf(plan);
-    const cramped = manifest && isThere(state.root) ? whyNoRoomBeside(state, dirname(unpacked), manifest) : null;
+    const noRoom = manifest && isThere(state.root) ? whyNoRoomBeside(state, dirname(unpacked), manifest) : null;
     // Write the rows once as a test. They are rewritten when the epoch is decided.
-    const written = cramped === null ? await writeRows(plan, unpacked, backup, context) : refused(cramped);
+    const written = noRoom === null ? await writeRows(plan, unpacked, backup, context) : refused(noRoom);
     return written.ok ? ok(backup) : written;
   },
   drop: (state) => deleteState(state).then(ok),
@@ -40,7 +40,7 @@ export function writeRows(
   const row = { epoch: backup.epoch, stateSchema: backup.stateSchema };
   // A mounted store that the backup lacks stays missing, so that the next start fills it as a new one.
   const isMounted = ({ id, path }: StateStore): boolean =>
-    containerOf(plan.launch)?.stores.some((one) => one.path === path) ??
+    containerOf(plan.launch)?.stores.some((mounted) => mounted.path === path) ??
     plan.launch.writable?.mounts.some(({ store }) => store === id) === true;
   const state = replacedPartOf(plan, backup);
   const stores = state.stores.filter((store) => store.kind !== 'files' || !isMounted(store));

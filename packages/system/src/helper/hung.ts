@@ -14,29 +14,30 @@ export interface Hung {
    * Kills exactly that process (F12). Omitted for a helper that carries live connections, which only an operator may
    * kill.
    */
-  readonly end?: (one: ProcessIdentity) => void;
+  readonly end?: (helper: ProcessIdentity) => void;
 }
 
 export const hungAt = (controlSocket: string, clock: Clock): Required<Hung> => ({
   async find() {
     if (ON_WINDOWS) return null;
-    const from = ownStandpoint(clock.bootId);
+    const standpoint = ownStandpoint(clock.bootId);
     const peer = await peerAt(controlSocket);
+    // If the socket does not name its peer, search all processes for the one that listens on it.
     for (const pid of peer === null ? processIds() : [peer.pid]) {
-      const identity = identify(pid, null, from);
+      const identity = identify(pid, null, standpoint);
       if (identity.kind !== 'seen') continue;
       if (peer !== null || (await listenerOwner(pid, controlSocket)) === 'own') return identity.value;
     }
     return null;
   },
-  end: (one) => signal(one, 'SIGKILL', ownStandpoint(clock.bootId)),
+  end: (helper) => signal(helper, 'SIGKILL', ownStandpoint(clock.bootId)),
 });
 
 /** Finds the process behind a socket. This works for a hung one too, because the kernel accepts the connection. */
 function peerAt(path: string): Promise<PeerCredentials | null> {
   const socket = connect(path);
-  const asked = new Promise<PeerCredentials | null>((resolve) => {
+  const credentials = new Promise<PeerCredentials | null>((resolve) => {
     socket.once('connect', () => resolve(peerOf(socket))).on('error', () => resolve(null));
   });
-  return asked.finally(() => socket.destroy());
+  return credentials.finally(() => socket.destroy());
 }

@@ -45,7 +45,7 @@ export interface Keyring {
   create(target: string): Promise<Outcome<KeyFile>>;
   /** Creates the successor of the newest signer, or finishes an interrupted creation. */
   succeed(target: string): Promise<Outcome<KeyFile>>;
-  /** Deletes the signers of a target but the newest and `inUse`. */
+  /** Deletes all of a target's signers, except the newest and the one whose key id is `inUse`. */
   retire(target: string, inUse: string): Promise<void>;
   /** Deletes every signer of a target. */
   remove(target: string): Promise<void>;
@@ -65,24 +65,30 @@ export function openKeyring(state: string, clock: Clock): Keyring {
   const authorityFile = join(directory, 'authority');
   const signers = signerFiles(join(directory, 'signers'), clock);
 
-  const known = new Map<string, readonly { readonly keyId: string; readonly publicKey: string }[]>();
+  const anchorsByTarget = new Map<string, readonly { readonly keyId: string; readonly publicKey: string }[]>();
   /** Reloads the public keys. The observer receives the newest of them. */
-  const remember = async (target: string, key: Outcome<KeyFile>): Promise<Outcome<KeyFile>> => {
+  const refreshAnchors = async (target: string, key: Outcome<KeyFile>): Promise<Outcome<KeyFile>> => {
     if (!key.ok) return key;
     const records = await Promise.all((await signers.of(target)).map((file) => loadKeyRecord(keyRecordPath(file))));
-    const anchors = records.flatMap((one) =>
-      one.ok ? [{ keyId: one.value.keyId, publicKey: one.value.publicKey }] : [],
+    const anchors = records.flatMap((loadedRecord) =>
+      loadedRecord.ok ? [{ keyId: loadedRecord.value.keyId, publicKey: loadedRecord.value.publicKey }] : [],
     );
-    known.set(target, anchors.slice(0, MAX_ANCHOR_KEYS));
+    anchorsByTarget.set(target, anchors.slice(0, MAX_ANCHOR_KEYS));
     return key;
   };
-  /** Ignores the validity period: a machine may boot with a wrong clock, and that must not keep a service down (I9). */
+
+  /**
+   * Loads a key, and ignores its validity period: a machine may boot with a wrong clock, and that must not keep a
+   * service down (I9).
+   */
   const load = (file: string, purpose: KeyPurpose) => loadKeyFile(file, { purpose });
+
   const make = async (file: string, purpose: KeyPurpose): Promise<Outcome<KeyFile>> => {
     await mkdir(signers.directory, { recursive: true, mode: 0o700 });
     const now = clock.wallMs();
     return createKeyFile(file, { purpose, notBeforeMs: now, notAfterMs: now + VALIDITY_MS });
   };
+
   /** Create only a missing key. An existing key that is unusable is refused, never replaced. */
   const ensure = async (file: string, purpose: KeyPurpose): Promise<Outcome<KeyFile>> => {
     const loaded = await load(file, purpose);
@@ -97,36 +103,36 @@ export function openKeyring(state: string, clock: Clock): Keyring {
         const record = await loadKeyRecord(keyRecordPath(file));
         if (record.ok && record.value.keyId === keyId) return load(file, 'service-signer');
       }
-      return remember(target, await load(await newest(target), 'service-signer'));
+      return refreshAnchors(target, await load(await newest(target), 'service-signer'));
     },
-    admit: async (target) => remember(target, await ensure(await newest(target), 'service-signer')),
-    anchors: (target) => known.get(target) ?? [],
+    admit: async (target) => refreshAnchors(target, await ensure(await newest(target), 'service-signer')),
+    anchors: (target) => anchorsByTarget.get(target) ?? [],
     async create(target) {
       const isThere = (await signers.of(target)).length > 0;
       const made = isThere ? null : await make(signers.first(target), 'service-signer');
       if (made !== null && (made.ok || made.refusal.code !== 'key-exists')) return made;
       return refused(refusal('key-exists', `The target ${target} already has a service signer.`));
     },
-    succeed: async (target) => remember(target, await make(await signers.next(target), 'service-signer')),
+    succeed: async (target) => refreshAnchors(target, await make(await signers.next(target), 'service-signer')),
     async retire(target, inUse) {
-      const [current, ...before] = await signers.of(target);
+      const [current, ...olderFiles] = await signers.of(target);
       if (current === undefined) return;
-      for (const file of before) {
+      for (const file of olderFiles) {
         const record = await loadKeyRecord(keyRecordPath(file));
         // Keep an unreadable key, because it may be the one in use (I10).
         if (record.ok && record.value.keyId !== inUse) await signers.remove(file);
       }
-      await remember(target, await load(current, 'service-signer'));
+      await refreshAnchors(target, await load(current, 'service-signer'));
     },
     async remove(target) {
       for (const file of new Set([...(await signers.of(target)), signers.first(target)])) await signers.remove(file);
-      known.delete(target);
+      anchorsByTarget.delete(target);
     },
     async list() {
-      const named: [string, string][] = [['authority', authorityFile], ...(await signers.all())];
+      const namedFiles: [string, string][] = [['authority', authorityFile], ...(await signers.all())];
       const keys: ListedKey[] = [];
       const unreadable: { name: string; refusal: Refusal }[] = [];
-      for (const [name, file] of named) {
+      for (const [name, file] of namedFiles) {
         const record = await loadKeyRecord(keyRecordPath(file));
         if (record.ok) keys.push(keyAnswerOf(name, record.value));
         else unreadable.push({ name, refusal: record.refusal });

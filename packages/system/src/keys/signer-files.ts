@@ -24,66 +24,71 @@ const LISTING_MS = 1_000;
 
 export function signerFiles(directory: string, clock: Clock): SignerFiles {
   /** Every number that a target's signers were seen to have. */
-  const seen = new Map<string, Set<number>>();
-  const seenOf = (target: string): Set<number> => {
-    const numbers = seen.get(target) ?? new Set();
-    seen.set(target, numbers);
+  const numbersByTarget = new Map<string, Set<number>>();
+  const knownNumbers = (target: string): Set<number> => {
+    const numbers = numbersByTarget.get(target) ?? new Set();
+    numbersByTarget.set(target, numbers);
     return numbers;
   };
+
   let listing: { readonly atMs: number; readonly done: Promise<void> } | null = null;
   let listedCtimeMs: number | undefined;
   const list = async (): Promise<void> => {
     const { ctimeMs = Number.NaN } = (await stat(directory).catch(() => null)) ?? {};
     if (ctimeMs === listedCtimeMs) return;
-    // A directory that has just changed could change again without a new timestamp.
+    // A directory that has just changed could change again without a new timestamp, so it is listed again next time.
     const isSettled = clock.wallMs() - ctimeMs > LISTING_MS;
     for (const name of await namesIn(directory)) {
       const [, target, number = '1'] = NUMBERED.exec(name) ?? [];
-      if (target !== undefined) seenOf(target).add(Number(number));
+      if (target !== undefined) knownNumbers(target).add(Number(number));
     }
     listedCtimeMs = isSettled ? ctimeMs : undefined;
   };
-  const isWhole = (target: string, number: number): Promise<boolean> =>
+
+  const isComplete = (target: string, number: number): Promise<boolean> =>
     lstat(keyRecordPath(fileOf(target, number))).then(Boolean, (error: NodeJS.ErrnoException) => {
       if (error.code === 'ENOENT') return false;
       throw error;
     });
+
   /** The cached listing only suggests numbers to check. A newer signer is either number 1 or follows a known one. */
-  const numbersOf = async (target: string): Promise<readonly number[]> => {
+  const completeNumbers = async (target: string): Promise<readonly number[]> => {
     const nowMs = clock.monotonicMs();
     if (listing === null || nowMs - listing.atMs > LISTING_MS) listing = { atMs: nowMs, done: list() };
     await listing.done.catch((error: unknown) => {
       listing = null;
       throw error;
     });
-    const whole: number[] = [];
-    const places = new Set([1, ...[...seenOf(target)].flatMap((number) => [number, number + 1])]);
-    for (const number of places) {
-      if (!(await isWhole(target, number))) continue;
-      whole.push(number);
-      seenOf(target).add(number);
-      places.add(number + 1);
+
+    const complete: number[] = [];
+    const candidates = new Set([1, ...[...knownNumbers(target)].flatMap((number) => [number, number + 1])]);
+    for (const number of candidates) {
+      if (!(await isComplete(target, number))) continue;
+      complete.push(number);
+      knownNumbers(target).add(number);
+      candidates.add(number + 1);
     }
-    return whole.toSorted((a, b) => b - a);
+    return complete.toSorted((a, b) => b - a);
   };
+
   const fileOf = (target: string, number: number): string =>
     join(directory, number === 1 ? target : `${target}~${number}`);
   return {
     directory,
     first: (target) => fileOf(target, 1),
-    of: async (target) => (await numbersOf(target)).map((number) => fileOf(target, number)),
-    next: async (target) => fileOf(target, ((await numbersOf(target))[0] ?? 0) + 1),
+    of: async (target) => (await completeNumbers(target)).map((number) => fileOf(target, number)),
+    next: async (target) => fileOf(target, ((await completeNumbers(target))[0] ?? 0) + 1),
     async remove(file) {
       // A daemon that died while it wrote the key has left a draft.
       const drafts = (await namesIn(directory)).filter((name) => name.startsWith(`.${basename(file)}.`));
-      for (const one of [...drafts.map((name) => join(directory, name)), file, keyRecordPath(file)])
-        await rm(one, { force: true });
+      for (const path of [...drafts.map((name) => join(directory, name)), file, keyRecordPath(file)])
+        await rm(path, { force: true });
     },
     async all() {
-      const found = new Set((await namesIn(directory)).map((name) => name.replace(/\.json$/, '')));
-      const named = [...found].map(async (name): Promise<[string, string]> => {
+      const fileNames = new Set((await namesIn(directory)).map((name) => name.replace(/\.json$/, '')));
+      const named = [...fileNames].map(async (name): Promise<[string, string]> => {
         const [target = name, number = '1'] = name.split('~');
-        const newest = (await numbersOf(target))[0] ?? 1;
+        const newest = (await completeNumbers(target))[0] ?? 1;
         return [Number(number) === newest ? target : `${target}~${number}`, join(directory, name)];
       });
       return (await Promise.all(named)).toSorted(([a], [b]) => a.localeCompare(b));

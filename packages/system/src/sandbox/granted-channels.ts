@@ -10,16 +10,16 @@ import { isBelow } from './view.ts';
 const SEARCHED_ENTRIES = 10_000;
 
 /**
- * Names a socket, named pipe or device that the binding gives to a container or a unit; `null` if there is none. Its
- * mounts are read-only on a copy, but that does not close these.
+ * Names a socket, named pipe or device that the binding gives to a container or a unit; `null` if there is none. A
+ * program on a copy gets its mounts read-only, but it could still use such a channel.
  */
 export async function channelInGrants({ manager }: Pick<LaunchContract, 'manager'>): Promise<string | null> {
   if (manager === undefined || !('mounts' in manager)) return null;
   const sockets = await boundPaths();
   for (const { source } of manager.mounts) {
     const isBound = namesOf(source).some((name) => sockets.some((path) => isBelow(path, name)));
-    const found = isBound ? 'socket' : await channelAt(source);
-    if (found !== null) return `a ${found} in the mount ${source}`;
+    const channel = isBound ? 'socket' : await channelAt(source);
+    if (channel !== null) return `a ${channel} in the mount ${source}`;
   }
   return manager.devices.length > 0 ? `the device ${manager.devices[0]}` : null;
 }

@@ -26,11 +26,15 @@ export function machineFiles(files: MachineFiles): readonly Mount[] {
   const hidden = realPaths(files.hidden);
   const replaced = temporary === undefined ? [] : realPaths(TEMPORARY);
   const covered = [...hidden, ...replaced];
-  const isCovered = (path: string): boolean => covered.some((over) => isBelow(path, over));
+  const isCovered = (path: string): boolean => covered.some((directory) => isBelow(path, directory));
   // A link inside a covered directory disappears, so a path through it needs its own mount.
-  const namesOf = (path: string): readonly string[] =>
+  const mountPathsFor = (path: string): readonly string[] =>
     existsSync(path) ? [realpathSync(path), ...(isCovered(path) ? [path] : [])] : [];
-  const read = [...files.programs.flatMap((path) => installationOf(path, covered)), ...files.read.flatMap(namesOf)];
+
+  const read = [
+    ...files.programs.flatMap((path) => installationOf(path, covered)),
+    ...files.read.flatMap(mountPathsFor),
+  ];
   const mounts = [
     ...(files.root === undefined ? [readOnly('/')] : machineIn(files.root)),
     ...overlays,
@@ -38,7 +42,7 @@ export function machineFiles(files: MachineFiles): readonly Mount[] {
     ...hidden.map((path) => cover(path, isStrict)),
     ...replaced.map((path) => writable(path, temporary)),
     ...read.map((path) => readOnly(path)),
-    ...Object.entries(files.write).flatMap(([at, source]) => namesOf(at).map((path) => writable(path, source))),
+    ...Object.entries(files.write).flatMap(([at, source]) => mountPathsFor(at).map((path) => writable(path, source))),
   ];
   return [...mounts, ...masksFor(sockets, mounts)];
 }
@@ -60,22 +64,25 @@ function cover(destination: string, isStrict: boolean): Mount {
   return isStrict ? emptied(destination) : { kind: 'memory', destination };
 }
 
-/** For a program in a covered directory: the parent of its `bin`, which has the libraries, or else only the file. */
+/**
+ * The paths to mount so that a program in a covered directory can still run. That is the parent of its `bin`, which has
+ * the libraries, or only the file if that parent would expose a whole covered directory.
+ */
 function installationOf(program: string, covered: readonly string[]): readonly string[] {
   return [program, ...realPaths([program])].flatMap((file) => {
-    const over = covered.filter((path) => isBelow(file, path));
+    const coveringPaths = covered.filter((path) => isBelow(file, path));
     const prefix = dirname(dirname(file));
-    if (over.length === 0) return [];
-    return over.every((path) => isBelow(dirname(prefix), path)) ? prefix : file;
+    if (coveringPaths.length === 0) return [];
+    return coveringPaths.every((path) => isBelow(dirname(prefix), path)) ? prefix : file;
   });
 }
 
 function masksFor(sockets: readonly string[], mounts: readonly Mount[]): readonly Mount[] {
-  const known = byDestination(mounts);
+  const mountsByPath = byDestination(mounts);
   return sockets.flatMap(socketAt).flatMap((destination) => {
-    const outer = mountAt(destination, known);
-    const isMachine = outer?.kind === 'read-only' && outer.source === outer.destination;
-    return isMachine ? ({ kind: 'cover', what: 'file', destination } as const) : [];
+    const outer = mountAt(destination, mountsByPath);
+    const showsMachineFile = outer?.kind === 'read-only' && outer.source === outer.destination;
+    return showsMachineFile ? ({ kind: 'cover', what: 'file', destination } as const) : [];
   });
 }
 

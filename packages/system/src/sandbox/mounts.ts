@@ -49,23 +49,25 @@ export const OWN_PROC_AND_DEV: readonly Mount[] = [
 
 /** Bubblewrap's arguments for these mounts. Pure. */
 export function mountArguments(mounts: readonly Mount[]): readonly string[] {
-  const made = new Map<string, Mount>();
-  const words: string[] = [];
+  const mounted = new Map<string, Mount>();
+  const args: string[] = [];
+  // Shorter paths come first, so that an outer mount does not hide an inner one.
   for (const [path, mount] of [...byDestination(mounts)].toSorted(([a], [b]) => a.length - b.length)) {
-    const outer = mountAt(path, made);
+    const outer = mountAt(path, mounted);
     // Skip a path that an outer mount already shows. It may be a link, and bubblewrap refuses to mount on a link.
     if (outer !== undefined && isShownBy(outer, mount)) continue;
     const parent = dirname(path);
     // Bubblewrap would create the missing parents of a mount so that only its own user can enter them.
-    if (!made.has(parent) && parent !== '/' && mayLackDirectories(outer)) words.push('--dir', parent);
-    words.push(...argumentsOf(mount));
-    made.set(path, mount);
+    if (!mounted.has(parent) && parent !== '/' && mayLackDirectories(outer)) args.push('--dir', parent);
+    args.push(...argumentsOf(mount));
+    mounted.set(path, mount);
   }
+
   // A directory becomes read-only last, because bubblewrap creates mount points in it.
-  const closed = [...made.values()].filter(
+  const toRemount = [...mounted.values()].filter(
     (mount) => mount.kind === 'dev' || (mount.kind === 'cover' && mount.what === 'directory'),
   );
-  return [...words, ...closed.flatMap(({ destination }) => ['--remount-ro', destination])];
+  return [...args, ...toRemount.flatMap(({ destination }) => ['--remount-ro', destination])];
 }
 
 export const byDestination = (mounts: readonly Mount[]): ReadonlyMap<string, Mount> =>

@@ -19,14 +19,14 @@ export const NOBODY: RunsAs = { ...STEP_USER, stateGid: null };
 export type FindSandbox = (options?: { readonly again: boolean }) => Promise<Outcome<string>>;
 
 export function createSandboxFinder(find: () => string | null): FindSandbox {
-  let works: string | null = null;
+  let provenPath: string | null = null;
   return async ({ again } = { again: false }) => {
     const bubblewrap = find();
     if (bubblewrap === null) return refused(refusal('bubblewrap-missing', 'Bubblewrap is not installed.', INSTALL));
-    if (bubblewrap === works && !again) return ok(works);
+    if (bubblewrap === provenPath && !again) return ok(provenPath);
     const sandbox = { ...separated(), mounts: [readOnly('/'), ...OWN_PROC_AND_DEV], cwd: '/' };
     const probed = await probeSandbox(bubblewrap, sandboxCommand(bubblewrap, sandbox));
-    if (probed.ok) works = bubblewrap;
+    if (probed.ok) provenPath = bubblewrap;
     return probed;
   };
 }

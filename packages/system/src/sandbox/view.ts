@@ -4,7 +4,7 @@ import { readOnly, type Shown } from './mounts.ts';
 import { PLACES } from './places.ts';
 
 /** Links into /usr on most systems, directories of their own on others. */
-const TOP = ['/bin', '/sbin', '/lib', '/lib32', '/lib64', '/libx32'];
+const TOP_DIRECTORIES = ['/bin', '/sbin', '/lib', '/lib32', '/lib64', '/libx32'];
 
 /** The parts of /etc that system programs read. None reveals users, machines or secrets. */
 const SETTINGS = [
@@ -27,10 +27,10 @@ const SETTINGS = [
 /** The system's programs and libraries, as this machine has them. */
 export async function systemView(): Promise<readonly Shown[]> {
   const shown: Shown[] = [readOnly('/usr')];
-  for (const path of TOP) {
-    const found = await lstat(path).catch(() => null);
-    if (found?.isSymbolicLink()) shown.push({ kind: 'link', target: await readlink(path), destination: path });
-    else if (found?.isDirectory()) shown.push(readOnly(path));
+  for (const path of TOP_DIRECTORIES) {
+    const status = await lstat(path).catch(() => null);
+    if (status?.isSymbolicLink()) shown.push({ kind: 'link', target: await readlink(path), destination: path });
+    else if (status?.isDirectory()) shown.push(readOnly(path));
   }
   for (const path of SETTINGS) {
     const real = await realpath(path).catch(() => null);
@@ -45,16 +45,16 @@ export interface PlacedProgram {
   readonly shown: readonly Shown[];
 }
 
-/** `path` is the host path that the binding allows. */
+/** Finds a host program's path inside the sandbox. `path` is the host path that the binding allows. */
 export async function placeProgram(name: string, path: string, view: readonly Shown[]): Promise<PlacedProgram> {
   const real = await realpath(path);
-  const behind = (file: string) =>
+  const mountExposing = (file: string) =>
     view.flatMap((mount) => (mount.kind === 'read-only' && isBelow(file, mount.source) ? [mount] : [])).at(-1);
-  const visible = behind(real) !== undefined;
+  const visible = mountExposing(real) !== undefined;
   if (visible && view.some((shown) => shown.kind === 'link' && isBelow(path, shown.destination))) {
     return { path, shown: [] };
   }
-  const mount = behind(path);
+  const mount = mountExposing(path);
   if (visible && mount !== undefined) {
     return { path: join(mount.destination, path.slice(mount.source.length)), shown: [] };
   }
@@ -64,7 +64,7 @@ export async function placeProgram(name: string, path: string, view: readonly Sh
 
 /** Masks every hidden path that a mount would expose: Idunn's own directories, states and secrets (I11). */
 export async function covers(shown: readonly Shown[], hidden: readonly string[]): Promise<readonly Shown[]> {
-  const found: Shown[] = [];
+  const masks: Shown[] = [];
   for (const path of new Set(hidden)) {
     const real = await realpath(path).catch(() => null);
     if (real === null) continue;
@@ -73,14 +73,14 @@ export async function covers(shown: readonly Shown[], hidden: readonly string[])
       if (mount.kind !== 'read-only') continue;
       const source = await realpath(mount.source).catch(() => null);
       if (source === null || !isBelow(real, source) || real === source) continue;
-      found.push({ kind: 'cover', what, destination: join(mount.destination, real.slice(source.length)) });
+      masks.push({ kind: 'cover', what, destination: join(mount.destination, real.slice(source.length)) });
     }
   }
-  // A cover is read-only, so none can be made inside another.
-  return found.filter(
-    (one, index) =>
-      !found.some(({ destination }, at) =>
-        destination === one.destination ? at < index : isBelow(one.destination, destination),
+  // Drop repeated and nested covers. A cover is read-only, so none can be made inside another.
+  return masks.filter(
+    (mask, index) =>
+      !masks.some(({ destination }, otherIndex) =>
+        destination === mask.destination ? otherIndex < index : isBelow(mask.destination, destination),
       ),
   );
 }

@@ -23,29 +23,36 @@ export async function checkReadable(
   return gathered.ok ? ok('readable') : gathered;
 }
 
-/** Names every stored secret that has no value. `server` names the one with a database server's URL. */
+/**
+ * Returns a refusal that names every stored secret without a value, or `null` if all are set. `server` names the secret
+ * with a database server's URL, which gets its own remedy.
+ */
 export async function whyUnset(
   target: string,
   secrets: readonly SecretGrant[],
   sources: SecretSources,
   server?: { readonly kind: ServerKind; readonly secret: string },
 ) {
-  const asked = withCommandSecrets(secrets).flatMap((secret) =>
+  const requiredNames = withCommandSecrets(secrets).flatMap((secret) =>
     'storedFor' in secret && secret.storedFor === target ? [secret.name] : [],
   );
-  const stored = asked.length === 0 ? [] : ((await sources.secretStore?.list(target)) ?? []);
-  const missing = [...new Set(asked)].filter((name) => !stored.some((one) => one.name === name));
+  const stored = requiredNames.length === 0 ? [] : ((await sources.secretStore?.list(target)) ?? []);
+  const missing = [...new Set(requiredNames)].filter((name) => !stored.some((entry) => entry.name === name));
   const others = missing.filter((name) => name !== server?.secret);
-  const values = others.length === 0 ? null : notSet(target, others);
-  if (server === undefined || !missing.includes(server.secret)) return values;
-  return alsoRefused(noServer(target, server.secret, server.kind), values);
+  const othersRefusal = others.length === 0 ? null : notSet(target, others);
+  if (server === undefined || !missing.includes(server.secret)) return othersRefusal;
+  return alsoRefused(noServer(target, server.secret, server.kind), othersRefusal);
 }
 
 /** One refusal for two causes, under the code of the first. */
 export function alsoRefused<T>(first: Outcome<T>, second: Outcome<never> | null): Outcome<T> {
   if (first.ok || second?.ok !== false) return first;
-  const [one, other] = [first.refusal, second.refusal];
-  return refused({ ...one, reason: `${one.reason}\n${other.reason}`, remedy: `${one.remedy}\n${other.remedy}` });
+  const [firstRefusal, secondRefusal] = [first.refusal, second.refusal];
+  return refused({
+    ...firstRefusal,
+    reason: `${firstRefusal.reason}\n${secondRefusal.reason}`,
+    remedy: `${firstRefusal.remedy}\n${secondRefusal.remedy}`,
+  });
 }
 
 const TO_DECLINE = {

@@ -30,13 +30,13 @@ export async function writeKeys(file: string, keys: MachineKeys): Promise<Outcom
 }
 
 /** Binds a ciphertext to its record, so that it cannot be substituted for another secret. */
-const placeOf = ({ kind, id }: RecordKey): string => `${kind}/${id}`;
+const recordContext = ({ kind, id }: RecordKey): string => `${kind}/${id}`;
 
 export function encrypt([key]: MachineKeys, place: RecordKey, bytes: Buffer): string {
   if (key === undefined) throw new TypeError('there is no key');
-  return encryptFor(key, placeOf(place), bytes);
+  return encryptFor(key, recordContext(place), bytes);
 }
 
 /** Decrypts a record's value. Returns `null` if none of the keys encrypted it for this record. */
 export const decrypt = (keys: MachineKeys, place: RecordKey, encrypted: string): Buffer | null =>
-  keys.reduce<Buffer | null>((bytes, key) => bytes ?? decryptFor(key, placeOf(place), encrypted), null);
+  keys.reduce<Buffer | null>((bytes, key) => bytes ?? decryptFor(key, recordContext(place), encrypted), null);

@@ -34,7 +34,7 @@ export class Vault {
     return done;
   }
 
-  /** The first write makes the key. */
+  /** Returns the keys for a write, and creates the first key if there is none yet. */
   async keysToWrite(): Promise<Outcome<MachineKeys>> {
     const keys = await readKeys(this.#keyFile);
     return keys.ok && keys.value.length === 0 ? writeKeys(this.#keyFile, [freshKey()]) : keys;
@@ -46,7 +46,7 @@ export class Vault {
 
   open(keys: Outcome<MachineKeys>, record: StoredRecord): Outcome<Buffer> {
     if (!keys.ok) return keys;
-    const bytes = plainOf(keys.value, record);
+    const bytes = decryptRecord(keys.value, record);
     if (bytes !== null) return ok(bytes);
     const why = keys.value.length === 0 ? 'is missing' : 'is not the key that encrypted it';
     return refused(
@@ -56,16 +56,16 @@ export class Vault {
 
   /** The records of one owner, or all of the kind. */
   async all({ space, kind }: RecordKind, owner?: string): Promise<readonly StoredRecord[]> {
-    const found: StoredRecord[] = [];
+    const records: StoredRecord[] = [];
     for (;;) {
-      const after = found.at(-1)?.key.id;
+      const after = records.at(-1)?.key.id;
       const page = await this.records.list(space, kind, {
         limit: PAGE,
         ...(owner === undefined ? {} : { prefix: `${owner}/` }),
         ...(after === undefined ? {} : { after }),
       });
-      found.push(...page);
-      if (page.length < PAGE) return found;
+      records.push(...page);
+      if (page.length < PAGE) return records;
     }
   }
 
@@ -85,25 +85,27 @@ export class Vault {
    * crash loses nothing (I6). Refuses while a stored secret is unreadable, because its key may yet be found.
    */
   async rotateKey(entry: HistoryDraft): Promise<Outcome<number>> {
-    const old = await readKeys(this.#keyFile);
-    if (!old.ok) return old;
+    const oldKeys = await readKeys(this.#keyFile);
+    if (!oldKeys.ok) return oldKeys;
     const stored = await this.all(SECRET_KIND);
-    const lost = stored.find((record) => plainOf(old.value, record) === null);
-    const opened = lost === undefined ? null : this.open(old, lost);
+    const unreadable = stored.find((record) => decryptRecord(oldKeys.value, record) === null);
+    const opened = unreadable === undefined ? null : this.open(oldKeys, unreadable);
     if (opened?.ok === false) return opened;
-    const keys = await writeKeys(this.#keyFile, [freshKey(), ...old.value]);
+
+    const keys = await writeKeys(this.#keyFile, [freshKey(), ...oldKeys.value]);
     if (!keys.ok) return keys;
     const mutations = [...stored, ...(await this.all(GIVEN_SECRET_KIND))].flatMap((record) => {
       const { key, generation, value } = record;
-      const bytes = plainOf(old.value, record);
+      const bytes = decryptRecord(oldKeys.value, record);
       if (bytes === null) return [];
       return [{ key, expect: generation, next: { ...value, encrypted: encrypt(keys.value, key, bytes) } }];
     });
     await this.commit({ mutations, history: [entry] });
-    const only = await writeKeys(this.#keyFile, keys.value.slice(0, 1));
-    return only.ok ? ok(stored.length) : only;
+
+    const newKeyOnly = await writeKeys(this.#keyFile, keys.value.slice(0, 1));
+    return newKeyOnly.ok ? ok(stored.length) : newKeyOnly;
   }
 }
 
-const plainOf = (keys: MachineKeys, { key, value: { encrypted } }: StoredRecord): Buffer | null =>
+const decryptRecord = (keys: MachineKeys, { key, value: { encrypted } }: StoredRecord): Buffer | null =>
   typeof encrypted === 'string' ? decrypt(keys, key, encrypted) : null;

@@ -20,8 +20,9 @@ const PASSABLE_MODE = 0o710;
 const FILE_MODE = 0o640;
 
 /**
- * The user from whom root took each store of files. A store is handed over after its entries, so they are all that
- * user's, and a sample finds what an operator has put there. Without this record, as after a crash, all are checked.
+ * The user from whom root took each store of files. A store's directory is handed over after its entries, so all
+ * entries belonged to that user, and a sample is enough to find files that an operator has put there. Without this
+ * record, as after a crash, every entry directly in the store is checked.
  */
 const takenFrom = new Map<string, number>();
 const REMEMBERED_STORES = 10_000;
@@ -32,18 +33,18 @@ const SAMPLED_ENTRIES = 256;
  * that it already has open are fenced by the lease row. Safe to repeat after a crash, because the state root is taken
  * first and handed over last.
  */
-export function openState(whole: StateContract, runs: RunsAs): Promise<Outcome<'open'>> {
-  const state = fenced(whole, runs.range !== undefined);
+export function openState(fullState: StateContract, runs: RunsAs): Promise<Outcome<'open'>> {
+  const state = managedPart(fullState, runs.range !== undefined);
   const owner = { uid: runs.uid, gid: groupFor(runs) };
   return attempt(state, async () => {
-    if (runs.range !== undefined) await shiftStores(whole, { ...runs, range: runs.range });
+    if (runs.range !== undefined) await shiftStores(fullState, { ...runs, range: runs.range });
     // A repeated grant must not take access from its holder, even briefly (I7).
     if (await isOpenTo(state, runs)) return 'open' as const;
     await walkState(
       state,
       (entry, part) => (part === 'database' ? undefined : close(state, runs, entry, part)),
       async (entry, part) => {
-        if (part === 'files' && !(await isGiven(entry, runs))) await giveEntries(entry, owner);
+        if (part === 'files' && !(await ownsEntries(entry, runs))) await giveEntries(entry, owner);
         if (part !== 'lease-file') await setOwner(entry, owner, modeOf(entry));
       },
     );
@@ -51,8 +52,11 @@ export function openState(whole: StateContract, runs: RunsAs): Promise<Outcome<'
   });
 }
 
-/** The stores of a container with a range of ids keep the owners and modes that it gives them. */
-const fenced = (state: StateContract, hasRange: boolean): StateContract =>
+/**
+ * The part of a state whose owners Idunn sets. It has no stores for a container with a range of ids, because those keep
+ * the owners and modes that the container gives them.
+ */
+const managedPart = (state: StateContract, hasRange: boolean): StateContract =>
   hasRange ? { ...state, stores: [] } : state;
 
 /** Brings into the range what was restored, copied in, or written before the service had that range. */
@@ -70,11 +74,11 @@ async function shiftStores(state: StateContract, runs: RangeOwner): Promise<void
  * two alternating `users`, it stays closed to one while it is open to the other.
  */
 export function closeState(
-  whole: StateContract,
+  fullState: StateContract,
   runs: RunsAs,
   users: readonly number[] = [],
 ): Promise<Outcome<'closed'>> {
-  const state = fenced(whole, runs.range !== undefined);
+  const state = managedPart(fullState, runs.range !== undefined);
   return attempt(state, async () => {
     await walkState(state, async (entry, part) => {
       if (part === 'database' && state.lease === 'file') return;
@@ -93,7 +97,7 @@ export function closeState(
 export function letRead(state: StateContract, runs: RunsAs): Promise<Outcome<'readable'>> {
   return attempt(state, async () => {
     const { uid: incumbent } = await stat(state.root);
-    await walkState(fenced(state, runs.range !== undefined || isMapped(incumbent)), async (entry, part) => {
+    await walkState(managedPart(state, runs.range !== undefined || isMapped(incumbent)), async (entry, part) => {
       // The incumbent can still plant files here, so change only those that it owns.
       if (incumbent === runs.uid || entry.status.uid !== incumbent) return;
       await setOwner(entry, { uid: -1, gid: runs.range?.gid ?? groupFor(runs) }, modeOf(entry));
@@ -119,8 +123,9 @@ async function limitUndeclared(state: StateContract, users: readonly number[]): 
       if (declared.has(ino) || uid === ROOT || !users.includes(uid)) continue;
       // Block a writable directory entirely: its content may be writable too, and walking it before each start is too
       // slow.
-      const isOpen = entry.status.isDirectory() && (mode & 0o022) !== 0;
-      if (!limitAccess(entry, mode, isOpen ? users : [])) await chmod(entry.path, mode & (isOpen ? 0o7700 : 0o7755));
+      const isWritableByOthers = entry.status.isDirectory() && (mode & 0o022) !== 0;
+      if (!limitAccess(entry, mode, isWritableByOthers ? users : []))
+        await chmod(entry.path, mode & (isWritableByOthers ? 0o7700 : 0o7755));
     }
   };
   await walkState(
@@ -135,7 +140,7 @@ function close(state: StateContract, runs: RunsAs, entry: Pinned, part: StatePar
     if (takenFrom.size >= REMEMBERED_STORES) takenFrom.clear();
     takenFrom.set(identityOf(entry), entry.status.uid);
   }
-  // The engine mounts the stores below the state root as the container's root, which must get through.
+  // The container engine mounts the stores as the container's root user, who must be able to pass these directories.
   if (runs.range && part === 'directory') return setOwner(entry, { uid: ROOT, gid: runs.range.gid }, PASSABLE_MODE);
   return setOwner(entry, { uid: ROOT, gid: groupFor(runs) }, closedMode(state, entry, part));
 }
@@ -153,14 +158,14 @@ async function isOpenTo(state: StateContract, { uid }: RunsAs): Promise<boolean>
 }
 
 /** Whether the entries directly in a store belong to the user. Forgets who had the store, as that may now change. */
-async function isGiven(top: Pinned, { uid }: RunsAs): Promise<boolean> {
-  let left = takenFrom.get(identityOf(top)) === uid ? SAMPLED_ENTRIES : Number.POSITIVE_INFINITY;
+async function ownsEntries(top: Pinned, { uid }: RunsAs): Promise<boolean> {
+  let checksLeft = takenFrom.get(identityOf(top)) === uid ? SAMPLED_ENTRIES : Number.POSITIVE_INFINITY;
   takenFrom.delete(identityOf(top));
-  const above = Buffer.from(`${top.path}/`);
+  const prefix = Buffer.from(`${top.path}/`);
   // In latin1 each byte of a name is one character.
   for await (const { name } of await opendir(top.path, { encoding: 'latin1', bufferSize: SAMPLED_ENTRIES })) {
-    if (lstatSync(Buffer.concat([above, Buffer.from(name, 'latin1')])).uid !== uid) return false;
-    if (--left === 0) break;
+    if (lstatSync(Buffer.concat([prefix, Buffer.from(name, 'latin1')])).uid !== uid) return false;
+    if (--checksLeft === 0) break;
   }
   return true;
 }

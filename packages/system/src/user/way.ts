@@ -37,12 +37,12 @@ export async function openWay(context: LaunchPaths, runs: RunsAs | null): Promis
 
 /** Refuses a path which the user cannot reach, and names the directory that stops it. */
 async function checkPassable(path: string, runs: RunsAs): Promise<Outcome<'passable'>> {
-  for (let at = dirname(path); ; at = dirname(at)) {
-    if (await isClosed(at, runs)) {
+  for (let ancestor = dirname(path); ; ancestor = dirname(ancestor)) {
+    if (await isClosed(ancestor, runs)) {
       return refused(
-        refusal('workload-path-closed', `User ${runs.uid} cannot pass through ${at} on the way to ${path}.`),
+        refusal('workload-path-closed', `User ${runs.uid} cannot pass through ${ancestor} on the way to ${path}.`),
       );
     }
-    if (at === '/') return ok('passable');
+    if (ancestor === '/') return ok('passable');
   }
 }

@@ -90,23 +90,27 @@ const STEERING = ['pause', 'resume', 'advance', 'abort'] as const;
 
 /** The actions on `target` that a remedy names as commands. `transaction` is the target's running transaction. */
 export function actionsIn(remedy: string, target: string, transaction?: string): Action[] {
-  const found = [...remedy.matchAll(NAMED)].flatMap(([, verb = '', word = '', to]): Action[] => {
-    const isOwn = word === target || word === 'SERVICE' || word === 'TARGET';
-    if (verb === 'cancel' && word.startsWith('batch:')) return [{ kind: 'cancel-batch', batch: word }];
+  const actions = [...remedy.matchAll(NAMED)].flatMap(([, verb = '', argument = '', to]): Action[] => {
+    const namesTarget = argument === target || argument === 'SERVICE' || argument === 'TARGET';
+    if (verb === 'cancel' && argument.startsWith('batch:')) return [{ kind: 'cancel-batch', batch: argument }];
     if (verb === 'cancel' || verb === 'expire') {
       const id =
-        word === 'TRANSACTION' || word === transaction ? transaction : word.startsWith('tx-') ? word : undefined;
+        argument === 'TRANSACTION' || argument === transaction
+          ? transaction
+          : argument.startsWith('tx-')
+            ? argument
+            : undefined;
       return id === undefined ? [] : [{ kind: verb, target, transaction: id }];
     }
-    if (verb === 'rollback' && to !== undefined) return isOwn ? [{ kind: verb, target, to }] : [];
+    if (verb === 'rollback' && to !== undefined) return namesTarget ? [{ kind: verb, target, to }] : [];
     if (verb === 'up' || verb === 'rollback' || verb === 'restart' || verb === 'down') {
-      return isOwn ? [{ kind: verb, target }] : [];
+      return namesTarget ? [{ kind: verb, target }] : [];
     }
     if (verb.startsWith('rollout ')) {
-      return STEERING.filter((kind) => isOwn && verb.includes(kind)).map((kind) => ({ kind, target }));
+      return STEERING.filter((kind) => namesTarget && verb.includes(kind)).map((kind) => ({ kind, target }));
     }
     const kind = verb === 'hold clear' ? 'hold' : 'freeze';
-    return isOwn || word === '--fleet' ? [{ kind, verb: 'clear', target: isOwn ? target : null }] : [];
+    return namesTarget || argument === '--fleet' ? [{ kind, verb: 'clear', target: namesTarget ? target : null }] : [];
   });
-  return [...new Map(found.map((action) => [labelOf(action), action])).values()];
+  return [...new Map(actions.map((action) => [labelOf(action), action])).values()];
 }

@@ -43,13 +43,16 @@ export function stateChanges({ transition, stateChange, state }: PlanAnswer): St
     return [{ text: `The data of ${from} is set aside; ${to} begins empty.`, isIrreversible: false }];
   if (traitsOf(state).keepsUnchanged)
     return [{ text: 'A snapshot of all volumes is taken before the new containers start.', isIrreversible: false }];
-  return migrations.flatMap((place) => {
-    const one = transition.migrations[place];
-    if (one === undefined) return [];
-    const step = place === transition.everyRelease ? 'In every deployment' : `${one.from.join(' or ')} → ${one.to}`;
+
+  return migrations.flatMap((index) => {
+    const declared = transition.migrations[index];
+    if (declared === undefined) return [];
+    const step =
+      index === transition.everyRelease ? 'In every deployment' : `${declared.from.join(' or ')} → ${declared.to}`;
     const backup = backupText(state, from === to);
-    const how = `${backup}, then ${one.run === null ? 'the service migrates by itself' : 'the migration command'}`;
-    const unless = place === transition.everyRelease && transition.skipsIfUnchanged ? ', if that changes a copy' : '';
-    return { text: `${step}: ${how}${unless}.`, isIrreversible: !one.reversible };
+    const procedure = `${backup}, then ${declared.run === null ? 'the service migrates by itself' : 'the migration command'}`;
+    const condition =
+      index === transition.everyRelease && transition.skipsIfUnchanged ? ', if that changes a copy' : '';
+    return { text: `${step}: ${procedure}${condition}.`, isIrreversible: !declared.reversible };
   });
 }

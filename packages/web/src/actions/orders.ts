@@ -19,7 +19,7 @@ export function upOrder(target: string, commit: string, batch: BatchPlan | null,
   if (batch === null || batch.targets.length < 2) {
     return { path: COMMANDS, body: { ...common, target, ref: commit }, words };
   }
-  const targets = batch.targets.map((one) => ({ target: one.target, ref: one.commit }));
+  const targets = batch.targets.map((planned) => ({ target: planned.target, ref: planned.commit }));
   return { path: BATCHES, body: { ...common, title: `up ${target}`, targets }, words };
 }
 
@@ -94,8 +94,8 @@ export function plainOrder(action: ActionOf<'restart' | 'down' | 'cancel' | 'exp
  * The order as it is sent. Freezes, holds, build lifecycle changes and batch cancellations are idempotent, so they take
  * no id.
  */
-export function completed({ path, body, words }: Order, operationId: string, typed: string): Order {
-  const reason = typed.replaceAll(/\p{Cc}+/gu, ' ').trim();
+export function completed({ path, body, words }: Order, operationId: string, typedReason: string): Order {
+  const reason = typedReason.replaceAll(/\p{Cc}+/gu, ' ').trim();
   const takesId = [COMMANDS, BATCHES].includes(path) || words[0] === 'rollout';
   return {
     path,

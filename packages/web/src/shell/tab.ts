@@ -15,7 +15,7 @@ const ICONS = {
 export const openIncidents = ({ fleet, targets }: LiveStore): number =>
   targets.reduce((sum, { incidents }) => sum + incidents.length, fleet?.incidents.length ?? 0);
 
-function troubleOf(live: LiveStore): string {
+function summarizeProblems(live: LiveStore): string {
   const parts = (['unhealthy', 'degraded', 'waiting', 'unknown'] as const).flatMap((health) => {
     const { length } = live.targets.filter((target) => target.health === health);
     return length === 0 ? [] : [`${length} ${HEALTH_WORDS[health]}`];
@@ -35,7 +35,7 @@ function troubleOf(live: LiveStore): string {
 export function useTab(view: string): string {
   const state = useLive((live) => live.connection.state);
   const fleet = useLive((live) => live.fleet?.fleet);
-  const trouble = useLive(troubleOf);
+  const trouble = useLive(summarizeProblems);
   const isAnyUnhealthy = useLive((live) => live.targets.some(({ health }) => health === 'unhealthy'));
   useEffect(() => {
     document.title = [state === 'stale' ? 'Stale' : trouble, view, fleet, 'Idunn'].filter(Boolean).join(' · ');

@@ -55,14 +55,16 @@ export const isWithdrawn = (lease: Lease, relinquishId: string): boolean =>
 export const isTermOver = (lease: Lease, nowMs: number): boolean =>
   lease.kind === 'relinquished' && lease.termEndsAtMs !== null && nowMs >= lease.termEndsAtMs;
 
-/** The row was read inside a writing transaction and still names this activation. */
+/**
+ * Resumes writing, after a read of the row inside a write transaction has shown that it still names this activation.
+ */
 export const onStillNamed = (lease: Lease): Lease =>
   lease.kind === 'relinquished' ? { kind: 'writing', epoch: lease.epoch } : lease;
 
-/** The row named another activation. This is final until a higher epoch is granted (I1). */
+/** Ends the lease, because the row named another activation. This is final until a higher epoch is granted (I1). */
 export function onRowRefused(lease: Lease, epoch: number): Lease {
-  const held = lease.kind === 'none' ? lease.floor : lease.epoch;
-  return held > epoch ? lease : { kind: 'none', floor: epoch };
+  const highestEpoch = lease.kind === 'none' ? lease.floor : lease.epoch;
+  return highestEpoch > epoch ? lease : { kind: 'none', floor: epoch };
 }
 
 /** The epoch that the program writes under, `null` while it may not write. */

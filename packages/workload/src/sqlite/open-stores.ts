@@ -69,10 +69,10 @@ export class StoreShelf {
 
   #nonce(id: string): string | null {
     const connections = this.#open.filter((store) => store.id === id).map((store) => store.connection);
-    const asked = this.#without.has('every-connection-echoes') ? connections.slice(0, 1) : connections;
+    const checked = this.#without.has('every-connection-echoes') ? connections.slice(0, 1) : connections;
     try {
-      for (const connection of asked) connection.inspect();
-      const nonces = new Set(asked.map((connection) => connection.nonce()));
+      for (const connection of checked) connection.inspect();
+      const nonces = new Set(checked.map((connection) => connection.nonce()));
       return nonces.size === 1 ? ([...nonces][0] ?? null) : null;
     } catch (error) {
       this.#log(`no echo for ${id}: ${messageOf(error)}`);
@@ -85,17 +85,18 @@ export class StoreShelf {
    * library closes it, so neither library's writes would be guarded (I1).
    */
   #refuseSecondLibrary(id: string, driver: SqliteDriver): void {
-    const other = this.#drivers.get(id) ?? driver.name;
-    this.#drivers.set(id, other);
-    if (other === driver.name || this.#without.has('one-library')) return;
-    const reason = `The store ${id} was opened by ${other}; ${driver.name} cannot open it in the same process`;
+    const firstLibrary = this.#drivers.get(id) ?? driver.name;
+    this.#drivers.set(id, firstLibrary);
+    if (firstLibrary === driver.name || this.#without.has('one-library')) return;
+    const reason = `The store ${id} was opened by ${firstLibrary}; ${driver.name} cannot open it in the same process`;
     throw new IdunnError('workload-store-two-libraries', reason);
   }
 
   #locate(id: string, kind: StoreLocation['kind']): StoreLocation {
     const location = this.#locations.find((store) => store.id === id);
     if (location?.kind === kind) return location;
-    const what = location === undefined ? 'is not in the state contract' : `is of kind ${location.kind}, not ${kind}`;
-    throw new IdunnError('workload-store-unknown', `The store ${id} ${what}`);
+    const problem =
+      location === undefined ? 'is not in the state contract' : `is of kind ${location.kind}, not ${kind}`;
+    throw new IdunnError('workload-store-unknown', `The store ${id} ${problem}`);
   }
 }

@@ -55,6 +55,7 @@ export function refuseStatements(sql: string, mode: 'read' | 'write', one: boole
   return null;
 }
 
+/** Returns the tokens, or a string that says why the text is refused. */
 function tokenize(sql: string): readonly Token[] | string {
   const tokens: Token[] = [];
   TOKEN.lastIndex = 0;
@@ -79,8 +80,8 @@ function splitStatements(tokens: readonly Token[]): readonly (readonly Token[])[
   const statements: Token[][] = [];
   let current: Token[] = [];
   for (const token of tokens) {
-    const ends = isSemicolon(token) && (!isTrigger(current) || endsTrigger(current));
-    if (!ends) current.push(token);
+    const endsStatement = isSemicolon(token) && (!isTrigger(current) || endsTrigger(current));
+    if (!endsStatement) current.push(token);
     else if (current.length > 0) {
       statements.push(current);
       current = [];
@@ -104,9 +105,11 @@ const endsTrigger = (statement: readonly Token[]): boolean =>
   keyword(statement.at(-1)) === 'END' && isSemicolon(statement.at(-2));
 
 function refuseStatement(statement: readonly Token[], allowed: ReadonlySet<string>): string | null {
-  const first = keyword(statement[0]);
-  if (!allowed.has(first)) return `${statement[0]?.text ?? 'an empty statement'} is not for a program to run here`;
-  if (first === 'PRAGMA' && !PRAGMAS.has(pragmaName(statement))) return `PRAGMA ${pragmaName(statement)} is the SDK's`;
+  const firstKeyword = keyword(statement[0]);
+  if (!allowed.has(firstKeyword))
+    return `${statement[0]?.text ?? 'an empty statement'} is not for a program to run here`;
+  if (firstKeyword === 'PRAGMA' && !PRAGMAS.has(pragmaName(statement)))
+    return `PRAGMA ${pragmaName(statement)} is the SDK's`;
   const reserved = statement.find((token) => RESERVED.has(token.text.toLowerCase()));
   return reserved === undefined ? null : `${reserved.text} belongs to Idunn`;
 }

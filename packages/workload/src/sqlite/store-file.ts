@@ -25,8 +25,8 @@ export function inspectStoreFile(
   }
   const status = lstatSync(path, { bigint: true, throwIfNoEntry: false });
   if (status?.isFile() !== true) {
-    const what = status === undefined ? 'does not exist' : 'is not a regular file';
-    throw new IdunnError('workload-store-not-a-plain-file', `The store ${path} ${what}`);
+    const problem = status === undefined ? 'does not exist' : 'is not a regular file';
+    throw new IdunnError('workload-store-not-a-plain-file', `The store ${path} ${problem}`);
   }
   if (!without.has('one-link') && status.nlink !== 1n) {
     throw new IdunnError('workload-store-not-a-plain-file', `The store ${path} has ${status.nlink} links`);

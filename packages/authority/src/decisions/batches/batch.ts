@@ -6,7 +6,7 @@ import type { TransactionRecord } from '../../records/transaction.ts';
 import { whyNotWithdrawn } from '../operator/withdrawing.ts';
 import { isLate, isSuperseded, SCHEDULE, servedCommits, wakeInMs, whyLate } from './schedule.ts';
 
-/** For each entry that `isWatched`: its target's record, and the transaction with the entry's operation id. */
+/** The evidence for one watched entry: its target's record, and the transaction with the entry's operation id. */
 export interface EntryEvidence {
   readonly record: TargetRecord | null;
   readonly transaction: TransactionRecord | null;
@@ -27,7 +27,7 @@ export type BatchDecision =
   | { readonly kind: 'cancel'; readonly transaction: string }
   | { readonly kind: 'rest'; readonly wakeInMs: number | null };
 
-const NOTHING: EntryEvidence = { record: null, transaction: null };
+const NO_EVIDENCE: EntryEvidence = { record: null, transaction: null };
 
 const isRunning = ({ begun, end }: BatchEntry): boolean => begun === true && end === undefined;
 
@@ -43,12 +43,13 @@ export function decideBatch(batch: BatchRecord, e: BatchEvidence): BatchDecision
   const begun = batch.begunAt === undefined && isDue ? { ...batch, begunAt: e.now } : batch;
   const next = advance(begun, e);
   if (next !== batch) return { kind: 'persist', batch: next };
+
   const isStopped = batch.cancelled !== undefined || isLate(batch, e.now);
   for (const entry of batch.entries.filter(isRunning)) {
-    const { record, transaction } = e.entries.get(entry.target) ?? NOTHING;
+    const { record, transaction } = e.entries.get(entry.target) ?? NO_EVIDENCE;
     // The queue may hold a newer deployment, so a scheduled entry waits for its outcome.
-    const isBehind = batch.schedule !== undefined && (record?.queue.length ?? 0) > 0;
-    if (transaction === null && !isBehind) return { kind: 'submit', entry };
+    const waitsForQueue = batch.schedule !== undefined && (record?.queue.length ?? 0) > 0;
+    if (transaction === null && !waitsForQueue) return { kind: 'submit', entry };
     if (transaction !== null && isStopped && whyNotWithdrawn(transaction, 'cancel') === null) {
       return { kind: 'cancel', transaction: transaction.id };
     }
@@ -62,24 +63,29 @@ export function decideBatch(batch: BatchRecord, e: BatchEvidence): BatchDecision
 function advance(batch: BatchRecord, e: BatchEvidence): BatchRecord {
   const ends = new Map<string, EntryEnd | undefined>();
   const settled = batch.entries.map((entry) => {
-    const seen = e.entries.get(entry.target) ?? NOTHING;
-    const end = entry.end === undefined ? endOf(batch, entry, seen, ends, e.now) : null;
-    const next = end === null ? acknowledge(batch, entry, seen) : withEnd(batch, entry, end, seen.record);
+    const evidence = e.entries.get(entry.target) ?? NO_EVIDENCE;
+    const end = entry.end === undefined ? decideEntryEnd(batch, entry, evidence, ends, e.now) : null;
+    const next = end === null ? acknowledge(batch, entry, evidence) : withEnd(batch, entry, end, evidence.record);
     ends.set(entry.target, next.end);
     return next;
   });
-  let room = batch.begunAt === undefined ? 0 : batch.parallel - settled.filter(isRunning).length;
+
+  let freeSlots = batch.begunAt === undefined ? 0 : batch.parallel - settled.filter(isRunning).length;
   const entries = settled.map((entry): BatchEntry => {
-    const isReady = (entry.begun ?? entry.end) === undefined && entry.after.every((one) => endedWell(ends.get(one)));
-    return isReady && room-- > 0 ? { ...entry, begun: true } : entry;
+    // An entry is ready if it has neither begun nor ended, and every entry that it comes after has ended well.
+    const isReady =
+      (entry.begun ?? entry.end) === undefined && entry.after.every((target) => endedWell(ends.get(target)));
+    return isReady && freeSlots-- > 0 ? { ...entry, begun: true } : entry;
   });
+
   if (batch.endedAt === undefined && entries.every(({ end }) => end !== undefined)) {
     return { ...batch, entries, endedAt: e.now };
   }
-  return entries.every((entry, at) => entry === batch.entries[at]) ? batch : { ...batch, entries };
+  return entries.every((entry, index) => entry === batch.entries[index]) ? batch : { ...batch, entries };
 }
 
-function endOf(
+/** Decides how an entry ends. Returns `null` while the entry still waits or runs. */
+function decideEntryEnd(
   batch: BatchRecord,
   entry: BatchEntry,
   { record, transaction, lastWord }: EntryEvidence,
@@ -96,28 +102,36 @@ function endOf(
     const brief = why === null ? null : refusal(why.code, why.reason.slice(0, 1_000), { remedy: why.remedy });
     return { outcome, transaction: transaction.id, refusal: brief };
   }
-  const never = (outcome: EntryEnd['outcome'], why: EntryEnd['refusal']): EntryEnd => ({
+
+  const endWithoutTransaction = (outcome: EntryEnd['outcome'], why: EntryEnd['refusal']): EntryEnd => ({
     outcome,
     transaction: null,
     refusal: why,
   });
   if (batch.cancelled !== undefined) {
-    return never('cancelled', refusal('cancelled-by-operator', `${batch.cancelled.actor} cancelled ${batch.id}.`));
+    return endWithoutTransaction(
+      'cancelled',
+      refusal('cancelled-by-operator', `${batch.cancelled.actor} cancelled ${batch.id}.`),
+    );
   }
-  if (isLate(batch, now)) return never('expired', whyLate(batch));
-  const failed = entry.after.find((one) => ends.get(one) !== undefined && !endedWell(ends.get(one)));
+  if (isLate(batch, now)) return endWithoutTransaction('expired', whyLate(batch));
+  const failed = entry.after.find((target) => ends.get(target) !== undefined && !endedWell(ends.get(target)));
   if (failed !== undefined) {
     const outcome = ends.get(failed)?.outcome ?? '';
-    return never('skipped', refusal('batch-skipped', `${entry.target} comes after ${failed}, which ended ${outcome}.`));
+    return endWithoutTransaction(
+      'skipped',
+      refusal('batch-skipped', `${entry.target} comes after ${failed}, which ended ${outcome}.`),
+    );
   }
+
   if (entry.begun === undefined) return null;
   if (lastWord !== undefined && isOverruled(batch, entry, lastWord)) {
     const reason = `${lastWord.actor} asked for ${lastWord.request.kind} of ${entry.target} while ${batch.id} waited.`;
-    return never('skipped', refusal('batch-superseded', reason));
+    return endWithoutTransaction('skipped', refusal('batch-superseded', reason));
   }
   if (!isSuperseded(entry, record)) return null;
   const reason = `${entry.target} was deployed, rolled back or taken down after ${batch.id} was scheduled.`;
-  return never('skipped', refusal('batch-superseded', reason));
+  return endWithoutTransaction('skipped', refusal('batch-superseded', reason));
 }
 
 /**
@@ -126,8 +140,9 @@ function endOf(
  */
 function isOverruled({ at }: BatchRecord, { request }: BatchEntry, last: NonNullable<EntryEvidence['lastWord']>) {
   const isLater = last.at.bootId === at.bootId ? last.at.monotonicMs > at.monotonicMs : last.at.wallMs > at.wallMs;
-  const wish = (one: typeof last.request): string => (one.kind === 'up' ? `up ${one.ref}` : one.kind);
-  return isLater && request.kind !== 'restart' && wish(request) !== wish(last.request);
+  const requestKey = (command: typeof last.request): string =>
+    command.kind === 'up' ? `up ${command.ref}` : command.kind;
+  return isLater && request.kind !== 'restart' && requestKey(request) !== requestKey(last.request);
 }
 
 /** Ends an entry. A scheduled batch runs unattended, so each entry that it fails to deploy opens an incident. */
@@ -136,7 +151,7 @@ export function withEnd(batch: BatchRecord, entry: BatchEntry, end: EntryEnd, re
   return isMissed ? { ...entry, end, missed: true, served: servedCommits(record) } : { ...entry, end };
 }
 
-/** The incident closes when somebody cancels the batch, or changes what the target serves. */
+/** Clears `missed`, and so closes the incident, once the batch is cancelled or the target serves something else. */
 function acknowledge(batch: BatchRecord, entry: BatchEntry, { record }: EntryEvidence): BatchEntry {
   const { missed, ...rest } = entry;
   if (missed === undefined) return entry;

@@ -14,8 +14,8 @@ export const CLOCK_LOOK_MS = 10_000;
  */
 function leftMs({ schedule, begunAt }: BatchRecord, now: Moment): number {
   if (schedule === undefined) return Number.POSITIVE_INFINITY;
-  const counted = begunAt?.bootId === now.bootId ? begunAt.wallMs + now.monotonicMs - begunAt.monotonicMs : 0;
-  return schedule.dueMs + schedule.latenessMs - Math.max(now.wallMs, counted);
+  const projectedWallMs = begunAt?.bootId === now.bootId ? begunAt.wallMs + now.monotonicMs - begunAt.monotonicMs : 0;
+  return schedule.dueMs + schedule.latenessMs - Math.max(now.wallMs, projectedWallMs);
 }
 
 export const isLate = (batch: BatchRecord, now: Moment): boolean => leftMs(batch, now) <= 0;
@@ -48,6 +48,6 @@ export function servedCommits(record: TargetRecord | null): readonly string[] {
 /** True if the serving commit has changed since the entry was scheduled, to a commit other than the entry's. */
 export function isSuperseded({ served, request }: BatchEntry, record: TargetRecord | null): boolean {
   if (served === undefined || request.kind !== 'up') return false;
-  const now = servedCommits(record);
-  return now.join() !== served.join() && now[0] !== request.ref;
+  const servedNow = servedCommits(record);
+  return servedNow.join() !== served.join() && servedNow[0] !== request.ref;
 }

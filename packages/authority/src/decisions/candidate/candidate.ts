@@ -46,13 +46,14 @@ export function* publishExpected(
     code: 'observer-confirmation',
     untilMs,
   });
+
   const { request } = tx;
   const adopted =
     request.kind === 'arrive' ? adoptState(tx, e, request, untilMs) : adoptIfMoved(e, subject, tx.migration?.from);
   const [, highestEpoch] = yield* together([published, adopted]);
   if (highestEpoch === e.target.highestEpoch) return issue(tx, e, subject);
-  const known = yield* acceptState(e, plan, untilMs);
-  return { ...issue(tx, e, subject), target: { highestEpoch, ...known, ...inheritedMigrations(e.home) } };
+  const acceptedState = yield* acceptState(e, plan, untilMs);
+  return { ...issue(tx, e, subject), target: { highestEpoch, ...acceptedState, ...inheritedMigrations(e.home) } };
 }
 
 /** Issues an activation. Its id is durable before anything is minted under it (I6). */
@@ -91,35 +92,39 @@ export function* launchCandidate(tx: TransactionRecord, e: DeployEvidence, state
       yield* pauseReplicas(at);
     }
   }
-  if (isPast(e, untilMs)) yield fail(overdueIn(tooLate(tx, e, state), plan, state.phase));
+
+  if (isPast(e, untilMs)) yield fail(overdueIn(explainTimeout(tx, e, state), plan, state.phase));
   if (migration !== undefined) return yield* intendMigration(at, migration);
   if (state.phase === 'activation-issued' && stopsFirst(tx, e, plan)) return yield* prepareStop(at);
+
   const alone = tx.request.kind === 'continuity';
   const size = setSizeOf(tx, e, plan);
   const oneOffs = oneOffsOf({ ...at, kind: alone ? 'restart' : 'deployment' });
   const next = yield* advanceLaunch({ e, subject, untilMs, muteAtMs: null, alone, size, ...oneOffs }, state.launch);
   if (next.kind === 'spent') return issue(tx, e, subject);
   const { launch } = next;
-  if (next.kind === 'warm') return enter({ phase: 'warming', subject, launch }, { foreignMs: ownStartMs(tx, e) });
+
+  if (next.kind === 'warm') return enter({ phase: 'warming', subject, launch }, { foreignMs: programStartMs(tx, e) });
   const phase = PHASE_OF_STEP[launch.step];
   const ranScript = state.phase === 'candidate-started' && plan.launch.becomes !== undefined;
-  const script = ranScript ? { foreignMs: ownStartMs(tx, e) } : {};
+  const script = ranScript ? { foreignMs: programStartMs(tx, e) } : {};
   return enter({ phase, subject, launch }, phase === state.phase ? { entered: [] } : script);
 }
 
-function tooLate(tx: TransactionRecord, e: DeployEvidence, state: Launching) {
+function explainTimeout(tx: TransactionRecord, e: DeployEvidence, state: Launching) {
   const { id } = state.launch;
   const plan = planOf(e, state.subject.plan);
-  const apart =
+  const unrecorded =
     standsAlone(plan) || (fencedMigration(tx) !== undefined && state.phase === 'activation-issued')
       ? unrecordedRefusal(e)
       : null;
-  const silent = state.phase === 'activation-issued' ? managerAway(candidateContext(tx, e, state)) : null;
-  const held = heldBySomebody(tx, e, plan, id) ?? apart ?? silent ?? observerAway(e, id);
-  if (held !== null) return held;
+  const managerUnreachable = state.phase === 'activation-issued' ? managerAway(candidateContext(tx, e, state)) : null;
+  const blocker = heldBySomebody(tx, e, plan, id) ?? unrecorded ?? managerUnreachable ?? observerAway(e, id);
+  if (blocker !== null) return blocker;
   if (loginState(plan) !== null && e.rows.kind === 'unknown' && e.rows !== NOT_READ) {
     return refusal('lease-row-unreadable', `The lease cannot be read: ${e.rows.because}`);
   }
+
   const steps = [
     `stage-route ${TRIAL}`,
     'prepare-lease',
@@ -131,10 +136,10 @@ function tooLate(tx: TransactionRecord, e: DeployEvidence, state: Launching) {
     publicationKey(id, { gate: 'waiting' }),
   ];
   const isScript = state.phase === 'candidate-started' && plan.launch.becomes !== undefined;
-  const unseen = isScript
+  const timeoutReason = isScript
     ? 'The start script did not reach its exec within deadlines.start_ms and deadlines.warming_ms together.'
     : 'The new version did not start in time.';
-  if (state.phase !== 'activation-observed') return late(e, steps, unseen);
+  if (state.phase !== 'activation-observed') return late(e, steps, timeoutReason);
   return neverWarmed(e, state.subject, id);
 }
 
@@ -142,5 +147,5 @@ function tooLate(tx: TransactionRecord, e: DeployEvidence, state: Launching) {
  * Startup time that is attributed to the program instead of Idunn: the start script, and the time from the observed
  * process to its `warming`.
  */
-const ownStartMs = (tx: TransactionRecord, e: DeployEvidence): number =>
+const programStartMs = (tx: TransactionRecord, e: DeployEvidence): number =>
   Math.max(0, e.now.monotonicMs - tx.since.monotonicMs);

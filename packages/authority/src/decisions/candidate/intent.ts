@@ -62,8 +62,8 @@ export function* awaitObserver(at: CandidateContext): Steps {
  * the wait, because it has no incumbent to protect.
  */
 export function* awaitManager(at: CandidateContext): Steps {
-  const away = managerAway(at);
-  if (away !== null) yield lookAgain(at, `an answer from ${away.reason.replace(/\.$/, '')}`);
+  const unreachable = managerAway(at);
+  if (unreachable !== null) yield lookAgain(at, `an answer from ${unreachable.reason.replace(/\.$/, '')}`);
 }
 
 /** The reason to wait while systemd, the container engine or Nomad is unreachable. */
@@ -82,8 +82,8 @@ export function managerAway({ tx, e, plan, launch }: CandidateContext): Refusal 
 }
 
 /**
- * True if another restart owns the target. With `endsFirst`, an aborted restart also counts until it is cleaned up
- * (I1).
+ * True if another restart owns the target. With `endsFirst`, an aborted restart also counts until it is cleaned up,
+ * because the old processes must be gone before the new one writes (I1).
  */
 export function isRestarting(
   tx: TransactionRecord,
@@ -110,7 +110,7 @@ export function* awaitRestart(at: CandidateContext): Steps {
 
 export type FreeLease = Extract<LeaseCheck, { kind: 'free' }>;
 
-/** The lease, once Idunn may move it; `null` for a target without state. */
+/** Waits until Idunn may move the lease, and returns the lease. Returns `null` for a target without state. */
 export function* awaitLease(at: CandidateContext): Fallible<FreeLease | null> {
   if (at.plan.state === null) return null;
   const lease = checkLease(at.tx, at.e, at.plan, at.launch.id);

@@ -48,7 +48,7 @@ type LaunchProgress =
   /** An engine died during the start. The release needs a new activation. */
   | { readonly kind: 'spent' };
 
-/** Takes a launch one step from its id towards its signed `warming`, for a candidate or a returning incumbent. */
+/** Advances the launch of a candidate or a returning incumbent by one step: mint, start, publish or await `warming`. */
 export function advanceLaunch(at: LaunchContext, launch: Launch): Fallible<LaunchProgress> {
   switch (launch.step) {
     case 'issued':
@@ -98,28 +98,31 @@ function* start(at: LaunchContext, launch: Extract<Launch, { step: 'minted' }>):
   // A retired activation counts as spent at once, because the driver may no longer be able to confirm that no process
   // remains.
   if (answerTo(e, { kind: 'retire', activation: launch.id })?.outcome.ok === true) return { kind: 'spent' };
+
   // Look for the process before starting it, so that a launch whose record was lost is never started twice (I6).
-  if (found.kind === 'unknown') return yield unseen(at, found.because);
+  if (found.kind === 'unknown') return yield waitForProcess(at, found.because);
   if (found.kind === 'absent') {
     const { runsOneOffs, isBehindData } = at;
     const oneOffs = { ...(runsOneOffs && { runsOneOffs }), ...(isBehindData && { isBehindData }) };
     const effect = { kind: 'start', subject, document: launch.document, ...at.size, ...oneOffs } as const;
     if (yield* openRole(e, subject, launch.id, untilMs)) {
       const started = yield* outcomeOf(e, effect, { what: 'the start of the new version', untilMs });
+      // The start succeeded and yet no process is found, so the process has already exited.
       if (started.ok) return yield fail(exited(launch.id));
       if (started.refusal.code !== 'activation-spent') yield fail(started.refusal);
     }
     yield* spend(e, launch, plan, { graceMs: 0 });
     return { kind: 'spent' };
   }
+
   if (process.kind === 'absent') return yield fail(exited(launch.id));
-  if (process.kind === 'unknown') return yield unseen(at, process.because);
+  if (process.kind === 'unknown') return yield waitForProcess(at, process.because);
   const seen = { handle: found.value, observed: process.value };
   yield* failOn(isGated(plan) ? notAtItsGate(seen) : otherThanLaunched(e, subject, seen, seen.observed, at.alone));
   return { kind: 'advanced', launch: { ...launch, step: 'observed', ...seen } };
 }
 
-function unseen({ e, untilMs }: LaunchContext, why: string): Wait {
+function waitForProcess({ e, untilMs }: LaunchContext, why: string): Wait {
   const wakeAtMs = e.now.monotonicMs + 100;
   if (startsWithMark(why, 'startScript')) {
     return selfEndingWait('the start script to reach its exec', 'it ends by itself', { untilMs, wakeAtMs });
@@ -148,19 +151,21 @@ function* awaitWarming(at: LaunchContext, launch: ObservedLaunch): Fallible<Laun
   const { process } = slotOf(e, launch.id);
   if (process.kind === 'absent') yield fail(exited(launch.id));
   if (process.kind === 'seen') yield* failOn(otherThanLaunched(e, subject, launch, process.value, alone));
-  const judged = judgePresence(e, plan, launch.id, { granted: null, alone, ...(alone ? { brought: launch } : {}) });
-  if (judged.kind === 'wrong') yield fail(judged.why);
-  if (judged.kind !== 'silent') return { kind: 'warm', launch };
+
+  const presence = judgePresence(e, plan, launch.id, { granted: null, alone, ...(alone ? { brought: launch } : {}) });
+  if (presence.kind === 'wrong') yield fail(presence.why);
+  if (presence.kind !== 'silent') return { kind: 'warm', launch };
   // A missing presence proves nothing while the observer that would relay it is unreachable (I10).
   const isLate = isPast(e, muteAtMs);
   if (isLate && (alone || observerAway(e, launch.id) === null)) {
     yield fail(overdue(neverWarmed(e, subject, launch.id), plan, 'warmingMs'));
   }
+
   if (alone || plan.state !== null) yield* connectEarly(e, launch, alone);
   const untilMs = earliest([at.untilMs, isLate ? null : muteAtMs]);
   // Poll, because no event reports that a program has replaced itself.
   const lookMs = e.now.monotonicMs + (alone ? LOOK_AGAIN_MS / 5 : LOOK_AGAIN_MS);
-  const [what, remedy] = firstPresence(plan);
+  const [what, remedy] = firstPresenceWait(plan);
   return yield wait(e.pods?.kind === 'seen' ? `the cluster: ${describePods(e.pods.value)}` : what, remedy, {
     code: e.pods?.kind === 'seen' ? 'pods' : 'first-report',
     untilMs,
@@ -171,27 +176,34 @@ function* awaitWarming(at: LaunchContext, launch: ObservedLaunch): Fallible<Laun
 /** Explains why a launch did not warm in time. */
 export function neverWarmed(e: DeployEvidence, { plan }: Deployable, id: string): Refusal {
   const { word, presence } = slotOf(e, id);
-  const spoke = presence.kind === 'seen' || (word.kind === 'seen' && word.value.present !== null);
-  const set = e.pods?.kind === 'seen' ? e.pods.value : null;
-  if (!spoke && set !== null && (set.reason !== undefined || set.pods.some(({ node }) => node === null))) {
+  const sentPresence = presence.kind === 'seen' || (word.kind === 'seen' && word.value.present !== null);
+  const podSet = e.pods?.kind === 'seen' ? e.pods.value : null;
+  if (
+    !sentPresence &&
+    podSet !== null &&
+    (podSet.reason !== undefined || podSet.pods.some(({ node }) => node === null))
+  ) {
     const remedy = 'Make room in the cluster, lower [limits] or the replicas, or give an autoscaler more time.';
     return refusal('candidate-never-healthy', 'The cluster did not place its pods in time.', { remedy });
   }
-  if (!spoke && planOf(e, plan).health.kind === 'attended') {
+  if (!sentPresence && planOf(e, plan).health.kind === 'attended') {
     return refusal('candidate-never-healthy', 'Its health probe did not pass in time.');
   }
-  return spoke
+  return sentPresence
     ? refusal('candidate-never-warming', 'It answered, but never reported `warming` as the version that Idunn started.')
     : refusal('candidate-never-warming', 'It never sent a heartbeat that could be verified.');
 }
 
 /** An attended program has no presence until its probe succeeds, so its wait names the probe. */
-const firstPresence = ({ health }: Plan): [what: string, remedy: string] =>
+const firstPresenceWait = ({ health }: Plan): [what: string, remedy: string] =>
   health.kind === 'attended'
     ? ['the first good reading of its probe', 'idunn status shows its last reading, idunn logs what it writes']
     : ['the first signed presence of the candidate, relayed by the observer', 'idunn logs shows what it does'];
 
-/** Opens the lease connection while the program starts. A launch without the observer depends on it and retries. */
+/**
+ * Opens the lease connection while the program starts. A launch without the observer (`alone`) needs that connection
+ * for its presence, so only such a launch retries.
+ */
 export function* connectEarly(e: DeployEvidence, { handle }: ObservedLaunch, alone: boolean): Steps {
   const effect = { kind: 'open-channel', handle } as const;
   if (isRunning(e, effect)) return;

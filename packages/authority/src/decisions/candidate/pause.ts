@@ -28,7 +28,7 @@ export function pauseOf(
 
 /** Tells an operator who has just set `shared_writers` why visitors still wait. */
 export function pauseWarnings(e: DeployEvidence, plan: Plan): readonly string[] {
-  const isNew = sharesFiles(plan) && incumbentsOf(e).some((one) => !sharesFiles(planOf(e, one.plan)));
+  const isNew = sharesFiles(plan) && incumbentsOf(e).some((incumbent) => !sharesFiles(planOf(e, incumbent.plan)));
   return isNew ? ['The live version was deployed without shared_writers, so it stops first this once.'] : [];
 }
 

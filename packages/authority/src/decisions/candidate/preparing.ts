@@ -1,3 +1,6 @@
+// The first phases of a deployment: `planned`, `materialized` and `sealed`. They turn a ref into a built and rehearsed
+// release.
+
 import {
   type AnyPlan,
   awaitsCarriedBuild,
@@ -77,24 +80,26 @@ export function planRecord(tx: TransactionRecord, plan: AnyPlan): { digest: Dige
 /** `planned`: the ref becomes an exact plan. Every check that can refuse it runs before the build. */
 export function* planDeployment(tx: TransactionRecord, e: DeployEvidence, ref: string | null): Fallible<Decision> {
   yield* failOn(whyNotMoved(e));
-  const { plan, explicitWaits } = yield* checkedPlan(tx, e, { ref, ...restoredImages(tx, e), ...choicesOf(tx) });
+  const { plan, explicitWaits } = yield* checkedPlan(tx, e, { ref, ...restoredImages(tx, e), ...buildChoices(tx) });
   yield* failOn(whySourceRevoked(e, plan));
   if (!awaitsCarriedBuild(plan)) yield* failOn(whyIncomplete(plan));
   yield* beginNewState(tx, e, plan);
+
   const { digest, extra } = planRecord(tx, plan);
+  // If the record has explicit waits and the new plan has none, an empty list clears them.
   const waits = (explicitWaits ?? e.target.explicitWaits) && { explicitWaits: explicitWaits ?? [] };
   const target = waits && { target: { ...moved(e, plan).target, ...waits } };
   const change = { ...moved(e, plan), ...target, ...(yield* planMigration(tx, e, plan, digest)) };
   return enter({ phase: 'materialized', plan: digest }, { ...unasked(plan), ...change, extra });
 }
 
-function choicesOf({ id, request, actor }: TransactionRecord): { readonly choices?: BuildChoices } {
+function buildChoices({ id, request, actor }: TransactionRecord): { readonly choices?: BuildChoices } {
   if (request.kind === 'up' && request.promoted !== undefined) return { choices: { promoted: request.promoted } };
   if (request.kind === 'up' && request.images !== undefined) return { choices: { images: request.images } };
   if (request.kind !== 'up' || (request.artifacts ?? request.noCache ?? request.newState) === undefined) return {};
   const prebuilt = (request.artifacts ?? []).map((artifact) => ({ ...artifact, broughtBy: actor }));
-  const anew = request.newState && { newState: request.newState };
-  return { choices: { prebuilt, ...(request.noCache === true ? { clearCache: id } : {}), ...anew } };
+  const newState = request.newState && { newState: request.newState };
+  return { choices: { prebuilt, ...(request.noCache === true ? { clearCache: id } : {}), ...newState } };
 }
 
 export function* recordPlanWarnings(tx: TransactionRecord, warnings: Planned['warnings']): Steps {
@@ -105,18 +110,19 @@ export function* recordPlanWarnings(tx: TransactionRecord, warnings: Planned['wa
 export function* checkedPlan(
   tx: TransactionRecord,
   e: DeployEvidence,
-  asked: EffectShapes['plan']['asks'],
+  planRequest: EffectShapes['plan']['asks'],
 ): Fallible<Planned> {
   const untilMs = plannedUntilMs(tx, e);
   const { admitted } = e.target;
   if (isPast(e, untilMs)) yield fail(whyUnplanned(tx, e));
   const running = admitted === null ? {} : { running: admitted.document.activation };
   const planning = { what: 'the source and its plan', code: 'plan', untilMs, failFast: true } as const;
-  const answer = yield* attempt(e, { kind: 'plan', ...asked, ...running }, planning);
+  const answer = yield* attempt(e, { kind: 'plan', ...planRequest, ...running }, planning);
   const { otherSecrets, warningIfLive, ...planned } = answer;
   const { plan, warnings } = planned;
   yield* recordPlanWarnings(tx, warnings);
   if (warningIfLive !== undefined) yield* recordPlanWarnings(tx, [IF_LIVE + warningIfLive]);
+
   yield* failOn(whyNotThere(e, plan, asksForNewState(tx)));
   if (servedSite(e.target) !== null) yield fail(kindChanged(tx.target, 'a static release', 'a service'));
   if (isGated(plan) && !can(e).canGate) {
@@ -134,6 +140,7 @@ export function* checkedPlan(
     yield fail(refusal('join-unsupported', `The driver in the binding cannot run the jobs of ${tx.target}.`));
   }
   if (e.boundTo === undefined) yield* failOn(whyNotBesideReplicas(tx, e, plan));
+
   const isAdmitted = admitted !== null && !isRevoked(e, admitted.build) && isSamePlan(plan, planOf(e, admitted.plan));
   // Restored data, or data with a different schema, may be waiting for this deployment to migrate it.
   const isRestored = tx.request.kind === 'up' && needsDeployment(currentVersion(e), plan);
@@ -141,6 +148,7 @@ export function* checkedPlan(
   if (isAdmitted && otherSecrets !== true && !asksForNewState(tx) && !isOtherData)
     yield* endIfUnchanged(tx, e, admitted, untilMs);
   yield* failOn(whyNotBeside(tx, e, plan));
+
   const claim = judgeClaim(tx, e, plan);
   if (claim.kind === 'refused') yield fail(claim.why);
   if (claim.kind === 'unknown') {
@@ -172,8 +180,8 @@ function* awaitServer(tx: TransactionRecord, e: DeployEvidence): Fallible {
 export function isSamePlan(plan: AnyPlan, admitted: AnyPlan): boolean {
   const { commit, selection } = admitted.source;
   if (plan.source.commit !== commit) return false;
-  const alike = plan.source.selection === selection ? plan : { ...plan, source: { ...plan.source, selection } };
-  return planDigest(alike) === planDigest(admitted);
+  const normalized = plan.source.selection === selection ? plan : { ...plan, source: { ...plan.source, selection } };
+  return planDigest(normalized) === planDigest(admitted);
 }
 
 const whyUnplanned = (tx: TransactionRecord, e: DeployEvidence): Refusal =>
@@ -185,7 +193,10 @@ const whyUnplanned = (tx: TransactionRecord, e: DeployEvidence): Refusal =>
 export const unasked = ({ unasked: names }: AnyPlan): { readonly note?: string } =>
   names === undefined ? {} : { note: `${MARKS.unasked} for by the recipe: ${names.join(', ')}`.slice(0, 512) };
 
-/** The admitted plan is not deployed again while it serves or restarts. A held or delayed restart does not count. */
+/**
+ * Ends the transaction as `unchanged` if the admitted plan still serves, and waits if that plan is restarting. If the
+ * restart is held or delayed, the deployment goes on.
+ */
 function* endIfUnchanged(tx: TransactionRecord, e: DeployEvidence, admitted: Admitted, untilMs: number | null): Steps {
   if (e.isTakingOff === true) {
     // The drain may outlast this phase's deadline, which would leave nothing serving. So the phase's clock restarts
@@ -194,6 +205,7 @@ function* endIfUnchanged(tx: TransactionRecord, e: DeployEvidence, admitted: Adm
     if (isHalfOver) yield persist(tx.state, { clock: 'restart' });
     yield selfEndingWait('the live version to stop', 'it ends by itself', { wakeAtMs: nextLookMs(e) });
   }
+
   const status = standsAsAdmitted(e, admitted);
   if (status === 'stands') yield conclude(tx.state, 'unchanged', resultAbout(admitted, null));
   const limitMs = tx.clock.startedAt.monotonicMs + (status === 'unknown' ? UNCHANGED_REPORT_MS : RESTART_SOON_MS);
@@ -233,21 +245,24 @@ export function* seal(tx: TransactionRecord, e: DeployEvidence, state: StateOf<'
   // With `comparesEveryRelease`, the rehearsal comes first: `passContracts` needs its findings about the database.
   if (migration !== undefined && traitsOf(plan.state).comparesEveryRelease)
     yield* rehearseMigration(tx, e, subject, migration);
-  const compared = yield* passContracts(tx, e, subject);
+  const contractNote = yield* passContracts(tx, e, subject);
   // The rehearsal of a migration includes the start on the migrated copy.
   if (migration !== undefined) yield* rehearseMigration(tx, e, subject, migration);
   const foreignMs = migration === undefined ? yield* rehearse(tx, e, subject) : 0;
   const replayed = yield* replayRequests(tx, e, subject);
+
   yield* awaitObserverUp(e);
   yield* awaitDisclosure(e, null);
   const freeze = yield* passFreeze(tx, e, 'sealed');
+
   const isMeasured = migration?.database?.untried === undefined;
   const measuredMs = migration?.expectedGapMs ?? (plan.rehearsal === null || !isMeasured ? null : foreignMs);
   const pause = pauseOf(tx, e, plan, measuredMs);
   const drainedMs = yield* drainAhead(e, plan, pause);
+
   const fenced = fencedMigration(tx);
-  const ofMigration = migration?.commandSkipped ? MARKS.commandSkipped : isMeasured && fenced && forecast(fenced);
-  const notes = [replayed?.note, compared, ofMigration, pause && pauseNote(pause), ...undoWarnings(tx)];
+  const migrationNote = migration?.commandSkipped ? MARKS.commandSkipped : isMeasured && fenced && forecast(fenced);
+  const notes = [replayed?.note, contractNote, migrationNote, pause && pauseNote(pause), ...undoWarnings(tx)];
   const note = notes.filter(Boolean).join('; ');
   const rehearsed = answerTo(e, { kind: 'rehearse', subject })?.outcome;
   const warnings = [
@@ -299,6 +314,7 @@ function* build(tx: TransactionRecord, e: DeployEvidence, state: StateOf<'sealed
   const warnings = caveat && { warnings: [lastServed(e.target) === null ? caveat : POSSIBLE_CAUSE + caveat] };
   const expected = deriveExpected({ plan, planDigest: state.plan, sealed: release });
   if (!expected.ok) return yield fail(expected.refusal);
+
   const incarnation = incarnationKey(expected.value);
   const value: SealedIncarnationRecord = {
     schema: 'idunn.incarnation/v1',
@@ -336,11 +352,12 @@ function* rehearse(tx: TransactionRecord, e: DeployEvidence, subject: Deployable
   if (e.answers['rehearse']?.outcome.ok !== true && isPast(e, untilMs)) {
     yield fail(outOfTime('The rehearsal did not end in time.', plan, 'sealMs'));
   }
+
   const seconds = Math.round(plan.rehearsal.timeoutMs / 1_000);
   const what = `the rehearsal on a copy of the state; the build is refused unless it is healthy within ${seconds} s`;
   const effect = { kind: 'rehearse', subject, explicit, ...asks } as const;
-  const passed = yield* outcomeOf(e, effect, { what, code: 'rehearsal', untilMs, failFast: true });
-  return passed.ok ? passed.value.tookMs : yield fail(suggestRestore(passed.refusal, e.target, subject));
+  const outcome = yield* outcomeOf(e, effect, { what, code: 'rehearsal', untilMs, failFast: true });
+  return outcome.ok ? outcome.value.tookMs : yield fail(suggestRestore(outcome.refusal, e.target, subject));
 }
 
 function* awaitObserverUp(e: DeployEvidence): Steps {

@@ -14,7 +14,7 @@ const notTried = (because: string): ReplaySummary => ({ note: MARKS.notReplayed 
  * Returns the replay's effect, `'new-data'` if the build begins with new data and so cannot be replayed, or `null` if
  * no replay applies. Rollbacks and restarts are the way out of trouble, so no replay may block them.
  */
-function replayOf(
+function replayEffect(
   { request, migration }: TransactionRecord,
   e: DeployEvidence,
   subject: Deployable,
@@ -38,7 +38,7 @@ export function replayInRehearsal(
   e: DeployEvidence,
   subject: Deployable,
 ): { readonly asks: { readonly replay?: ReplayAsks }; readonly moreMs: number } {
-  const replay = replayOf(tx, e, subject);
+  const replay = replayEffect(tx, e, subject);
   const { rehearsal, state } = withRehearsalTime(planOf(e, subject.plan), e.target.explicitWaits);
   const { comparesEveryRelease, keepsUnchanged } = traitsOf(state);
   if (replay === null || replay === 'new-data' || rehearsal === null || (comparesEveryRelease && !keepsUnchanged))
@@ -52,7 +52,7 @@ export function* replayRequests(
   e: DeployEvidence,
   subject: Deployable,
 ): Fallible<ReplaySummary | null> {
-  const effect = replayOf(tx, e, subject);
+  const effect = replayEffect(tx, e, subject);
   if (effect === null) return null;
   if (effect === 'new-data') return notTried('it begins with new data');
   // This wait needs no deadline, because each part of a replay has its own time limit.

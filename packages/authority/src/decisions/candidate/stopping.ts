@@ -20,8 +20,9 @@ import {
 import { prepareLease } from './launch.ts';
 
 /**
- * True if the candidate cannot overlap with another process, and an incumbent or an unknown process runs or holds the
- * lease. A program without a gate needs no such sign, because a PostgreSQL role may be open even then.
+ * True if the handover must stop the old processes before it starts the candidate. That is so if the candidate cannot
+ * overlap, and an incumbent or an unknown process runs or holds the lease. A program without a gate that cannot overlap
+ * stops first even if no process is seen, because a PostgreSQL role may still be open.
  */
 export const stopsFirst = (tx: TransactionRecord, e: DeployEvidence, plan: Plan): boolean =>
   (tx.stopsFirst ?? standsAlone(plan)) &&

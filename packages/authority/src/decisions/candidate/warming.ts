@@ -57,20 +57,23 @@ export function* prepareHandover(
   if (e.rollout !== undefined) yield* passStages({ ...at, phase: 'warming', checkCandidate: () => checkCandidate(at) });
   if (isPast(e, at.untilMs)) {
     yield* passPromotionGate(at);
-    yield fail(overdue(lateness(at), at.plan, 'warmingMs'));
+    yield fail(overdue(explainTimeout(at), at.plan, 'warmingMs'));
   }
+
   yield* checkCandidate(at);
   yield* passPromotionGate(at);
   yield* awaitManager(at);
   if (tx.request.kind !== 'continuity') yield* awaitObserver(at);
   yield* awaitRestart(at);
   const lease = yield* awaitLease(at);
-  // An unrecorded launch may keep its lease row in another place and would go on writing (I1).
+  // Wait for any unrecorded launch: it may keep its lease row in another place, and would go on writing (I1).
   if (lease !== null && isOlderThanClaim(e)) yield* blockedBy(at, runsBeside(e), unrecordedBlocker(e));
+
   const holder = reachableHolder(e, lease);
   yield* together([stageRoute(at), connectCandidate(at), writeNonce(at, holder), connectHolder(e, holder)]);
   yield* blockedBy(at, untakeable(tx, e, at.plan));
   yield* checkEndsProvable(at);
+
   const freeze = yield* passFreeze(tx, e, 'warming');
   yield* announce(at);
   const [echoed] = yield* together([collectEchoes(at, holder), writeClaim(at, lease)]);
@@ -78,22 +81,22 @@ export function* prepareHandover(
 }
 
 /** Explains a missed deadline by what blocked the handover. */
-function lateness(at: Warming) {
+function explainTimeout(at: Warming) {
   const { tx, e, plan } = at;
   const { id } = at.launch;
   if (e.holder.issued && e.holder.found.kind === 'unknown' && !isUnread(e.holder.found)) {
     return refusal('fence-not-proven', `An earlier launch still holds the lease row: ${e.holder.found.because}.`);
   }
-  const apart = isOlderThanClaim(e) ? unrecordedRefusal(e) : null;
-  const held = heldBySomebody(tx, e, plan, id) ?? apart ?? managerAway(at) ?? observerAway(e, id);
-  if (held !== null) return held;
+  const unrecorded = isOlderThanClaim(e) ? unrecordedRefusal(e) : null;
+  const blocker = heldBySomebody(tx, e, plan, id) ?? unrecorded ?? managerAway(at) ?? observerAway(e, id);
+  if (blocker !== null) return blocker;
   if (e.rows.kind === 'absent') return refusal('lease-row-unreadable', 'The stores of the state carry no row.');
   const nonces = Object.keys(e.answers).filter((key) => key.startsWith('write-nonce '));
   const steps = [`stage-route ${id}`, `open-channel ${id}`, 'announce', ...nonces];
   return late(e, steps, 'The handover could not be prepared in time.');
 }
 
-/** The candidate still runs the sealed release, and its presence claims no lease. */
+/** Checks that the candidate still runs the sealed release, and that its presence claims no lease. */
 function* checkCandidate(at: Warming): Fallible {
   const { tx, e, subject, launch } = at;
   const back = directionOf(tx, e, subject) === 'back';
@@ -102,9 +105,10 @@ function* checkCandidate(at: Warming): Fallible {
   if (process.kind === 'absent') return yield fail(exited(launch.id));
   if (process.kind === 'unknown') return yield lookAgain(at, `the new version cannot be seen: ${process.because}`);
   yield* failOn(otherThanLaunched(e, subject, launch, process.value, back));
-  const judged = judgePresence(e, at.plan, launch.id, { granted: null, alone, ...(back ? { brought: launch } : {}) });
-  if (judged.kind === 'wrong') yield fail(judged.why);
-  if (judged.kind !== 'silent') return;
+
+  const presence = judgePresence(e, at.plan, launch.id, { granted: null, alone, ...(back ? { brought: launch } : {}) });
+  if (presence.kind === 'wrong') yield fail(presence.why);
+  if (presence.kind !== 'silent') return;
   // A new engine has no connection yet to a candidate that reported to the previous engine (I6, I9).
   if (alone) yield* connectEarly(e, launch, alone);
   yield lookAgain(at, 'a fresh heartbeat of the new version');
@@ -112,9 +116,9 @@ function* checkCandidate(at: Warming): Fallible {
 
 /** The incumbent that the lease row names, unless it is gone or does not implement the lease protocol. */
 function reachableHolder(e: DeployEvidence, lease: FreeLease | null): Replica | null {
-  const named = incumbentsOf(e).find(({ document }) => document.activation === lease?.row.activation);
-  if (named === undefined || isGone(e, named.document.activation)) return null;
-  return checksLeaseRow(planOf(e, named.plan)) ? named : null;
+  const holder = incumbentsOf(e).find(({ document }) => document.activation === lease?.row.activation);
+  if (holder === undefined || isGone(e, holder.document.activation)) return null;
+  return checksLeaseRow(planOf(e, holder.plan)) ? holder : null;
 }
 
 /** The proxy validates the new route before anything moves, so that an invalid route costs no outage. */
@@ -134,22 +138,22 @@ function* connectHolder(e: DeployEvidence, holder: Replica | null): Steps {
   yield* bestEffort(e, { kind: 'open-channel', handle: holder.handle }, 'the old version’s lease connection', 3);
 }
 
-const askedToEcho = ({ subject, launch }: Warming, holder: Replica | null) => ({
+const echoRequest = ({ subject, launch }: Warming, holder: Replica | null) => ({
   plan: subject.plan,
   readers: holder === null ? [launch.id] : [launch.id, holder.document.activation],
 });
 
 function* writeNonce(at: Warming, holder: Replica | null): Fallible {
-  const write = checksLeaseRow(at.plan) ? nonceWrite(at.e, askedToEcho(at, holder), incumbentsOf(at.e)) : null;
+  const write = checksLeaseRow(at.plan) ? nonceWrite(at.e, echoRequest(at, holder), incumbentsOf(at.e)) : null;
   if (write !== null) yield* attempt(at.e, write, { what: NONCE_WAIT, untilMs: at.untilMs });
 }
 
 /** The activations that read the nonce back, which proves that they write to the database that Idunn fences. */
 function* collectEchoes(at: Warming, holder: Replica | null): Fallible<readonly string[]> {
   if (!checksLeaseRow(at.plan)) return [];
-  const asked = askedToEcho(at, holder);
-  const heard = yield* together(asked.readers.map((id) => echo(at.e, asked, id)));
-  return asked.readers.filter((_, index) => heard[index]);
+  const request = echoRequest(at, holder);
+  const hasEchoed = yield* together(request.readers.map((id) => echo(at.e, request, id)));
+  return request.readers.filter((_, index) => hasEchoed[index]);
 }
 
 /**

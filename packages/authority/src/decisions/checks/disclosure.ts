@@ -16,21 +16,28 @@ export const verdictUntilMs = (linkedAtMs: number, { freshnessMs }: { readonly f
   linkedAtMs + Math.min(freshnessMs, VERDICT_LIMIT_MS);
 
 /** An observer report is a verdict only if it is about exactly this activation and includes a presence (I4, I5). */
-export function verdictOf(word: Evidence<Correlation>, activation: string): VerdictStatus['verdict'] {
-  if (word.kind === 'unknown') return word;
-  if (word.kind === 'absent') return unknown('the observer was not told of it yet');
-  const { value: said } = word;
-  if (said.activation !== activation || said.present === null) return unknown('the observer has not heard it yet');
-  return seen(said.disagreements.length > 0 ? 'disagreed' : 'agreed');
+export function verdictOf(report: Evidence<Correlation>, activation: string): VerdictStatus['verdict'] {
+  if (report.kind === 'unknown') return report;
+  if (report.kind === 'absent') return unknown('the observer was not told of it yet');
+  const { value: correlation } = report;
+  if (correlation.activation !== activation || correlation.present === null)
+    return unknown('the observer has not heard it yet');
+  return seen(correlation.disagreements.length > 0 ? 'disagreed' : 'agreed');
 }
 
 /**
  * The activation whose verdict counts for an admitted replica. The observer judges one activation of each incarnation,
  * so a candidate of the same release takes the incumbent's place there.
  */
-export function judgedActivation(word: Evidence<Correlation>, admitted: string, tx: TransactionRecord | null): string {
+export function judgedActivation(
+  report: Evidence<Correlation>,
+  admitted: string,
+  tx: TransactionRecord | null,
+): string {
   const candidate = tx !== null && 'launch' in tx.state ? tx.state.launch?.id : undefined;
-  return word.kind === 'seen' && candidate !== undefined && word.value.activation === candidate ? candidate : admitted;
+  return report.kind === 'seen' && candidate !== undefined && report.value.activation === candidate
+    ? candidate
+    : admitted;
 }
 
 export interface Disclosure {
@@ -41,8 +48,8 @@ export interface Disclosure {
 }
 
 /** Splits the incarnations without a verdict into those still awaited and those overdue. */
-export function decideDisclosure(nowMs: number, standing: readonly VerdictStatus[]): Disclosure {
-  const unjudged = standing.filter(({ verdict }) => verdict.kind !== 'seen');
+export function decideDisclosure(nowMs: number, statuses: readonly VerdictStatus[]): Disclosure {
+  const unjudged = statuses.filter(({ verdict }) => verdict.kind !== 'seen');
   return {
     awaited: unjudged.filter(({ untilMs }) => nowMs < untilMs),
     missing: unjudged.filter(({ untilMs }) => nowMs >= untilMs),
@@ -56,6 +63,6 @@ export function* awaitDisclosure(e: DeployEvidence, untilMs: number | null): Ste
   if (awaited[0] === undefined) return;
   const others = awaited.length === 1 ? '' : ` and ${awaited.length - 1} more`;
   const what = `the observer, which is to judge ${awaited[0].incarnation}${others} anew`;
-  const wakeAtMs = Math.min(nextLookMs(e), ...awaited.map((one) => one.untilMs));
+  const wakeAtMs = Math.min(nextLookMs(e), ...awaited.map((status) => status.untilMs));
   yield selfEndingWait(what, 'it ends by itself; idunn status shows what disagrees', { untilMs, wakeAtMs });
 }

@@ -28,55 +28,63 @@ export function judgePresence(
 ): JudgedPresence {
   const { word, presence } = slotOf(e, activation);
   const relayed = word.kind === 'seen' && word.value.activation === activation ? word.value : null;
-  const changed = lease.brought !== undefined && interpreterChanged(plan, lease.brought) !== null;
-  const disagreement = relayed?.disagreements.find(({ code }) => !(changed && code === 'executable-mismatch'));
+  const hasNewInterpreter = lease.brought !== undefined && interpreterChanged(plan, lease.brought) !== null;
+  const disagreement = relayed?.disagreements.find(
+    ({ code }) => !(hasNewInterpreter && code === 'executable-mismatch'),
+  );
   if (disagreement !== undefined) {
     return { kind: 'wrong', why: refusal(disagreement.code, disagreement.detail) };
   }
-  const own =
+
+  const direct =
     presence.kind === 'seen' && presence.value.presence.activation === activation ? presence.value.presence : null;
-  const words = [relayed?.present ?? null, own].filter((said) => said !== null);
-  for (const said of words) {
-    if (claimsTooMuch(plan, said, lease.granted)) {
+  const reports = [relayed?.present ?? null, direct].filter((report) => report !== null);
+  for (const report of reports) {
+    if (claimsTooMuch(plan, report, lease.granted)) {
       return {
         kind: 'wrong',
         why: refusal(
           'wrote-before-lease',
-          `It says ${said.state} under lease ${said.epoch ?? 'none'}; Idunn gave it ${lease.granted ?? 'none'}.`,
+          `It says ${report.state} under lease ${report.epoch ?? 'none'}; Idunn gave it ${lease.granted ?? 'none'}.`,
         ),
       };
     }
   }
-  const wrote = e.marks.firstWrites[activation];
-  if (wrote !== undefined && (lease.granted === null || wrote.epoch > lease.granted)) {
+
+  const firstWrite = e.marks.firstWrites[activation];
+  if (firstWrite !== undefined && (lease.granted === null || firstWrite.epoch > lease.granted)) {
     return {
       kind: 'wrong',
-      why: refusal('wrote-before-lease', `It wrote under lease ${wrote.epoch}, which Idunn never gave it.`),
+      why: refusal('wrote-before-lease', `It wrote under lease ${firstWrite.epoch}, which Idunn never gave it.`),
     };
   }
-  if (words.some(({ state }) => state === 'failed')) {
+  if (reports.some(({ state }) => state === 'failed')) {
     // A pod gets its own remedy: it may lack room or its image, which no change to the program would fix.
-    const isPod = own?.instance !== undefined && !traitsOf(plan.state).keepsUnchanged;
-    const more = isPod ? { remedy: 'Fix what the cluster reports, and run idunn up again.' } : {};
-    return { kind: 'wrong', why: refusal('candidate-failed', own?.detail || 'It reports that it has failed.', more) };
+    const isPod = direct?.instance !== undefined && !traitsOf(plan.state).keepsUnchanged;
+    const advice = isPod ? { remedy: 'Fix what the cluster reports, and run idunn up again.' } : {};
+    return {
+      kind: 'wrong',
+      why: refusal('candidate-failed', direct?.detail || 'It reports that it has failed.', advice),
+    };
   }
+
   // After the grant, a presence on the lease connection counts immediately. Before the grant, only the observer's
   // report counts (I4).
   const relayedOnly = lease.granted === null && plan.state !== null && lease.alone !== true;
-  const decisive = relayedOnly ? relayed?.present : (own ?? relayed?.present);
+  const decisive = relayedOnly ? relayed?.present : (direct ?? relayed?.present);
   if (decisive === null || decisive === undefined) return SILENT;
   if (decisive.state === 'active' && (plan.state === null || decisive.epoch === lease.granted))
     return { kind: 'active' };
-  const heard = relayed !== null && relayed.present !== null;
-  return heard || (lease.alone === true && own !== null) ? { kind: 'warming' } : SILENT;
+  const isRelayed = relayed !== null && relayed.present !== null;
+  return isRelayed || (lease.alone === true && direct !== null) ? { kind: 'warming' } : SILENT;
 }
 
 function claimsTooMuch(
   plan: Plan,
-  said: { readonly state: string; readonly epoch: number | null },
+  report: { readonly state: string; readonly epoch: number | null },
   granted: number | null,
 ): boolean {
-  if (plan.state === null) return said.epoch !== null;
-  if (said.epoch !== null && (granted === null || said.epoch > granted)) return true;
-  return granted === null && said.state === 'active';
+  if (plan.state === null) return report.epoch !== null;
+  if (report.epoch !== null && (granted === null || report.epoch > granted)) return true;
+  return granted === null && report.state === 'active';
 }

@@ -39,6 +39,7 @@ export function checkLease(tx: TransactionRecord, e: DeployEvidence, plan: Plan,
   const claim = judgeClaim(tx, e, plan);
   if (claim.kind === 'refused') return refusedOrHeld(tx, claim.why, 'foreign-claim');
   if (claim.kind === 'unknown') return { kind: 'held-up', what: claim.because, incident: 'claim-unreadable' };
+
   if (e.rows.kind !== 'seen') {
     const what = e.rows.kind === 'unknown' ? `the lease rows cannot be read: ${e.rows.because}` : 'the lease rows';
     return { kind: 'held-up', what, incident: 'lease-row-unreadable' };
@@ -48,6 +49,7 @@ export function checkLease(tx: TransactionRecord, e: DeployEvidence, plan: Plan,
     const why = refusal('lease-row-unexpected', 'The stores name different holders.');
     return refusedOrHeld(tx, why, 'lease-row-unexpected');
   }
+
   const row = rows.position;
   if (row.activation === candidate) {
     return {
@@ -55,18 +57,19 @@ export function checkLease(tx: TransactionRecord, e: DeployEvidence, plan: Plan,
       why: refusal('wrote-before-lease', `The row names ${candidate}, which never got a grant.`),
     };
   }
-  const stranger = unrecordedHolder(e, row, claim.takenOver);
-  if (stranger !== null && isOfLaterHome(e.home, row.epoch)) {
+  const unknownHolder = unrecordedHolder(e, row, claim.takenOver);
+  if (unknownHolder !== null && isOfLaterHome(e.home, row.epoch)) {
     const what = 'the lease row: another machine of the region has taken over the database';
     const remedy = 'nothing; this machine gives the service up once it reaches the bucket or another machine';
     return { kind: 'held-up', what, incident: 'lease-row-unexpected', remedy };
   }
-  if (stranger !== null && row.activation !== null) {
+  if (unknownHolder !== null && row.activation !== null) {
     const remedy = takeoverRemedy(tx.target, row.activation);
-    return { kind: 'held-up', what: stranger, incident: 'lease-row-unexpected', remedy };
+    return { kind: 'held-up', what: unknownHolder, incident: 'lease-row-unexpected', remedy };
   }
   const foreign = whyForeign(tx, e, plan);
   if (foreign !== null) return refusedOrHeld(tx, foreign, 'operator-required');
+
   // If this engine wrote the claim for the current intent, the claim already holds the next epoch. Reading it again
   // must not raise the epoch.
   const claimed =
@@ -100,8 +103,8 @@ export const takeoverRemedy = (target: string, activation: string): string =>
   `if it may end, idunn takeover ${target} --confirm ${activation} ends it; idunn inspect ${target} shows the lease`;
 
 /**
- * If the row names an activation that Idunn does not run and cannot prove gone, Idunn waits and never overwrites the
- * row (I1, I10).
+ * Describes the lease holder if Idunn does not run it and cannot prove it gone. Idunn then waits, and never overwrites
+ * the row (I1, I10). Returns `null` if no such holder blocks the lease.
  */
 export function unrecordedHolder(
   e: Pick<DeployEvidence, 'target' | 'holder'>,
@@ -164,8 +167,10 @@ export function unprovableEnd(
 ): Refusal | null {
   // In a cluster the exit is provable, because a node confirms the end of each of its pods.
   if (can(e).runsPods) return null;
-  const odd = replicas.find((replica) => !endIsProvable(e, replica) && !isFencedByServer(planOf(e, replica.plan)));
-  if (odd === undefined) return null;
-  const { activation } = odd.handle;
+  const unprovable = replicas.find(
+    (replica) => !endIsProvable(e, replica) && !isFencedByServer(planOf(e, replica.plan)),
+  );
+  if (unprovable === undefined) return null;
+  const { activation } = unprovable.handle;
   return refusal('fence-not-proven', `${activation} has no control group, and nothing says that it never forks.`);
 }

@@ -28,8 +28,8 @@ export function* passPermit({ tx, e, subject }: PermitContext, purpose: PermitPu
   yield* failOn(whyNotPermitted(e, subject.build, purpose));
   if (e.trust?.plan !== subject.plan) return;
   const { verdict } = e.trust;
-  const holds = verdict.kind === 'unknown' && purpose === 'deploy' && isInStages(tx);
-  if (!holds) return yield* failOn(whyNotTrusted(verdict, purpose));
+  const waitsForPolicy = verdict.kind === 'unknown' && purpose === 'deploy' && isInStages(tx);
+  if (!waitsForPolicy) return yield* failOn(whyNotTrusted(verdict, purpose));
   // A typo in the policy must not abort a rollout. A rollout that cannot read its policy pauses itself and keeps its
   // share.
   if (e.rollout?.policy.kind === 'unknown') return;
@@ -48,9 +48,9 @@ export function whyNotPermitted({ barred }: Barred, build: Digest, purpose: Perm
 
 /** Building the same source again must not bring a revoked build back under another digest. */
 export function whySourceRevoked({ barred }: Barred, { source }: AnyPlan): Refusal | null {
-  const isSame = (one: ReleaseRecord): boolean =>
-    one.state === 'revoked' && one.source.tree === source.tree && one.source.recipe === source.recipeDigest;
-  const record = barred === undefined ? undefined : Object.values(barred).find(isSame);
+  const isRevokedSource = (release: ReleaseRecord): boolean =>
+    release.state === 'revoked' && release.source.tree === source.tree && release.source.recipe === source.recipeDigest;
+  const record = barred === undefined ? undefined : Object.values(barred).find(isRevokedSource);
   if (record === undefined) return null;
   const commit = source.commit.slice(0, 12);
   const reason = `Commit ${commit} has the tree and recipe of a revoked build. ${describeState(record)}`;

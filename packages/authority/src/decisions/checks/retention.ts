@@ -20,15 +20,20 @@ export function admissionsSinceMove(target: TargetRecord, home?: HomeStanding): 
   // the latest admission here.
   if (admitted === null && stamp > (latest.stamp ?? 0) + 1) return [];
   // An older record has no `beforeMove` marks, so the list is cut at the last arrival that the record names.
-  const arrived = admissions.findIndex((one) => one.stamp === undefined && one.transaction === arrival?.transaction);
-  return admissions.filter(({ beforeMove }, index) => beforeMove !== true && (arrived < 0 || index <= arrived));
+  const arrivalIndex = admissions.findIndex(
+    (admission) => admission.stamp === undefined && admission.transaction === arrival?.transaction,
+  );
+  return admissions.filter(
+    ({ beforeMove }, index) => beforeMove !== true && (arrivalIndex < 0 || index <= arrivalIndex),
+  );
 }
 
 const stampOf = (home: HomeStanding | undefined): { readonly stamp?: number } =>
   home !== undefined && 'stamp' in home ? { stamp: home.stamp } : {};
 
 /**
- * Like `admissionsOf`, with the state's schema. An older record gets the list before its admitted replica is removed.
+ * Like `admissionsOf`, but an admission derived from an older record includes the state's schema. Such a record has no
+ * list yet, and must store this one before its admitted replica is removed.
  */
 export function admissionsToStore(e: DeployEvidence): readonly Admission[] {
   const { admissions, admitted } = e.target;
@@ -46,8 +51,8 @@ function admissionFor(admitted: Admitted, state: Plan['state']): Admission {
  * leave free, and at least one. Failed candidates never displace a release that served (F4).
  */
 export function withCandidate(target: TargetRecord, release: Digest, plan: AnyPlan): Pick<TargetRecord, 'retained'> {
-  const room = Math.max(1, limitOf(plan) - admissionsOf(target).length);
-  return { retained: [release, ...target.retained.filter((kept) => kept !== release)].slice(0, room) };
+  const slots = Math.max(1, retentionLimit(plan) - admissionsOf(target).length);
+  return { retained: [release, ...target.retained.filter((digest) => digest !== release)].slice(0, slots) };
 }
 
 /** Puts the admitted release first. Only a release that is new to the list displaces the oldest. */
@@ -59,19 +64,21 @@ export function withAdmission(e: DeployEvidence, admitted: Admitted): Partial<Ta
   const recent = new Set(admissionsSinceMove(target, e.home).map(({ release }) => release));
   const others = before
     .filter(({ release }) => release !== admitted.release)
-    .map((one): Admission => (recent.has(one.release) ? one : { ...one, beforeMove: true }));
+    .map((admission): Admission => (recent.has(admission.release) ? admission : { ...admission, beforeMove: true }));
+
   const plan = planOf(e, admitted.plan);
-  const limit = Math.max(limitOf(plan), others.length < before.length ? before.length : 0);
+  const limit = Math.max(retentionLimit(plan), others.length < before.length ? before.length : 0);
   const all = [{ ...admissionFor(admitted, plan.state), ...stampOf(e.home) }, ...others];
   const newest = newestVersions(all, limit, { ...e.retainedPlans, ...e.plans });
   // Keep the last good release even after many bad versions, because an automatic rollback needs it.
-  const good = all.find((one) => one.release === e.lastGoodRelease && !newest.includes(one));
-  const kept = new Set(good === undefined ? newest : [...newest.slice(0, RETAINED_LIMIT - 1), good]);
-  const admissions = all.filter((one) => kept.has(one));
+  const lastGood = all.find((admission) => admission.release === e.lastGoodRelease && !newest.includes(admission));
+  const toRetain = new Set(lastGood === undefined ? newest : [...newest.slice(0, RETAINED_LIMIT - 1), lastGood]);
+  const admissions = all.filter((admission) => toRetain.has(admission));
+
   const served = new Set([admitted, ...before].map(({ release }) => release));
   return {
     admissions,
-    retained: target.retained.filter((kept) => !served.has(kept)).slice(0, Math.max(0, limit - admissions.length)),
+    retained: target.retained.filter((digest) => !served.has(digest)).slice(0, Math.max(0, limit - admissions.length)),
   };
 }
 
@@ -85,19 +92,20 @@ export function newestVersions<Release extends { readonly plan: Digest }>(
   limit: number,
   plans: Readonly<Record<Digest, AnyPlan>>,
 ): Release[] {
-  const kept: Release[] = [];
+  const selected: Release[] = [];
   let versions = 0;
   for (const release of releases) {
-    const isLike = (other?: Release): boolean => differsOnlyInDomains(plans[release.plan], other && plans[other.plan]);
-    if (!isLike(kept.at(-1))) versions += 1;
-    else if (isLike(kept.at(-2))) kept.pop();
-    if (versions > limit || kept.length === RETAINED_LIMIT) break;
-    kept.push(release);
+    const isSameVersion = (other?: Release): boolean =>
+      differsOnlyInDomains(plans[release.plan], other && plans[other.plan]);
+    if (!isSameVersion(selected.at(-1))) versions += 1;
+    else if (isSameVersion(selected.at(-2))) selected.pop();
+    if (versions > limit || selected.length === RETAINED_LIMIT) break;
+    selected.push(release);
   }
-  return kept;
+  return selected;
 }
 
-const limitOf = ({ retainReleases }: AnyPlan): number => Math.min(retainReleases, RETAINED_LIMIT);
+const retentionLimit = ({ retainReleases }: AnyPlan): number => Math.min(retainReleases, RETAINED_LIMIT);
 
 /** True if a later transaction has made this release its candidate, and so owns what is published about it. */
 export const isCandidate = ({ retained }: TargetRecord, release: Digest): boolean => retained[0] === release;

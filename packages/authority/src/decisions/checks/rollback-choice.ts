@@ -31,14 +31,17 @@ export function chooseRelease(
     if (hasMoved) return refused(previousUnknown(target));
     return refused(refusal('nothing-to-roll-back', `${name} has no earlier release.`, { remedy }));
   }
-  const named = admissions.filter((one) => idsOf(one).some((id) => digitsOf(id).startsWith(digitsOf(to))));
-  const [latest] = named;
+
+  const matches = admissions.filter((admission) =>
+    idsOf(admission).some((id) => withoutIdPrefix(id).startsWith(withoutIdPrefix(to))),
+  );
+  const [latest] = matches;
   if (latest === undefined) {
     return refused(refusal('release-not-retained', `No retained release of ${name} is ${to}.`, { remedy }));
   }
   // One commit with different settings gives several releases. Choose the latest.
-  if (named.every(({ revision }) => revision === latest.revision)) return ok(latest);
-  return refused(refusal('rollback-ambiguous', `${to} fits ${named.length} releases of ${name}.`));
+  if (matches.every(({ revision }) => revision === latest.revision)) return ok(latest);
+  return refused(refusal('rollback-ambiguous', `${to} fits ${matches.length} releases of ${name}.`));
 }
 
 function previousUnknown(target: TargetRecord): Refusal {
@@ -53,14 +56,14 @@ function previousUnknown(target: TargetRecord): Refusal {
   return refusal('rollback-ambiguous', reason, { remedy });
 }
 
-const idsOf = (one: Admission): readonly string[] => [
-  one.build,
-  one.revision,
-  one.release,
-  one.incarnation,
-  one.transaction,
+const idsOf = (admission: Admission): readonly string[] => [
+  admission.build,
+  admission.revision,
+  admission.release,
+  admission.incarnation,
+  admission.transaction,
 ];
-const digitsOf = (id: string): string => id.slice(id.lastIndexOf(':') + 1).replace(/^tx-(?=[0-9a-f]{4})/, '');
+const withoutIdPrefix = (id: string): string => id.slice(id.lastIndexOf(':') + 1).replace(/^tx-(?=[0-9a-f]{4})/, '');
 
 /**
  * Why the release can no longer run on the state. Returns `null` if the release accepts every schema written since it
@@ -74,14 +77,14 @@ export function whyStateMovedOn(
 ): Refusal | null {
   if (state === null) return null;
   const admissions = admissionsOf(target);
-  const since = admissions.slice(
+  const laterAdmissions = admissions.slice(
     0,
-    admissions.findIndex((one) => one.release === release),
+    admissions.findIndex((admission) => admission.release === release),
   );
-  const held = rows.kind === 'seen' ? Object.values(rows.value) : [];
-  const written = [...held, ...since].flatMap(({ stateSchema }) => stateSchema ?? []);
-  const foreign = written.find((schema) => !state.accepts.includes(schema));
-  if (foreign === undefined) return null;
+  const leaseRows = rows.kind === 'seen' ? Object.values(rows.value) : [];
+  const writtenSchemas = [...leaseRows, ...laterAdmissions].flatMap(({ stateSchema }) => stateSchema ?? []);
+  const unaccepted = writtenSchemas.find((schema) => !state.accepts.includes(schema));
+  if (unaccepted === undefined) return null;
   const accepted = `commit ${revision.slice(0, 12)} accepts only ${state.accepts.join(', ')}`;
-  return refusal('state-moved-on', `The state of ${target.target} was written as ${foreign}; ${accepted}.`);
+  return refusal('state-moved-on', `The state of ${target.target} was written as ${unaccepted}; ${accepted}.`);
 }

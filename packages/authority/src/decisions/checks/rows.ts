@@ -22,6 +22,7 @@ export function readRows(rows: LeaseRows, move: LeaseMove | null): RowsReading {
   if (first === undefined) return { kind: 'differing', detail: 'no store carries a row' };
   const position = { epoch: first.epoch, activation: first.activation };
   const uniform = list.every((row) => samePosition(row, position));
+  // Between the revocation and the grant, a row has the new epoch and no holder.
   const halfway = move !== null && { epoch: move.to.epoch, activation: null };
   // If every store is revoked on the way to a grant, the move is still in progress. The rows do not mean that the lease
   // is free.

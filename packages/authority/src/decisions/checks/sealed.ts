@@ -19,8 +19,8 @@ export interface Taking {
  */
 export function otherBinary(taking: Taking, handle: WorkloadHandle, seen: ObservedRuntime): Refusal | null {
   const { plan, release, back } = taking;
-  const other = otherProcess(handle, seen);
-  if (other !== null) return other;
+  const mismatch = otherProcess(handle, seen);
+  if (mismatch !== null) return mismatch;
   if (seen.executable !== release.executableDigest && !(back && hostInterpreter(plan) !== null)) {
     return refusal('executable-mismatch', `Seen to run: ${seen.executable}; sealed: ${release.executableDigest}.`);
   }

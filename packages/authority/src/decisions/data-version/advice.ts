@@ -37,16 +37,19 @@ export function adviceOn(version: DataVersion, live: Plan): DataAdvice | null {
   const liveCode = codeVersionOfPlan(live);
   const belongs = `The restored data belongs to commit ${versionBeside(revision, liveCode)}`;
   // If the data belongs to other images, suggest `--with-code`: deploying the commit would keep the live images.
-  const ownCode =
+  const matchingCodeCommand =
     markOfVersion(revision) === markOfVersion(liveCode)
       ? commandToDeploy({ target, isPackage: live.package !== undefined }, revision)
       : `idunn restore ${target} --with-code`;
   if (!lacks.includes(liveCode)) {
-    return { reason: `${belongs}, not to ${liveCommit}.`, remedy: `To deploy its own commit, run: ${ownCode}` };
+    return {
+      reason: `${belongs}, not to ${liveCommit}.`,
+      remedy: `To deploy its own commit, run: ${matchingCodeCommand}`,
+    };
   }
   return {
     reason: `${belongs}, and ${liveCommit} has not migrated it.`,
-    remedy: `${migrate} ; to run the code that belongs to it: ${ownCode}`,
+    remedy: `${migrate} ; to run the code that belongs to it: ${matchingCodeCommand}`,
   };
 }
 

@@ -29,9 +29,10 @@ export function* chooseOverlap(at: CandidateContext): Fallible {
   if ((yield* awaitLease(at))?.takenOver === true) yield persist(tx.state, { stopsFirst: true });
   // The children of a dead process may still hold locks that the new one needs.
   for (const dead of incumbentsOf(e).filter(({ document }) => isGone(e, document.activation))) {
-    const old = planOf(e, dead.plan);
-    if (sharesFiles(old)) yield* stopProcess(e, launchOf(dead), old, { graceMs: old.deadlines.relinquishMs });
-    yield* lockOut(e, old, dead.document.activation, at.untilMs);
+    const deadPlan = planOf(e, dead.plan);
+    if (sharesFiles(deadPlan))
+      yield* stopProcess(e, launchOf(dead), deadPlan, { graceMs: deadPlan.deadlines.relinquishMs });
+    yield* lockOut(e, deadPlan, dead.document.activation, at.untilMs);
   }
 }
 
@@ -51,8 +52,9 @@ function mayShareFiles({ tx, e, plan }: CandidateContext): boolean {
 /** `idunn restart` has no rehearsal, so it asks here whether a second process can use the live files (I10). */
 export function* checkSharing(tx: TransactionRecord, e: DeployEvidence, { plan }: Deployable): Steps {
   if (tx.stopsFirst || !sharesFiles(planOf(e, plan))) return;
-  const found = yield* bestEffort(e, { kind: 'check-sharing', plan }, 'the check of the journal mode', 1);
-  if (found?.unshared === null) return;
-  const warning = `The old process stopped first: ${found?.unshared ?? 'the files could not be checked'}.`;
+  const sharing = yield* bestEffort(e, { kind: 'check-sharing', plan }, 'the check of the journal mode', 1);
+  // `null` means that the files can be shared. If the check gave no answer, the old process stops first.
+  if (sharing?.unshared === null) return;
+  const warning = `The old process stopped first: ${sharing?.unshared ?? 'the files could not be checked'}.`;
   yield persist(tx.state, { stopsFirst: true, warnings: [warning] });
 }

@@ -35,24 +35,24 @@ import { firstWriteDueMs, writeGapMs } from './write-gap.ts';
 export function* recordPhases({ kind, e, state, handover, plan }: HandoverContext, epoch: number | null): Steps {
   if (handover.direction === 'back' || state.phase === 'returning' || state.phase === 'route-observed') return;
   if (kind === 'restart') yield persist({ ...state, phase: 'route-observed' });
-  const line = (phase: Phase, applies: boolean): Entered => {
+  const phaseEntry = (phase: Phase, applies: boolean): Entered => {
     const atMs = e.marks.reached[phase];
     return { phase, ...(applies ? {} : { note: MARKS.notApplicable }), ...(atMs === undefined ? {} : { atMs }) };
   };
   const entered = [
-    line('write-lease-granted', epoch !== null),
-    line('ready-observed', true),
-    line('route-published', plan.route !== null),
-    line('route-observed', plan.route !== null),
+    phaseEntry('write-lease-granted', epoch !== null),
+    phaseEntry('ready-observed', true),
+    phaseEntry('route-published', plan.route !== null),
+    phaseEntry('route-observed', plan.route !== null),
   ];
   // With the receipt recorded, the next engine can finish even if the observer is unreachable.
   const proven = { ...handover, receipt: currentReceipt(e, handover) };
-  const foreignMs = ownActivationMs(e) + (kind === 'deployment' ? longestSettleMs(plan.launch.companions) : 0);
+  const foreignMs = programActivationMs(e) + (kind === 'deployment' ? longestSettleMs(plan.launch.companions) : 0);
   yield persist({ ...state, passage: proven, phase: 'route-observed' }, { entered, foreignMs });
 }
 
 /** The time from the grant to `active` counts as the program's, not Idunn's. */
-const ownActivationMs = (e: DeployEvidence): number => {
+const programActivationMs = (e: DeployEvidence): number => {
   const from = e.marks.reached['write-lease-granted'];
   const to = e.marks.reached['ready-observed'];
   return from === undefined || to === undefined ? 0 : Math.max(0, to - from);
@@ -64,6 +64,7 @@ export function* checkLeaseAndRoute(h: HandoverContext, epoch: number | null): S
   const { subject, launch } = h.handover.successor;
   const heldWithinMs = earlierHoldWithinMs(h);
   const earlier = heldWithinMs === null ? {} : { heldWithinMs };
+
   // A target without state has no rehearsal, so Idunn searches the candidate itself for databases.
   const search =
     h.kind === 'deployment' && startKindOf(plan) === 'overlapping' && usedState(plan) === null
@@ -71,13 +72,15 @@ export function* checkLeaseAndRoute(h: HandoverContext, epoch: number | null): S
       : {};
   const effect = { kind: 'confirm', plan: subject.plan, activation: launch.id, ...earlier, ...search } as const;
   const what = 'lease and route, each read again';
-  const read = yield* retryForever(e, effect, { what, untilMs });
-  const row = read.rows === null ? null : agreedPosition(seen(read.rows));
+  const confirmation = yield* retryForever(e, effect, { what, untilMs });
+
+  const row = confirmation.rows === null ? null : agreedPosition(seen(confirmation.rows));
   const leased = plan.state === null || (row?.activation === launch.id && row.epoch === epoch);
-  const routed = plan.route === null || (read.route !== null && routeNames(seen(read.route), launch.id));
-  if (leased && routed) return read;
-  const other = `${what}: ${leased ? 'the route' : 'the lease'} names another`;
-  return yield repeat(e, effect, { what: other, remedy: 'idunn inspect', untilMs });
+  const routed =
+    plan.route === null || (confirmation.route !== null && routeNames(seen(confirmation.route), launch.id));
+  if (leased && routed) return confirmation;
+  const mismatch = `${what}: ${leased ? 'the route' : 'the lease'} names another`;
+  return yield repeat(e, effect, { what: mismatch, remedy: 'idunn inspect', untilMs });
 }
 
 /** One commit clears the fence and admits the successor (I3). */
@@ -87,12 +90,16 @@ export function admit(h: HandoverContext, epoch: number | null, { report, warnin
   const replica = replicaOf(handover.successor.subject, launch, epoch, handover.echoed.includes(launch.id));
   // The proxy starts counting requests only when a hold begins, so its report is used only after a hold.
   const wasHeld = e.answers['hold-route']?.outcome.ok === true || earlierHoldWithinMs(h) !== null;
-  const counted = report !== null && wasHeld ? { requests: report } : {};
+  const requestCounts = report !== null && wasHeld ? { requests: report } : {};
   const admitted = { ...replica, ...admissionOf(h), runningSince: e.now };
   if (state.phase === 'returning') {
     const restored = e.target.stranded === null ? { admitted } : { stranded: replica };
-    return persist({ ...state, settled: true, stuck: null, ...counted }, { target: { ...restored, takenBy: null } });
+    return persist(
+      { ...state, settled: true, stuck: null, ...requestCounts },
+      { target: { ...restored, takenBy: null } },
+    );
   }
+
   const wakeAtMs = firstWriteDueMs(e, handover, epoch);
   if (wakeAtMs !== null) return selfEndingWait(`the first write of ${launch.id}`, 'it ends by itself', { wakeAtMs });
   const leaving = handover.predecessors;
@@ -111,10 +118,10 @@ export function admit(h: HandoverContext, epoch: number | null, { report, warnin
         ...earlier,
         ...knownAtAdmission(h),
       },
-      extra: proofOf(tx, e, handover, replica),
+      extra: readyProofWrites(tx, e, handover, replica),
       leaves: 'detach',
       ...(warnings && { warnings }),
-      result: { outcome, ...resultAbout(replica, null), writeGapMs: writeGapMs(e, handover, epoch), ...counted },
+      result: { outcome, ...resultAbout(replica, null), writeGapMs: writeGapMs(e, handover, epoch), ...requestCounts },
     },
   );
 }
@@ -129,7 +136,7 @@ function admissionOf({ kind, tx, e, handover }: HandoverContext): Pick<Admitted,
 }
 
 /** The Ready receipt becomes durable with the admission. */
-function proofOf(
+function readyProofWrites(
   tx: TransactionRecord,
   e: DeployEvidence,
   handover: Handover,

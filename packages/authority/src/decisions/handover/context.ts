@@ -39,18 +39,20 @@ function handoverDeadlineMs(h: UntimedHandover): number | null {
   const phase = deadlinePhase(e, granted);
   const spanMs = deadlineMs(tx, phase, plan);
   if (spanMs === null) return null;
+
   // A successor that cannot overlap is launched inside the handover.
   const launchMs = handoverStandsAlone(e, handover) ? plan.deadlines.startMs + plan.deadlines.warmingMs : 0;
-  const own = phaseRow(phase).deadline.at(-1);
+  const deadlineKey = phaseRow(phase).deadline.at(-1);
   const enteredMs = e.marks.reached[phase];
   const migration = overlapsAfterGrant(tx) ? tx.migration : fencedMigration(tx);
   const migratingMs = granted && migration !== undefined ? limitMs(plan, migration, 'start') : 0;
   const capMs = spanMs + launchMs + migratingMs + companionsMs(h) + podsEndMs(h) + quiesceMs(h);
-  if (own === undefined || enteredMs === undefined || handover.relaunches > 0 || e.machine) return capMs;
+  if (deadlineKey === undefined || enteredMs === undefined || handover.relaunches > 0 || e.machine) return capMs;
+
   const startingMs = phase === 'write-lease-granted' ? migratingMs : granted ? 0 : launchMs;
   const withCompanionsMs = !granted || phase === 'route-observed' ? companionsMs(h) : 0;
   const fromMs = granted ? enteredMs : Math.max(enteredMs, tx.clock.startedAt.monotonicMs) + quiesceMs(h);
-  return Math.min(capMs, fromMs + plan.deadlines[own] + startingMs + withCompanionsMs);
+  return Math.min(capMs, fromMs + plan.deadlines[deadlineKey] + startingMs + withCompanionsMs);
 }
 
 /** Time added to a fence in a cluster, where each stop waits for a node that may just have gone silent (K5). */

@@ -75,8 +75,10 @@ export function* stopPredecessors(h: HandoverContext): Fallible {
   if (writer !== undefined && checksLeaseRow(planOf(h.e, writer.plan)))
     yield* relinquish(h, writer.document.activation);
   yield* letFinish(h);
-  const named = new Set([...predecessors.map(({ document }) => document.activation), ...spent, holder]);
-  yield* together([...named].flatMap((id) => (id === null || id === successor.launch.id ? [] : [stopTree(h, id)])));
+  const activations = new Set([...predecessors.map(({ document }) => document.activation), ...spent, holder]);
+  yield* together(
+    [...activations].flatMap((id) => (id === null || id === successor.launch.id ? [] : [stopTree(h, id)])),
+  );
   // A predecessor that had ended by itself was not stopped, and may have left processes.
   if ([h.plan, ...predecessors.map(({ plan }) => planOf(h.e, plan))].some(keepsUnchanged)) {
     const asks = { round: `before ${successor.launch.id}`, graceMs: graceMs(h.plan), ...keptInHandover(h) };
@@ -115,17 +117,17 @@ function* relinquish(h: HandoverContext, activation: string): Steps {
 function* stopUnlessEpochFences(h: HandoverContext, holder: string): Steps {
   const { echoed, spent, successor } = h.handover;
   const replica = predecessor(h, holder);
-  // The operator confirmed in a takeover that this foreign holder is gone.
+  // Skip a holder that this fleet did not issue: the operator confirmed in a takeover that it is gone.
   if (replica === undefined && !spent.includes(holder) && !h.e.holder.issued) return;
   const isDead = spent.includes(holder) || isGone(h.e, holder);
   const holderEchoed = echoed.includes(holder) || (isDead && replica?.echoed === true);
   if (!holderEchoed || !echoed.includes(successor.launch.id)) yield* stopTree(h, holder);
-  else if (isDead) yield* bestEffort(h.e, endOf(h, holder), `what is left of ${holder} to be gone`, 1);
+  else if (isDead) yield* bestEffort(h.e, endProcessEffect(h, holder), `what is left of ${holder} to be gone`, 1);
 }
 
 /** Stops an activation and waits for proof that all of its processes are gone or locked out (I10). */
 function* stopTree(h: HandoverContext, activation: string): Steps {
-  const effect = endOf(h, activation);
+  const effect = endProcessEffect(h, activation);
   const what = `every process of ${activation} to be gone`;
   const plan = planOf(h.e, (predecessor(h, activation) ?? h.handover.successor.subject).plan);
   // If the database server fences the program, one attempt to stop it is enough. But a lock-out frees no port or
@@ -139,7 +141,7 @@ function* stopTree(h: HandoverContext, activation: string): Steps {
   yield* lockOut(h.e, plan, activation, h.untilMs);
 }
 
-function endOf(h: HandoverContext, activation: string): EffectOf<'end-process'> {
+function endProcessEffect(h: HandoverContext, activation: string): EffectOf<'end-process'> {
   const handle = predecessor(h, activation)?.handle ?? null;
   return { kind: 'end-process', activation, handle, graceMs: graceMs(h.plan), ...keptInHandover(h) };
 }

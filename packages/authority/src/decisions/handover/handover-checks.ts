@@ -26,16 +26,17 @@ export function* checkLeaseRow(h: HandoverContext): Steps {
   // lease row can tell where the rollback must begin.
   const untilMs = loginState(h.plan) !== null && e.rows.kind === 'unknown' ? null : h.untilMs;
   const { move } = h.handover;
-  const left = leftBehind(h);
-  if (left?.gone === true && move !== null) yield amend(h, { move: { ...move, from: left.position } });
+  const otherLaunch = otherLaunchInRow(h);
+  if (otherLaunch?.gone === true && move !== null) yield amend(h, { move: { ...move, from: otherLaunch.position } });
+
   const incident = e.rows.kind === 'seen' ? 'lease-row-unexpected' : 'lease-row-unreadable';
-  const how = left === null ? '' : ', which goes on once its process was ended and is seen gone';
+  const how = otherLaunch === null ? '' : ', which goes on once its process was ended and is seen gone';
   const server = serverStoreOf(loginState(h.plan));
   const place = server ? SERVERS[server.kind].title : (h.plan.state?.root ?? 'the data directory');
   const remedy =
     `Idunn's records may be older than the database. Run idunn up ${h.tx.target}, which keeps the data as it is. ` +
     'If that activation still runs, first stop it with idunn takeover.';
-  const isOutdated = h.tx.migration?.database !== undefined && e.rows.kind === 'seen' && left === null;
+  const isOutdated = h.tx.migration?.database !== undefined && e.rows.kind === 'seen' && otherLaunch === null;
   const why = refusal(incident, `${place}: ${progress.detail}${how}.`, isOutdated ? { remedy } : {});
   if (isPast(e, untilMs)) yield decideBy(abandon(h, why, true));
   yield wait(`the lease row in ${why.reason}`, why.remedy, { untilMs, wakeAtMs: nextLookMs(e), incident });
@@ -46,7 +47,7 @@ export function* checkLeaseRow(h: HandoverContext): Steps {
  * of the state. Idunn moves the lease only after that launch is confirmed gone, because it may hold the replaced files
  * open.
  */
-function leftBehind(h: HandoverContext): { readonly position: LeasePosition; readonly gone: boolean } | null {
+function otherLaunchInRow(h: HandoverContext): { readonly position: LeasePosition; readonly gone: boolean } | null {
   const { e, handover } = h;
   const { direction, move } = handover;
   if (direction !== 'back' || move === null || e.rows.kind !== 'seen') return null;
@@ -65,7 +66,7 @@ export function* checkDeadline(h: HandoverContext): Steps {
     const files = yield* checkFiles(h.e, subject, h.plan, launch.id);
     if (!files.ok) yield decideBy(abandon(h, files.refusal, true));
   }
-  const why = lateness(h, h.progress);
+  const why = explainTimeout(h, h.progress);
   yield decideBy(abandon(h, isExpired(h.tx) ? why : overdue(why, h.plan, missedDeadline(h)), !mayAbort(h)));
 }
 
@@ -77,28 +78,32 @@ function missedDeadline({ e, handover, progress }: HandoverContext): keyof Phase
 }
 
 /** Explains a missed deadline by how far the handover got. */
-function lateness(h: HandoverContext, where: HandoverProgress): Refusal {
+function explainTimeout(h: HandoverContext, progress: HandoverProgress): Refusal {
   const { relaunches, spent } = h.handover;
-  const apart = besideNobody(h) === null ? null : unrecordedRefusal(h.e);
-  if (apart !== null) return apart;
-  if (relaunches > 0 && where.at !== 'granted') {
+  const unrecorded = besideNobody(h) === null ? null : unrecordedRefusal(h.e);
+  if (unrecorded !== null) return unrecorded;
+  if (relaunches > 0 && progress.at !== 'granted') {
     // During a rollback Idunn stops a launch for any fault, so the launch may not have exited by itself (I10).
     if (h.persistent) return neverLasting(h.handover);
     return refusal('candidate-exited', `It ended ${relaunches} times after its grant, last ${spent.at(-1) ?? 'once'}.`);
   }
-  const away = h.handover.direction === 'forward' ? observerAway(h.e, h.handover.successor.launch.id) : null;
-  const moved = where.at === 'granted' || where.at === 'relaunched';
-  if (away !== null && moved && h.e.marks.reached['route-published'] === undefined) return away;
+
+  const observerUnreachable =
+    h.handover.direction === 'forward' ? observerAway(h.e, h.handover.successor.launch.id) : null;
+  const moved = progress.at === 'granted' || progress.at === 'relaunched';
+  if (observerUnreachable !== null && moved && h.e.marks.reached['route-published'] === undefined)
+    return observerUnreachable;
   const { word } = slotOf(h.e, h.handover.successor.launch.id);
-  const speaks = word.kind === 'seen' && word.value.present !== null;
-  if (handoverStandsAlone(h.e, h.handover) && h.handover.successor.launch.step === 'current' && !speaks) {
+  const sentPresence = word.kind === 'seen' && word.value.present !== null;
+  if (handoverStandsAlone(h.e, h.handover) && h.handover.successor.launch.step === 'current' && !sentPresence) {
     return refusal('candidate-never-warming', 'The replacement process never sent a heartbeat.');
   }
-  if (where.at !== 'granted') {
+  if (progress.at !== 'granted') {
     const remedy =
       'Run the command again. If it is late again, run idunn doctor, and look for what locks its database.';
     return refusal('fence-not-proven', 'The old version did not stop writing by the deadline.', { remedy });
   }
+
   const { reached } = h.e.marks;
   if (reached['ready-observed'] === undefined) {
     if (h.plan.state !== null) {

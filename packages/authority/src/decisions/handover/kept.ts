@@ -12,7 +12,7 @@ import type { HandoverContext } from './progress.ts';
 
 export const keepsUnchanged = (plan: Plan): boolean => traitsOf(plan.state).keepsUnchanged;
 
-/** Names the next build to a stop, so that the stop spares the processes which that build leaves unchanged. */
+/** Tells a stop which build comes next, so that the stop spares the processes which that build leaves unchanged. */
 export const keptFor = (e: DeployEvidence, { plan, release }: Deployable): NextBuild =>
   keepsUnchanged(planOf(e, plan)) ? { next: { plan, release } } : {};
 

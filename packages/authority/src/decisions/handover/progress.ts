@@ -56,6 +56,7 @@ export function progressOf(e: DeployEvidence, handover: Handover): HandoverProgr
   if (e.rows.kind !== 'seen') {
     return { at: 'unreadable', detail: e.rows.kind === 'unknown' ? e.rows.because : 'the stores carry no row' };
   }
+
   const reading = readRows(e.rows.value, move);
   if (reading.kind === 'differing') return { at: 'unreadable', detail: reading.detail };
   if (reading.kind === 'moving') return halfway(e, handover, move);
@@ -85,24 +86,24 @@ function halfway(e: DeployEvidence, handover: Handover, { to }: LeaseMove): Hand
 /** The successor's launch that the row names or named last; `null` if it never named one. */
 export function holderIn(e: DeployEvidence, handover: Handover): Replica | null {
   const { subject, launch } = handover.successor;
-  const where = progressOf(e, handover);
-  if (where.at !== 'granted' || launch.step !== 'current') return handover.held ?? null;
-  return replicaOf(subject, launch, where.epoch, handover.echoed.includes(launch.id));
+  const progress = progressOf(e, handover);
+  if (progress.at !== 'granted' || launch.step !== 'current') return handover.held ?? null;
+  return replicaOf(subject, launch, progress.epoch, handover.echoed.includes(launch.id));
 }
 
 /** True if a move to a launch of the successor was recorded, so the successor may have written. */
 export const mayBeGranted = ({ held, move }: Handover): boolean => held !== undefined || move?.to.activation !== null;
 
 /** True if the row has moved since the intent, or is unreadable and so may name any activation (I10). */
-export const mayHaveMoved = (where: HandoverProgress, origin: LeasePosition | null): boolean =>
-  origin !== null && !('row' in where && where.row !== null && samePosition(where.row, origin));
+export const mayHaveMoved = (progress: HandoverProgress, origin: LeasePosition | null): boolean =>
+  origin !== null && !('row' in progress && progress.row !== null && samePosition(progress.row, origin));
 
-/** A move across several stores has begun, or may have, and is not finished (I6). */
+/** True if a lease move across several stores has begun, or may have, and is not finished (I6). */
 export const mayBeTorn = ({ e, progress: { at }, plan: { state } }: HandoverContext): boolean =>
   at === 'moving' ||
   (at === 'unreadable' && state?.lease === 'rows' && state.stores.length > 1 && agreedPosition(e.rows) === null);
 
-/** Nothing has moved, and the incumbent is neither gone nor asked to stop, so an abort is enough (I6). */
+/** True if an abort is enough: nothing has moved, and the incumbent is neither gone nor asked to stop (I6). */
 export function mayAbort(h: HandoverContext): boolean {
   const { direction, origin, predecessors } = h.handover;
   const hasMoved = origin === null ? routeMayHaveSwitched(h) : mayHaveMoved(h.progress, origin);

@@ -24,6 +24,7 @@ function pendingEffect(h: UntimedHandover): EffectOf<'quiesce-route'> | null {
   if (!handoverEndsFirst(e, handover) || progress.at === 'granted' || e.answers['hold-route'] !== undefined)
     return null;
   if (handover.predecessors.every(({ document }) => isEnded(e, document.activation))) return null;
+
   const options = { drainMs, waitMs, requests: holdRequestsFor(route, e.target.explicitWaits) };
   const effect = { kind: 'quiesce-route', route: route.name, withinMs: ROUNDS * drainMs, options } as const;
   const answered = answerTo(e, effect);

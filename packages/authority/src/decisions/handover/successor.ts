@@ -62,6 +62,7 @@ function* launchSuccessor(h: HandoverContext, row: LeasePosition | null): Fallib
     if (blocked !== null) return blocked;
   }
   if (checksFiles(h)) yield* awaitSealedFiles(h);
+
   // For a restart, the binding sets how long the program may take to send a presence.
   const muteAtMs = h.kind === 'restart' ? null : firstPresenceUntilMs(tx, handover, e, plan);
   const alone = handover.direction === 'back';
@@ -72,10 +73,12 @@ function* launchSuccessor(h: HandoverContext, row: LeasePosition | null): Fallib
     const since = next.launch.step === 'current' ? { launchedAt: e.now } : {};
     return amend(h, { ...since, successor: { subject, launch: next.launch } });
   }
+
   const time = h.kind === 'return' ? {} : { foreignMs: ownStartMs(e, launch.id) };
   if (row === null) return persist(h.state, time);
-  const heard = checksLeaseRow(plan) && (yield* echoOf(e, subject.plan, next.launch, handover.predecessors, untilMs));
-  const echoed = heard ? [...handover.echoed, launch.id].slice(-64) : handover.echoed;
+  const hasEchoed =
+    checksLeaseRow(plan) && (yield* echoOf(e, subject.plan, next.launch, handover.predecessors, untilMs));
+  const echoed = hasEchoed ? [...handover.echoed, launch.id].slice(-64) : handover.echoed;
   const epoch = Math.max(row.epoch, e.target.highestEpoch, leastEpoch(e.home)) + 1;
   const move = { from: row, to: { epoch, activation: launch.id } };
   return { ...amend(h, { move, echoed }), ...time, target: { highestEpoch: epoch } };
@@ -125,11 +128,13 @@ export function* recover(h: HandoverContext, why: Refusal): Steps<Decision> {
   // If a service exited during its own migration, do not run it on the partly migrated data.
   const mayHaveWritten = mayBeGranted(handover) || runsBeforeGrant(h.plan);
   const isTorn = handover.migrates === true && e.target.cut?.whole === false && mayHaveWritten;
-  const isSpent = isTorn || overlapsAfterGrant(h.tx) || (endsFirst && handover.relaunches + 1 >= EXITS_BEFORE_RETURN);
-  const isHopeless = why.code !== 'candidate-exited' || isSpent;
+  const mustNotRelaunch =
+    isTorn || overlapsAfterGrant(h.tx) || (endsFirst && handover.relaunches + 1 >= EXITS_BEFORE_RETURN);
+  const isHopeless = why.code !== 'candidate-exited' || mustNotRelaunch;
   // An automatic restart is not relaunched here, because the restart controller begins a new transaction for each
   // launch.
   if (h.kind === 'restart' || (isHopeless && !h.persistent)) return yield* abandon(h, why, true);
+
   const { launch } = handover.successor;
   yield* endProcess(e, launch, h.plan, { wholeTree: endsFirst, ...keptInHandover(h) });
   yield* bestEffort(e, { kind: 'retire', activation: launch.id }, 'the ended process’s runtime files to be removed', 1);
@@ -149,6 +154,7 @@ function relaunch(h: HandoverContext): Decision {
     const remedy = 'idunn logs shows why the last one ended';
     return wait('the next attempt to start it', remedy, { untilMs, wakeAtMs });
   }
+
   const id = e.fresh.activation;
   const held = holderIn(e, handover);
   const next = amend(h, {

@@ -16,16 +16,16 @@ export function askRun(
   now: Moment,
 ): Outcome<{ readonly states: readonly JobState[]; readonly history: readonly HistoryDraft[] }> {
   if (!isAdmitted) return refused(refusal('job-target-down', `${target} is not up, so none of its jobs runs.`));
-  const state = states.find((one) => one.job === job);
+  const state = states.find((entry) => entry.job === job);
   if (state === undefined) {
-    const known = states.length === 0 ? 'it has none' : `it has ${states.map((one) => one.job).join(', ')}`;
+    const known = states.length === 0 ? 'it has none' : `it has ${states.map((entry) => entry.job).join(', ')}`;
     return refused(refusal('job-unknown', `${target} has no job ${job}; ${known}.`));
   }
-  const other = state.running ?? state.waiting;
-  if (other !== null) return refused(refusal('job-busy', `The run ${other.run} of ${job} has not ended.`));
+  const pending = state.running ?? state.waiting;
+  if (pending !== null) return refused(refusal('job-busy', `The run ${pending.run} of ${job} has not ended.`));
   const waiting: WaitingRun = { ...run, attempt: 1, since: now };
   return ok({
-    states: states.map((one) => (one === state ? { ...state, waiting } : one)),
+    states: states.map((entry) => (entry === state ? { ...state, waiting } : entry)),
     history: [askedEntry(run, { kind: 'job.asked', subject: target, atMs: now.wallMs, body: { job, run: run.run } })],
   });
 }

@@ -13,7 +13,7 @@ const WAKE_LIMIT_MS = 60_000;
 /** As in cron, setting the clock back by more than this is a correction, and the scheduled times run again. */
 const CORRECTION_MS = 3 * 3_600_000;
 /** Delay before the second attempt. It doubles with each further attempt. */
-const MAKE_UP_MS = 1_000;
+const RETRY_DELAY_MS = 1_000;
 const SCHEDULE = { actor: 'schedule', tenant: 'local' } as const;
 
 /** The admitted launch, while it runs and no transaction owns its target. */
@@ -46,6 +46,7 @@ export type JobsDecision =
     }
   | { readonly kind: 'rest'; readonly wakeInMs: number | null };
 
+/** A change to one job. A `next` of `null` removes the job from the record. */
 type Step = { readonly next: JobState | null; readonly entry?: HistoryDraft; readonly starts?: PlannedJob };
 
 /** The next change to one target's jobs, or the time until the next change is due. */
@@ -53,7 +54,7 @@ export function decideJobs(e: JobsEvidence): JobsDecision {
   const added = (e.host?.jobs ?? []).filter(({ id }) => e.states.every(({ job }) => job !== id));
   const { host } = e;
   if (host !== null && added.length > 0) {
-    const unrun = (job: PlannedJob): JobState => ({
+    const initialState = (job: PlannedJob): JobState => ({
       job: job.id,
       schedule: job.schedule,
       handledUntilMs: handledElsewhereMs(host, job) ?? host.admittedAtMs,
@@ -62,12 +63,14 @@ export function decideJobs(e: JobsEvidence): JobsDecision {
       recent: [],
       failure: null,
     });
-    return { kind: 'persist', states: [...e.states, ...added.map(unrun)], history: [], starts: null };
+    return { kind: 'persist', states: [...e.states, ...added.map(initialState)], history: [], starts: null };
   }
+
   let wakeInMs = Number.POSITIVE_INFINITY;
   for (const state of e.states) {
     const planned = e.host?.jobs.find(({ id }) => id === state.job);
-    const step = state.running === null ? idle(state, planned, e) : busy(state, state.running, planned, e);
+    const step =
+      state.running === null ? decideIdleJob(state, planned, e) : decideRunningJob(state, state.running, planned, e);
     if (typeof step === 'number') {
       wakeInMs = Math.min(wakeInMs, step);
       continue;
@@ -78,7 +81,13 @@ export function decideJobs(e: JobsEvidence): JobsDecision {
   return { kind: 'rest', wakeInMs: Number.isFinite(wakeInMs) ? Math.min(wakeInMs, WAKE_LIMIT_MS) : null };
 }
 
-function busy(state: JobState, running: RunningRun, planned: PlannedJob | undefined, e: JobsEvidence): Step | number {
+/** Returns the change to a running job, or the milliseconds until a change is due. */
+function decideRunningJob(
+  state: JobState,
+  running: RunningRun,
+  planned: PlannedJob | undefined,
+  e: JobsEvidence,
+): Step | number {
   const end = e.ends.get(state.job);
   if (end !== undefined) return conclude(state, running, end, planned, e);
   if (running.stopping !== null) return Number.POSITIVE_INFINITY;
@@ -109,17 +118,24 @@ function conclude(
   };
 }
 
-function idle(state: JobState, planned: PlannedJob | undefined, { host, now, freshRun }: JobsEvidence): Step | number {
+/** Returns the change to a job that is not running, or the milliseconds until a change is due. */
+function decideIdleJob(
+  state: JobState,
+  planned: PlannedJob | undefined,
+  { host, now, freshRun }: JobsEvidence,
+): Step | number {
   if (host === null) return Number.POSITIVE_INFINITY;
   if (planned === undefined) return { next: null };
   const scheduled: WaitingRun = { run: freshRun, attempt: 1, ...SCHEDULE, since: now };
   const { schedule } = planned;
+
   const elsewhereMs = handledElsewhereMs(host, planned) ?? state.handledUntilMs;
   if (state.handledUntilMs < elsewhereMs && elsewhereMs <= now.wallMs + CORRECTION_MS) {
     // Drop a run that was left waiting here, if another machine has finished a later run of the job.
     const isMadeUp = typeof host.jobsElsewhere?.[state.job]?.endedAtMs === 'number';
     return { next: { ...state, schedule, handledUntilMs: elsewhereMs, waiting: isMadeUp ? null : state.waiting } };
   }
+
   if (schedule.cron !== state.schedule.cron || schedule.timeZone !== state.schedule.timeZone) {
     // The old schedule applies until the admission. The new schedule does not apply retroactively.
     const missed = dueTime(state.schedule, state.handledUntilMs, host.admittedAtMs) === null ? null : scheduled;
@@ -127,13 +143,14 @@ function idle(state: JobState, planned: PlannedJob | undefined, { host, now, fre
     return { next: { ...state, schedule, handledUntilMs, waiting: state.waiting ?? missed } };
   }
   if (state.handledUntilMs > now.wallMs + CORRECTION_MS) return { next: { ...state, handledUntilMs: now.wallMs } };
-  const inMs = state.waiting === null ? untilDue(state, now) : untilMadeUp(state.waiting, now);
+
+  const inMs = state.waiting === null ? untilDue(state, now) : untilRetry(state.waiting, now);
   if (inMs > 0) return inMs;
-  const asked = state.waiting ?? scheduled;
+  const nextRun = state.waiting ?? scheduled;
   const running: RunningRun = {
-    run: asked.run,
-    attempt: asked.attempt,
-    ...requesterIn(asked),
+    run: nextRun.run,
+    attempt: nextRun.attempt,
+    ...requesterIn(nextRun),
     activation: host.activation,
     since: now,
     timeoutMs: planned.timeoutMs,
@@ -165,5 +182,5 @@ export const progressOf = (states: readonly JobState[]): JobProgress =>
 const untilDue = ({ schedule, handledUntilMs }: JobState, now: Moment): number =>
   (nextTime(schedule, handledUntilMs) ?? Number.POSITIVE_INFINITY) - now.wallMs;
 
-const untilMadeUp = ({ attempt, since }: WaitingRun, now: Moment): number =>
-  attempt === 1 ? 0 : MAKE_UP_MS * 2 ** (attempt - 2) - (sinceMs(since, now) ?? Number.POSITIVE_INFINITY);
+const untilRetry = ({ attempt, since }: WaitingRun, now: Moment): number =>
+  attempt === 1 ? 0 : RETRY_DELAY_MS * 2 ** (attempt - 2) - (sinceMs(since, now) ?? Number.POSITIVE_INFINITY);

@@ -20,24 +20,24 @@ export function afterEnd(
 ): { readonly state: JobState; readonly ended: EndedRun } {
   const { run, attempt, since } = running;
   const judged = judge(running, end);
-  const isSeen = since.bootId === end.at.bootId && judged.outcome !== 'unknown' && end.isLate !== true;
+  const isDurationKnown = since.bootId === end.at.bootId && judged.outcome !== 'unknown' && end.isLate !== true;
   const ended: EndedRun = {
     run,
     attempt,
     ...requesterIn(running),
     startedAtMs: since.wallMs,
-    durationMs: isSeen ? Math.round(end.at.monotonicMs - since.monotonicMs) : null,
+    durationMs: isDurationKnown ? Math.round(end.at.monotonicMs - since.monotonicMs) : null,
     ...judged,
   };
-  const isOwed = isUnfinished(ended) && attempt < ATTEMPT_LIMIT;
+  const needsRetry = isUnfinished(ended) && attempt < ATTEMPT_LIMIT;
   return {
     ended,
     state: {
       ...state,
       running: null,
-      waiting: isOwed ? { run, attempt: attempt + 1, ...requesterIn(running), since: end.at } : null,
+      waiting: needsRetry ? { run, attempt: attempt + 1, ...requesterIn(running), since: end.at } : null,
       recent: [ended, ...state.recent].slice(0, RECENT_LIMIT),
-      failure: isOwed || ended.outcome === 'replaced' ? state.failure : failureOf(state.job, ended),
+      failure: needsRetry || ended.outcome === 'replaced' ? state.failure : failureOf(state.job, ended),
     },
   };
 }

@@ -91,8 +91,8 @@ export function* checkPermit(h: HandoverContext): Steps {
 }
 
 /**
- * A stuck handover may last indefinitely, and the outgoing build keeps the route meanwhile. So act here if that build
- * is revoked.
+ * Handles a revoked outgoing build in a stuck handover. Such a handover may last indefinitely, and the build would keep
+ * the route meanwhile.
  */
 function* leaveIfStuck(h: HandoverContext): Steps {
   const { e, state } = h;

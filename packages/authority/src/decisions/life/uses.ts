@@ -14,7 +14,7 @@ type Built = Pick<Deployable, 'build' | 'plan' | 'release'>;
 
 /** The builds that hold the target's route or lease, according to its record. */
 export const servedBy = (target: TargetRecord): readonly Built[] =>
-  [target.admitted, target.stranded, servedSite(target)].filter((one) => one !== null);
+  [target.admitted, target.stranded, servedSite(target)].filter((build) => build !== null);
 
 /** The builds that the target can be rolled back to, the latest first. */
 export const retainedBy = (target: TargetRecord): readonly Built[] =>
@@ -23,18 +23,18 @@ export const retainedBy = (target: TargetRecord): readonly Built[] =>
 /** Every build that a target's record or its running transactions name. One build may have several roles. */
 export function usesOf(
   target: TargetRecord,
-  atWork: readonly TransactionRecord[],
+  transactions: readonly TransactionRecord[],
 ): readonly (readonly [Built, BuildRole])[] {
-  const as = (role: BuildRole, all: readonly Built[]) => all.map((one) => [one, role] as const);
-  const ofWork = atWork.flatMap((tx) => {
+  const withRole = (role: BuildRole, builds: readonly Built[]) => builds.map((build) => [build, role] as const);
+  const transactionUses = transactions.flatMap((tx) => {
     const { state } = tx;
     const subject = subjectOf(tx);
     const isPastFence = 'passage' in state || state.phase === 'flipping';
     const role = isPastFence ? 'serves' : state.phase === 'aborting' ? 'ending' : 'candidate';
     const leaving = 'candidate' in state ? [state.candidate.subject] : 'leaving' in state ? state.leaving : [];
-    return [...as(role, subject === null ? [] : [subject]), ...as('ending', leaving)];
+    return [...withRole(role, subject === null ? [] : [subject]), ...withRole('ending', leaving)];
   });
-  return [...as('serves', servedBy(target)), ...ofWork, ...as('retained', retainedBy(target))];
+  return [...withRole('serves', servedBy(target)), ...transactionUses, ...withRole('retained', retainedBy(target))];
 }
 
 /**
@@ -43,5 +43,5 @@ export function usesOf(
  */
 export function replacementFor(target: TargetRecord, build: Digest, barred: BarredBuilds | undefined): Built | null {
   const recent: readonly Built[] = flipsOf(target).length > 0 ? flipsOf(target) : admissionsSinceMove(target);
-  return recent.find((one) => one.build !== build && barred?.[one.build] === undefined) ?? null;
+  return recent.find((retained) => retained.build !== build && barred?.[retained.build] === undefined) ?? null;
 }

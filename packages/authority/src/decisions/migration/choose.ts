@@ -13,82 +13,94 @@ export const unmarked = (schema: string): string => (isPartial(schema) ? schema.
 /** A binding that only enables backups does not enable schema comparison. */
 export const comparesSchemas = ({ transition }: Plan): boolean =>
   transition !== undefined &&
-  (transition.kind !== 'none' || transition.migrations.some((one) => !one.from.includes(one.to)));
+  (transition.kind !== 'none' || transition.migrations.some((step) => !step.from.includes(step.to)));
 
 /**
- * True if migrations have moved past the build's schema, and `found` is not an even earlier schema. `left` is oldest
- * first.
+ * True if migrations have moved past the build's `schema`, and `dataSchema` is not an even earlier schema.
+ * `pastSchemas` lists the schemas that migrations have moved away from, oldest first.
  */
-export const isOlderThan = (schema: string, found: string, left: readonly string[] = []): boolean =>
-  left.includes(schema) && !left.slice(0, left.indexOf(schema)).includes(found);
+export const isOlderThan = (schema: string, dataSchema: string, pastSchemas: readonly string[] = []): boolean =>
+  pastSchemas.includes(schema) && !pastSchemas.slice(0, pastSchemas.indexOf(schema)).includes(dataSchema);
 
 /**
- * Whether the state is ahead of the build. Records can be removed or restored. If they do not give the order, schema
- * names that differ only in their numbers are ordered by those numbers.
+ * True if the state's schema is newer than the build's. `pastSchemas` may not give the order, because records can be
+ * removed or restored. Schema names that differ only in their numbers are then ordered by those numbers.
  */
-export function isBehind({ state, transition }: Plan, found: string, left: readonly string[] = []): boolean {
+export function isBehind(
+  { state, transition }: Plan,
+  dataSchema: string,
+  pastSchemas: readonly string[] = [],
+): boolean {
   if (state === null) return false;
-  if (isOlderThan(state.schema, found, left)) return true;
-  if (transition === undefined || left.includes(found) || chainOf(transition, found, state.schema).length > 0) {
+  if (isOlderThan(state.schema, dataSchema, pastSchemas)) return true;
+  if (
+    transition === undefined ||
+    pastSchemas.includes(dataSchema) ||
+    findChain(transition, dataSchema, state.schema).length > 0
+  ) {
     return false;
   }
-  const isAlike = state.schema.replaceAll(/\d+/g, '0') === found.replaceAll(/\d+/g, '0');
-  return isAlike && state.schema.localeCompare(found, 'en', { numeric: true }) < 0;
+  const isAlike = state.schema.replaceAll(/\d+/g, '0') === dataSchema.replaceAll(/\d+/g, '0');
+  return isAlike && state.schema.localeCompare(dataSchema, 'en', { numeric: true }) < 0;
 }
 
 /**
  * The migration that a build must run on a state with schema `from`, or `null` for none. A plan without `transition`
- * compares no schemas. `isNew`: the build is not the current one. `left`: the schemas that earlier migrations moved
- * away from.
+ * compares no schemas. `isNew` means that the build is not the current one. `pastSchemas` lists the schemas that
+ * earlier migrations moved away from.
  */
 export function chooseMigration(
   plan: Plan,
   from: string,
   isNew: boolean,
-  left?: readonly string[],
+  pastSchemas?: readonly string[],
 ): Outcome<Migration | null> {
   const { state, transition } = plan;
   if (state === null || transition === undefined) return ok(null);
   const chosen = (kind: Migration['kind'], migrations: readonly number[], to = state.schema): Outcome<Migration> => {
-    const reversible = stepsOf(plan, { migrations }).every((one) => one.reversible);
-    const unknown = { expectedGapMs: null, tookMs: null, backup: null };
+    const reversible = stepsOf(plan, { migrations }).every((step) => step.reversible);
+    const unmeasured = { expectedGapMs: null, tookMs: null, backup: null };
     const isCommand = transition.releaseCommand === true && from === to && migrations.length === 1;
     const command = isCommand ? ({ releaseCommand: true } as const) : {};
-    return ok({ kind, from, to, migrations, reversible, ...command, step: 'planned', ...unknown });
+    return ok({ kind, from, to, migrations, reversible, ...command, step: 'planned', ...unmeasured });
   };
+
   const isAccepted = state.accepts.includes(from);
   if (transition.kind === 'fresh-root' && !isAccepted) return chosen('fresh-root', []);
-  const chain = chainOf(transition, from, state.schema);
+  const chain = findChain(transition, from, state.schema);
   const why = chain.length > 0 ? whyNotRun(plan, transition, from, chain) : null;
   if (why !== null) return refused(why);
-  const isOlder = chain.length === 0 && isBehind(plan, from, left);
+
+  const isOlder = chain.length === 0 && isBehind(plan, from, pastSchemas);
   const compares = comparesSchemas(plan) || isOlder || isPartial(from);
   if (chain.length === 0 && !isAccepted && compares) return refused(noPath(plan, from));
   const { everyRelease } = transition;
-  const all = everyRelease !== undefined && (isNew || chain.length > 0) ? [...chain, everyRelease] : chain;
+  const stepIndexes = everyRelease !== undefined && (isNew || chain.length > 0) ? [...chain, everyRelease] : chain;
   // An older build's every-release step does not undo a migration, so the state keeps the schema `from`.
-  return all.length === 0 ? ok(null) : chosen('migrate', all, isOlder ? from : state.schema);
+  return stepIndexes.length === 0 ? ok(null) : chosen('migrate', stepIndexes, isOlder ? from : state.schema);
 }
 
 /** The schemas that the build's migrations start from, oldest first. */
 export function earlierSchemas({ state, transition }: Plan): readonly string[] {
   if (state === null || transition === undefined) return [];
-  const distance = (schema: string): number => chainOf(transition, schema, state.schema).length;
-  const all = transition.migrations.flatMap(({ from }) => from).filter((one) => !isPartial(one) && distance(one) > 0);
-  return all.toSorted((one, other) => distance(other) - distance(one));
+  const distance = (schema: string): number => findChain(transition, schema, state.schema).length;
+  const schemas = transition.migrations
+    .flatMap(({ from }) => from)
+    .filter((schema) => !isPartial(schema) && distance(schema) > 0);
+  return schemas.toSorted((one, other) => distance(other) - distance(one));
 }
 
-/** The chain of migrations between two schemas. Empty if there is none. */
-function chainOf({ migrations }: TransitionContract, from: string, to: string): readonly number[] {
+/** The indexes of the migrations that lead from one schema to the other, in order. Empty if there is no such chain. */
+function findChain({ migrations }: TransitionContract, from: string, to: string): readonly number[] {
   const chain: number[] = [];
-  let at = from;
-  while (at !== to) {
-    const here = at;
-    const place = migrations.findIndex((one) => one.from.includes(here));
-    const next = migrations[place];
-    if (next === undefined || chain.includes(place)) return [];
-    chain.push(place);
-    at = next.to;
+  let schema = from;
+  while (schema !== to) {
+    const here = schema;
+    const index = migrations.findIndex((step) => step.from.includes(here));
+    const next = migrations[index];
+    if (next === undefined || chain.includes(index)) return [];
+    chain.push(index);
+    schema = next.to;
   }
   return chain;
 }
@@ -102,10 +114,13 @@ function whyNotRun(plan: Plan, transition: TransitionContract, from: string, cha
   if (!transition.permitsIrreversible && steps.some(({ reversible }) => !reversible)) {
     return notPermitted('is irreversible', 'irreversible_cut = "permit"');
   }
-  const early = steps.find(({ run }, index) => run === null && steps.slice(index).some((one) => one.run !== null));
-  if (early === undefined) return null;
-  const reason = `${needs} needs the service to reach ${early.to} by itself before a program runs.`;
-  return refusal('migration-unsupported', reason, { remedy: `Deploy a build that writes ${early.to} first.` });
+  // The service itself performs a step without `run`. It starts after the programs, so no program may follow that step.
+  const serviceStep = steps.find(
+    ({ run }, index) => run === null && steps.slice(index).some((step) => step.run !== null),
+  );
+  if (serviceStep === undefined) return null;
+  const reason = `${needs} needs the service to reach ${serviceStep.to} by itself before a program runs.`;
+  return refusal('migration-unsupported', reason, { remedy: `Deploy a build that writes ${serviceStep.to} first.` });
 }
 
 export function noPath({ target, state, transition }: Plan, from: string): Refusal {
@@ -115,24 +130,24 @@ export function noPath({ target, state, transition }: Plan, from: string): Refus
     ? `Restore the backup from before the migration (idunn backup ${target} --list), or add a ${add}.`
     : `Deploy a build that opens it, add a ${add}, or add "${from}" to state.accepts. To begin with an empty ` +
       'state, set transition = "fresh-root" in the binding.';
-  const isDue = transition !== undefined && chainOf(transition, from, state?.schema ?? from).length > 0;
+  const isDue = transition !== undefined && findChain(transition, from, state?.schema ?? from).length > 0;
   return refusal('migration-missing', reason, {
     remedy: isDue ? `Run idunn up ${target}, which migrates it.` : remedy,
   });
 }
 
 export const stepsOf = (plan: Plan, { migrations }: Pick<Migration, 'migrations'>): readonly PlannedMigration[] =>
-  migrations.flatMap((place) => plan.transition?.migrations[place] ?? []);
+  migrations.flatMap((index) => plan.transition?.migrations[index] ?? []);
 
 /**
- * A program that migrates between two schemas is written to run once. Every-release steps and migrations inside the
- * service are not.
+ * True for a program that migrates between two schemas, because it is written to run only once. Every-release steps and
+ * migrations inside the service may run again.
  */
 export const runsOnce = ({ run, from, to }: PlannedMigration): boolean => run !== null && !from.includes(to);
 
 /** True if at most the every-release step runs, so the row keeps its previous schema. */
 export const keepsSchema = (plan: Plan, { kind, from, to, migrations }: Migration): boolean =>
-  kind === 'migrate' && unmarked(from) === to && migrations.every((place) => place === plan.transition?.everyRelease);
+  kind === 'migrate' && unmarked(from) === to && migrations.every((index) => index === plan.transition?.everyRelease);
 
 /** True if every release is compared, no step has a program, and no data is converted. No run then begins. */
 export const runsNothing = (plan: Plan, migration: Migration): boolean =>
@@ -141,21 +156,21 @@ export const runsNothing = (plan: Plan, migration: Migration): boolean =>
   migration.database?.containers?.upgrades === undefined &&
   stepsOf(plan, migration).every(({ run }) => run === null);
 
-/** The service does a part of the migration itself, after its grant. */
+/** True if the service does a part of the migration itself, after its grant. */
 export const migratesAtStart = (plan: Plan, migration: Migration): boolean =>
   stepsOf(plan, migration).some(({ run }) => run === null);
 
 /** The schema of the state once the programs have run, and before the service starts. */
 export function schemaAfterRun(plan: Plan, migration: Migration): string {
   const steps = stepsOf(plan, migration);
-  const own = steps.findIndex(({ run }) => run === null);
-  return own === -1 ? migration.to : (steps[own - 1]?.to ?? migration.from);
+  const firstServiceStep = steps.findIndex(({ run }) => run === null);
+  return firstServiceStep === -1 ? migration.to : (steps[firstServiceStep - 1]?.to ?? migration.from);
 }
 
 /** Sums the time limits of the migration programs (`run`), or of the service's own migrations (`start`). */
 export const limitMs = (plan: Plan, migration: Migration, part: 'run' | 'start'): number =>
   stepsOf(plan, migration).reduce(
-    (sum, one) => sum + ((one.run === null) === (part === 'start') ? one.timeoutMs : 0),
+    (sum, step) => sum + ((step.run === null) === (part === 'start') ? step.timeoutMs : 0),
     0,
   );
 

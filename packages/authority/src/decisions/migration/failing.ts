@@ -10,8 +10,8 @@ import { isOvertaken } from './rows.ts';
 
 /**
  * Decides what follows when the candidate fails on the migrated state. `'return'` means a rollback without a restore. A
- * write either begins the undo or calls the operator. The backup is restored only if no client can have written since.
- * A service without a route needs no client, so it may have written as soon as it ran (P6).
+ * `Persist` either begins the undo or calls the operator. The backup is restored only if no client can have written
+ * since. A service without a route needs no client, so it may have written as soon as it ran (P6).
  */
 export function wayOut(h: HandoverContext, migration: Migration, why: Refusal): Persist | 'return' {
   const { e, plan, handover, state } = h;
@@ -23,16 +23,19 @@ export function wayOut(h: HandoverContext, migration: Migration, why: Refusal): 
   const undoing = persist(state, { migration: { ...migration, ...served, failure: why }, clock: 'restart' });
   if (movesFrom(migration)) return undoing;
   if (migration.withoutBackup || migration.keepsUnchanged) return 'return';
+
   const { cut } = e.target;
   if (cut === undefined) throw new Error('a candidate is launched only after its cut');
-  const survives = !breaksIncumbent(migration);
+  const incumbentSurvives = !breaksIncumbent(migration);
   // A migration that keeps the schema leaves a state that the incumbent can open, as after any deployment.
   const keepsSchema = migration.from === migration.to && migration.reversible && migration.earlier === undefined;
-  if (mayHaveServed && keepsSchema && survives) return 'return';
+  if (mayHaveServed && keepsSchema && incumbentSurvives) return 'return';
   if (!cut.whole || (migration.reversible && !mayHaveServed)) return undoing;
   const [incumbent] = handover.predecessors;
-  const fits = incumbent !== undefined && migration.kind === 'migrate' && fitsCut(cut, planOf(e, incumbent.plan));
-  if (fits && survives) return 'return';
+  const incumbentFits =
+    incumbent !== undefined && migration.kind === 'migrate' && fitsCut(cut, planOf(e, incumbent.plan));
+  if (incumbentFits && incumbentSurvives) return 'return';
+
   const lost = mayHaveServed ? 'A restore would drop what the new version has written since. ' : '';
   const stuck = givenUp(why, cut, plan, `${lost}The new version is started again and again.`);
   const result = { outcome: 'operator-required', ...resultAbout(handover.successor.subject, stuck) } as const;

@@ -43,7 +43,7 @@ function* intend(at: CandidateContext, migration: Migration): Fallible<Persist> 
   const leaving = migration.database?.changesState === true ? e.target.draining.length : 0;
   yield* blockedBy(at, leaving > 0 ? `${leaving} earlier processes that are still leaving` : null);
   yield* awaitObserver(at);
-  const epoch = yield* ownEpoch(at);
+  const epoch = yield* verifiedEpoch(at);
   const freeze = yield* passFreeze(tx, e, 'activation-issued');
   const step = migration.withoutBackup ? 'backed-up' : 'rehearsed';
   return persist(tx.state, { migration: { ...migration, epoch, step }, freeze });
@@ -80,7 +80,7 @@ function* underGrant<K extends 'back-up' | 'migrate'>(
   const code = kind === 'back-up' ? 'backup' : undefined;
   if (e.running.includes(kind))
     yield selfEndingWait(what, `it ends by itself; idunn cancel ${tx.target} stops it`, { code, untilMs });
-  const epoch = yield* ownEpoch(at);
+  const epoch = yield* verifiedEpoch(at);
   const version = kind === 'back-up' && { version: backupVersionOf(e) };
   const effect: Effect = { kind, ...grantFor(tx, subject, plan, { ...migration, epoch }), ...version };
   const last = e.answers[kind];
@@ -89,7 +89,7 @@ function* underGrant<K extends 'back-up' | 'migrate'>(
 }
 
 /** The row's epoch, if this fleet owns the state and has recorded that epoch (I1). */
-function* ownEpoch(at: CandidateContext): Fallible<number> {
+function* verifiedEpoch(at: CandidateContext): Fallible<number> {
   const { tx, e, plan } = at;
   const claim = judgeClaim(tx, e, plan);
   if (claim.kind === 'refused') yield fail(claim.why);

@@ -41,25 +41,25 @@ export function* planMigration(
   plan: Plan,
   digest: Digest,
 ): Fallible<{ readonly migration?: Migration }> {
-  const found = plan.transition === undefined ? null : yield* currentState(tx, e, plan);
+  const stored = plan.transition === undefined ? null : yield* currentState(tx, e, plan);
   // With `--new-state`, even the live build must migrate, because the new state may have no tables.
   const isLive = onDuty(e.target)?.plan === digest;
-  const isMigrated = !asksForNewState(tx) && hasMigrated(currentVersion(e), plan, isLive, found);
+  const isMigrated = !asksForNewState(tx) && hasMigrated(currentVersion(e), plan, isLive, stored);
   const isCurrent = isMigrated || repeatsRollback(tx, e);
-  const chosen = migrationFor(e.target, plan, found, isCurrent);
+  const chosen = migrationFor(e.target, plan, stored, isCurrent);
   if (!chosen.ok) return yield fail(chosen.refusal);
   if (chosen.value !== null) return { migration: chosen.value };
   if (arrivedSchemas(e.target, e.home) === undefined) yield* failOn(whyForeign(tx, e, plan));
-  return rehearsalOnly(plan, found);
+  return rehearsalOnly(plan, stored);
 }
 
 /**
  * Whether the plan's release command can be skipped for this data. A deployment with new settings runs the command
  * again, unless its commit was rolled back to.
  */
-export function hasMigrated(version: DataVersion, plan: Plan, isLive: boolean, found: FoundState | null): boolean {
+export function hasMigrated(version: DataVersion, plan: Plan, isLive: boolean, stored: FoundState | null): boolean {
   if (isLive) return !needsDeployment(version, plan);
-  const hasSameStores = found !== null && plan.state !== null && layoutOf(found.state) === layoutOf(plan.state);
+  const hasSameStores = stored !== null && plan.state !== null && layoutOf(stored.state) === layoutOf(plan.state);
   return hasSameStores && isBehindData(version, codeVersionOfPlan(plan));
 }
 
@@ -67,11 +67,11 @@ export function hasMigrated(version: DataVersion, plan: Plan, isLive: boolean, f
  * A migration without steps, for a release that has served on a compared state before. Its release command does
  * not run again, but its rehearsal still decides how it takes over.
  */
-export function rehearsalOnly({ state }: Plan, found: FoundState | null): { readonly migration?: Migration } {
+export function rehearsalOnly({ state }: Plan, stored: FoundState | null): { readonly migration?: Migration } {
   if (state === null || !traitsOf(state).comparesEveryRelease) return {};
-  const { schema } = found ?? state;
-  const unknown = { step: 'planned', expectedGapMs: null, tookMs: null, backup: null } as const;
-  return { migration: { kind: 'migrate', from: schema, to: schema, migrations: [], reversible: true, ...unknown } };
+  const { schema } = stored ?? state;
+  const unmeasured = { step: 'planned', expectedGapMs: null, tookMs: null, backup: null } as const;
+  return { migration: { kind: 'migrate', from: schema, to: schema, migrations: [], reversible: true, ...unmeasured } };
 }
 
 interface FoundState {
@@ -88,33 +88,38 @@ export function migrationFor(
   written: FoundState | null,
   isCurrent: boolean,
 ): Outcome<Migration | null> {
-  const found = written ?? emptyState(plan);
+  const current = written ?? emptyState(plan);
   // The state of a target that is down may have been restored or emptied since its build served.
   const { cut, migrated } = target;
   const isNew = !isCurrent || cut !== undefined;
   // Ignore the half-migrated mark if `cut` records that the step which left the mark may run again. That does not apply
   // to a mark that was already there before that migration.
   const mayRepeat = cut?.whole === false && cut.once !== true;
-  const schemaOf = (said: string): string => (mayRepeat && said !== cut.from ? unmarked(said) : said);
-  const chosen = found === null ? ok(null) : chooseMigration(plan, schemaOf(found.schema), isNew, migrated?.left);
+  const effectiveSchema = (rowSchema: string): string =>
+    mayRepeat && rowSchema !== cut.from ? unmarked(rowSchema) : rowSchema;
+  const chosen =
+    current === null ? ok(null) : chooseMigration(plan, effectiveSchema(current.schema), isNew, migrated?.left);
   if (!chosen.ok) {
     // If no migration fits the state, an unfinished earlier migration gives the better explanation.
     const unfit = chosen.refusal.code === 'migration-missing' ? whyUnfit(target, plan, null) : null;
     return refused(unfit ?? chosen.refusal);
   }
+
   const unfit = whyUnfit(target, plan, chosen.value);
   if (unfit !== null) return refused(unfit);
-  if (chosen.value === null || found === null || plan.state === null) return ok(null);
+  if (chosen.value === null || current === null || plan.state === null) return ok(null);
   // A migration normally needs an unchanged layout of stores, because one backup must fit both builds.
-  const migration = { ...chosen.value, from: found.schema };
-  if (layoutOf(found.state) === layoutOf(withoutAdded(plan.state, found.state))) return ok(migration);
+  const migration = { ...chosen.value, from: current.schema };
+  if (layoutOf(current.state) === layoutOf(withoutAdded(plan.state, current.state))) return ok(migration);
+
   // A plan that compares every release cannot leave out its every-release step, so it may change its stores too. Its
   // backup has every store that the step can change.
   const hasDatabase = traitsOf(plan.state).comparesEveryRelease;
-  if (hasDatabase && found.state.lease === plan.state.lease && keepsSchema(plan, migration)) return ok(migration);
+  if (hasDatabase && current.state.lease === plan.state.lease && keepsSchema(plan, migration)) return ok(migration);
   const reason = `The build changes the stores of ${plan.target}, or where its lease lies, and also needs a migration.`;
-  const standing = plan.transition?.releaseCommand === true ? '[release_command]' : 'what runs at every release';
-  const how = hasDatabase ? '' : ` For the one of the stores, leave out ${standing}.`;
+  const everyReleaseStep =
+    plan.transition?.releaseCommand === true ? '[release_command]' : 'what runs at every release';
+  const how = hasDatabase ? '' : ` For the one of the stores, leave out ${everyReleaseStep}.`;
   const remedy = `Deploy the two changes apart.${how}`;
   return refused(refusal('migration-unsupported', reason, { remedy }));
 }
@@ -142,7 +147,7 @@ function emptyState({ state, transition }: Plan): FoundState | null {
  */
 function withoutAdded(state: StateContract, before: StateContract): StateContract {
   const counts = ({ kind, path }: StateContract['stores'][number]): boolean =>
-    before.stores.some((one) => one.path === path) || (kind === 'sqlite' && state.lease === 'rows');
+    before.stores.some((store) => store.path === path) || (kind === 'sqlite' && state.lease === 'rows');
   return { ...state, stores: state.stores.filter(counts) };
 }
 
@@ -160,12 +165,14 @@ function* currentState(tx: TransactionRecord, e: DeployEvidence, plan: Plan): Fa
   const arrived = arrivedSchemas(e.target, e.home);
   const isInFile = plan.state?.lease === 'file' && !(traitsOf(plan.state).isFencedByLogin && e.rows.kind !== 'absent');
   if (arrived !== undefined && isInFile) return { schema: arrived.current, state: plan.state };
+
   const untilMs = plannedUntilMs(tx, e);
   const what = 'the schema in the lease rows';
-  const last = lastServed(e.target)?.plan ?? e.target.cut?.plan ?? null;
-  const effect = last === null ? null : ({ kind: 'read-state', plan: last } as const);
+  const lastPlan = lastServed(e.target)?.plan ?? e.target.cut?.plan ?? null;
+  const effect = lastPlan === null ? null : ({ kind: 'read-state', plan: lastPlan } as const);
   const before = effect === null ? null : yield* attempt(e, effect, { what, untilMs });
   if (before !== null && !traitsOf(before.state).hasServer) yield* passFirstDatabase(tx, e, plan);
+
   const { state, rows } =
     before !== null && before.state?.root === plan.state?.root ? before : { ...plan, rows: e.rows };
   if (state === null || rows.kind === 'absent') return null;
@@ -189,30 +196,33 @@ export function* rehearseMigration(
   const plan = planOf(e, subject.plan);
   const sealMs = deadlineMs(tx, 'sealed', plan);
   const { asks, moreMs } = replayInRehearsal(tx, e, subject);
-  const ownMs = (asks.replay ? 2 : 1) * limitMs(plan, migration, 'run') + limitMs(plan, migration, 'start') + moreMs;
-  const untilMs = sealMs === null ? null : sealMs + ownMs;
+  const rehearsalMs =
+    (asks.replay ? 2 : 1) * limitMs(plan, migration, 'run') + limitMs(plan, migration, 'start') + moreMs;
+  const untilMs = sealMs === null ? null : sealMs + rehearsalMs;
   const change = traitsOf(plan.state).keepsUnchanged ? PROJECT_CHANGE : named(migration);
   if (isPast(e, untilMs)) yield fail(outOfTime(`The rehearsal of ${change} did not end in time.`, plan, 'sealMs'));
+
   const what = `the rehearsal of ${change} on a copy of the state`;
   const effect = { kind: 'rehearse-migration', subject, from, migrations, explicit: e.target.explicitWaits } as const;
   const incumbent = incumbentOn(e, plan);
   const maySkip = isSkippable(e, plan, migration);
-  const asked = {
+  const fullEffect = {
     ...effect,
     ...asks,
     ...(traitsOf(plan.state).keepsUnchanged && flagsForProject(tx, e)),
     ...(incumbent && { incumbent }),
     ...(maySkip && { isSkippable: maySkip }),
   };
-  const passed = yield* outcomeOf(e, asked, { what, code: 'migration-rehearsal', untilMs, failFast: true });
-  if (!passed.ok) return yield fail(suggestRollback(passed.refusal, e.target, subject, migration));
-  const { expectedGapMs, tookMs, programMs = tookMs, database, undo, changedNothing } = passed.value;
+  const outcome = yield* outcomeOf(e, fullEffect, { what, code: 'migration-rehearsal', untilMs, failFast: true });
+  if (!outcome.ok) return yield fail(suggestRollback(outcome.refusal, e.target, subject, migration));
+
+  const { expectedGapMs, tookMs, programMs = tookMs, database, undo, changedNothing } = outcome.value;
   yield* failOn(whyUpdateUntried(tx, database));
   const tried = { ...migration, step: 'rehearsed', expectedGapMs: database?.untried ? null : expectedGapMs } as const;
   const isIdle = changedNothing === true || database?.changesState === false;
   const rehearsed = maySkip && isIdle ? withoutCommand(tried, database) : tried;
   const next = database === undefined ? rehearsed : withFindings(e, plan, rehearsed, database);
-  const warnings = [...(passed.value.warnings ?? []), ...(yield* judgeUndo(tx, plan, next, undo))];
+  const warnings = [...(outcome.value.warnings ?? []), ...(yield* judgeUndo(tx, plan, next, undo))];
   const changes = { foreignMs: programMs, ...(warnings.length > 0 && { warnings }) };
   yield persist(tx.state, { migration: next, ...(database && { clock: 'restart' }), ...changes });
 }
@@ -244,14 +254,16 @@ export function* intendMigration(at: CandidateContext, migration: Migration): Fa
   yield* blockedBy(at, isRestarting(tx, e, true) ? `${restart}, which is being cleared away` : null);
   yield* blockedBy(at, draining.length > 0 ? `${draining.length} earlier processes that are still leaving` : null);
   const intent = yield* prepareStop(at);
+
   // As during planning, a state that was never written has the build's schema.
   const schemaIn = (row: LeaseRow): string | undefined => (row.epoch === 0 ? at.plan.state?.schema : row.stateSchema);
   const schemas = e.rows.kind === 'seen' ? Object.values(e.rows.value).map(schemaIn) : [];
-  const other = schemas.find((schema) => schema !== migration.from);
-  if (other !== undefined) {
-    const reason = `The state had the schema ${migration.from} at planning, and has ${other} now.`;
+  const changedSchema = schemas.find((schema) => schema !== migration.from);
+  if (changedSchema !== undefined) {
+    const reason = `The state had the schema ${migration.from} at planning, and has ${changedSchema} now.`;
     yield fail(refusal('lease-row-unexpected', reason, { remedy: `Run idunn up ${tx.target} again.` }));
   }
+
   const { state } = intent;
   const epoch = intent.target?.highestEpoch;
   if (state.phase !== 'incumbent-fenced' || state.passage.origin === null || epoch === undefined) {

@@ -25,8 +25,9 @@ export const awaitRows = ({ e, untilMs }: HandoverContext, why: string): Decisio
 export function* vacate(h: HandoverContext, schema: string): Steps {
   const { e, progress, handover } = h;
   const row = agreedPosition(e.rows);
-  const isSaid = e.rows.kind === 'seen' && Object.values(e.rows.value).every((one) => one.stateSchema === schema);
-  if (isVacant(h) && isSaid) return;
+  const hasSchema =
+    e.rows.kind === 'seen' && Object.values(e.rows.value).every((storeRow) => storeRow.stateSchema === schema);
+  if (isVacant(h) && hasSchema) return;
   const isIntended = progress.at === 'relaunched' && handover.move?.to.activation === null && !isVacant(h);
   if (progress.at === 'moving' || isIntended) yield* finishMove(h, schema);
   if (row === null) return yield awaitRows(h, progress.at === 'unreadable' ? progress.detail : 'the stores differ');

@@ -21,15 +21,16 @@ const isUndone = (migration: Migration): boolean =>
 
 /** Refuses a migration without a way back, if the binding requires one. Returns the warnings that are new. */
 export function* judgeUndo(
-  { request, target, warnings: known = [] }: TransactionRecord,
+  { request, target, warnings: earlierWarnings = [] }: TransactionRecord,
   { transition }: Plan,
   migration: Migration,
   outlook: UndoOutlook | undefined,
 ): Fallible<readonly string[]> {
   const risk = `To accept that risk: idunn up ${target} --without-undo`;
-  const ofMove = movesFrom(migration) && outlook?.obstacles[0];
-  if (ofMove && request.kind === 'up' && !request.withoutUndo)
-    yield fail({ ...ofMove, remedy: `${ofMove.remedy} ${risk}` });
+  const moveObstacle = movesFrom(migration) && outlook?.obstacles[0];
+  if (moveObstacle && request.kind === 'up' && !request.withoutUndo)
+    yield fail({ ...moveObstacle, remedy: `${moveObstacle.remedy} ${risk}` });
+
   if (outlook === undefined || !isUndone(migration)) return [];
   const { obstacles, losses, unchecked } = outlook;
   const [first] = obstacles;
@@ -40,17 +41,18 @@ export function* judgeUndo(
     const reason = `Idunn did not run the migration, because it could not undo a failure. ${reasons}`;
     yield fail({ ...first, reason, remedy: `${remedies} ${risk}` });
   }
+
   const more = losses.length > NAMED_LOSSES ? [`${losses.length - NAMED_LOSSES} more`] : [];
   const lost = [...losses.slice(0, NAMED_LOSSES), ...more].join('; ');
   const blocked = `${IF_IT_FAILS} ${MARKS.undoBlocked}, and nothing would serve.`;
   return [
     // Look for an earlier warning by its mark, because the figures in its text change between two checks.
-    ...(first === undefined || known.some((one) => hasMark(one, 'undoBlocked'))
+    ...(first === undefined || earlierWarnings.some((warning) => hasMark(warning, 'undoBlocked'))
       ? []
       : [`${blocked} ${reasons} ${remedies}`]),
     ...(lost === '' ? [] : [`${IF_IT_FAILS} its undo cannot bring back: ${lost}.`]),
     ...(unchecked === undefined ? [] : [`${IF_IT_FAILS} its undo needs ${unchecked}. Idunn cannot check that.`]),
-  ].filter((warning) => !known.includes(warning));
+  ].filter((warning) => !earlierWarnings.includes(warning));
 }
 
 /** The warnings of `judgeUndo`. They are shown before the old version stops, and not only with the result. */

@@ -38,6 +38,7 @@ function* undoSteps(h: HandoverContext, migration: Migration, why: Refusal): Ste
   // Every way back needs the database server, and only its row shows that no later holder has written (P6).
   if (traitsOf(plan.state).hasServer && e.rows.kind === 'unknown')
     yield awaitRows({ ...h, untilMs: null }, e.rows.because);
+
   yield* spend(e, handover.successor.launch, plan, { wholeTree: true, graceMs: plan.deadlines.relinquishMs });
   if (!migration.keepsUnchanged) yield* stopKeptAfter(e, plan, handover.successor.launch.id);
   if (!(yield* mayHaveChanged(h, migration)) || migration.withoutBackup || migration.keepsUnchanged) {
@@ -45,6 +46,7 @@ function* undoSteps(h: HandoverContext, migration: Migration, why: Refusal): Ste
     return yield* resume(h, migration, why);
   }
   if (yield* isUnchanged(h, migration)) return yield* resume(h, migration, why);
+
   yield* markPartial(h, migration);
   if (!migration.reversible) return yield* halt(h, migration, why, 'The migration is irreversible, so nothing serves.');
   if (migration.served)
@@ -53,7 +55,10 @@ function* undoSteps(h: HandoverContext, migration: Migration, why: Refusal): Ste
   return persist(state, { migration: { ...migration, restoreEpoch }, target: { highestEpoch: restoreEpoch } });
 }
 
-/** Ends the run. The state is untouched only if the grant was never used (I10). */
+/**
+ * Ends the migration's run, and returns whether the state may have changed. The state is untouched only if the grant
+ * was never used (I10).
+ */
 function* mayHaveChanged(h: HandoverContext, migration: Migration): Steps<boolean> {
   if (migration.step !== 'rehearsed' && migration.step !== 'backed-up') return true;
   return (yield* revokeGrant(h.e, grantOf(h, migration))) !== null;
@@ -92,19 +97,20 @@ function* restore(h: HandoverContext, migration: Migration, why: Refusal, epoch:
   const { tx, e, handover } = h;
   const { backup: file, digest, from: stateSchema, earlier = null } = migration;
   if (file === null || digest === undefined) throw new Error('nothing runs without a backup');
-  const by = { id: tx.id, actor: tx.actor, askedAtMs: tx.intakeAt.wallMs };
+  const requester = { id: tx.id, actor: tx.actor, askedAtMs: tx.intakeAt.wallMs };
   const replaced = {
     ...backupVersionOf(e),
     revision: codeVersionOf(handover.successor.subject),
     afterFailure: true,
   } as const;
-  const request = { ...by, file, digest, epoch, stateSchema, over: null, replaced };
+  const request = { ...requester, file, digest, epoch, stateSchema, over: null, replaced };
   const effect = {
     kind: 'replace-state',
     plan: handover.successor.subject.plan,
     request,
     undoes: [stateSchema],
   } as const;
+
   if (answerTo(e, effect) === undefined) yield* holdRoute(h);
   if (isRunning(e, effect)) yield selfEndingWait(`the restore of ${file}`, 'it ends by itself');
   const answered = yield* ask(e, effect);
@@ -112,14 +118,15 @@ function* restore(h: HandoverContext, migration: Migration, why: Refusal, epoch:
     const row = { epoch, activation: null };
     const state = { ...h.state, passage: { ...handover, move: { from: row, to: row } } };
     // Warn only about kept databases, because nothing deletes them. A kept file is deleted with the other backups.
-    const left = answered.outcome.value.keptIn.filter((place) => startsWithMark(place, 'keptDatabase'));
-    const warnings = left.map((place) => `The failed migration's data is still in ${place}.`);
+    const keptDatabases = answered.outcome.value.keptIn.filter((place) => startsWithMark(place, 'keptDatabase'));
+    const warnings = keptDatabases.map((place) => `The failed migration's data is still in ${place}.`);
     return persist(state, {
       migration: { ...migration, step: 'restored' },
       cut: earlier,
-      ...(left.length > 0 && { warnings }),
+      ...(keptDatabases.length > 0 && { warnings }),
     });
   }
+
   const { code, reason, remedy } = answered.outcome.refusal;
   // Wait for a missing disk or database server, unless another command is queued. If the disk or server is lost for
   // good, the wait must not block the command that gives the service a state again.
@@ -133,8 +140,8 @@ function* restore(h: HandoverContext, migration: Migration, why: Refusal, epoch:
 }
 
 /**
- * The state is as it was at the fence. The incumbent returns, unless an earlier migration made the state incompatible
- * with it.
+ * Lets the incumbent return, now that the state is as it was at the fence. Gives up instead if an earlier migration
+ * made the state incompatible with the incumbent.
  */
 function* resume(h: HandoverContext, migration: Migration, why: Refusal): Steps<Decision> {
   const { e, handover } = h;

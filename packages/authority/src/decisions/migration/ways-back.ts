@@ -22,24 +22,27 @@ export function withKeptChanges({ target, migration }: TransactionRecord, decisi
 
 function withDatabase(why: Refusal, target: string, migration: Migration, outcome: string): Refusal {
   const { step, tookMs, backup, database, failure } = migration;
-  const saying = (text: string): Refusal => ({ ...why, reason: `${why.reason}\n${text}` });
+  const withNote = (text: string): Refusal => ({ ...why, reason: `${why.reason}\n${text}` });
   if (movesFrom(migration)) return why;
-  if (step === 'restored') return saying('Idunn restored the backup, which undid the changes of this deployment.');
+  if (step === 'restored') return withNote('Idunn restored the backup, which undid the changes of this deployment.');
+
   const mayHaveStarted = step === 'migrated' || step === 'proven';
   if (tookMs === null && (backup === null || !mayHaveStarted)) return why;
   // Unless processes kept running, an undo ends without a restore only if it has found the state unchanged.
   if (failure !== undefined && backup !== null && outcome === 'rolled-back' && !migration.keepsUnchanged)
-    return saying('It had committed nothing, so the data is unchanged, and Idunn restored nothing.');
+    return withNote('It had committed nothing, so the data is unchanged, and Idunn restored nothing.');
+
   const keeps = database?.containers === undefined ? 'the database keeps' : 'the volumes keep';
-  const kept = `Nothing was restored, so ${keeps} whatever this deployment has changed.`;
-  if (backup === null) return saying(`${kept} No backup was taken, as the rehearsal changed nothing.`);
+  const keptNote = `Nothing was restored, so ${keeps} whatever this deployment has changed.`;
+  if (backup === null) return withNote(`${keptNote} No backup was taken, as the rehearsal changed nothing.`);
   // List the rehearsal's changes only after a successful run, because a failed run reports its own.
   const changes = mayHaveStarted && database?.changes.length ? ` On the copy: ${database.changes.join(', ')}.` : '';
-  const remedy = `${why.remedy} To undo the changes, and lose every write since: ${restoring(target, backup)}`;
-  return { ...saying(`${kept}${changes} The backup from before is ${backup}.`), remedy };
+  const remedy = `${why.remedy} To undo the changes, and lose every write since: ${restoreCommand(target, backup)}`;
+  return { ...withNote(`${keptNote}${changes} The backup from before is ${backup}.`), remedy };
 }
 
-const restoring = (target: string, backup: string): string => `idunn restore ${target} --from ${shellWord(backup)}`;
+const restoreCommand = (target: string, backup: string): string =>
+  `idunn restore ${target} --from ${shellWord(backup)}`;
 
 /** The command that rolls back to exactly this release. One commit may have several releases with other variables. */
 export const rollingBack = (target: string, { release }: { readonly release: string }): string =>
@@ -51,10 +54,10 @@ export const rollingBack = (target: string, { release }: { readonly release: str
  */
 export const rollingBackWithData = (target: string, backup: string, start: string): string =>
   `idunn backup ${target} --verify ${shellWord(backup)} && ` +
-  `idunn down ${target} && ${restoring(target, backup)} && ${start}`;
+  `idunn down ${target} && ${restoreCommand(target, backup)} && ${start}`;
 
 /** The command that lists the backups with their commits, and asks for one. Only the host knows which are kept. */
-const choosingBackup = (target: string): string => `idunn restore ${target} --with-code`;
+const chooseBackupCommand = (target: string): string => `idunn restore ${target} --with-code`;
 
 /** Refuses a build that the later changes of its database would break. */
 export function brokenByDatabase(
@@ -64,25 +67,25 @@ export function brokenByDatabase(
   breaks: readonly string[],
   pair: Digest,
 ): Refusal {
-  const again =
+  const retryCommand =
     request.kind === 'rollback' ? rollingBack(target, subject) : `idunn up ${target} --ref ${subject.revision}`;
-  const back =
+  const goBackCommand =
     beforeBreak?.revision === codeVersionOf(subject)
-      ? rollingBackWithData(target, beforeBreak.backup, again)
-      : choosingBackup(target);
+      ? rollingBackWithData(target, beforeBreak.backup, retryCommand)
+      : chooseBackupCommand(target);
   const commit = versionBeside(codeVersionOf(subject), codeVersionOf(admitted ?? subject));
   const reason = `Commit ${commit} would fail on the current database: ${breaks.join('; ')}.`;
   const remedy =
     `To go back to the backup from before the change (idunn backup ${target} --list), and lose every write since, ` +
-    `run: ${back} ; ` +
-    `to run this build on the database as it is: ${again} --allow-breaking ${pair}`;
+    `run: ${goBackCommand} ; ` +
+    `to run this build on the database as it is: ${retryCommand} --allow-breaking ${pair}`;
   return refusal('contract-breaking', reason, { detail: { pair }, remedy });
 }
 
 /** The last admission of the same code, unless that code is also the latest. */
 function earlierAdmission(record: TargetRecord, subject: Deployable): Deployable | undefined {
   const admissions = admissionsOf(record);
-  const same = admissions.find((one) => codeVersionOf(one) === codeVersionOf(subject));
+  const same = admissions.find((admission) => codeVersionOf(admission) === codeVersionOf(subject));
   return same === admissions[0] ? undefined : same;
 }
 
@@ -96,7 +99,7 @@ export function suggestRestore(why: Refusal, record: TargetRecord, subject: Depl
   const { target } = record;
   const remedy =
     `${MARKS.dataChangedLater} To go back to both the version and its data, and lose every write ` +
-    `since, choose a backup from before the change in the list of: ${choosingBackup(target)}`;
+    `since, choose a backup from before the change in the list of: ${chooseBackupCommand(target)}`;
   return { ...why, remedy };
 }
 

@@ -7,7 +7,7 @@ import { type Persist, persist, wait } from '../steps/decision.ts';
 import type { DeployEvidence } from '../steps/evidence.ts';
 import type { Steps } from '../steps/steps.ts';
 
-/** A restart launches the same release again. A hold suspends it; a freeze does not (I8). */
+/** True for a transaction that launches the same release again. A hold suspends it; a freeze does not (I8). */
 export const isRestart = ({ request }: Pick<TransactionRecord, 'request'>): boolean =>
   request.kind === 'restart' || request.kind === 'continuity';
 
@@ -17,7 +17,10 @@ export function stopNote(stop: 'freeze' | 'hold', { by, reason, since, also = []
   return [`the ${stop} of ${by}: ${reason} (since ${since})`, ...others, ...unreadable].join('; and ');
 }
 
-/** No freeze or hold blocks an arrival, because the region reads the hold before it takes a service. */
+/**
+ * The stop that applies to a transaction: the hold for a restart, and otherwise the freeze. Neither blocks an arrival,
+ * because the region reads the hold before it takes a service.
+ */
 const stopFor = (tx: TransactionRecord, e: DeployEvidence): DeployEvidence['freeze'] =>
   tx.request.kind === 'arrive' ? absent : isRestart(tx) ? e.hold : e.freeze;
 
@@ -37,16 +40,18 @@ export function* passFreeze(
   e: DeployEvidence,
   phase: Phase | SitePhase,
 ): Steps<Required<Persist>['freeze']> {
-  const read = stopFor(tx, e);
-  if (read.kind === 'absent') return { phase, record: null, admittedAt: e.now };
-  const record = read.kind === 'seen' ? read.value.record : null;
+  const reading = stopFor(tx, e);
+  if (reading.kind === 'absent') return { phase, record: null, admittedAt: e.now };
+
+  const record = reading.kind === 'seen' ? reading.value.record : null;
   const freeze = { phase, record, admittedAt: null };
   if (tx.clock.frozenSince === null) yield persist(tx.state, { freeze, clock: 'freeze' });
   const last = tx.freezes.at(-1);
   if (last?.phase !== phase || last.record !== record || last.admittedAt !== null) yield persist(tx.state, { freeze });
+
   const wakeAtMs = nextLookMs(e);
   const stop = isRestart(tx) ? 'hold' : 'freeze';
-  if (read.kind === 'seen') return yield wait(stopNote(stop, read.value), read.value.clearedBy, { wakeAtMs });
+  if (reading.kind === 'seen') return yield wait(stopNote(stop, reading.value), reading.value.clearedBy, { wakeAtMs });
   const remedy = 'run that command as the owner of its directory';
-  return yield wait(`a ${stop} that cannot be read: ${read.because}`, remedy, { wakeAtMs });
+  return yield wait(`a ${stop} that cannot be read: ${reading.because}`, remedy, { wakeAtMs });
 }

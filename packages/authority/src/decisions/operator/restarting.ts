@@ -34,7 +34,10 @@ export function* beginRestart(tx: TransactionRecord, e: DeployEvidence): Fallibl
   return { ...issued, pause, foreignMs, entered: issued.entered.map((line) => ({ ...line, note: pauseNote(pause) })) };
 }
 
-/** Idunn stops nothing for a release that could not start again, and moves no file away from a running program (I7). */
+/**
+ * Checks the release's files before a restart. Idunn stops nothing for a release that could not start again. If the
+ * program has added files, it stops first where possible, because no file may be moved away while it runs (I7).
+ */
 function* passFiles(tx: TransactionRecord, e: DeployEvidence, replica: Replica, plan: Plan): Fallible {
   const { activation } = replica.document;
   const added = yield* checkServingFiles(e, replica, plan, tx.id);
@@ -42,16 +45,20 @@ function* passFiles(tx: TransactionRecord, e: DeployEvidence, replica: Replica, 
     const altered = { activation, detail: `${added.refusal.reason} ${added.refusal.remedy}` };
     return yield conclude(tx.state, 'rejected', resultAbout(null, added.refusal), { target: { altered } });
   }
+
   if (tx.stopsFirst) return;
-  const [runs, isShared] = [!isGone(e, activation), isSharedByReplicas(e, replica, plan)];
-  const canStopFirst = runs && !isShared && endIsProvable(e, replica);
+  const [isRunning, isShared] = [!isGone(e, activation), isSharedByReplicas(e, replica, plan)];
+  const canStopFirst = isRunning && !isShared && endIsProvable(e, replica);
   if (added.value !== null && canStopFirst) yield persist(tx.state, { stopsFirst: true });
-  const files = yield* checkFiles(e, replica, plan, tx.id, runs || isShared);
+  const files = yield* checkFiles(e, replica, plan, tx.id, isRunning || isShared);
   if (!files.ok) return yield fail(files.refusal);
   yield* recordWarning(tx, files.value);
 }
 
-/** Continuity's restart may retry indefinitely. This wait has a deadline, so that it does not block the queue. */
+/**
+ * Waits for another restart of the target. An automatic restart may retry indefinitely, so this wait has a deadline and
+ * does not block the queue.
+ */
 export function* awaitOtherRestart(tx: TransactionRecord, e: DeployEvidence): Fallible {
   const other = e.target.takenBy ?? e.target.restart;
   if (other === null) return;

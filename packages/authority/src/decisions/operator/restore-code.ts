@@ -23,6 +23,7 @@ export function* checkCode(tx: TransactionRecord, e: DeployEvidence, backup: Ver
     const remedy = 'Restore it without --with-code.';
     return yield fail(refusal('backup-not-accepted', 'The file does not say which commit it belongs to.', { remedy }));
   }
+
   const commit = `commit ${revision.slice(0, 12)}`;
   if (backup.afterFailure) {
     const reason = `The backup holds what the failed deployment of ${commit} left, so no code is known to run on it.`;
@@ -35,14 +36,15 @@ export function* checkCode(tx: TransactionRecord, e: DeployEvidence, backup: Ver
       refusal('backup-not-accepted', `${tx.target} is frozen, so ${commit} could not be deployed.`, { remedy }),
     );
   }
+
   const effect = { kind: 'plan', ref: revision } as const;
   // On a new machine, the restore has already planned the head of the branch. Plan again for the backup's commit.
   const earlier = e.answers['plan']?.effect;
   if (earlier?.kind === 'plan' && earlier.ref !== revision && !isRunning(e, effect)) yield act(effect);
   const { plan } = yield* attempt(e, effect, { what: `the plan of ${commit}`, untilMs: null, failFast: true });
   yield* failOn(whySourceRevoked(e, plan));
-  const isMarked = backup.revision !== revision;
-  if (isMarked && backup.images === undefined && codeVersionOfPlan(plan) !== backup.revision) {
+  const hasImagesMark = backup.revision !== revision;
+  if (hasImagesMark && backup.images === undefined && codeVersionOfPlan(plan) !== backup.revision) {
     const reason = 'The backup belongs to other images, and does not say to which.';
     const remedy = `Restore it without --with-code. To deploy its commit then: idunn up ${tx.target} --ref ${revision}`;
     yield fail(refusal('backup-not-accepted', reason, { remedy }));

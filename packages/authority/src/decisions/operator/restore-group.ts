@@ -54,9 +54,9 @@ export function* awaitParts(tx: TransactionRecord, e: DeployEvidence): Steps<rea
   });
 }
 
-function* recordReady(tx: TransactionRecord, own: RestoreGroup): Steps {
-  if (own.isReady) return;
-  yield persist(tx.state, { extra: [{ kind: 'restore-group', id: tx.id, value: { ...own, isReady: true } }] });
+function* recordReady(tx: TransactionRecord, group: RestoreGroup): Steps {
+  if (group.isReady) return;
+  yield persist(tx.state, { extra: [{ kind: 'restore-group', id: tx.id, value: { ...group, isReady: true } }] });
 }
 
 const hasFailed = ({ tx }: PeerRestore): boolean => tx === null || (tx.result !== null && tx.result.outcome !== 'done');

@@ -22,28 +22,39 @@ export function* beginRollback(tx: TransactionRecord, e: DeployEvidence, to: str
   if (!chosen.ok) return yield fail(chosen.refusal);
   const subject = deployableOf(chosen.value);
   yield* passPermit({ tx, e, subject }, 'deploy');
-  const asked = { ref: null, retained: { plan: subject.plan, release: subject.release } };
+
+  const planRequest = { ref: null, retained: { plan: subject.plan, release: subject.release } };
   const untilMs = plannedUntilMs(tx, e);
-  const unread = e.rows.kind === 'unknown' ? `The lease rows cannot be read: ${e.rows.because}.` : null;
-  const known = answerTo(e, { kind: 'plan', ...asked })?.outcome;
-  if (unread !== null && known?.ok === true && known.value.plan.state !== null && isPast(e, untilMs)) {
-    yield fail(refusal('lease-row-unreadable', unread));
+  const whyUnreadable = e.rows.kind === 'unknown' ? `The lease rows cannot be read: ${e.rows.because}.` : null;
+  const planOutcome = answerTo(e, { kind: 'plan', ...planRequest })?.outcome;
+  if (
+    whyUnreadable !== null &&
+    planOutcome?.ok === true &&
+    planOutcome.value.plan.state !== null &&
+    isPast(e, untilMs)
+  ) {
+    yield fail(refusal('lease-row-unreadable', whyUnreadable));
   }
-  const { plan } = yield* checkedPlan(tx, e, asked);
+  const { plan } = yield* checkedPlan(tx, e, planRequest);
   // Only the rows show which schema the state has (I10).
-  if (unread !== null && plan.state !== null) yield wait(unread, 'idunn doctor', { untilMs, wakeAtMs: nextLookMs(e) });
+  if (whyUnreadable !== null && plan.state !== null)
+    yield wait(whyUnreadable, 'idunn doctor', { untilMs, wakeAtMs: nextLookMs(e) });
   yield* failOn(whyUnfit(e.target, plan, null));
   yield* failOn(whyStateMovedOn(e.target, chosen.value, plan, e.rows));
-  const found = plan.state !== null && e.rows.kind === 'seen' ? stateIn(plan.state, e.rows.value) : null;
+
+  const storedState = plan.state !== null && e.rows.kind === 'seen' ? stateIn(plan.state, e.rows.value) : null;
   // The domains or the password have changed since, so the same files are sealed under a new plan.
   if (plan.filesFrom === subject.release) {
     const { digest, extra } = planRecord(tx, plan);
-    return enter({ phase: 'materialized', plan: digest }, { extra, ...rehearsalOnly(plan, found) });
+    return enter({ phase: 'materialized', plan: digest }, { extra, ...rehearsalOnly(plan, storedState) });
   }
   const entered = [
     { phase: 'materialized', note: MARKS.notApplicable },
     { phase: 'sealed', note: `${MARKS.retained}commit ${subject.revision.slice(0, 12)}` },
   ] as const;
   const target = withCandidate(e.target, subject.release, plan);
-  return enter({ phase: 'sealed', plan: subject.plan, subject }, { entered, target, ...rehearsalOnly(plan, found) });
+  return enter(
+    { phase: 'sealed', plan: subject.plan, subject },
+    { entered, target, ...rehearsalOnly(plan, storedState) },
+  );
 }

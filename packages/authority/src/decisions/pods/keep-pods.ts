@@ -25,23 +25,27 @@ export function* keepPods(e: ContinuityEvidence, replica: Replica): RestartSteps
     const detail = `its pods cannot be seen${pods.kind === 'unknown' ? `: ${pods.because}` : ''}`;
     return rest({ concerns: [{ code: 'admitted-unjudged', detail }], wakeAtMs: nextLookMs(e) });
   }
-  const set = pods.value;
+  const podSet = pods.value;
   // A pod on a lost node may still run. A restart fences it: the new activation gets new database roles, and its
   // handover locks the old roles (K5).
-  if (set.lost !== undefined && isFencedByServer(e.plan)) {
-    yield restartReplica(e, replica, 'node-lost', `has a pod on ${set.lost}, which does not answer`);
+  if (podSet.lost !== undefined && isFencedByServer(e.plan)) {
+    yield restartReplica(e, replica, 'node-lost', `has a pod on ${podSet.lost}, which does not answer`);
   }
   // `idunn scale` does its own work, and reports its own result.
   if (e.head?.state.phase === 'scaling') return rest();
 
-  const count = e.target.stranded === null ? podsFor(e.plan, scaleOf(e.target)) : set.wanted;
-  const scaledMs = set.wanted === count ? null : yield* mend(e, { kind: 'scale', handle: replica.handle, count });
+  const count = e.target.stranded === null ? podsFor(e.plan, scaleOf(e.target)) : podSet.wanted;
+  const scaledMs = podSet.wanted === count ? null : yield* repair(e, { kind: 'scale', handle: replica.handle, count });
   const wakeAtMs = earliest([scaledMs, yield* keepRoute(e, replica)]);
-  if (readyIn(set) >= count) return rest({ wakeAtMs });
+  if (readyIn(podSet) >= count) return rest({ wakeAtMs });
   const { missingSinceMs = e.now.monotonicMs } = e;
   const dueMs = missingSinceMs + PODS_MISSING_MS;
   if (e.now.monotonicMs < dueMs) return rest({ missingSinceMs, wakeAtMs: earliest([wakeAtMs, dueMs]) });
-  return rest({ missingSinceMs, wakeAtMs, concerns: [{ code: 'replicas-missing', detail: describePods(set, count) }] });
+  return rest({
+    missingSinceMs,
+    wakeAtMs,
+    concerns: [{ code: 'replicas-missing', detail: describePods(podSet, count) }],
+  });
 }
 
 /**
@@ -52,11 +56,11 @@ function* keepRoute(e: ContinuityEvidence, replica: Replica): RestartSteps<numbe
   if (e.plan.route === null || e.head !== null || e.target.stranded !== null) return null;
   yield* lookAt(e, 'route');
   if (routeNames(e.route, replica.document.activation) || (e.route.kind === 'seen' && e.route.value.amiss)) return null;
-  return yield* mend(e, { kind: 'restore-route', plan: replica.plan, member: memberOf(replica, replica.document) });
+  return yield* repair(e, { kind: 'restore-route', plan: replica.plan, member: memberOf(replica, replica.document) });
 }
 
 /** Undoes a change that did not come from a command, unless a hold is engaged. Returns when to look again. */
-function* mend(e: ContinuityEvidence, effect: Effect): RestartSteps<number> {
+function* repair(e: ContinuityEvidence, effect: Effect): RestartSteps<number> {
   yield* lookAt(e, 'hold');
   if (e.hold.kind !== 'absent') return nextLookMs(e);
   const answered = e.answers[effectKey(effect)];

@@ -33,13 +33,15 @@ export function* abandon(h: HandoverContext, cause: Refusal, fenced: boolean): S
     const withdraw = { activation: handover.origin?.activation ?? null, requestId: handover.requestId };
     return yield* abortHandover(e, { subject, launch, withdraw }, cause, isExpired(tx) ? 'expired' : 'aborted');
   }
+
   const why = yield* withDiagnostics(e, launch, handover.overlaps ? withOverlapAdvice(cause) : cause);
   const migration = fencedMigration(tx);
   const way = migration === undefined ? 'return' : wayOut(h, migration, why);
   if (way !== 'return') return way;
   // An arrival needs no operator: the next arrival repairs rows that differ.
   if (mayBeTorn(h) && tx.request.kind !== 'arrive') return callOperator(state, subject, why);
-  // The incumbent can open this state. An earlier cut stays until a build is admitted.
+  // The incumbent can open this state, so the record of this migration (`cut`) is cleared. If an earlier migration left
+  // a cut, a cut stays until a build is admitted.
   if (migration) return { ...beginReturn(e, handover, why), ...(migration.earlier ? {} : { cut: null }) };
   const remedy = whyBarred(e, handover);
   return remedy === null ? beginReturn(e, handover, why) : callOperator(state, subject, { ...why, remedy });
@@ -90,7 +92,8 @@ export function beginReturn(
 ): Persist {
   const incumbent = handover.predecessors[0];
   const candidate = { ...handover.successor, spent: handover.spent };
-  const back = incumbent === undefined || isShutOut(e, handover, incumbent) ? null : backwards(e, handover, incumbent);
+  const back =
+    incumbent === undefined || isShutOut(e, handover, incumbent) ? null : reverseHandover(e, handover, incumbent);
   const highestEpoch = Math.max(back?.move?.to.epoch ?? 0, e.target.highestEpoch);
   return enter(
     { phase: 'returning', why, candidate, passage: back, settled: false, gone: false, stuck: null },
@@ -99,20 +102,26 @@ export function beginReturn(
 }
 
 /**
- * After a restore of the state or of the records, the incumbent may be unable to open the state. Epoch 0 marks a new
- * row.
+ * True if the incumbent cannot open the state, which can happen after a restore of the state or of the records. A row
+ * at epoch 0 is new, so it does not count.
  */
 const isShutOut = (e: DeployEvidence, handover: Handover, incumbent: Replica): boolean =>
   leaseStaysPut(e, handover, incumbent) && (foreignRow(e, planOf(e, incumbent.plan))?.epoch ?? 0) > 0;
 
 /** The same handover with the two sides swapped, under the next epoch. */
-function backwards(e: DeployEvidence, handover: Handover, incumbent: Replica): Handover {
+function reverseHandover(e: DeployEvidence, handover: Handover, incumbent: Replica): Handover {
   const { subject, launch } = handover.successor;
   const running: ObservedLaunch | null = launch.step === 'observed' || launch.step === 'current' ? launch : null;
-  const where = progressOf(e, handover);
+  const progress = progressOf(e, handover);
   const row =
-    where.at === 'granted' || handover.move === null ? (handover.move?.to ?? null) : 'row' in where ? where.row : null;
-  const from = leaseStaysPut(e, handover, incumbent) ? (row ?? handover.move?.to ?? null) : ownRow(incumbent);
+    progress.at === 'granted' || handover.move === null
+      ? (handover.move?.to ?? null)
+      : 'row' in progress
+        ? progress.row
+        : null;
+  const from = leaseStaysPut(e, handover, incumbent)
+    ? (row ?? handover.move?.to ?? null)
+    : positionOfReplica(incumbent);
   // The epoch exceeds the candidate's too, even if that row is in another place or was never granted (I5).
   const highest = Math.max(handover.move?.to.epoch ?? 0, e.target.highestEpoch);
   const epoch = from === null ? null : Math.max(from.epoch, highest) + 1;
@@ -136,9 +145,11 @@ function backwards(e: DeployEvidence, handover: Handover, incumbent: Replica): H
 
 /** True if both sides keep their lease rows in the same place. Otherwise the incumbent's row never moved. */
 export function leaseStaysPut(e: DeployEvidence, { successor }: Handover, incumbent: Replica): boolean {
-  const [here, there] = [successor.subject.plan, incumbent.plan].map((digest) => planOf(e, digest).state?.lease);
-  return here === there;
+  const [successorLease, incumbentLease] = [successor.subject.plan, incumbent.plan].map(
+    (digest) => planOf(e, digest).state?.lease,
+  );
+  return successorLease === incumbentLease;
 }
 
-const ownRow = ({ epoch, document }: Replica): LeasePosition | null =>
+const positionOfReplica = ({ epoch, document }: Replica): LeasePosition | null =>
   epoch === null ? null : { epoch, activation: document.activation };

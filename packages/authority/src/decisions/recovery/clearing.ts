@@ -67,6 +67,7 @@ export function* drain(tx: TransactionRecord, e: DeployEvidence, state: StateOf<
   // If a gated successor needs a restart, cut the drain short. The restart has to wait for the drain, and nothing
   // serves until then (I9).
   if (overlapsAfterGrant(tx) ? e.target.restart === null : waits) yield* awaitRequests(tx, e, replica);
+
   yield* endProcess(e, launch, planOf(e, replica.plan));
   yield* demote(e, replica, launch);
   // A rollback may bring the same incarnation back while its old process still drains.
@@ -128,9 +129,15 @@ export function* stopProcess(
   e: DeployEvidence,
   launch: Launch,
   plan: Plan,
-  { wholeTree = false, graceMs = plan.deadlines.stopMs, ...kept }: StopOptions = {},
+  { wholeTree = false, graceMs = plan.deadlines.stopMs, ...nextBuild }: StopOptions = {},
 ): Steps {
-  const effect = { kind: 'end-process', activation: launch.id, handle: handleOf(e, launch), graceMs, ...kept } as const;
+  const effect = {
+    kind: 'end-process',
+    activation: launch.id,
+    handle: handleOf(e, launch),
+    graceMs,
+    ...nextBuild,
+  } as const;
   const answered = yield* ask(e, effect);
   const proof = answered.outcome.ok ? answered.outcome.value.kind : null;
   if (proof === 'gone' || (proof === 'parent-gone' && !wholeTree && !traitsOf(usedState(plan)).sharesFiles)) return;

@@ -54,13 +54,13 @@ export function* withDiagnostics(e: DeployEvidence, launch: Launch, cause: Refus
   const about = { activation: launch.id, word: word.kind === 'seen' ? word.value : null, ...companionIn(why) };
   const effect = { kind: 'autopsy', ...about } as const;
   const autopsy = yield* bestEffort(e, effect, 'the last output of the new version');
-  if (autopsy === null) return tell(why, { log: [`It cannot be read: ${whyUnread(e, effect)}`] });
+  if (autopsy === null) return withDetail(why, { log: [`It cannot be read: ${whyUnread(e, effect)}`] });
   const { exit, log, presence, reading } = autopsy;
   const memory = autopsy.isOutOfMemory && {
     reason: `${why.reason} It ${KILLED_FOR_MEMORY}.`,
     remedy: 'Add memory or swap to this machine, or raise the service’s memory limit if it has one.',
   };
-  return tell(
+  return withDetail(
     { ...why, ...memory },
     { ...(exit === null ? {} : { exit }), log, presence, probe: lastProbe(e) ?? reading },
   );
@@ -77,8 +77,8 @@ function whyUnread(e: DeployEvidence, autopsy: EffectOf<'autopsy'>): string {
   return answered?.outcome.ok === false ? answered.outcome.refusal.reason : 'nobody answered';
 }
 
-function tell(why: Refusal, words: { readonly [name: string]: Json }): Refusal {
-  const detail = why.detail === undefined ? words : { ...words, cause: why.detail };
+function withDetail(why: Refusal, fields: { readonly [name: string]: Json }): Refusal {
+  const detail = why.detail === undefined ? fields : { ...fields, cause: why.detail };
   return { ...why, detail };
 }
 

@@ -18,6 +18,7 @@ export function fencedAfterAll(tx: TransactionRecord, e: DeployEvidence, state: 
   if (!gone || subject === null || launch === null || tx.request.kind === 'continuity') return null;
   const position = agreedPosition(e.rows);
   if (position?.activation !== launch.id) return null;
+
   const handover: Handover = {
     direction: 'forward',
     requestId: e.fresh.request,
@@ -29,11 +30,12 @@ export function fencedAfterAll(tx: TransactionRecord, e: DeployEvidence, state: 
     origin: { epoch: 0, activation: null },
     echoed: [],
   };
+
   // If the lease has since moved to another place under a higher epoch, this row is only a leftover (I5, I7).
-  const isLeft = handover.predecessors.some(
+  const isLeftover = handover.predecessors.some(
     (replica) => !leaseStaysPut(e, handover, replica) && (replica.epoch ?? 0) > position.epoch,
   );
-  if (isLeft || whyBarred(e, handover) !== null) return null;
+  if (isLeftover || whyBarred(e, handover) !== null) return null;
   const busy = isRestarting(tx, e, true)
     ? `${e.target.restart}, a restart`
     : untakeable(tx, e, planOf(e, subject.plan));

@@ -38,8 +38,8 @@ export function* decideReturning(tx: TransactionRecord, e: DeployEvidence, state
     return persist({ ...state, gone: true });
   }
   yield* unpublish(e, subject, launch);
-  const counted = state.requests === undefined ? {} : { requests: state.requests };
-  return conclude(state, 'rolled-back', { ...resultAbout(onDuty(e.target), state.why), ...counted });
+  const requestCounts = state.requests === undefined ? {} : { requests: state.requests };
+  return conclude(state, 'rolled-back', { ...resultAbout(onDuty(e.target), state.why), ...requestCounts });
 }
 
 /**
@@ -86,6 +86,7 @@ function* revokeLease(e: DeployEvidence, state: Returning, plan: Plan): Steps {
     const why = refusal(incident, `${plan.state.root}: ${e.rows.because}`);
     return yield wait(`the lease row in ${why.reason}`, why.remedy, { wakeAtMs: e.now.monotonicMs + 200, incident });
   }
+
   const row = Object.values(e.rows.value).find(({ activation }) => activation !== null);
   if (row === undefined || row.activation === null) return;
   const { epoch, activation } = row;
@@ -94,6 +95,7 @@ function* revokeLease(e: DeployEvidence, state: Returning, plan: Plan): Steps {
   if (!isOurs) return yield* leaveToUnrecorded(e, state, activation);
   // The next deployment can move rows that agree, but cannot finish a partial move (I1).
   if (isSuperseded(e, state.stuck) && agreedPosition(e.rows) !== null) return;
+
   const move = { from: { epoch, activation }, to: { epoch: epoch + 1, activation: null } };
   const effect = { ...swapOf(state.candidate.subject, plan, move), release: null, stateSchema: row.stateSchema };
   const what = 'the lease row to name nobody';
@@ -122,8 +124,8 @@ function* leaveToUnrecorded(e: DeployEvidence, state: Returning, activation: str
 }
 
 /**
- * An earlier publication may still reach the proxy. Staging an empty route invalidates it, and only then is the route
- * read (I3).
+ * Removes the candidate from the route. An earlier publication may still reach the proxy, so Idunn first stages an
+ * empty route, which invalidates that publication. Only then does it read the route (I3).
  */
 function* emptyRoute(e: DeployEvidence, state: Returning): Steps {
   const { route } = e;

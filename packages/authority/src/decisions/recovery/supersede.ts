@@ -15,17 +15,17 @@ export function* supersede(h: HandoverContext, why: Refusal, outcome: OutcomeNam
   const { e, plan } = h;
   const { subject, launch } = h.handover.successor;
   if (h.progress.at !== 'granted' || launch.step !== 'current') yield* spend(e, launch, plan);
-  const before = e.target.stranded;
-  const stranded = holderIn(e, h.handover) ?? before;
+  const earlierStranded = e.target.stranded;
+  const stranded = holderIn(e, h.handover) ?? earlierStranded;
   // No record will name the previously stranded replica any more, so stop it.
-  if (before !== null && before.document.activation !== stranded?.document.activation) {
-    yield* spend(e, launchOf(before), planOf(e, before.plan));
+  if (earlierStranded !== null && earlierStranded.document.activation !== stranded?.document.activation) {
+    yield* spend(e, launchOf(earlierStranded), planOf(e, earlierStranded.plan));
   }
   const about = resultAbout(subject, refusal(why.code, why.reason, { remedy: why.remedy }));
   return conclude(h.state, outcome, about, { target: { stranded, takenBy: null } });
 }
 
-/** Another command is queued behind a stuck transaction. */
+/** True if the transaction is stuck and another command is queued behind it. */
 export const isSuperseded = (e: DeployEvidence, stuck: Refusal | null): stuck is Refusal =>
   stuck !== null && e.target.queue.length > 1;
 

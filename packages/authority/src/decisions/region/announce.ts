@@ -21,7 +21,7 @@ export function* announce(at: CandidateContext): Fallible {
       plan: subject.plan,
       release: subject.release,
       ...migrates,
-      ...aboveRow(at),
+      ...leastStampFor(at),
     } as const;
     yield* attempt(e, effect, { what: 'the region to store the release', untilMs });
   }
@@ -32,14 +32,14 @@ export function* announce(at: CandidateContext): Fallible {
  * The lowest stamp that the claim may get. A database server outlives a region's bucket, and refuses every stamp below
  * the last one that it has seen.
  */
-function aboveRow({ e, plan }: CandidateContext): { readonly leastStamp?: number } {
-  const last = stampOfEpoch(Math.max(agreedPosition(e.rows)?.epoch ?? 0, e.target.highestEpoch));
-  return traitsOf(plan.state).isFencedByLogin ? { leastStamp: last + 1 } : {};
+function leastStampFor({ e, plan }: CandidateContext): { readonly leastStamp?: number } {
+  const lastStamp = stampOfEpoch(Math.max(agreedPosition(e.rows)?.epoch ?? 0, e.target.highestEpoch));
+  return traitsOf(plan.state).isFencedByLogin ? { leastStamp: lastStamp + 1 } : {};
 }
 
 /**
- * Before a migration, has the region pin the copy of the fenced data (R10). Requests wait meanwhile, so the old version
- * returns after one refusal. A deployment that takes the service out of its region needs no bucket.
+ * Asks the region to pin its copy of the fenced data before a migration (R10). Requests wait meanwhile, so a refusal is
+ * not retried, and the old version returns. A deployment that takes the service out of its region needs no bucket.
  */
 export function* pinCopy({ e, plan, untilMs }: HandoverContext): Fallible {
   const what = 'the region to store the data from before the migration';

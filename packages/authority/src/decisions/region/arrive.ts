@@ -78,10 +78,13 @@ export function* adoptState(
   const options = { what: 'the lease rows of the data that arrived', untilMs, failFast: true };
   // A build without migrations may have changed the schema by itself, before the claim could say so.
   const schema = claimedSchemas(e.home)?.current;
-  const said = schema !== undefined && (state.accepts.includes(schema) || comparesSchemas(plan)) ? { schema } : {};
-  const rows = Object.values(yield* attempt(e, { kind: 'adopt-lease', plan: subject.plan, epoch, ...said }, options));
-  const foreign = rows.find(({ stateSchema }) => !state.accepts.includes(stateSchema));
-  if (foreign !== undefined) yield fail(movedOn(target, subject, foreign.stateSchema));
+  const schemaOption =
+    schema !== undefined && (state.accepts.includes(schema) || comparesSchemas(plan)) ? { schema } : {};
+  const rows = Object.values(
+    yield* attempt(e, { kind: 'adopt-lease', plan: subject.plan, epoch, ...schemaOption }, options),
+  );
+  const unaccepted = rows.find(({ stateSchema }) => !state.accepts.includes(stateSchema));
+  if (unaccepted !== undefined) yield fail(movedOn(target, subject, unaccepted.stateSchema));
   return Math.max(epoch, highestEpoch, ...rows.map((row) => row.epoch));
 }
 

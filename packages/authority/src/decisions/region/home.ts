@@ -3,7 +3,7 @@ import { type Refusal, refusal } from '@idunn/kernel';
 import type { HomeStanding, StateSchemas } from '../../ports/home-port.ts';
 import { onDuty, type TargetRecord } from '../../records/target.ts';
 
-/** Epochs start at the stamp times this, so that they rise across machines too (I5). */
+/** The first epoch of a stamp is the stamp multiplied by this number, so epochs rise across machines too (I5). */
 const EPOCHS_PER_STAMP = 1_000_000;
 
 export const firstEpochOf = (stamp: number): number => stamp * EPOCHS_PER_STAMP;

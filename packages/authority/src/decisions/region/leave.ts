@@ -40,7 +40,10 @@ function* stopJoined(e: DeployEvidence, { plan, document: { activation } }: Repl
   return (yield* bestEffort(e, effect, `the further processes of ${activation} to end`, 1)) !== null;
 }
 
-/** The router counts requests once the hold begins. A route without a member holds requests while its service moves. */
+/**
+ * Holds and empties the route, and then waits for its open requests. The hold comes first, because the router counts
+ * requests only from then on. A route without a member holds requests while its service moves.
+ */
 function* closeRoute(tx: TransactionRecord, e: DeployEvidence, replica: Replica): Steps {
   const { route, drainMs } = planOf(e, replica.plan);
   if (route === null) return;
@@ -61,6 +64,7 @@ function* fenceByEpoch(tx: TransactionRecord, e: DeployEvidence, replica: Replic
   if (row === null || !isAlone || !replica.echoed) return false;
   if (!checksLeaseRow(plan) || plan.state?.fence !== 'epoch-raised') return false;
   if (row.activation !== activation) return row.activation === null;
+
   const move = { from: row, to: { epoch: row.epoch + 1, activation: null } };
   const swap = { ...swapOf(replica, plan, move), release: null };
   if (answerTo(e, swap) !== undefined) return false;

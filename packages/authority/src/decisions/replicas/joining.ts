@@ -1,3 +1,5 @@
+// Extends commands from a target's first replica to its further replicas.
+
 import { lacksSharedWriters, type Plan, whyNotReplicated } from '@idunn/config';
 import { type Refusal, refusal } from '@idunn/kernel';
 import { isFurther } from '../../model/replica-name.ts';
@@ -24,7 +26,8 @@ export function throughReplicas(tx: TransactionRecord, e: DeployEvidence, next: 
   if (state.phase === 'draining' && state.outcome !== undefined && next.state.phase === 'complete') {
     return enter({ phase: 'scaling', plan: state.admitted.plan, outcome: state.outcome, all: true });
   }
-  const { leaves: _, result, ...going } = next;
+
+  const { leaves: _, result, ...unfinished } = next;
   const { admitted } = e.target;
   if (
     state.phase === 'planned' &&
@@ -34,12 +37,13 @@ export function throughReplicas(tx: TransactionRecord, e: DeployEvidence, next: 
   ) {
     return enter({ phase: 'scaling', plan: admitted.plan, outcome: 'unchanged', all: false });
   }
+
   if (next.state.phase !== 'draining' || (result?.outcome !== 'admitted' && result?.outcome !== 'restored'))
     return next;
   const scale = scaleUnder(tx, e, planOf(e, next.state.admitted.plan));
   const target = { ...next.target, ...(scale === scaleOf(e.target) ? {} : { scale }) };
   if (scale.highest === 1) return { ...next, target };
-  return { ...going, state: { ...next.state, outcome: result.outcome }, target };
+  return { ...unfinished, state: { ...next.state, outcome: result.outcome }, target };
 }
 
 /** Why a plan is incompatible with the replicas that the target has or will have. */
@@ -52,6 +56,7 @@ export function whyNotBesideReplicas(tx: TransactionRecord, e: DeployEvidence, p
     ? 'old and new replicas share a route, whose name and protocols would change'
     : whyNotReplicated(plan, Math.max(count, highest));
   if (why === null) return null;
+
   const fewer =
     admitted === null
       ? 'Set another number of replicas in the binding.'

@@ -41,8 +41,8 @@ const READ_AGAIN_MS = LOOK_AGAIN_MS / 2;
  * Decides continuity's next action for one target. Pure. It restarts the current replica indefinitely (I9), idles while
  * a transaction owns the target, and never touches a healthy process.
  */
-export function decideContinuity(all: ContinuityEvidence): ContinuityDecision {
-  const e = { ...all, record: recordOfAdmission(all.record, all.target, all.now) };
+export function decideContinuity(evidence: ContinuityEvidence): ContinuityDecision {
+  const e = { ...evidence, record: recordOfAdmission(evidence.record, evidence.target, evidence.now) };
   const replica = onDuty(e.target);
   if (replica === null || e.target.takenBy !== null || e.target.restart !== null) return rest();
   // The engine takes a revoked build off the target.
@@ -50,15 +50,17 @@ export function decideContinuity(all: ContinuityEvidence): ContinuityDecision {
   // An unfinished migration has its own incident, which lists the ways to recover.
   if (!fitsCut(e.target.cut, e.plan)) return rest();
   if (isRelaunching(e.head, replica) || isTaking(e)) return rest();
+
   const silent = unheard(e);
   if (silent !== null) {
     // Idunn knows of a death only if it was reported before the machine went silent (I10).
     const isDue = e.process.kind === 'absent' && silent.standing === 'silent';
     return isDue ? restartReplica(e, replica, causeOf(e, replica)) : rest({ wait: awaitMachine(silent) });
   }
+
   if (isUnread(e.process)) return { kind: 'look', at: 'process' };
-  const away = whyNotClaimed(e.target.target, e.home, e.plan);
-  if (away !== null) return restAway(e, away);
+  const notClaimed = whyNotClaimed(e.target.target, e.home, e.plan);
+  if (notClaimed !== null) return restAway(e, notClaimed);
   if (e.sleep !== undefined) return decideBy(sleepOrWake(e, replica));
   switch (e.process.kind) {
     case 'unknown':
@@ -72,7 +74,7 @@ export function decideContinuity(all: ContinuityEvidence): ContinuityDecision {
     case 'absent':
       return restartReplica(e, replica, causeOf(e, replica));
     case 'seen':
-      return unadmitted(e, replica) ?? alive(e, replica);
+      return decideStranded(e, replica) ?? decideRunning(e, replica);
   }
 }
 
@@ -87,8 +89,8 @@ function restAway({ home, process }: ContinuityEvidence, { reason, remedy }: Ref
 export function recordOfAdmission(record: ContinuityRecord, target: TargetRecord, now: Moment): ContinuityRecord {
   const { admitted, stranded, restoredAt } = target;
   const last = record.anchor ?? record.charged.at(-1);
-  const fresh = [stranded === null ? admitted?.admittedAt : undefined, restoredAt];
-  if (last === undefined || !fresh.some((at) => at !== undefined && isBefore(last, at, now))) return record;
+  const resetTimes = [stranded === null ? admitted?.admittedAt : undefined, restoredAt];
+  if (last === undefined || !resetTimes.some((at) => at !== undefined && isBefore(last, at, now))) return record;
   return { ...record, streak: 0, charged: [], anchor: null, deferral: null };
 }
 
@@ -98,7 +100,7 @@ function isBefore(a: Moment, b: Moment, now: Moment): boolean {
   return b.bootId === now.bootId;
 }
 
-/** The head of the queue is already launching the same release. */
+/** True if the transaction at the head of the queue is already launching the same release. */
 const isRelaunching = (head: TransactionRecord | null, { incarnation }: Replica): boolean =>
   head !== null &&
   isGoingOn(head) &&
@@ -122,27 +124,27 @@ function causeOf(e: ContinuityEvidence, { document, handle }: Replica): Cause {
  * A stranded replica holds the lease but was never admitted. Continuity admits it if the route leads to it, and
  * replaces it with a new launch otherwise (I9).
  */
-function unadmitted(e: ContinuityEvidence, replica: Replica): ContinuityDecision | null {
+function decideStranded(e: ContinuityEvidence, replica: Replica): ContinuityDecision | null {
   if (e.target.stranded === null || isGoingOn(e.head)) return null;
-  if (e.plan.route === null) return ledOn(e, replica);
+  if (e.plan.route === null) return admitIfHealthy(e, replica);
   if (e.route === NOT_READ) return { kind: 'look', at: 'route' };
-  if (routeNames(e.route, replica.document.activation)) return ledOn(e, replica);
+  if (routeNames(e.route, replica.document.activation)) return admitIfHealthy(e, replica);
   if (e.route.kind !== 'unknown') return restartReplica(e, replica, 'failed', 'is running, but no route leads to it');
-  const decision = alive(e, replica);
+  const decision = decideRunning(e, replica);
   if (decision.kind !== 'rest') return decision;
   return { ...decision, wakeAtMs: earliest([decision.wakeAtMs, e.now.monotonicMs + LOOK_AGAIN_MS]) };
 }
 
 /** Continuity admits a stranded replica only while it is healthy and no transaction is running. */
-function ledOn(e: ContinuityEvidence, replica: Replica): ContinuityDecision {
-  const decision = alive(e, replica);
+function admitIfHealthy(e: ContinuityEvidence, replica: Replica): ContinuityDecision {
+  const decision = decideRunning(e, replica);
   const isBusy = e.head !== null || e.target.draining.length > 0;
   const isWell = decision.kind === 'rest' && !decision.concerns.some(({ code }) => UNHEALTHY.has(code));
-  return isWell && !isBusy && isVouched(e, replica) ? admitStranded(e, replica) : decision;
+  return isWell && !isBusy && isReportedActive(e, replica) ? admitStranded(e, replica) : decision;
 }
 
 /** True if the observer reports the replica as active with no disagreement, so its handover will not fail it. */
-const isVouched = ({ word }: ContinuityEvidence, { document }: Replica): boolean =>
+const isReportedActive = ({ word }: ContinuityEvidence, { document }: Replica): boolean =>
   word.kind === 'seen' &&
   word.value.activation === document.activation &&
   word.value.present?.state === 'active' &&
@@ -155,18 +157,20 @@ const UNHEALTHY: ReadonlySet<Concern['code']> = new Set([
   'lease-row-unreadable',
 ]);
 
-function alive(e: ContinuityEvidence, replica: Replica): ContinuityDecision {
+function decideRunning(e: ContinuityEvidence, replica: Replica): ContinuityDecision {
   const health = healthOf(e, replica);
   // Stopping an unhealthy set would also stop the pods that the cluster is bringing back (K3).
   if (health.kind === 'failed' && !can(e).runsPods) return restartReplica(e, replica, 'failed', health.detail);
+  // An unfinished step has yielded a decision, which comes first. A finished step returns its concerns.
   const { done: isKept, value: pods } = keepPods(e, replica).next();
   if (isKept !== true) return pods;
   const { done, value: companions } = keepCompanions(e, replica).next();
   if (done !== true) return companions;
-  const [often, killed] = [crashLoop(e), recentKill(e)];
+
+  const [crashes, killed] = [crashLoop(e), recentKill(e)];
   const lapsed = health.kind !== 'well' ? [{ code: 'presence-lapsed', detail: health.detail } as const] : [];
   const concerns = [
-    ...often.concerns,
+    ...crashes.concerns,
     ...killed.concerns,
     ...otherInterpreter(e, replica),
     ...altered(e, replica),
@@ -175,7 +179,7 @@ function alive(e: ContinuityEvidence, replica: Replica): ContinuityDecision {
     ...companions.concerns,
   ];
   const healthMs = health.kind === 'failed' ? null : health.wakeAtMs;
-  const wakeAtMs = earliest([healthMs, often.wakeAtMs, killed.wakeAtMs, pods.wakeAtMs, companions.wakeAtMs]);
+  const wakeAtMs = earliest([healthMs, crashes.wakeAtMs, killed.wakeAtMs, pods.wakeAtMs, companions.wakeAtMs]);
   const resting = { ...pods, concerns, wakeAtMs };
   return e.target.draining.length > 0 || hasPublished(e) ? resting : decideBy(maintain(e, replica, resting));
 }
@@ -186,6 +190,7 @@ function* maintain(e: ContinuityEvidence, replica: Replica, resting: Rest): Rest
   const lostHolder = goneHolder(e, replica);
   if (lostHolder !== null)
     return restartReplica(e, replica, 'failed', `is running, but its lease went to ${lostHolder}, which is gone`);
+
   const problem = leaseProblem(e, replica);
   if (problem !== null) {
     const { afterMs, ...concern } = problem;
@@ -194,13 +199,14 @@ function* maintain(e: ContinuityEvidence, replica: Replica, resting: Rest): Rest
     if (concern.code === 'lease-row-unreadable') yield* whileResting(concerned, informObserver(e, replica));
     return concerned;
   }
+
   yield* whileResting(resting, informObserver(e, replica));
   if (can(e).runsPods) return resting;
   if (e.head === null || isInStages(e.head)) yield* whileResting(resting, keepSpare(e, replica));
   return resting;
 }
 
-/** A step that waits for a retry must not hide the concerns of `resting`. */
+/** Runs `steps`. If a step only waits for a retry, yields `resting` instead, so that its concerns stay visible. */
 function* whileResting(resting: Rest, steps: RestartSteps): RestartSteps {
   const { done, value: next } = steps.next();
   if (done === true) return;
@@ -213,7 +219,7 @@ const hasPublished = ({ head }: ContinuityEvidence): boolean =>
   !isInStages(head) &&
   !['queued', 'planned', 'materialized', 'sealed', 'scaling'].includes(head.state.phase);
 
-/** The replica was restarted under a host interpreter that differs from the sealed one (I2). */
+/** Reports a replica that was restarted under a host interpreter that differs from the sealed one (I2). */
 function otherInterpreter({ plan }: ContinuityEvidence, { observed, incarnation }: Replica): readonly Concern[] {
   const sealed = interpreterChanged(plan, { observed });
   if (sealed === null) return [];
@@ -222,10 +228,10 @@ function otherInterpreter({ plan }: ContinuityEvidence, { observed, incarnation 
   return [{ code: 'interpreter-changed', detail }];
 }
 
-/** The process still runs, but an operator's restart found that its release could not start again (I2). */
-const altered = ({ target: { altered: found } }: ContinuityEvidence, { document }: Replica): readonly Concern[] =>
-  found?.activation === document.activation
-    ? [{ code: 'release-altered', detail: `It runs, but will not be restarted if it ends. ${found.detail}` }]
+/** Reports a running replica whose release could not start again, as an operator's restart has found (I2). */
+const altered = ({ target: { altered: finding } }: ContinuityEvidence, { document }: Replica): readonly Concern[] =>
+  finding?.activation === document.activation
+    ? [{ code: 'release-altered', detail: `It runs, but will not be restarted if it ends. ${finding.detail}` }]
     : [];
 
 /**
@@ -233,8 +239,8 @@ const altered = ({ target: { altered: found } }: ContinuityEvidence, { document 
  * (I9).
  */
 function goneHolder({ rows, holder }: ContinuityEvidence, { document }: Replica): string | null {
-  const named = agreedPosition(rows)?.activation ?? null;
-  return named !== document.activation && holder.issued && holder.found.kind === 'absent' ? named : null;
+  const rowHolder = agreedPosition(rows)?.activation ?? null;
+  return rowHolder !== document.activation && holder.issued && holder.found.kind === 'absent' ? rowHolder : null;
 }
 
 /**

@@ -46,6 +46,7 @@ export function flagOverdue(tx: TransactionRecord, e: DeployEvidence, next: Deci
   const endMs = spanEndMs(tx, state.phase, plan);
   if (endMs === null || plan === null) return next;
   if (!isPast(e, endMs)) return { ...next, wakeAtMs: earliest([next.wakeAtMs, endMs]) };
+
   const { failedAfterMs } = plan.continuity;
   const failMs = failedAfterMs === null ? null : endMs + failedAfterMs;
   if (isPast(e, failMs)) {

@@ -17,25 +17,27 @@ const LISTEN_AGAIN_MS = 1_000;
  */
 export function healthOf(e: ContinuityEvidence, replica: Replica): ReplicaHealth {
   const { activation } = replica.document;
-  const own =
+  const direct =
     e.presence.kind === 'seen' && e.presence.value.presence.activation === activation ? e.presence.value : null;
   const relayed = e.word.kind === 'seen' && e.word.value.activation === activation ? e.word.value.present : null;
-  if (own?.presence.state === 'failed') {
-    return { kind: 'failed', detail: own.presence.detail || 'it reports that it has failed' };
+  if (direct?.presence.state === 'failed') {
+    return { kind: 'failed', detail: direct.presence.detail || 'it reports that it has failed' };
   }
   if (relayed?.state === 'failed') return { kind: 'failed', detail: 'it reports that it has failed' };
+
   const nowMs = e.now.monotonicMs;
   const { sinceMs, untilMs } = e.listened;
-  const heardMs = Math.max(
+  const lastHeardMs = Math.max(
     sinceMs,
-    own === null ? Number.NEGATIVE_INFINITY : nowMs - own.ageMs,
+    direct === null ? Number.NEGATIVE_INFINITY : nowMs - direct.ageMs,
     relayed?.observedAtMs ?? Number.NEGATIVE_INFINITY,
   );
-  const lapseMs = heardMs + e.plan.health.freshnessMs;
+  const lapseMs = lastHeardMs + e.plan.health.freshnessMs;
   const wakeAt = (ms: number): number => (ms > nowMs ? ms : nowMs + LISTEN_AGAIN_MS);
   if (untilMs < lapseMs) return { kind: 'well', wakeAtMs: wakeAt(lapseMs) };
+
   const { failedAfterMs } = e.plan.continuity;
-  const detail = `${activation} has said nothing for ${Math.round((untilMs - heardMs) / 1_000)} s`;
+  const detail = `${activation} has said nothing for ${Math.round((untilMs - lastHeardMs) / 1_000)} s`;
   if (failedAfterMs === null) return { kind: 'lapsed', detail, wakeAtMs: null };
   const failedMs = lapseMs + failedAfterMs;
   return untilMs >= failedMs ? { kind: 'failed', detail } : { kind: 'lapsed', detail, wakeAtMs: wakeAt(failedMs) };

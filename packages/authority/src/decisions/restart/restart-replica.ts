@@ -59,24 +59,27 @@ function* restart(
   cause: Cause,
   how: string,
 ): RestartSteps<ContinuityDecision> {
-  const record = assess(e, replica);
+  const record = resetAfterLongRun(e, replica);
   const lost = `the process ${replica.document.activation} ${how}`;
-  const excuse = whyNotCharged(e, replica, cause);
-  const free = record.broughtBack === excuse ? null : excuse;
+  const outsideEvent = whyNotCharged(e, replica, cause);
+  // Each outside event excuses one attempt from the back-off. `broughtBack` names the event that was used last.
+  const unusedExcuse = record.broughtBack === outsideEvent ? null : outsideEvent;
   yield* passHold(e, record, lost);
+
   const silent = unheard(e);
   const isSilent = silent !== null;
   // A restore stopped the process on purpose, so the wait for the machine does not raise the back-off (I10).
-  if (isSilent && free !== null && isStoppedByRestore(e.target)) {
+  if (isSilent && unusedExcuse !== null && isStoppedByRestore(e.target)) {
     return rest({ concerns: [{ code: 'admitted-process-lost', detail: lost }], wait: awaitMachine(silent) });
   }
-  if (free === null || isSilent) yield* awaitBackOff(e, record, lost);
+  if (unusedExcuse === null || isSilent) yield* awaitBackOff(e, record, lost);
   // An attempt that finds no agent raises the back-off like any failed attempt.
   if (isSilent) return saveRecord({ ...record, ...charge(record, e.now), anchor: e.now });
+
   if (cause === 'failed') yield* stopFailed(e, replica);
   yield* awaitLaunchedSpare(e, lost);
   yield* demoteProjected(e, replica, record, lost);
-  return begin(e, replica, record, cause, free, yield* awaitSealedFiles(e, replica, record));
+  return begin(e, replica, record, cause, unusedExcuse, yield* awaitSealedFiles(e, replica, record));
 }
 
 /**
@@ -103,7 +106,7 @@ const charge = ({ streak, charged }: ContinuityRecord, now: Moment): Pick<Contin
 });
 
 /** Resets the back-off once, when a long run is found to have ended. */
-function assess(e: ContinuityEvidence, replica: Replica): ContinuityRecord {
+function resetAfterLongRun(e: ContinuityEvidence, replica: Replica): ContinuityRecord {
   const { activation } = replica.document;
   const { record } = e;
   if (record.assessed === activation) return record;
@@ -117,8 +120,8 @@ function assess(e: ContinuityEvidence, replica: Replica): ContinuityRecord {
 }
 
 /**
- * Identifies the outside event that stopped a replica: a restore, a reboot or sleep. Each such event allows one
- * uncharged attempt.
+ * Identifies the outside event that stopped a replica: a restore, a reboot or sleep. Each such event allows one attempt
+ * that does not raise the back-off. Returns `null` if there was no such event.
  */
 function whyNotCharged(e: ContinuityEvidence, replica: Replica, cause: Cause): string | null {
   if (cause === 'woken') return replica.document.activation;
@@ -157,7 +160,7 @@ function* awaitBackOff(e: ContinuityEvidence, record: ContinuityRecord, lost: st
 }
 
 function backOff(e: ContinuityEvidence, record: ContinuityRecord, lost: string, dueMs: number): ContinuityDecision {
-  const held = heldMeanwhile(e);
+  const leaseConcerns = blockingLeaseConcerns(e);
   const why = record.deferral === null ? '' : `; the observer did not demote it: ${record.deferral.reason}`;
   const what = `the next restart, after ${record.streak} that did not last${why}`;
   const remedy = `idunn restart ${e.target.target} starts it at once; idunn logs ${e.target.target} shows why it ended`;
@@ -167,23 +170,24 @@ function backOff(e: ContinuityEvidence, record: ContinuityRecord, lost: string, 
       ? { code: 'restarted-too-often', detail: `${loopDetail(e)}; ${lost}` }
       : { code: 'admitted-process-lost', detail: `${lost}${why}` };
   return rest({
-    concerns: [...held, concern],
+    concerns: [...leaseConcerns, concern],
     wait: silent === null ? { what, remedy } : awaitMachine(silent),
-    wakeAtMs: held.length === 0 ? dueMs : Math.min(dueMs, nextLookMs(e)),
+    wakeAtMs: leaseConcerns.length === 0 ? dueMs : Math.min(dueMs, nextLookMs(e)),
     attemptAtMs: dueMs,
   });
 }
 
 /** A lease row that will block the next attempt keeps its incident open between attempts (I9). */
-function heldMeanwhile(e: ContinuityEvidence): readonly Concern[] {
+function blockingLeaseConcerns(e: ContinuityEvidence): readonly Concern[] {
   if (e.plan.state === null || unheard(e) !== null) return [];
   if (e.rows.kind !== 'seen') {
     const because = e.rows.kind === 'unknown' ? e.rows.because : 'the stores carry no row';
     return [{ code: 'lease-row-unreadable', detail: `The next restart will wait on the lease row: ${because}` }];
   }
   const reading = readRows(e.rows.value, null);
-  const held = reading.kind === 'uniform' ? unrecordedHolder(e, reading.position, false) : 'the stores, which differ';
-  return held === null ? [] : [{ code: 'lease-row-unexpected', detail: `The next restart will wait on ${held}` }];
+  const blocker =
+    reading.kind === 'uniform' ? unrecordedHolder(e, reading.position, false) : 'the stores, which differ';
+  return blocker === null ? [] : [{ code: 'lease-row-unexpected', detail: `The next restart will wait on ${blocker}` }];
 }
 
 /** Idunn stops a failed process and confirms that it is gone before starting another. */
@@ -210,12 +214,13 @@ function* demoteProjected(
 ): RestartSteps {
   const projected = e.word.kind === 'seen' ? e.word.value.activation : null;
   if (projected === null) return;
-  const ours = [replica.document.activation, ...record.issued, record.spare?.activation, ...(headOf(e) ?? [])];
+  const ours = [replica.document.activation, ...record.issued, record.spare?.activation, ...(headActivation(e) ?? [])];
   if (!ours.includes(projected)) yield* checkIssued(e, projected, lost);
+
   const effect = { kind: 'demote', incarnation: replica.incarnation, activation: projected } as const;
   const answered = yield* ask(e, effect);
   if (record.deferral !== null && isBefore(answered.atMs, record.anchor, e.now)) yield act(effect);
-  if (answered.outcome.ok || passes(answered.outcome.refusal, answered.attempts)) return;
+  if (answered.outcome.ok || maySkipDemotion(answered.outcome.refusal, answered.attempts)) return;
   const why = answered.outcome.refusal;
   if (catalogue[why.code].retry !== 'final') yield retryAfter(e, effect, rest({ wakeAtMs: retryAtMs(answered) }));
   const streak = Math.max(record.streak, immediateRestarts(e.plan.continuity));
@@ -234,15 +239,18 @@ function* checkIssued(e: ContinuityEvidence, projected: string, lost: string): R
 }
 
 /** The candidate of a frozen deployment of the same release may be the current activation. */
-function headOf({ head }: ContinuityEvidence): readonly string[] | null {
+function headActivation({ head }: ContinuityEvidence): readonly string[] | null {
   return head !== null && 'launch' in head.state && head.state.launch !== null ? [head.state.launch.id] : null;
 }
 
 const isBefore = (atMs: number, anchor: Moment | null, now: Moment): boolean =>
   anchor !== null && anchor.bootId === now.bootId && atMs <= anchor.monotonicMs;
 
-/** The observer cannot be reached, or has nothing to demote. */
-const passes = ({ code }: Refusal, attempts: number): boolean =>
+/**
+ * True if the restart may go on without the demotion: the observer is unreachable, has nothing to demote, or keeps
+ * refusing for a reason other than `activation-not-current`.
+ */
+const maySkipDemotion = ({ code }: Refusal, attempts: number): boolean =>
   code === 'observer-unreachable' ||
   code === 'expected-unknown' ||
   (attempts >= BEST_EFFORT_ATTEMPTS && code !== 'activation-not-current');
@@ -253,7 +261,7 @@ function begin(
   replica: Replica,
   record: ContinuityRecord,
   cause: Cause,
-  free: string | null,
+  unusedExcuse: string | null,
   { warning, hasAdded }: CheckedFiles,
 ): ContinuityDecision {
   const { now } = e;
@@ -262,7 +270,8 @@ function begin(
   const phase = launch.step === 'issued' ? 'activation-issued' : 'candidate-started';
   const entered = phase === 'activation-issued' ? [phase] : ['activation-issued', phase];
   const note = wasOutOfMemory(e, replica) ? OUT_OF_MEMORY_NOTE : cause;
-  const { transaction, target } = taking(e, cause, { phase, subject, launch }, entered, note);
+  const { transaction, target } = takeTarget(e, cause, { phase, subject, launch }, entered, note);
+
   const next: ContinuityRecord = {
     ...record,
     anchor: null,
@@ -270,7 +279,7 @@ function begin(
     spare: spareBeside(e, launch.id),
     // Include the replaced activation, because it stays current if the observer was unreachable (I9).
     issued: [...new Set([...record.issued, replica.document.activation, launch.id])].slice(-ISSUED_LIMIT),
-    ...(free !== null ? { broughtBack: free } : charge(record, now)),
+    ...(unusedExcuse !== null ? { broughtBack: unusedExcuse } : charge(record, now)),
   };
   return {
     kind: 'persist',
@@ -304,12 +313,12 @@ export function admitStranded(e: ContinuityEvidence, replica: Replica): Continui
     echoed: replica.echoed ? [activation] : [],
   };
   const phase = 'incumbent-fenced';
-  const begun = taking(e, 'stranded', { phase, passage: handover, stuck: null }, [phase]);
+  const begun = takeTarget(e, 'stranded', { phase, passage: handover, stuck: null }, [phase]);
   return { kind: 'persist', record: e.record, begin: { ...begun, activation: null } };
 }
 
 /** Creates a continuity transaction in the last of the `entered` phases, and the change that locks its target. */
-function taking(
+function takeTarget(
   { now, fresh, target }: ContinuityEvidence,
   cause: Cause,
   state: TransactionRecord['state'],

@@ -19,7 +19,7 @@ const PATIENCE_MS = 5_000;
 export function* keepSpare(e: ContinuityEvidence, replica: Replica): RestartSteps {
   const { spare } = e.record;
   if (spare !== null) {
-    if (fits(e, replica)) return yield* retrySlowly(e, mintOf(replica, spare.activation));
+    if (spareFits(e, replica)) return yield* retrySlowly(e, mintOf(replica, spare.activation));
     if (spare.leaving !== true) yield saveRecord({ ...e.record, spare: { ...spare, leaving: true } });
     yield* retrySlowly(e, { kind: 'retire', activation: spare.activation });
   }
@@ -31,10 +31,10 @@ export function* keepSpare(e: ContinuityEvidence, replica: Replica): RestartStep
 /** The activation prepared in advance for the next restart, or `null`. */
 export function spareFor(e: ContinuityEvidence, replica: Replica): string | null {
   const { spare } = e.record;
-  return spare !== null && fits(e, replica) && isUntouched(e) ? spare.activation : null;
+  return spare !== null && spareFits(e, replica) && isUntouched(e) ? spare.activation : null;
 }
 
-function fits(e: ContinuityEvidence, { incarnation, document }: Replica): boolean {
+function spareFits(e: ContinuityEvidence, { incarnation, document }: Replica): boolean {
   const { spare } = e.record;
   if (spare === null || spare.leaving === true) return false;
   // A spare falls back on the secrets that it was minted with, so those must not be older than the running replica's.

@@ -36,17 +36,21 @@ export function* beginRollout(at: RolloutContext, { policy, canShare }: RolloutE
     const entered = [{ phase: at.phase, note: 'no stages: the version is the same, and may overlap from now on' }];
     yield persist(tx.state, { staging: 'skipped', entered });
   }
+
   const kind = policy.kind === 'seen' ? shareFor(at, admitted, canShare) : ok('none' as const);
   if (!kind.ok) return yield fail(kind.refusal);
   const checked = passChecks(at, kind.value).next();
   if (checked.done !== true) {
-    const { value: held } = checked;
-    if (held.kind !== 'wait' || !isPast(e, at.untilMs)) return yield held;
-    const why = refusal('phase-deadline', `The rollout could not begin in time: it waited for ${held.what}.`);
+    const { value: decision } = checked;
+    if (decision.kind !== 'wait' || !isPast(e, at.untilMs)) return yield decision;
+    const why = refusal('phase-deadline', `The rollout could not begin in time: it waited for ${decision.what}.`);
     return yield fail(overdueIn(why, at.plan, at.phase));
   }
   if (policy.kind !== 'seen' || policy.value.rollout === undefined) throw new Error('the checks need a policy');
-  yield { ...first(at, admitted, { ...policy.value, rollout: policy.value.rollout }, kind.value), ...checked.value };
+  yield {
+    ...recordFirstStage(at, admitted, { ...policy.value, rollout: policy.value.rollout }, kind.value),
+    ...checked.value,
+  };
 }
 
 /**
@@ -96,13 +100,15 @@ function cannotOverlap({ tx, e }: RolloutContext, incumbent: Deployable): Refusa
 function leavesDependents({ tx, plan }: RolloutContext, incumbent: Plan): boolean {
   if (tx.request.kind !== 'up' || tx.request.movesWith === undefined) return false;
   const offers = ({ name, schema }: Plan['capabilities'][number]): boolean =>
-    plan.capabilities.some((own) => own.name === name && [own.schema, ...own.compatible].includes(schema));
+    plan.capabilities.some(
+      (offered) => offered.name === name && [offered.schema, ...offered.compatible].includes(schema),
+    );
   return !incumbent.capabilities.every(offers);
 }
 
 const buildOf = ({ incarnation, build, revision }: Deployable) => ({ incarnation, build, revision });
 
-function first(
+function recordFirstStage(
   { tx, e, subject, launch }: RolloutContext,
   incumbent: Deployable,
   { name, digest, rollout: rules }: NamedPolicy & { readonly rollout: RolloutPolicy },

@@ -53,8 +53,8 @@ function* awaitReady(at: CandidateContext, shareOf: RolloutRecord['shareOf']): S
 }
 
 /**
- * A candidate gets traffic only on the observer's report (I4). A candidate that still waits for its grant cannot be
- * Ready yet.
+ * Whether the observer reports the candidate as fit for traffic (I4). A candidate that still waits for its grant cannot
+ * be Ready yet, so a fresh `warming` presence is enough for it.
  */
 export function readiness({ e, launch, plan }: CandidateContext, shareOf: RolloutRecord['shareOf']) {
   const { word } = slotOf(e, launch.id);

@@ -66,27 +66,37 @@ export function judge(
   if (tally.voidBecause !== null) return { verdict: 'void', because: tally.voidBecause };
   if (tally.streams === true) return { verdict: 'unjudged', because: 'connections have no answers to judge' };
   if (pass === null) return { verdict: 'unjudged', because: 'the policy has no [rollout.pass]' };
+
   const isDrained = window.over && window.drained && !tally.counting;
   const candidate = isDrained ? withOpenFailed(tally.candidate) : tally.candidate;
-  const measures = measuresOf(pass, candidate, tally.incumbent);
+  const measures = measureRules(pass, candidate, tally.incumbent);
   const missing = Math.max(candidate.open, minRequests - answered(candidate));
   const broken = measures.find((measure) => {
     const toCome = measure.warmsUp === true ? measure.of / (window.part ?? 1) - measure.of : 0;
-    const whole = { ...measure, bad: measure.bad - (measure.excused ?? 0), of: measure.of + Math.max(missing, toCome) };
-    if (!exceeds(whole)) return false;
-    return measure.base === undefined ? isDrained || isBeyondChance(measure) : isBeyondChance(whole);
+    // Assume that every response still to come is good. A rule is broken only if it is exceeded even then.
+    const bestCase = {
+      ...measure,
+      bad: measure.bad - (measure.excused ?? 0),
+      of: measure.of + Math.max(missing, toCome),
+    };
+    if (!exceeds(bestCase)) return false;
+    return measure.base === undefined ? isDrained || isBeyondChance(measure) : isBeyondChance(bestCase);
   });
   if (broken !== undefined) return { verdict: 'broken', because: broken.says };
+
   if (!window.over) return { verdict: 'open', because: 'the window is not over' };
-  const lack = lackOf(rules, 'candidate', tally) ?? lackOf(rules, 'incumbent', tally);
+  const lack = whyTooLittleData(rules, 'candidate', tally) ?? whyTooLittleData(rules, 'incumbent', tally);
   if (lack !== null) return { verdict: 'too-few', because: lack };
   const open = tally.candidate.open + tally.incumbent.open;
   if (!isDrained || open > 0) return { verdict: 'open', because: `the window drains: ${open} open` };
+
   if (pass.clientErrorsRise === null && isMostlyRefused(candidate, tally.incumbent)) {
     const most = `${refused(candidate)} of the new version's ${answered(candidate)} requests`;
     return { verdict: 'too-few', because: `${most} got a 4xx or lost their client, far more than the old version's` };
   }
-  const doubt = measures.find((one) => exceeds(one) || one.bad / one.of > one.allowed + FORGIVEN_PART);
+  const doubt = measures.find(
+    (measure) => exceeds(measure) || measure.bad / measure.of > measure.allowed + FORGIVEN_PART,
+  );
   if (doubt !== undefined) return { verdict: 'too-few', because: `${doubt.says}; that may still be chance` };
   const requests = `${answered(candidate)} requests of the new version and ${answered(tally.incumbent)} of the old`;
   return { verdict: 'pass', because: `every rule holds over ${requests}` };
@@ -97,34 +107,41 @@ export function summaryOf(side: SideTally): SideSummary {
   return { requests: answered(side), success, p95Ms: p95Of(side) };
 }
 
-function measuresOf(pass: NonNullable<RolloutPolicy['pass']>, own: SideTally, other: SideTally): readonly Measure[] {
+function measureRules(pass: NonNullable<RolloutPolicy['pass']>, next: SideTally, old: SideTally): readonly Measure[] {
   const { success, successDrop, clientErrorsRise, p95Ratio } = pass;
   const measures: Measure[] = [];
-  const errors = { bad: bad(own), of: judged(own) };
+  const errors = { bad: bad(next), of: judged(next) };
   const failures = `${errors.bad} of the new version's ${errors.of} requests failed or got a 5xx`;
   if (success !== null) measures.push({ ...errors, allowed: 1 - success, says: `${failures} (success = ${success})` });
   if (successDrop !== null) {
-    const base = baseOf(bad(other), judged(other));
-    const says = `${failures}, and ${bad(other)} of the old version's ${base.of} (success_drop = ${successDrop})`;
+    const base = baseOf(bad(old), judged(old));
+    const says = `${failures}, and ${bad(old)} of the old version's ${base.of} (success_drop = ${successDrop})`;
     measures.push({ ...errors, allowed: base.part + successDrop, base, says });
   }
   if (clientErrorsRise !== null) {
-    const base = baseOf(refused(other), answered(other));
+    const base = baseOf(refused(old), answered(old));
     const says =
-      `${refused(own)} of the new version's ${answered(own)} requests got a 4xx or lost their client, and ` +
-      `${refused(other)} of the old version's ${base.of} (client_errors_rise = ${clientErrorsRise})`;
+      `${refused(next)} of the new version's ${answered(next)} requests got a 4xx or lost their client, and ` +
+      `${refused(old)} of the old version's ${base.of} (client_errors_rise = ${clientErrorsRise})`;
     // Excuse the busiest client: a scanner or crawler stays on one side, regardless of the build.
-    const excused = own.clients < LEAST_CLIENTS ? 0 : (own.mostOfOneClient ?? 0);
-    measures.push({ bad: refused(own), of: answered(own), allowed: base.part + clientErrorsRise, base, excused, says });
+    const excused = next.clients < LEAST_CLIENTS ? 0 : (next.mostOfOneClient ?? 0);
+    measures.push({
+      bad: refused(next),
+      of: answered(next),
+      allowed: base.part + clientErrorsRise,
+      base,
+      excused,
+      says,
+    });
   }
-  const baseMs = p95Of(other);
+  const baseMs = p95Of(old);
   if (p95Ratio !== null && baseMs !== null) {
     // Count only responses that are certainly slower: those in buckets entirely above the limit.
     const limitMs = Math.max(baseMs * p95Ratio, baseMs + JITTER_MS);
-    const slow = sum(own.firstByte.filter(([upToMs]) => upToMs / BUCKET_RATIO >= limitMs));
-    const base = { part: ABOVE_P95, of: sum(other.firstByte) };
-    const says = `the new version's p95 is ${p95Of(own)} ms, the old version's ${baseMs} ms (p95_ratio = ${p95Ratio})`;
-    measures.push({ bad: slow, of: sum(own.firstByte), allowed: ABOVE_P95, base, warmsUp: true, says });
+    const slow = sum(next.firstByte.filter(([upToMs]) => upToMs / BUCKET_RATIO >= limitMs));
+    const base = { part: ABOVE_P95, of: sum(old.firstByte) };
+    const says = `the new version's p95 is ${p95Of(next)} ms, the old version's ${baseMs} ms (p95_ratio = ${p95Ratio})`;
+    measures.push({ bad: slow, of: sum(next.firstByte), allowed: ABOVE_P95, base, warmsUp: true, says });
   }
   return measures;
 }
@@ -157,10 +174,15 @@ export function hasRisen(now: Errors, before: Errors, rise: number): boolean {
  * `success` ignores 4xx responses and clients that left. Without this check, a candidate that always returns 404 or
  * never responds would pass.
  */
-const isMostlyRefused = (own: SideTally, other: SideTally): boolean =>
-  refused(own) >= LEAST_BAD && judged(own) / answered(own) < judged(other) / answered(other) / 2;
+const isMostlyRefused = (candidate: SideTally, incumbent: SideTally): boolean =>
+  refused(candidate) >= LEAST_BAD &&
+  judged(candidate) / answered(candidate) < judged(incumbent) / answered(incumbent) / 2;
 
-function lackOf({ by, minRequests }: RolloutPolicy, name: 'candidate' | 'incumbent', tally: Tally): string | null {
+function whyTooLittleData(
+  { by, minRequests }: RolloutPolicy,
+  name: 'candidate' | 'incumbent',
+  tally: Tally,
+): string | null {
   const side = tally[name];
   const requests = answered(side) + side.open;
   if (requests < minRequests) {

@@ -34,36 +34,45 @@ export function* passStages(at: RolloutContext): Fallible {
   if (record.state === 'promoting' && record.decisions.at(-1)?.verdict === 'advanced') return;
   // A verdict on another process does not apply to this one, even if the other was being promoted (I14).
   if (record.candidate.activation !== at.launch.id && record.shareOf !== 'none') {
-    const next = after(stage, { verdict: 'void', because: 'the new version was started anew' });
+    const next = afterDecision(stage, { verdict: 'void', because: 'the new version was started anew' });
     const candidate = { ...record.candidate, activation: at.launch.id };
     // A restart does not yield to a rollout that is in its stages.
     yield save(stage, { ...next, candidate }, { clock: 'restart', target: { awaitedBy: null } });
   }
-  if (record.state !== 'promoting') yield* stay(stage);
+  if (record.state !== 'promoting') yield* runStage(stage);
 }
 
-function* stay(at: Stage): Fallible {
+function* runStage(at: Stage): Fallible {
   const { e, record, poll } = at;
   if (e.target.admitted === null || isRevoked(e, record.base.build)) {
     yield fail(
       refusal('rollout-aborted', 'Its old version was taken off the service.', { remedy: 'Run idunn up again.' }),
     );
   }
+
   const verdict = poll === null ? null : verdictOn(at, poll);
   if (verdict?.verdict === 'broken') yield* giveUp(at, verdict.because);
+
+  // If a check only waits, the stage goes on below, so that the candidate can keep its current share.
   const checked = passChecks(at, record.shareOf).next();
   if (checked.done !== true && checked.value.kind !== 'wait') return yield checked.value;
   if (checked.done === true) yield* followOperator(at, checked.value);
   const blocked = checked.done === true ? null : (checked.value as Wait);
-  if (record.shareOf === 'none') return yield (record.advance === undefined ? null : blocked) ?? restingIn(at);
-  const held = blocked ?? (yield* awaitIncumbent(at));
-  if (record.state === 'draining' && (held !== null || poll === null)) {
+  if (record.shareOf === 'none') return yield (record.advance === undefined ? null : blocked) ?? stageWait(at);
+
+  const obstacle = blocked ?? (yield* awaitIncumbent(at));
+  if (record.state === 'draining' && (obstacle !== null || poll === null)) {
     // Nothing is counted while a window drains, so the rollout never waits in this state.
-    yield again(at, 'void', held === null ? 'the window was lost with the daemon or the router' : held.what);
+    yield repeatStage(
+      at,
+      'void',
+      obstacle === null ? 'the window was lost with the daemon or the router' : obstacle.what,
+    );
   }
-  if (checked.done === true && held === null && record.state !== 'paused') yield* move(at, verdict, checked.value);
+  if (checked.done === true && obstacle === null && record.state !== 'paused')
+    yield* actOnVerdict(at, verdict, checked.value);
   if (blocked !== null) yield* withholdShare(at, blocked);
-  yield* keepShare(at, verdict, held);
+  yield* keepShare(at, verdict, obstacle);
 }
 
 function verdictOn(at: Stage, poll: Poll): WindowVerdict | null {
@@ -81,14 +90,14 @@ function verdictOn(at: Stage, poll: Poll): WindowVerdict | null {
 function* giveUp(at: Stage, because: string): Steps {
   const why = refusal('rollout-broken', `In ${stageNote(at.record)}, ${because}.`);
   const aborting = yield* abort(at.e, at, why);
-  yield { ...aborting, rollout: after(at, { verdict: 'broken', because }) };
+  yield { ...aborting, rollout: afterDecision(at, { verdict: 'broken', because }) };
 }
 
 /** An operator's advance needs no evidence and no incumbent, but must pass every other check. */
 function* followOperator(at: Stage, passed: PassedChecks): Steps {
   if (at.record.advance === undefined) return;
   const { to, by, operation } = at.record.advance;
-  yield forward(at, { verdict: 'advanced', because: `${by} advanced it`, by, operation }, to, passed);
+  yield advanceStage(at, { verdict: 'advanced', because: `${by} advanced it`, by, operation }, to, passed);
 }
 
 function* awaitIncumbent(at: Stage): Steps<Wait | null> {
@@ -96,19 +105,19 @@ function* awaitIncumbent(at: Stage): Steps<Wait | null> {
   if (state === 'runs') return null;
   if (state === 'waits' && at.record.state !== 'paused') {
     const because = 'the old version is dead, and its restart has to wait';
-    yield save(at, paused(after(at, { verdict: 'paused', because }), because, true));
+    yield save(at, paused(afterDecision(at, { verdict: 'paused', because }), because, true));
   }
   const remedy = `it ends by itself; idunn rollout advance --all ${at.tx.target} promotes the new version without it`;
   return { ...lookAgain(at, 'the old version to run again'), remedy, endsAlone: true };
 }
 
 /** Acts on the window's verdict. Only a stage with pass rules advances automatically. */
-function* move(at: Stage, judged: WindowVerdict | null, passed: PassedChecks): Steps {
+function* actOnVerdict(at: Stage, judged: WindowVerdict | null, passed: PassedChecks): Steps {
   const { record, poll } = at;
   if (judged === null || poll === null || isByHand(record)) return;
   const { verdict, because } = judged;
-  if (verdict === 'void' || verdict === 'too-few') yield again(at, verdict, because);
-  if (verdict === 'pass') yield forward(at, { verdict, because }, record.stage + 1, passed);
+  if (verdict === 'void' || verdict === 'too-few') yield repeatStage(at, verdict, because);
+  if (verdict === 'pass') yield advanceStage(at, { verdict, because }, record.stage + 1, passed);
   if (record.state === 'observing' && poll.clock.elapsedMs >= windowMs(record)) {
     yield save(at, { ...record, state: 'draining' });
   }
@@ -131,15 +140,15 @@ function* withholdShare(at: Stage, blocked: Wait): Steps {
   yield { ...blocked, wakeAtMs: nextLookMs(e), ...(isStalled ? { incident: 'rollout-stalled' } : {}) };
 }
 
-function* keepShare(at: Stage, verdict: WindowVerdict | null, held: Wait | null): Steps {
+function* keepShare(at: Stage, verdict: WindowVerdict | null, obstacle: Wait | null): Steps {
   const { e, record, poll } = at;
   if (poll === null) return yield act(pollOf(at, record, null, true));
-  const dueMs = nextPollMs(record, poll, held === null);
+  const dueMs = nextPollMs(record, poll, obstacle === null);
   const isOver = verdict?.verdict === 'void' || isFullInPause(record, poll);
-  if (isPast(e, dueMs)) yield act(pollOf(at, record, isOver ? null : poll, held === null));
-  const unheard = poll.refused === null ? null : lookAgain(at, `the router: ${poll.refused}`);
-  const shown = record.pause?.stalled === true && record.advance === undefined ? null : (unheard ?? held);
-  const waiting = shown ?? restingIn(at);
+  if (isPast(e, dueMs)) yield act(pollOf(at, record, isOver ? null : poll, obstacle === null));
+  const routerWait = poll.refused === null ? null : lookAgain(at, `the router: ${poll.refused}`);
+  const shown = record.pause?.stalled === true && record.advance === undefined ? null : (routerWait ?? obstacle);
+  const waiting = shown ?? stageWait(at);
   yield { ...waiting, wakeAtMs: dueMs };
 }
 
@@ -151,7 +160,7 @@ function isFullInPause(record: RolloutRecord, { clock, tally }: Poll): boolean {
 
 const isByHand = ({ rules, shareOf }: RolloutRecord): boolean => rules.pass === null || shareOf === 'connections';
 
-function restingIn({ tx, e, record }: Stage): Wait {
+function stageWait({ tx, e, record }: Stage): Wait {
   const [stage, verbs] = [stageNote(record), (names: string) => `idunn rollout ${names} ${tx.target}`];
   const wakeAtMs = nextLookMs(e);
   const { pause, shareOf } = record;
@@ -171,21 +180,21 @@ function restingIn({ tx, e, record }: Stage): Wait {
 }
 
 /** The record after a decision about its window. The decision stores the window's counts. */
-function after({ e, record, poll }: Stage, said: NewDecision): RolloutRecord {
+function afterDecision({ e, record, poll }: Stage, decision: NewDecision): RolloutRecord {
   const tally = poll?.tally ?? null;
-  return decided(record, tally === null ? said : { ...said, counts: countsIn(tally) }, e.now);
+  return decided(record, tally === null ? decision : { ...decision, counts: countsIn(tally) }, e.now);
 }
 
 /** The same stage with a new window. */
-function again(at: Stage, verdict: 'void' | 'too-few', because: string): Persist {
-  const next = { ...after(at, { verdict, because }), undecided: at.record.undecided + 1 };
+function repeatStage(at: Stage, verdict: 'void' | 'too-few', because: string): Persist {
+  const next = { ...afterDecision(at, { verdict, because }), undecided: at.record.undecided + 1 };
   if (next.undecided < WINDOW_LIMIT) return save(at, next);
   return save(at, paused(next, `${WINDOW_LIMIT} windows gave no verdict, the last because ${because}`, true));
 }
 
 /** Moves to a later stage. The promotion restarts the phase's deadline. */
-function forward(at: Stage, said: NewDecision, to: number, passed: PassedChecks): Persist {
-  const next = atStage(after(at, said), to);
+function advanceStage(at: Stage, decision: NewDecision, to: number, passed: PassedChecks): Persist {
+  const next = atStage(afterDecision(at, decision), to);
   return save(at, next, { ...passed, ...(next.state === 'promoting' ? { clock: 'restart' } : {}) });
 }
 

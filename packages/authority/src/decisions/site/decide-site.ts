@@ -89,9 +89,9 @@ function* takeDown(tx: TransactionRecord, e: DeployEvidence, state: StateOf<'sto
   if (isUp && newest !== undefined) yield* retryForever(e, { kind: 'withdraw-site', plan: newest.plan }, WITHDRAWAL);
   const left = tx.request.kind === 'leave' && ({ left: true } as const);
   // As for a service, an operator's `down` overwrites a recorded leave.
-  const isNews = isUp || (!left && e.target.down?.left === true);
-  const changes = isNews ? { target: { down: { last: null, ...requesterIn(tx), at: e.now, ...left } } } : {};
+  const changesRecord = isUp || (!left && e.target.down?.left === true);
+  const changes = changesRecord ? { target: { down: { last: null, ...requesterIn(tx), at: e.now, ...left } } } : {};
   if (tx.request.kind === 'remove') return enter({ phase: 'removing', cleared: false }, changes);
   const about = { ...resultAbout(null, null), revision: newest?.revision ?? null };
-  return conclude(state, isNews ? 'done' : 'unchanged', about, changes);
+  return conclude(state, changesRecord ? 'done' : 'unchanged', about, changes);
 }

@@ -35,6 +35,7 @@ export function* flip(tx: TransactionRecord, e: DeployEvidence, state: Flipping)
   const next = decideBy(renameAndObserve(tx, e, state, untilMs));
   if (next.kind === 'persist' || next.kind === 'act') return next;
   if (next.kind === 'wait' && !isPast(e, untilMs) && tx.withdrawal === null) return next;
+
   const why = next.kind === 'failure' ? next.why : whyGivenUp(tx, next);
   if (isUntouched(e, state)) return yield fail(why);
   const target = flipped(tx, e, state, why);
@@ -49,16 +50,18 @@ function* renameAndObserve(
 ): Fallible<Decision> {
   const { site } = state;
   yield* awaitOwnLink(tx, e, state, untilMs);
-  const isNamed = linked(e) === site.directory;
+  const isLinked = linked(e) === site.directory;
   const renaming = { what: 'the site file to be copied and the link renamed', untilMs };
   const effect = { kind: 'flip-site', site } as const;
-  if (state.step === 'intended' || !isNamed) {
+  if (state.step === 'intended' || !isLinked) {
     // A crash loses the check's result, and the directory may have changed since.
-    if (!isNamed) yield* attempt(e, checkOf(tx, site), { what: CHECK, untilMs });
+    if (!isLinked) yield* attempt(e, checkOf(tx, site), { what: CHECK, untilMs });
+    // Once the link may have changed, an abort is no longer possible, so even a final refusal is retried.
     const { carried } = yield* (isUntouched(e, state) ? attempt : retryForever)(e, effect, renaming);
     if (state.step === 'intended' || carried !== state.carried) return persist({ ...state, step: 'renamed', carried });
     return repeat(e, effect, renaming);
   }
+
   const serving = { kind: 'serve-site', plan: site.plan } as const;
   const what = `the route to serve ${site.directory}`;
   const { served } = yield* retryForever(e, serving, { what, untilMs });
@@ -84,7 +87,10 @@ function* awaitOwnLink(tx: TransactionRecord, e: DeployEvidence, { site }: Flipp
   yield wait(what, `move ${path} away`, { untilMs, wakeAtMs, incident: 'site-link-unexpected' });
 }
 
-/** A flip to the link's current directory leaves no trace in the link, so it never counts as untouched. */
+/**
+ * True if the link is confirmed unchanged. A flip to the directory that the link already names leaves no trace, so such
+ * a flip never counts as untouched.
+ */
 const isUntouched = (e: DeployEvidence, { step, previous, site }: Flipping): boolean =>
   step === 'intended' &&
   previous !== site.directory &&

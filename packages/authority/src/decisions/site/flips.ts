@@ -47,16 +47,17 @@ export function chooseFlip(
     if (previous !== undefined) return ok(previous);
     return refused(refusal('nothing-to-roll-back', `${name} has no earlier release.`, { remedy }));
   }
-  const fits = (id: string): boolean => [id, id.replace(/^sha256:|^tx-/, '')].some((one) => one.startsWith(to));
-  const named = flips.filter(({ directory, build, revision, release }) =>
+
+  const fits = (id: string): boolean => [id, id.replace(/^sha256:|^tx-/, '')].some((form) => form.startsWith(to));
+  const matches = flips.filter(({ directory, build, revision, release }) =>
     [directory, build, revision, release].some(fits),
   );
-  const [latest] = named;
+  const [latest] = matches;
   if (latest === undefined) {
     return refused(refusal('release-not-retained', `No retained release of ${name} is ${to}.`, { remedy }));
   }
-  if (named.every(({ revision }) => revision === latest.revision)) return ok(latest);
-  return refused(refusal('rollback-ambiguous', `${to} fits ${named.length} releases of ${name}.`));
+  if (matches.every(({ revision }) => revision === latest.revision)) return ok(latest);
+  return refused(refusal('rollback-ambiguous', `${to} fits ${matches.length} releases of ${name}.`));
 }
 
 const placeOf = (plan: StaticPlan): Readonly<Record<string, string>> => ({
@@ -87,9 +88,9 @@ export function whyLinkBarsRollback(target: TargetRecord, plan: StaticPlan, link
 /** Returns `null` if the link was seen to point to the flip's directory. */
 export function whyLinkDiffers({ directory }: SiteFlip, plan: StaticPlan, link: Evidence<SiteLink>): string | null {
   if (link.kind === 'unknown') return `${plan.site.currentLink} cannot be read: ${link.because}.`;
-  const found = link.kind === 'seen' ? link.value : null;
-  if (found?.kind === 'release' && found.id === directory) return null;
-  return `${describeLink(plan, found)}, but the newest flip was to ${directory}.`;
+  const actual = link.kind === 'seen' ? link.value : null;
+  if (actual?.kind === 'release' && actual.id === directory) return null;
+  return `${describeLink(plan, actual)}, but the newest flip was to ${directory}.`;
 }
 
 /** Describes what is at the link's path. `null` means that nothing is there. */

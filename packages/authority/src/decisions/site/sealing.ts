@@ -25,27 +25,30 @@ export function* sealSite(tx: TransactionRecord, e: DeployEvidence, state: State
   if (isPast(e, untilMs)) yield fail(outOfTime('The release was not built and checked in time.', plan, 'sealMs'));
   if (isArrival) yield* failOn(whyArrivalOver(tx, e, request));
   else yield* awaitHome(e, whyNotHome(target, e.home, isRegional(plan)), untilMs);
-  const long = (what: string, code?: WaitCode) => ({ what, code, untilMs, failFast: true });
+
+  const longWork = (what: string, code?: WaitCode) => ({ what, code, untilMs, failFast: true });
   const { site } = state;
   if (site === null) {
     yield* failOn(whySourceRevoked(e, plan));
-    const asked = { plan: state.plan };
-    yield* attempt(e, { kind: 'materialize', ...asked }, long('the exact tree and its inputs'));
+    const planRef = { plan: state.plan };
+    yield* attempt(e, { kind: 'materialize', ...planRef }, longWork('the exact tree and its inputs'));
     const { release, stepsMs } = yield* attempt(
       e,
-      { kind: 'seal', ...asked },
-      long('the recipe’s steps and the seal', 'seal'),
+      { kind: 'seal', ...planRef },
+      longWork('the recipe’s steps and the seal', 'seal'),
     );
     // Retain the release, so that a second attempt needs no build.
     const changes = { foreignMs: stepsMs, target: { retained: [release.release] } };
-    return persist({ ...state, site: siteOf(tx.id, { ...release, ...asked }) }, changes);
+    return persist({ ...state, site: siteOf(tx.id, { ...release, ...planRef }) }, changes);
   }
+
   yield* passPermit({ tx, e, subject: site }, isArrival ? 'restart' : 'deploy');
-  if (site.directory === tx.id) yield* attempt(e, { kind: 'install-site', site }, long('the release directory'));
-  const { warnings } = yield* attempt(e, checkOf(tx, site), long(CHECK));
+  if (site.directory === tx.id) yield* attempt(e, { kind: 'install-site', site }, longWork('the release directory'));
+  const { warnings } = yield* attempt(e, checkOf(tx, site), longWork(CHECK));
   const { takenBy } = e.target;
   if (takenBy !== null)
     yield selfEndingWait(`${takenBy}, which takes the service down`, 'it ends by itself', { untilMs });
+
   // No freeze stops a move or a failover.
   const freeze = isArrival ? null : { freeze: yield* passFreeze(tx, e, 'sealing') };
   const previous = yield* readLink(e, plan, untilMs);

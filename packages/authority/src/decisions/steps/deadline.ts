@@ -104,10 +104,13 @@ export function firstPresenceUntilMs(
   return fromMs === null ? null : fromMs + plan.deadlines.warmingMs;
 }
 
-/** Both times belong to one boot, because `decide` restarts the phase's clock after a reboot. */
+/**
+ * True once the deadline has passed; `null` means no deadline. The two times belong to one boot, because `decide`
+ * restarts the phase's clock after a reboot.
+ */
 export const isPast = (e: DeployEvidence, untilMs: number | null): boolean =>
   untilMs !== null && e.now.monotonicMs >= untilMs;
 
-/** `null` across a reboot, because the monotonic times of two boots cannot be compared. */
+/** The time between two moments. `null` across a reboot, because two boots' monotonic times cannot be compared. */
 export const sinceMs = (from: Moment, now: Moment): number | null =>
   from.bootId === now.bootId ? now.monotonicMs - from.monotonicMs : null;

@@ -128,12 +128,14 @@ export function* together<const T extends readonly unknown[]>(
   all: { readonly [I in keyof T]: Fallible<T[I]> },
 ): Fallible<T> {
   const results = all.map((steps) => steps.next());
-  const open = results.flatMap((result) => (result.done === true ? [] : [result.value]));
-  const urgent = open.find(({ kind }) => kind === 'failure' || kind === 'persist');
+  const pending = results.flatMap((result) => (result.done === true ? [] : [result.value]));
+  const urgent = pending.find(({ kind }) => kind === 'failure' || kind === 'persist');
   if (urgent !== undefined) yield urgent;
-  const [effect, ...beside] = open.flatMap((one) => (one.kind === 'act' ? [one.effect, ...(one.beside ?? [])] : []));
+  const [effect, ...beside] = pending.flatMap((decision) =>
+    decision.kind === 'act' ? [decision.effect, ...(decision.beside ?? [])] : [],
+  );
   if (effect !== undefined) yield beside.length === 0 ? act(effect) : { kind: 'act', effect, beside };
-  const waits = open.filter((one) => one.kind === 'wait');
+  const waits = pending.filter((decision) => decision.kind === 'wait');
   if (waits[0] !== undefined) yield { ...waits[0], wakeAtMs: earliest(waits.map(({ wakeAtMs }) => wakeAtMs)) };
   return results.map(({ value }) => value) as unknown as T;
 }

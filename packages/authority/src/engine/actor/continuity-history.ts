@@ -6,13 +6,13 @@ import { isStoppedByRestore, type TargetRecord } from '../../records/target.ts';
 
 /** The history entries for a change of continuity's record. Preparing a spare adds none. */
 export function continuityHistory(
-  about: TargetRecord,
+  targetRecord: TargetRecord,
   before: ContinuityRecord | null,
   record: ContinuityRecord,
   begin: Begin | null,
   now: Moment,
 ): readonly HistoryDraft[] {
-  const { target } = about;
+  const { target } = targetRecord;
   const draft = (kind: string, body: { readonly [name: string]: Json }): HistoryDraft => ({
     kind,
     subject: target,
@@ -25,11 +25,12 @@ export function continuityHistory(
     const { id, request, log } = begin.transaction;
     const cause = request.kind === 'continuity' ? request.cause : null;
     const phases = log.map(({ phase, note }) => draft('transaction.phase', { transaction: id, phase, note }));
-    const isAfterRestore = cause === 'died' && about.stranded === null && isStoppedByRestore(about);
+    const isAfterRestore = cause === 'died' && targetRecord.stranded === null && isStoppedByRestore(targetRecord);
     const restore = isAfterRestore ? { afterRestore: true } : {};
     const memory = isAfterOutOfMemory(begin.transaction) ? { outOfMemory: true } : {};
     return [draft('continuity.restart', { transaction: id, cause, ...restore, ...memory }), ...phases];
   }
+
   const ended = record.companions === before?.companions ? undefined : record.companions?.ends.at(-1);
   if (ended !== undefined)
     return [draft('process.ended', { name: ended.name, outcome: ended.how, streak: ended.streak })];

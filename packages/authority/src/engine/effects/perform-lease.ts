@@ -27,8 +27,8 @@ export async function performChannel(
     case 'echo': {
       const stores = (await planOf(context, effect)).state?.stores ?? [];
       const echoed = await channel.echo(effect.activation, effect.nonce, ECHO_MS);
-      const carrying = stores.filter(({ kind }) => kind === 'sqlite');
-      return ok(echoed.kind === 'seen' && carrying.every(({ id }) => echoed.value[id] === effect.nonce));
+      const storesWithRow = stores.filter(({ kind }) => kind === 'sqlite');
+      return ok(echoed.kind === 'seen' && storesWithRow.every(({ id }) => echoed.value[id] === effect.nonce));
     }
     case 'relinquish': {
       const { requestId, epoch, termMs, withinMs } = effect;
@@ -87,6 +87,7 @@ export async function openRole(context: Performing, effect: EffectOf<'open-role'
   const state = loginState(plan);
   const port = context.machine.lease;
   if (state === null || port.openRole === undefined) return unfit(effect);
+
   const notYet = (because: string): Outcome<never> => refused(refusal('evidence-unknown', because));
   const rows = await port.read(state);
   const row = agreedPosition(rows);
@@ -97,6 +98,7 @@ export async function openRole(context: Performing, effect: EffectOf<'open-role'
     const { fleet, target } = claim.value;
     return refused(refusal('foreign-claim', `The database of ${plan.target} belongs to ${fleet}/${target}.`));
   }
+
   const opened = await port.openRole(state, effect.activation, row.epoch);
   // A restart of the first replica may move the lease at any time, so an unexpected row only causes a retry.
   return !opened.ok && opened.refusal.code === 'lease-row-unexpected' ? notYet(opened.refusal.reason) : opened;
@@ -121,12 +123,12 @@ export async function confirm(
   ]);
   if (!rows.ok) return rows;
   if (served !== null && served.kind !== 'seen') return refused(refusal('route-unreadable', whyNot(served)));
-  const read = {
+  const confirmation = {
     rows: rows.value,
     route: served?.value ?? null,
     report: report?.kind === 'seen' ? report.value : null,
   };
-  return ok(warnings === undefined || warnings.length === 0 ? read : { ...read, warnings });
+  return ok(warnings === undefined || warnings.length === 0 ? confirmation : { ...confirmation, warnings });
 }
 
 async function durableRows(port: LeasePort, state: StateContract): Promise<Outcome<LeaseRows>> {

@@ -11,6 +11,7 @@ export async function readState(context: Performing, effect: EffectOf<'read-stat
 
 export async function checkSharing(context: Performing, effect: EffectOf<'check-sharing'>): Promise<Outcome<unknown>> {
   const unshared = await context.machine.migration?.whyUnshared?.(await planOf(context, effect), context.signal);
+  // `null` means that the files can be shared. `undefined` means that the machine has no such check.
   return ok({ unshared: unshared === undefined ? 'its machine cannot check the files' : unshared });
 }
 
@@ -39,12 +40,13 @@ export async function migration(
       ...(isIncumbentBehind && { isIncumbentBehind }),
       ...(effect.upgradeDatabase && { upgradeDatabase: effect.upgradeDatabase }),
     };
-    const asked = { ...change, plan, ...(incumbent && { incumbent }), ...flags };
-    const passed = await withReplay(context, effect.replay, (replay) =>
-      port.rehearse({ ...asked, ...(replay && { replay }) }, signal, context.progress),
+    const request = { ...change, plan, ...(incumbent && { incumbent }), ...flags };
+    const outcome = await withReplay(context, effect.replay, (replay) =>
+      port.rehearse({ ...request, ...(replay && { replay }) }, signal, context.progress),
     );
-    return passed.ok ? ok({ ...passed.value, tookMs: ports.clock.monotonicMs() - begunMs }) : passed;
+    return outcome.ok ? ok({ ...outcome.value, tookMs: ports.clock.monotonicMs() - begunMs }) : outcome;
   }
+
   const { id, epoch, keepsSchema, overlap, withoutBackup, upgrades } = effect;
   const waivers = { ...(overlap && { overlap }), ...(withoutBackup && { withoutBackup }) };
   const grant = {
@@ -56,6 +58,7 @@ export async function migration(
     ...waivers,
     ...(upgrades && { upgrades }),
   };
+
   if (effect.kind === 'back-up') return port.backUp({ ...grant, ...effect.version }, signal);
   if (effect.kind === 'migrate') {
     const { incumbent: old } = effect;

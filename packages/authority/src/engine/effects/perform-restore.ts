@@ -20,6 +20,7 @@ export async function restore(
     const isUnknown = !replaced.ok && replaced.refusal.code.startsWith('agent-');
     return isUnknown ? refused({ ...replaced.refusal, code: 'restore-unfinished' }) : replaced;
   }
+
   const request = {
     id: effect.restore,
     plan,
@@ -32,8 +33,8 @@ export async function restore(
   // On a new machine the state root does not exist yet. Only an operator's restore may create it, because that state
   // does not start empty.
   if (!verified.ok || !plan.state || (await machine.lease.look?.(plan.state))?.kind !== 'absent') return verified;
-  const made = await machine.lease.mark?.(plan.state, 'anew');
-  return made?.ok === false ? made : verified;
+  const marked = await machine.lease.mark?.(plan.state, 'anew');
+  return marked?.ok === false ? marked : verified;
 }
 
 /**
@@ -46,9 +47,9 @@ export async function replaceKnownState(
   states: StateQuestions,
 ): Promise<Outcome<unknown>> {
   const { state } = await planOf(context, effect);
-  const gone = await states.beforeUndo(context.target, state);
-  if (gone !== null) return refused(gone);
+  const goneBefore = await states.beforeUndo(context.target, state);
+  if (goneBefore !== null) return refused(goneBefore);
   const replaced = await restore(context, effect);
-  const went = await states.beforeUndo(context.target, state);
-  return went === null ? replaced : refused(went);
+  const goneAfter = await states.beforeUndo(context.target, state);
+  return goneAfter === null ? replaced : refused(goneAfter);
 }

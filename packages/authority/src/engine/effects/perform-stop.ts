@@ -14,11 +14,11 @@ export async function endProcess(context: Performing, effect: EffectOf<'end-proc
     const isParentGone = (await workload.isParentGone?.(target, effect.activation)) === true;
     return ok(isParentGone ? { kind: 'parent-gone' } : { kind: 'unknown', because: found.because });
   }
-  const known = effect.handle ?? found?.value;
-  if (known === undefined) throw new Error('a process without a handle cannot be stopped');
+  const handle = effect.handle ?? found?.value;
+  if (handle === undefined) throw new Error('a process without a handle cannot be stopped');
   // Leave out the third argument, because a call to an agent accepts no extra argument, even an undefined one.
-  if (effect.next === undefined) return ok(await workload.stop(known, effect.graceMs));
-  return ok(await workload.stop(known, effect.graceMs, await nextLaunch(context, effect)));
+  if (effect.next === undefined) return ok(await workload.stop(handle, effect.graceMs));
+  return ok(await workload.stop(handle, effect.graceMs, await nextLaunch(context, effect)));
 }
 
 export async function stopKept(context: Performing, effect: EffectOf<'stop-kept'>): Promise<Outcome<StopAnswer>> {

@@ -35,8 +35,8 @@ export async function perform(context: Performing, effect: Effect, states?: Stat
     return await replaceKnownState(context, effect, states);
   } catch (fault) {
     rethrowSilence(fault);
-    const said = messageOf(fault);
-    return refused(refusal('driver-fault', `${effect.kind}: ${said}`));
+    const message = messageOf(fault);
+    return refused(refusal('driver-fault', `${effect.kind}: ${message}`));
   }
 }
 
@@ -45,10 +45,10 @@ async function carryOut(context: Performing, effect: Effect): Promise<Outcome<un
   switch (effect.kind) {
     case 'plan': {
       const { ref, retained, choices } = effect;
-      const again =
+      const retainedRelease =
         retained === undefined ? {} : { retained: { ...retained, plan: await anyPlanOf(context, retained) } };
-      const asked = { target, ...(ref === null ? {} : { ref }), ...(choices === undefined ? {} : { choices }) };
-      const order = { ...asked, ...again, progress, onInstall: context.onInstall };
+      const request = { target, ...(ref === null ? {} : { ref }), ...(choices === undefined ? {} : { choices }) };
+      const order = { ...request, ...retainedRelease, progress, onInstall: context.onInstall };
       const planned = await (machine.release.planAny?.(order, signal) ?? machine.release.plan(order, signal));
       if (!planned.ok || isStaticPlan(planned.value.plan)) return planned;
       const { launch, state } = planned.value.plan;
@@ -306,15 +306,15 @@ async function rehearse(context: Performing, effect: EffectOf<'rehearse'>): Prom
   const begunMs = ports.clock.monotonicMs();
   const { release } = subject;
   const request = { requestId: `rehearsal of ${release}`, target, release, launch, state, health, rehearsal };
-  const passed = await withReplay(context, effect.replay, async (replay) => {
+  const outcome = await withReplay(context, effect.replay, async (replay) => {
     const timed = { ...request, timed: true, ...(replay && { replay }) } as const;
     const pass = await machine.workload.rehearse(timed, signal, context.progress);
     return pass.ok
       ? ok<Exclude<RehearsalPass, 'passed'>>(pass.value === 'passed' ? { warnings: [] } : pass.value)
       : pass;
   });
-  if (!passed.ok) return passed;
-  const { warnings, programMs } = passed.value;
+  if (!outcome.ok) return outcome;
+  const { warnings, programMs } = outcome.value;
   return ok({ ...(warnings.length > 0 && { warnings }), tookMs: programMs ?? ports.clock.monotonicMs() - begunMs });
 }
 
@@ -336,7 +336,7 @@ function lastPresence(channel: ChannelPort, activation: string): Json {
   const read = channel.presence(activation);
   if (read.kind !== 'seen') return null;
   const { state, epoch, detail, pid, instance } = read.value.presence;
-  // A set shows neither pid nor detail: the pid is the signer's, and the detail repeats the refusal or the probe.
+  // For a set of pods, omit the pid, which is the signer's, and the detail, which repeats the refusal or the probe.
   return instance === undefined ? { state, epoch, detail, pid } : { state, epoch };
 }
 

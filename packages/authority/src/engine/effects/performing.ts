@@ -21,17 +21,18 @@ export async function planOf(
   { library }: Performing,
   { plan }: { readonly plan: Parameters<Library['plan']>[0] },
 ): Promise<Plan> {
-  const found = await library.plan(plan);
-  if (found === null) throw new Error(`the plan ${plan} is not recorded`);
-  return found;
+  const stored = await library.plan(plan);
+  if (stored === null) throw new Error(`the plan ${plan} is not recorded`);
+  return stored;
 }
 
 export async function anyPlanOf(...[{ library }, { plan }]: Parameters<typeof planOf>): Promise<AnyPlan> {
-  const found = await library.anyPlan(plan);
-  if (found === null) throw new Error(`the plan ${plan} is not recorded`);
-  return found;
+  const stored = await library.anyPlan(plan);
+  if (stored === null) throw new Error(`the plan ${plan} is not recorded`);
+  return stored;
 }
 
+/** Throws for an effect that lacks the route, state or driver method that it needs. */
 export const unfit = (effect: { readonly kind: EffectKind }): never => {
   throw new Error(`${effect.kind} has nothing to act on`);
 };

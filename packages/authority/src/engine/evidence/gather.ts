@@ -31,50 +31,58 @@ export async function gather(
     core.library.shelfAtHand(run.tx, target) ?? (await core.library.shelf(run.tx, target));
   const plan = currentPlan(run, plans);
   const context = core.reader;
-  const asked = core.graph?.evidence(run.tx, plan) ?? null;
-  const graph = asked === null ? {} : { graph: await asked };
-  const judging = core.trust?.evidence(run.tx) ?? null;
-  const trust = judging === null ? null : await judging;
+  const pendingGraph = core.graph?.evidence(run.tx, plan) ?? null;
+  const graph = pendingGraph === null ? {} : { graph: await pendingGraph };
+  const pendingTrust = core.trust?.evidence(run.tx) ?? null;
+  const trust = pendingTrust === null ? null : await pendingTrust;
+
   const liveness = core.machines?.of(target.target);
   const machine = liveness?.evidence;
-  const kept = liveness?.isResponsive === false ? NOTHING_READ : freshReadings(core, run, plan);
-  const readings = kept ?? (await readNow(core, run, target, plan));
+  const cached = liveness?.isResponsive === false ? NOTHING_READ : freshReadings(core, run, plan);
+  const readings = cached ?? (await readNow(core, run, target, plan));
   const stop = wantsStops(run.tx, plan) ? await stops(context, run.tx, plan) : STOPS_NOT_READ;
   const { phase } = run.tx.state;
-  const code = run.tx.request.kind === 'restore' && phase === 'planned' && (await readRestoreCode(core, run, plan));
+  const restoreCode =
+    run.tx.request.kind === 'restore' && phase === 'planned' && (await readRestoreCode(core, run, plan));
   const restoreGroup = run.tx.request.kind === 'restore' && (await readRestoreGroup(core.journal, run.tx.id));
+
   const pauses =
     mayPauseReplicas(run.tx) && Object.values(plans).some(({ state }) => traitsOf(state).comparesEveryRelease);
-  const rolls = target.scale !== undefined && (phase === 'scaling' || phase === 'stopping' || pauses);
-  const replicas = rolls ? await core.ports.replicas?.read(run.tx.id, target, mayPauseReplicas(run.tx)) : undefined;
-  const set = machine?.isCluster && (phase === 'scaling' ? target.admitted : launchIn(run.tx));
-  const pods = set && 'handle' in set && liveness?.isResponsive ? { pods: await readPods(core, set) } : null;
-  const site = readSite(core, run, target);
-  const ofSite = site === null ? null : await site;
-  const staged = readRollout(core, run.tx, target.queue, restartWaits);
-  const rollout = staged === null ? null : { rollout: await staged };
+  const needsReplicas = target.scale !== undefined && (phase === 'scaling' || phase === 'stopping' || pauses);
+  const replicas = needsReplicas
+    ? await core.ports.replicas?.read(run.tx.id, target, mayPauseReplicas(run.tx))
+    : undefined;
+  const podSet = machine?.isCluster && (phase === 'scaling' ? target.admitted : launchIn(run.tx));
+  const pods = podSet && 'handle' in podSet && liveness?.isResponsive ? { pods: await readPods(core, podSet) } : null;
+
+  const pendingSite = readSite(core, run, target);
+  const siteEvidence = pendingSite === null ? null : await pendingSite;
+  const pendingRollout = readRollout(core, run.tx, target.queue, restartWaits);
+  const rollout = pendingRollout === null ? null : { rollout: await pendingRollout };
   // In phase `planned`, a restart has no plan of its own, so the current replica's plan names the state.
   const current = run.tx.request.kind === 'restart' ? onDuty(target) : null;
   const contract = (plan ?? (current && plans[current.plan]))?.state;
   const state = contract && core.states && { state: await core.states.evidence(run.tx, contract, readings.rows) };
+
   const slots = words(context, run, target, readings);
   run.hear(slots);
-  const beside = target.restart === null || target.restart === run.tx.id ? undefined : runs.get(target.restart);
+  const otherRestart = target.restart === null || target.restart === run.tx.id ? undefined : runs.get(target.restart);
   const isPlanning = phase === 'planned' && followsBinding(run.tx);
   const boundTo = isPlanning ? core.machines?.boundTo(target, plan?.machine) : undefined;
+
   return {
     ...readings,
     ...stop,
-    ...code,
+    ...restoreCode,
     ...(restoreGroup && { restoreGroup }),
     ...(replicas === undefined ? {} : { replicas }),
     ...pods,
-    ...ofSite,
+    ...siteEvidence,
     ...rollout,
     ...graph,
     ...state,
     ...(trust === null ? null : { trust }),
-    ...(beside !== undefined && isForcedStop(beside.tx) ? { isTakingOff: true } : null),
+    ...(otherRestart !== undefined && isForcedStop(otherRestart.tx) ? { isTakingOff: true } : null),
     ...(machine === undefined ? null : { machine }),
     ...(isPlanning ? { boundTo } : null),
     ...(boundTo !== undefined && isCluster(core.ports.on(boundTo)) ? { isBoundToCluster: true } : null),
@@ -104,8 +112,8 @@ async function readRestoreCode(
   { tx }: TransactionRun,
   plan: Plan | null,
 ): Promise<Pick<DeployEvidence, 'restoreCode' | 'freeze'> | null> {
-  const held = await journal.read('restore-code', tx.id);
-  return held && { restoreCode: held.value, freeze: await ports.freeze.read(tx.target, plan?.steward ?? null) };
+  const stored = await journal.read('restore-code', tx.id);
+  return stored && { restoreCode: stored.value, freeze: await ports.freeze.read(tx.target, plan?.steward ?? null) };
 }
 
 /** The incumbent and the candidate use the same route driver, because planning refuses a change of driver. */
@@ -130,6 +138,7 @@ async function readNow(
   const { readingsDropped } = run;
   const { reads } = readingsOf(run.tx, plan);
   const readings = await readOn(core, target.target, () => read(core.reader, run, target, plan, reads));
+  // If the cache was dropped during the read, these readings may already be stale, so they are not cached.
   if (readingsDropped === run.readingsDropped) {
     run.readings = readings;
     run.readAtMs = atMs;

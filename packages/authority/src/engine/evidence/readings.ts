@@ -27,7 +27,7 @@ export function wantsMore(before: TransactionRecord, next: TransactionRecord): b
 const isReplanned = ({ state: before }: TransactionRecord, { state: next }: TransactionRecord): boolean =>
   before.phase === 'planned' && next.phase === 'planned' && before.plan !== undefined && before.plan !== next.plan;
 
-/** While the activation id was only issued, no process could exist and none was looked for. */
+/** True if the launch has just been minted. Before that no process could exist, so the readings looked for none. */
 const mayRunNow = (before: TransactionRecord, next: TransactionRecord): boolean =>
   launchIn(before)?.step === 'issued' && launchIn(next)?.step === 'minted';
 
@@ -46,7 +46,8 @@ export function currentPlan(run: TransactionRun, plans: DeployEvidence['plans'])
   return null;
 }
 
-const QUIET: ReadonlySet<Effect['kind']> = new Set([
+/** The effects whose success leaves the cached readings valid. */
+const KEEPS_READINGS: ReadonlySet<Effect['kind']> = new Set([
   'hold-route',
   'await-requests',
   'quiesce-route',
@@ -74,7 +75,7 @@ export function changesTheWorld(effect: Effect, { outcome }: Pick<EffectAnswer, 
   // Staging an empty route prevents older staged routes from being published. Only a new reading shows whether one
   // already was.
   if (effect.kind === 'stage-route' && effect.members.length === 0) return true;
-  return !QUIET.has(effect.kind);
+  return !KEEPS_READINGS.has(effect.kind);
 }
 
 /**

@@ -79,11 +79,11 @@ export class StopWatch {
     await before;
     if (this.#core.stopped) return;
     try {
-      this.#seen ??= new Map((await this.#core.journal.all('stop')).map((held) => [idOf(held.value), held]));
+      this.#seen ??= new Map((await this.#core.journal.all('stop')).map((stored) => [idOf(stored.value), stored]));
       const known = [...this.#seen.values()].map(({ value }) => value);
-      const standing = (await this.#core.ports.freeze.standing?.(known)) ?? [];
-      this.#report(standing);
-      for (const stop of standing) await this.#record(this.#seen, stop);
+      const stops = (await this.#core.ports.freeze.standing?.(known)) ?? [];
+      this.#report(stops);
+      for (const stop of stops) await this.#record(this.#seen, stop);
     } catch (fault) {
       this.#seen = null;
       this.#core.fault(fault, 'stops');
@@ -97,10 +97,10 @@ export class StopWatch {
   /** Writes the observed state and its history entry in one compare-and-swap. */
   async #record(seen: Map<string, Versioned<StopSeen>>, stop: StandingStop): Promise<void> {
     const id = idOf(stop);
-    const held = seen.get(id);
-    const change = stopChange(held?.value ?? null, stop, moment(this.#core.ports.clock), this.#removers.get(id));
+    const stored = seen.get(id);
+    const change = stopChange(stored?.value ?? null, stop, moment(this.#core.ports.clock), this.#removers.get(id));
     if (change === null) return;
-    const mutation = put('stop', id, change.seen, held?.generation ?? 'absent');
+    const mutation = put('stop', id, change.seen, stored?.generation ?? 'absent');
     const result = await this.#core.journal.commit([mutation], [change.entry]);
     if (result.kind !== 'committed') throw new StoreFault('store-write-failed', `the stop ${id}: ${result.kind}`);
     this.#removers.delete(id);
@@ -110,8 +110,8 @@ export class StopWatch {
   }
 
   /** Reports unreadable freezes and holds. They count as engaged until an operator fixes them. */
-  #report(standing: readonly StandingStop[]): void {
-    const byTarget = Map.groupBy(standing, (stop) => stop.target);
+  #report(stops: readonly StandingStop[]): void {
+    const byTarget = Map.groupBy(stops, (stop) => stop.target);
     for (const target of new Set([...this.#reported, ...byTarget.keys()])) {
       const causes = new Map<IncidentCode, string>();
       for (const { kind, stop, clearedBy } of byTarget.get(target) ?? []) {

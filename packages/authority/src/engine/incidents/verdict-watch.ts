@@ -39,8 +39,8 @@ export class VerdictWatch {
   /** The known time at which the link came up, or `null` if it is down. */
   #sinceWhen(knownMs: number | null = null): number | null {
     const { links, clock } = this.#core.ports;
-    const standing = links?.observer?.standing().kind ?? 'up';
-    return standing === 'up' ? (knownMs ?? clock.monotonicMs()) : null;
+    const linkState = links?.observer?.standing().kind ?? 'up';
+    return linkState === 'up' ? (knownMs ?? clock.monotonicMs()) : null;
   }
 
   link(state: 'up' | 'down'): void {
@@ -59,8 +59,8 @@ export class VerdictWatch {
    * waits for no verdict.
    */
   async standing(): Promise<readonly VerdictStatus[]> {
-    const found = await this.#unjudged();
-    return found.map(({ standing }) => standing);
+    const unjudged = await this.#unjudged();
+    return unjudged.map(({ standing }) => standing);
   }
 
   look(): void {
@@ -87,9 +87,12 @@ export class VerdictWatch {
       nowMs,
       unjudged.map(({ standing }) => standing),
     );
-    this.#show(new Map(unjudged.filter(({ standing }) => missing.includes(standing)).map((one) => [one.target, one])));
+    this.#show(
+      new Map(unjudged.filter(({ standing }) => missing.includes(standing)).map((entry) => [entry.target, entry])),
+    );
     // Every verdict has arrived or timed out, so wake the actors that were waiting.
     if (awaited.length === 0) for (const actor of this.#actors()) if (actor.isReadyToLaunch) actor.wake();
+
     const dueMs = awaited.map(({ untilMs }) => untilMs);
     if (missing.length > 0) dueMs.push(nowMs + LOOK_AGAIN_MS);
     this.#cancelTimer?.();
@@ -102,38 +105,39 @@ export class VerdictWatch {
   async #unjudged(): Promise<readonly { readonly target: string; readonly standing: VerdictStatus }[]> {
     const { ports, library, reader } = this.#core;
     const linkedAtMs = this.#linkedAtMs;
-    const found: { target: string; standing: VerdictStatus }[] = [];
-    if (linkedAtMs === null) return found;
+    const unjudged: { target: string; standing: VerdictStatus }[] = [];
+    if (linkedAtMs === null) return unjudged;
     for (const actor of this.#actors()) {
       const { target } = actor;
       if (this.#judged.has(target) || target === reader.options.observerTarget) continue;
-      const body = actor.standing;
-      if (body === null) continue;
-      const { activation } = body.document;
-      const word = ports.observerFor(target).read(body.incarnation);
-      const verdict = verdictOf(word, judgedActivation(word, activation, actor.head));
+      const replica = actor.standing;
+      if (replica === null) continue;
+      const { activation } = replica.document;
+      const report = ports.observerFor(target).read(replica.incarnation);
+      const verdict = verdictOf(report, judgedActivation(report, activation, actor.head));
       // A replica admitted during this connection was already seen Ready on it.
-      const { bootId, monotonicMs } = body.admittedAt;
+      const { bootId, monotonicMs } = replica.admittedAt;
       const isNew = bootId === ports.clock.bootId && monotonicMs >= linkedAtMs;
       if (isNew || verdict.kind === 'seen') this.#judged.add(target);
       else {
-        const plan = library.currentPlan(body.plan) ?? (await library.plan(body.plan));
+        const plan = library.currentPlan(replica.plan) ?? (await library.plan(replica.plan));
+        // The link changed while the plan was loading, so the results so far are stale.
         if (this.#linkedAtMs !== linkedAtMs) return this.#unjudged();
         if (plan === null) continue;
         const heardAtMs = this.#core.machines?.of(target)?.evidence.sinceMs ?? linkedAtMs;
         const untilMs = verdictUntilMs(Math.max(linkedAtMs, heardAtMs), plan.health);
-        found.push({ target, standing: { incarnation: body.incarnation, activation, verdict, untilMs } });
+        unjudged.push({ target, standing: { incarnation: replica.incarnation, activation, verdict, untilMs } });
       }
     }
-    return found;
+    return unjudged;
   }
 
   #show(missing: ReadonlyMap<string, { readonly standing: VerdictStatus }>): void {
     for (const target of new Set([...this.#missing, ...missing.keys()])) {
-      const one = missing.get(target)?.standing;
-      const because = one?.verdict.kind === 'unknown' ? one.verdict.because : '';
+      const status = missing.get(target)?.standing;
+      const because = status?.verdict.kind === 'unknown' ? status.verdict.because : '';
       const causes: readonly [IncidentCode, string][] =
-        one === undefined ? [] : [['verdict-missing', `${one.incarnation}: ${because}`]];
+        status === undefined ? [] : [['verdict-missing', `${status.incarnation}: ${because}`]];
       this.#core.incidents.report(target, new Map(causes), 'verdicts');
     }
     this.#missing = new Set(missing.keys());

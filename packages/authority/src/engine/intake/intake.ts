@@ -54,50 +54,58 @@ export const blankTarget = (target: string, machine: string): TargetRecord => ({
   retained: [],
 });
 
-/** One compare-and-swap writes receipt, desired state, queue and transaction, so that no command is lost or doubled. */
+/**
+ * Accepts a command. One compare-and-swap writes its receipt, the desired state, the queue and the transaction, so that
+ * no command is lost or doubled.
+ */
 export async function takeIn(context: IntakeContext, command: Command): Promise<Outcome<OperationReceipt>> {
   const { ports, options, journal } = context;
-  const known = await journal.read('operation', command.operationId);
-  if (known !== null && (await journal.read('transaction', known.value.transaction)) === null) {
-    const reason = `${command.operationId} was run before ${known.value.target} was removed, and is not run again.`;
+  const earlier = await journal.read('operation', command.operationId);
+  if (earlier !== null && (await journal.read('transaction', earlier.value.transaction)) === null) {
+    const reason = `${command.operationId} was run before ${earlier.value.target} was removed, and is not run again.`;
     return refused(refusal('operation-unknown', reason));
   }
-  if (known !== null) return repeatedCommand(journal, known, command);
+  if (earlier !== null) return repeatedCommand(journal, earlier, command);
+
   for (let attempt = 0; attempt < INTAKE_ATTEMPTS; attempt += 1) {
     if (command.expect !== undefined) {
       const answer = await answerIfChanged(journal, command.expect, { ...command, request: requestOf(command) });
       if (answer !== null) return answer;
     }
-    const held = await journal.read('target', command.target);
-    if (command.ifGeneration !== undefined && command.ifGeneration !== (held?.generation ?? 0)) break;
+
+    const stored = await journal.read('target', command.target);
+    if (command.ifGeneration !== undefined && command.ifGeneration !== (stored?.generation ?? 0)) break;
     // Check here whether the service is at home elsewhere. With a current replica, the transaction checks instead.
-    const home = held === null || onDuty(held.value) === null ? ports.home?.standing(command.target) : undefined;
+    const home = stored === null || onDuty(stored.value) === null ? ports.home?.standing(command.target) : undefined;
     const restored = whyRestoredElsewhere(home);
     if (restored !== null && !endsTarget(command)) return refused(restored);
-    const away = home?.kind === 'elsewhere' && restored === null ? whyNotHome(command.target, home, true) : null;
-    if (away !== null && command.kind === 'restore' && home?.kind === 'elsewhere' && home.machine !== null) {
-      return refused({ ...away, remedy: `Copy ${command.file} to ${home.machine}, and run the command there.` });
+    const notHome = home?.kind === 'elsewhere' && restored === null ? whyNotHome(command.target, home, true) : null;
+    if (notHome !== null && command.kind === 'restore' && home?.kind === 'elsewhere' && home.machine !== null) {
+      return refused({ ...notHome, remedy: `Copy ${command.file} to ${home.machine}, and run the command there.` });
     }
-    if (away !== null) return refused(away);
+    if (notHome !== null) return refused(notHome);
     // A running target can be stopped even if its binding is gone.
-    if (!options.targets().includes(command.target) && (held === null || !endsTarget(command))) {
+    if (!options.targets().includes(command.target) && (stored === null || !endsTarget(command))) {
       return refused(refusal('target-not-bound', `No binding of fleet ${options.fleet} names ${command.target}.`));
     }
-    const target = held?.value ?? blankTarget(command.target, ports.machineOf(targetOf(command.target)));
+
+    const target = stored?.value ?? blankTarget(command.target, ports.machineOf(targetOf(command.target)));
     const closed = await whyQueueClosed(context, target);
     if (closed !== null) return refused(closed);
-    const isOfProcess = OF_PROCESS.has(command.kind);
-    if (isOfProcess && servedSite(target) !== null)
+
+    const needsProcess = OF_PROCESS.has(command.kind);
+    if (needsProcess && servedSite(target) !== null)
       return refused(hasNoProcess(command.target, `idunn ${command.kind}`));
-    const nothing = command.kind === 'restart' && onDuty(target) === null && target.move === undefined;
-    if (nothing && target.down !== undefined) {
+    const hasNothingToRestart = command.kind === 'restart' && onDuty(target) === null && target.move === undefined;
+    if (hasNothingToRestart && target.down !== undefined) {
       const remedy = `Run idunn up ${command.target} to start it again.`;
       return refused(refusal('nothing-to-restart', `${target.down.actor} took ${command.target} down.`, { remedy }));
     }
-    if (nothing) return refused(refusal('nothing-to-restart', `${command.target} has no live release.`));
-    if (command.kind === 'scale' && (held === null || command.target === options.observerTarget)) {
+    if (hasNothingToRestart) return refused(refusal('nothing-to-restart', `${command.target} has no live release.`));
+
+    if (command.kind === 'scale' && (stored === null || command.target === options.observerTarget)) {
       const [code, why] =
-        held === null
+        stored === null
           ? (['nothing-to-scale', 'never ran'] as const)
           : (['replicas-unsupported', 'is part of Idunn'] as const);
       return refused(refusal(code, `${command.target} ${why}.`));
@@ -107,12 +115,14 @@ export async function takeIn(context: IntakeContext, command: Command): Promise<
       const reason = `${command.target} is on another machine, ${target.machine}.`;
       return refused(refusal('replicas-unsupported', reason, { remedy: unscalable.wayOut }));
     }
+
     const receipts = await keepReceipt(journal, command, ports.clock.wallMs());
     if (!receipts.ok) return receipts;
-    const lost = command.kind === 'rollback' ? await whyNoWayBack(journal, target, command.to) : null;
-    if (lost !== null) return refused(lost);
-    const taken = await accept(context, command, target, { target: held, receipts: receipts.value });
-    if (taken !== 'conflict') return taken;
+    const noWayBack = command.kind === 'rollback' ? await whyNoWayBack(journal, target, command.to) : null;
+    if (noWayBack !== null) return refused(noWayBack);
+    const accepted = await accept(context, command, target, { target: stored, receipts: receipts.value });
+    if (accepted !== 'conflict') return accepted;
+    // The conflict may come from a concurrent copy of this same command. If so, answer with that copy's receipt.
     const meanwhile = await journal.read('operation', command.operationId);
     if (meanwhile !== null) return repeatedCommand(journal, meanwhile, command);
   }
@@ -126,14 +136,14 @@ export async function takeIn(context: IntakeContext, command: Command): Promise<
 export async function answerIfChanged(
   journal: Journal,
   expect: Preconditions,
-  asked: Asked & { readonly operationId: string },
+  command: SubmittedRequest & { readonly operationId: string },
 ): Promise<Outcome<OperationReceipt> | null> {
-  const why = await whyChanged(journal, expect, 'desired', targetOf(asked.target));
+  const why = await whyChanged(journal, expect, 'desired', targetOf(command.target));
   if (why === null) return null;
-  const known = await journal.read('operation', asked.operationId);
-  if (known !== null) return repeated(known, asked);
-  const mayHaveRun = isPastKeeping((await readReceipts(journal, asked.target)).rings, asked.operationId);
-  return mayHaveRun ? noReceipt(asked.operationId) : refused(why);
+  const earlier = await journal.read('operation', command.operationId);
+  if (earlier !== null) return repeated(earlier, command);
+  const mayHaveRun = isPastKeeping((await readReceipts(journal, command.target)).rings, command.operationId);
+  return mayHaveRun ? noReceipt(command.operationId) : refused(why);
 }
 
 async function whyQueueClosed(
@@ -153,7 +163,7 @@ async function accept(
   context: IntakeContext,
   command: Command,
   target: TargetRecord,
-  held: { readonly target: Versioned<TargetRecord> | null; readonly receipts: readonly Mutation[] },
+  stored: { readonly target: Versioned<TargetRecord> | null; readonly receipts: readonly Mutation[] },
 ): Promise<Outcome<OperationReceipt> | 'conflict'> {
   const { ports, journal } = context;
   const now = moment(ports.clock);
@@ -163,9 +173,10 @@ async function accept(
   const queued = { ...target, queue: [...target.queue, transaction] };
   const mutations = [
     ...records.mutations,
-    put('target', command.target, queued, held.target?.generation ?? 'absent'),
-    ...held.receipts,
+    put('target', command.target, queued, stored.target?.generation ?? 'absent'),
+    ...stored.receipts,
   ];
+
   if (command.kind === 'restore' && command.withCode) {
     const code = { target: command.target, transaction, deployment: ports.ids.fresh('tx') };
     mutations.push(put('restore-code', transaction, { schema: 'idunn.restore-code/v1', ...code }));
@@ -173,6 +184,7 @@ async function accept(
   const parts = await queueParts(context, command, transaction, now);
   if (!parts.ok) return parts;
   mutations.push(...parts.value.mutations);
+
   const entries = [...history, ...parts.value.history];
   const result = await journal.commit(mutations, entries, conditionsOf(command, 'desired', command.target));
   switch (result.kind) {
@@ -192,32 +204,38 @@ async function accept(
 async function queueParts(
   context: IntakeContext,
   command: Command,
-  ofApp: string,
+  appTransaction: string,
   now: Moment,
 ): Promise<Outcome<Pick<CommandRecords, 'mutations' | 'history'>>> {
   const { ports, journal } = context;
-  const app = { target: command.target, transaction: ofApp };
+  const app = { target: command.target, transaction: appTransaction };
   const group = { schema: 'idunn.restore-group/v1', isReady: false } as const;
   const mutations: Mutation[] = [];
   const history: HistoryDraft[] = [];
   const peers: (typeof app)[] = [];
   for (const { target, file } of partsOf(command)) {
-    const held = await journal.read('target', target);
-    const record = held?.value ?? blankTarget(target, ports.machineOf(target));
+    const stored = await journal.read('target', target);
+    const record = stored?.value ?? blankTarget(target, ports.machineOf(target));
     const closed = await whyQueueClosed(context, record);
     if (closed !== null) return refused(closed);
     const transaction = ports.ids.fresh('tx');
-    const own = { kind: 'restore', target, file, operationId: command.operationId, ...requesterIn(command) } as const;
-    const records = commandRecords(own, { transaction, machine: record.machine, ahead: [], now });
+    const partCommand = {
+      kind: 'restore',
+      target,
+      file,
+      operationId: command.operationId,
+      ...requesterIn(command),
+    } as const;
+    const records = commandRecords(partCommand, { transaction, machine: record.machine, ahead: [], now });
     mutations.push(
       ...records.mutations.filter(({ key }) => key.kind !== 'operation'),
-      put('target', target, { ...record, queue: [...record.queue, transaction] }, held?.generation ?? 'absent'),
+      put('target', target, { ...record, queue: [...record.queue, transaction] }, stored?.generation ?? 'absent'),
       put('restore-group', transaction, { ...group, target, transaction, role: 'part', peers: [app] }),
     );
     history.push(...records.history);
     peers.push({ target, transaction });
   }
-  if (peers.length > 0) mutations.push(put('restore-group', ofApp, { ...group, ...app, role: 'app', peers }));
+  if (peers.length > 0) mutations.push(put('restore-group', appTransaction, { ...group, ...app, role: 'app', peers }));
   return ok({ mutations, history });
 }
 
@@ -233,6 +251,7 @@ async function whyNoWayBack(journal: Journal, target: TargetRecord, to: string |
     const remedy = `Run idunn rollout abort ${target.target} to give all traffic back to the old version.`;
     return refusal('rollback-during-rollout', `${target.target} is in the rollout ${head}.`, { remedy });
   }
+
   for (const id of to === null ? target.queue : []) {
     const kind = (await journal.read('transaction', id))?.value.request.kind;
     const hasCode = kind === 'restore' && (await journal.read('restore-code', id)) !== null;
@@ -244,9 +263,9 @@ async function whyNoWayBack(journal: Journal, target: TargetRecord, to: string |
 }
 
 async function aheadOf(journal: Journal, target: TargetRecord): Promise<OperationRecord['ahead']> {
-  const held = await Promise.all(target.queue.map((id) => journal.read('transaction', id)));
-  return held
-    .filter((one) => one !== null)
+  const queued = await Promise.all(target.queue.map((id) => journal.read('transaction', id)));
+  return queued
+    .filter((stored) => stored !== null)
     .map(({ value }) => ({ transaction: value.id, actor: value.actor, phase: value.state.phase }));
 }
 
@@ -257,34 +276,38 @@ async function aheadOf(journal: Journal, target: TargetRecord): Promise<Operatio
 export const roleOf = (actor: string): string =>
   actor.replace(/^(?:login|user):.*/, 'operator').replace(/^(socket:[^/]+).*/, '$1');
 
-type Asked = Requester & WithPreconditions & { readonly target: string; readonly request: OperationRecord['request'] };
+type SubmittedRequest = Requester &
+  WithPreconditions & { readonly target: string; readonly request: OperationRecord['request'] };
 
 /** Returns the original receipt if the same requester repeats exactly the same request. Anything else is a conflict. */
-export function repeated({ value, generation }: Versioned<OperationRecord>, asked: Asked): Outcome<OperationReceipt> {
-  const fingerprint = ({ request, target, actor, tenant, expect }: Asked): string =>
+export function repeated(
+  { value, generation }: Versioned<OperationRecord>,
+  submitted: SubmittedRequest,
+): Outcome<OperationReceipt> {
+  const fingerprint = ({ request, target, actor, tenant, expect }: SubmittedRequest): string =>
     canonicalJson({ ...request, of: target, by: roleOf(actor), tenant, expect: expect ?? null });
-  if (fingerprint(asked) === fingerprint(value)) return ok(receiptOf(value, generation, true));
+  if (fingerprint(submitted) === fingerprint(value)) return ok(receiptOf(value, generation, true));
   // Do not reveal the name of another tenant's target.
-  const where = asked.tenant === value.tenant ? ` on ${value.target}` : '';
+  const where = submitted.tenant === value.tenant ? ` on ${value.target}` : '';
   return refused(refusal('operation-conflict', `The operation ${value.operation} was another request${where}.`));
 }
 
 /** Like `repeated`. It also compares `withCode` and `parts`, which have records of their own. */
 async function repeatedCommand(
   journal: Journal,
-  known: Versioned<OperationRecord>,
+  earlier: Versioned<OperationRecord>,
   command: Command,
 ): Promise<Outcome<OperationReceipt>> {
-  const receipt = repeated(known, { ...command, request: requestOf(command) });
+  const receipt = repeated(earlier, { ...command, request: requestOf(command) });
   if (!receipt.ok || command.kind !== 'restore') return receipt;
   const options = [
     ['restore-code', 'code', command.withCode === true],
     ['restore-group', 'parts', partsOf(command).length > 0],
   ] as const;
   for (const [kind, what, isWanted] of options) {
-    const had = (await journal.read(kind, known.value.transaction)) !== null;
-    if (had === isWanted) continue;
-    const reason = `The operation ${command.operationId} was a restore ${had ? 'with' : 'without'} its ${what}.`;
+    const hadOption = (await journal.read(kind, earlier.value.transaction)) !== null;
+    if (hadOption === isWanted) continue;
+    const reason = `The operation ${command.operationId} was a restore ${hadOption ? 'with' : 'without'} its ${what}.`;
     return refused(refusal('operation-conflict', reason));
   }
   return receipt;

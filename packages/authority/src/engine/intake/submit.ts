@@ -22,21 +22,21 @@ export async function submit(
   const { core, actors, actorOf } = context;
   const { target } = command;
   const wake = (): void => {
-    for (const one of [command, ...partsOf(command)]) actorOf(one.target).invalidate();
+    for (const affected of [command, ...partsOf(command)]) actorOf(affected.target).invalidate();
   };
   // The command may be stored even though the store's reply was lost. Start it now, without waiting for a retry.
-  const lost = (fault: unknown): never => {
+  const wakeAndRethrow = (fault: unknown): never => {
     if (actors.has(target) || core.reader.options.targets().includes(target)) wake();
     throw fault;
   };
-  const taken = await takeIn(core.reader, command).catch(lost);
-  if (taken.ok && !taken.value.repeated) {
-    const { transaction, ahead } = taken.value;
+  const receipt = await takeIn(core.reader, command).catch(wakeAndRethrow);
+  if (receipt.ok && !receipt.value.repeated) {
+    const { transaction, ahead } = receipt.value;
     const at = new Date(core.ports.clock.wallMs()).toISOString();
     core.emit({ event: 'queued', at, target, transaction, ahead: ahead.length });
     wake();
   }
-  return taken;
+  return receipt;
 }
 
 async function takeBack(
@@ -44,11 +44,11 @@ async function takeBack(
   command: Withdrawal,
 ): Promise<Outcome<OperationReceipt>> {
   // The write may have committed despite the fault, for any target. So every actor reloads its records.
-  const lost = (fault: unknown): never => {
+  const reloadAndRethrow = (fault: unknown): never => {
     for (const actor of actors.values()) actor.invalidate();
     throw fault;
   };
-  const withdrawn = await withdraw(core.reader, command).catch(lost);
+  const withdrawn = await withdraw(core.reader, command).catch(reloadAndRethrow);
   if (!withdrawn.ok) return withdrawn;
   const { receipt, ended } = withdrawn.value;
   const { transaction } = receipt;

@@ -33,22 +33,24 @@ export async function withdraw(context: IntakeContext, command: Withdrawal): Pro
   const by = requesterIn(command);
   const request = { kind, transaction } as const;
   for (let attempt = 0; attempt < INTAKE_ATTEMPTS; attempt += 1) {
-    const known = await journal.read('operation', operationId);
-    if (known !== null) {
-      const again = repeated(known, { ...command, target: known.value.target, request });
-      return again.ok ? ok({ receipt: again.value, target: known.value.target, ended: null }) : again;
+    const earlier = await journal.read('operation', operationId);
+    if (earlier !== null) {
+      const again = repeated(earlier, { ...command, target: earlier.value.target, request });
+      return again.ok ? ok({ receipt: again.value, target: earlier.value.target, ended: null }) : again;
     }
-    const held = await journal.read('transaction', transaction);
-    if (held === null) return refused(refusal('transaction-unknown', `nothing is in progress for ${transaction}`));
-    const { target } = held.value;
+
+    const stored = await journal.read('transaction', transaction);
+    if (stored === null) return refused(refusal('transaction-unknown', `nothing is in progress for ${transaction}`));
+    const { target } = stored.value;
     if (command.expect !== undefined) {
       const answer = await answerIfChanged(journal, command.expect, { ...command, target, request });
       if (answer !== null) return answer.ok ? ok({ receipt: answer.value, target, ended: null }) : answer;
     }
-    const why = whyNotWithdrawn(held.value, kind);
+    const why = whyNotWithdrawn(stored.value, kind);
     if (why !== null) return refused(why);
     const receipts = await keepReceipt(journal, { target, operationId }, ports.clock.wallMs());
     if (!receipts.ok) return receipts;
+
     const record = await journal.read('target', target);
     const now = moment(ports.clock);
     const operation: OperationRecord = {
@@ -62,41 +64,42 @@ export async function withdraw(context: IntakeContext, command: Withdrawal): Pro
       ahead: [],
       at: now,
     };
-    const waits = waiting(held.value, record, operation, now);
-    const withdrawn = waits?.tx ?? {
-      ...held.value,
+    const dequeued = cancelIfQueued(stored.value, record, operation, now);
+    const withdrawn = dequeued?.tx ?? {
+      ...stored.value,
       withdrawal: { kind, operation: operationId, ...by, at: now },
     };
+
     const mutations: Mutation[] = [
       put('operation', operationId, operation, 'absent'),
-      put('transaction', transaction, withdrawn, held.generation),
+      put('transaction', transaction, withdrawn, stored.generation),
       ...receipts.value,
-      ...(waits === null || record === null ? [] : [put('target', target, waits.target, record.generation)]),
+      ...(dequeued === null || record === null ? [] : [put('target', target, dequeued.target, record.generation)]),
     ];
     const body = { transaction, operation: operationId, request, ...expectIn(command) };
     const accepted = askedEntry(by, { kind: 'command.accepted', subject: target, atMs: now.wallMs, body });
     const conditions = conditionsOf(command, 'desired', targetOf(target));
-    const result = await journal.commit(mutations, [accepted, ...(waits?.history ?? [])], conditions);
+    const result = await journal.commit(mutations, [accepted, ...(dequeued?.history ?? [])], conditions);
     if (result.kind === 'unknown') return refused(refusal('intake-uncertain', result.because));
     if (result.kind === 'committed') {
       const receipt = receiptOf(operation, result.generations[0] ?? result.stateVersion, false);
-      return ok({ receipt, target, ended: waits?.tx.result ?? null });
+      return ok({ receipt, target, ended: dequeued?.tx.result ?? null });
     }
   }
   return refused(refusal('intake-uncertain', `The command ${operationId} met ${INTAKE_ATTEMPTS} conflicts.`));
 }
 
 /** Removes a transaction that has not started from the queue, in the same commit. Returns `null` if it is running. */
-function waiting(
+function cancelIfQueued(
   tx: TransactionRecord,
   record: Versioned<TargetRecord> | null,
-  asked: OperationRecord,
+  cancellation: OperationRecord,
   now: OperationRecord['at'],
 ): ReturnType<typeof applyPersist> | null {
   if (record === null || tx.state.phase !== 'queued' || record.value.queue[0] === tx.id) return null;
-  const { operation, actor, at } = asked;
-  const refusalOf = refusal('cancelled-by-operator', `${actor} cancelled it in the queue.`);
-  const withdrawn = { ...tx, withdrawal: { kind: 'cancel' as const, operation, ...requesterIn(asked), at } };
-  const decision = conclude({ phase: 'complete' }, 'cancelled', resultAbout(record.value.admitted, refusalOf));
+  const { operation, actor, at } = cancellation;
+  const why = refusal('cancelled-by-operator', `${actor} cancelled it in the queue.`);
+  const withdrawn = { ...tx, withdrawal: { kind: 'cancel' as const, operation, ...requesterIn(cancellation), at } };
+  const decision = conclude({ phase: 'complete' }, 'cancelled', resultAbout(record.value.admitted, why));
   return applyPersist(withdrawn, record.value, decision, now);
 }

@@ -33,7 +33,7 @@ export class JobRunner {
     this.#processes = new JobProcesses(core, actor, () => this.wake());
   }
 
-  /** `reread`: the target's records may have been removed. */
+  /** Schedules a turn. Pass `reread` if the target's records may have been removed, so that they are loaded again. */
   wake(reread = false): void {
     if (reread) void this.#inTurn(() => Promise.resolve((this.#record = 'stale')));
     else if (this.#isAwake) return;
@@ -51,20 +51,21 @@ export class JobRunner {
     return this.#inTurn(async () => {
       await this.#turn();
       const isAdmitted = (this.#actor.record?.value.admitted ?? null) !== null;
-      const asked = askRun(await this.#states(), isAdmitted, request, moment(this.#core.ports.clock));
-      if (!asked.ok) return asked;
-      await this.#persist(asked.value.states, asked.value.history);
+      const queued = askRun(await this.#states(), isAdmitted, request, moment(this.#core.ports.clock));
+      if (!queued.ok) return queued;
+      await this.#persist(queued.value.states, queued.value.history);
       return ok(request.run.run);
     }).finally(() => this.wake());
   }
 
-  /** Running jobs continue, and the next engine adopts them. */
+  /** Stops scheduling. Running jobs continue, and the next engine adopts them. */
   async stop(): Promise<void> {
     this.#cancelTimer?.();
     this.#processes.stop();
     await this.#work;
   }
 
+  /** Runs `work` after all earlier work has settled, so that no two turns overlap. */
   #inTurn<T>(work: () => Promise<T>): Promise<T> {
     const done = this.#work.then(work);
     this.#work = done.catch(() => undefined);
@@ -79,6 +80,7 @@ export class JobRunner {
       // While the machine is silent, no run starts, ends or is stopped. The runner is woken when the machine
       // reconnects.
       if (machine !== undefined && machine.standing !== 'attached' && machine.standing !== 'destroyed') return;
+
       const states = await this.#states();
       const ends = await this.#processes.follow(states, machine);
       const admitted = this.#actor.standing;
@@ -91,6 +93,7 @@ export class JobRunner {
         incidents.report(target, this.#causes(states), 'jobs');
         return this.#wakeIn(decision.wakeInMs);
       }
+
       const { starts } = decision;
       // The build may have been revoked while the plan was loading.
       if (starts !== null && admitted !== this.#actor.standing) continue;

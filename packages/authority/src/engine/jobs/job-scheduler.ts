@@ -33,24 +33,29 @@ export class JobScheduler {
     const hasJobs = admitted !== null && this.#core.library.currentPlan(admitted.plan)?.launch.jobs !== undefined;
     if (!hasJobs && !this.#recorded.has(target)) return;
     this.#recorded.add(target);
-    const kept = this.#runners.get(actor) ?? { runner: new JobRunner(this.#core, actor), seen: '' };
-    this.#runners.set(actor, kept);
-    const heard = this.#core.machines?.of(target)?.evidence.sinceMs;
-    const seen = `${actor.record?.value.instance} ${admitted?.plan} ${actor.standing?.document.activation} ${heard}`;
-    if (seen !== kept.seen) kept.runner.wake(admitted === null);
-    kept.seen = seen;
+    const entry = this.#runners.get(actor) ?? { runner: new JobRunner(this.#core, actor), seen: '' };
+    this.#runners.set(actor, entry);
+    const sinceMs = this.#core.machines?.of(target)?.evidence.sinceMs;
+    const seen = `${actor.record?.value.instance} ${admitted?.plan} ${actor.standing?.document.activation} ${sinceMs}`;
+    if (seen !== entry.seen) entry.runner.wake(admitted === null);
+    entry.seen = seen;
   }
 
   /** Returns the id of the run. */
   async run(
     actor: TargetActor | undefined,
-    asked: Requester & { target: string; job: string },
+    command: Requester & { target: string; job: string },
   ): Promise<Outcome<string>> {
     const { ids, clock } = this.#core.ports;
-    const request = { target: asked.target, job: asked.job, run: { run: ids.fresh('run'), ...requesterIn(asked) } };
+    const request = {
+      target: command.target,
+      job: command.job,
+      run: { run: ids.fresh('run'), ...requesterIn(command) },
+    };
     this.lookAt(actor);
     const runner = actor === undefined ? undefined : this.#runners.get(actor)?.runner;
     if (runner !== undefined) return runner.ask(request);
+    // A target without a runner has no jobs. `askRun` is called only to get the fitting refusal.
     const answer = askRun([], (actor?.record?.value.admitted ?? null) !== null, request, moment(clock));
     if (answer.ok) throw new TypeError('a job was found among none');
     return answer;
@@ -58,9 +63,9 @@ export class JobScheduler {
 
   async views(actor: TargetActor | undefined): Promise<readonly JobView[]> {
     if (actor === undefined || !this.#recorded.has(actor.target)) return [];
-    const held = await this.#core.journal.read('jobs', actor.target);
+    const stored = await this.#core.journal.read('jobs', actor.target);
     const isUp = (actor.record?.value.admitted ?? null) !== null;
-    return (held?.value.jobs ?? []).map((state) => viewOf(state, isUp, this.#core.ports.clock.wallMs()));
+    return (stored?.value.jobs ?? []).map((state) => viewOf(state, isUp, this.#core.ports.clock.wallMs()));
   }
 
   async stop(): Promise<void> {

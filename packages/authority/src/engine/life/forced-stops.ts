@@ -49,29 +49,30 @@ export class ForcedStops {
    * to do.
    */
   turn(actor: Host): Promise<void> | null {
-    const held = actor.record;
-    if (held === null) return null;
+    const stored = actor.record;
+    if (stored === null) return null;
     const machine = this.#core.machines?.of(actor.target)?.evidence;
-    if (machine?.standing === 'destroyed' && servedBy(held.value).length > 0) {
-      return this.#begin(actor, held, { actor: 'idunn', tenant: 'local', reason: `${machine.name} was destroyed` });
+    if (machine?.standing === 'destroyed' && servedBy(stored.value).length > 0) {
+      return this.#begin(actor, stored, { actor: 'idunn', tenant: 'local', reason: `${machine.name} was destroyed` });
     }
-    if (whyRestoredElsewhere(this.#core.ports.home?.standing(actor.target)) && servedBy(held.value).length > 0) {
-      return this.#begin(actor, held, {
+    if (whyRestoredElsewhere(this.#core.ports.home?.standing(actor.target)) && servedBy(stored.value).length > 0) {
+      return this.#begin(actor, stored, {
         actor: 'idunn',
         tenant: 'local',
         reason: 'it was restored on another machine',
       });
     }
+
     if (this.#registry.barred === undefined && this.#requests.size + this.#reported.size === 0) return null;
-    const served = servedBy(held.value);
+    const served = servedBy(stored.value);
     const revoked = served.map(({ build }) => this.#revoked(build)).find((record) => record !== null);
     if (revoked !== undefined) {
-      return this.#begin(actor, held, { ...requesterIn(revoked), reason: describeState(revoked).slice(0, -1) });
+      return this.#begin(actor, stored, { ...requesterIn(revoked), reason: describeState(revoked).slice(0, -1) });
     }
     const requested = this.#requests.get(targetOf(actor.target));
     if (requested !== undefined && served.some(({ plan }) => plan === requested.plan))
-      return this.#begin(actor, held, requesterIn(requested));
-    return isFurther(actor.target) ? null : this.#report(held.value);
+      return this.#begin(actor, stored, requesterIn(requested));
+    return isFurther(actor.target) ? null : this.#report(stored.value);
   }
 
   #revoked(build: Digest | undefined): ReleaseRecord | null {
@@ -79,23 +80,24 @@ export class ForcedStops {
     return record?.state === 'revoked' ? record : null;
   }
 
-  async #begin(actor: Host, held: Versioned<TargetRecord>, by: Requester): Promise<void> {
+  async #begin(actor: Host, stored: Versioned<TargetRecord>, by: Requester): Promise<void> {
     const { ports, journal } = this.#core;
     const now = moment(ports.clock);
-    const begun = beginForcedStop(held.value, ports.ids.fresh('tx'), by, now);
+    const begun = beginForcedStop(stored.value, ports.ids.fresh('tx'), by, now);
     if (begun === null) return;
     const { transaction, target } = begun;
     const { id, request } = transaction;
     const body = { transaction: id, operation: id, request };
+
     const result = await journal.commit(
-      [put('transaction', id, transaction, 'absent'), put('target', actor.target, target, held.generation)],
+      [put('transaction', id, transaction, 'absent'), put('target', actor.target, target, stored.generation)],
       [askedEntry(transaction, { kind: 'command.accepted', subject: actor.target, atMs: now.wallMs, body })],
     );
     if (result.kind === 'unknown') throw new StoreFault('store-write-failed', result.because);
     if (result.kind === 'conflict') return actor.invalidate();
-    const [ofTransaction = 0, ofTarget = 0] = result.generations;
+    const [txGeneration = 0, targetGeneration = 0] = result.generations;
     actor.dropReadings();
-    actor.began({ value: target, generation: ofTarget }, { value: transaction, generation: ofTransaction });
+    actor.began({ value: target, generation: targetGeneration }, { value: transaction, generation: txGeneration });
   }
 
   /**

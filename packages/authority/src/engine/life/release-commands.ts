@@ -36,10 +36,10 @@ export class ReleaseCommands implements ReleasesApi {
    */
   readonly #watched = new Map<Digest, { readonly targets: Set<string>; readonly next: PromiseWithResolvers<void> }>();
 
-  constructor(around: Omit<LifeContext, 'registry'>) {
-    this.registry = new ReleaseRegistry(around.core, (build) => this.#changed(build));
-    this.#at = { ...around, registry: this.registry };
-    this.forcedStops = new ForcedStops(around.core, this.registry);
+  constructor(context: Omit<LifeContext, 'registry'>) {
+    this.registry = new ReleaseRegistry(context.core, (build) => this.#changed(build));
+    this.#at = { ...context, registry: this.registry };
+    this.forcedStops = new ForcedStops(context.core, this.registry);
   }
 
   get barred(): BarredBuilds | undefined {
@@ -84,26 +84,28 @@ export class ReleaseCommands implements ReleasesApi {
     const views = [...new Set([...holdings.keys(), ...(Object.keys(this.barred ?? {}) as Digest[])])]
       .flatMap((build) => this.registry.get(build) ?? [])
       .sort((a, b) => b.generation - a.generation)
-      .map((held) => releaseView({ ...this.#at, barred: this.barred }, held, holdings.get(held.value.build) ?? []));
+      .map((stored) =>
+        releaseView({ ...this.#at, barred: this.barred }, stored, holdings.get(stored.value.build) ?? []),
+      );
     return Promise.all(views.map((view) => withLeftoverPods(this.#at.core, view)));
   }
 
-  async show(named: string, withinMs = 0): Promise<Outcome<ReleaseView>> {
-    const found = await this.#show(named, withinMs);
-    const shown = found.ok ? ok(await withLeftoverPods(this.#at.core, found.value)) : found;
+  async show(buildPrefix: string, withinMs = 0): Promise<Outcome<ReleaseView>> {
+    const view = await this.#show(buildPrefix, withinMs);
+    const shown = view.ok ? ok(await withLeftoverPods(this.#at.core, view.value)) : view;
     const { trust } = this.#at.core;
     return shown.ok && trust !== undefined ? ok({ ...shown.value, uses: await trust.judged(shown.value.uses) }) : shown;
   }
 
-  async #show(named: string, withinMs: number): Promise<Outcome<ReleaseView>> {
+  async #show(buildPrefix: string, withinMs: number): Promise<Outcome<ReleaseView>> {
     await this.#work;
-    const found = this.#find(named);
-    if (!found.ok || withinMs === 0) return found.ok ? ok(this.#view(found.value)) : found;
+    const stored = this.#find(buildPrefix);
+    if (!stored.ok || withinMs === 0) return stored.ok ? ok(this.#view(stored.value)) : stored;
     const { core } = this.#at;
     const over = Promise.withResolvers<'over'>();
     const cancel = core.ports.timers.after(withinMs, () => over.resolve('over'));
     for (let isOver = false; ; ) {
-      const view = this.#view(this.registry.get(found.value.value.build) ?? found.value);
+      const view = this.#view(this.registry.get(stored.value.value.build) ?? stored.value);
       if (isOver || this.#isEnding || isSettled(view)) {
         cancel();
         return ok(view);
@@ -130,35 +132,38 @@ export class ReleaseCommands implements ReleasesApi {
 
   adopt(...[record, replaces]: Parameters<ReleasesApi['adopt']>): Promise<boolean> {
     return this.#inTurn(async () => {
-      const held = this.registry.get(record.build);
-      const view = held && this.#view(held);
-      // A running `--replace` is interrupted only by an admission: it revokes the build anyway, without an outage.
-      if (!replaces(held?.value ?? null) || (view?.replacing && record.state !== 'admitted')) return false;
+      const stored = this.registry.get(record.build);
+      const view = stored && this.#view(stored);
+      // Only an admission interrupts a running `--replace`, which will revoke the build anyway, and without an outage.
+      if (!replaces(stored?.value ?? null) || (view?.replacing && record.state !== 'admitted')) return false;
       if (view?.state === 'revoked' && record.state !== 'revoked')
         await this.#at.core.ports.revocations?.forget(record.build);
       return this.registry.write(record, { targets: view?.uses.map(({ target }) => target) ?? [] });
     });
   }
 
+  /** Makes one attempt at the change. Returns `null` after a conflict, so that the caller tries again. */
   async #tryChange(command: ReleaseCommand): Promise<Awaited<ReturnType<ReleasesApi['change']>> | null> {
     const { journal, ports, reader, trust } = this.#at.core;
-    const found = this.#find(command.build);
-    if (!found.ok) return found;
-    const { build } = found.value.value;
+    const stored = this.#find(command.build);
+    if (!stored.ok) return stored;
+    const { build } = stored.value.value;
     const stale = command.expect ? await whyChanged(journal, command.expect, 'release', build) : null;
-    const untrusted = command.verb === 'admit' ? await trust?.whyNoneTrusts(this.#view(found.value).uses) : null;
+    const untrusted = command.verb === 'admit' ? await trust?.whyNoneTrusts(this.#view(stored.value).uses) : null;
     // There is no `await` from here to the revocation's commit, so no handover can start unnoticed in between.
-    const view = this.#view(found.value);
+    const view = this.#view(stored.value);
     const why = command.whyForbidden?.(view) ?? stale ?? whyUnchangeable(command, view, reader.options.observerTarget);
     if (why !== null) return refused(why);
     if (untrusted) return refused(untrusted);
+
     const fresh = { uses: view.uses, now: moment(ports.clock), operation: risingId(ports.ids, ports.clock, 'op') };
-    const next = changeLife(found.value.value, command, fresh);
+    const next = changeLife(stored.value.value, command, fresh);
     if (!next.ok) return next;
-    if (next.value === found.value.value) {
+    if (next.value === stored.value.value) {
       await this.registry.copy(build);
       return ok({ ...view, changed: false });
     }
+
     // Delete the revocation's copy first. If it outlived the commit, it would revoke the build again at the next start.
     if (view.state === 'revoked' && next.value.state !== 'revoked') await ports.revocations?.forget(build);
     const options = {
@@ -166,26 +171,30 @@ export class ReleaseCommands implements ReleasesApi {
       conditions: conditionsOf(command, 'release', build),
     };
     if (!(await this.registry.write(next.value, options))) return null;
-    return ok({ ...this.#view(this.registry.get(build) ?? found.value), changed: true });
+    return ok({ ...this.#view(this.registry.get(build) ?? stored.value), changed: true });
   }
 
-  #find(named: string): Outcome<Versioned<ReleaseRecord>> {
-    const prefix = `sha256:${named.replace(/^sha256:/, '')}`;
+  #find(buildPrefix: string): Outcome<Versioned<ReleaseRecord>> {
+    const prefix = `sha256:${buildPrefix.replace(/^sha256:/, '')}`;
     const builds = this.registry.builds().filter((build) => build.startsWith(prefix));
-    const held = builds.length === 1 && builds[0] !== undefined ? this.registry.get(builds[0]) : null;
-    if (held !== null) return ok(held);
-    const reason = builds.length === 0 ? `No build begins with ${named}.` : `${named} fits several builds.`;
+    const stored = builds.length === 1 && builds[0] !== undefined ? this.registry.get(builds[0]) : null;
+    if (stored !== null) return ok(stored);
+    const reason = builds.length === 0 ? `No build begins with ${buildPrefix}.` : `${buildPrefix} fits several builds.`;
     return refused(refusal('release-unknown', reason));
   }
 
-  #view(held: Versioned<ReleaseRecord>): ReleaseView {
-    const { build } = held.value;
-    return releaseView({ ...this.#at, barred: this.barred }, held, holdingsOf(this.#at.actors, build).get(build) ?? []);
+  #view(stored: Versioned<ReleaseRecord>): ReleaseView {
+    const { build } = stored.value;
+    return releaseView(
+      { ...this.#at, barred: this.barred },
+      stored,
+      holdingsOf(this.#at.actors, build).get(build) ?? [],
+    );
   }
 
   /**
-   * Also wakes actors with running transactions: barring a build bars its source for deployments that have no build
-   * yet.
+   * Wakes the actors that use the build. Every actor with a running transaction is woken too, because barring a build
+   * also bars its source for deployments that have no build yet.
    */
   #changed(build: Digest): void {
     const holders = new Set((holdingsOf(this.#at.actors, build).get(build) ?? []).map(({ actor }) => actor));
@@ -207,11 +216,11 @@ export class ReleaseCommands implements ReleasesApi {
     this.#watched.delete(build);
     if (this.barred?.[build]?.replacing === undefined) return;
     this.#inTurn(async () => {
-      const held = this.registry.get(build);
-      const view = held === null || core.stopped ? null : this.#view(held);
-      if (held === null || view?.replacing !== true) return;
+      const stored = this.registry.get(build);
+      const view = stored === null || core.stopped ? null : this.#view(stored);
+      if (stored === null || view?.replacing !== true) return;
       void this.#watch(view);
-      await replace(this.#at, held.value, view);
+      await replace(this.#at, stored.value, view);
     }).catch((fault: unknown) => {
       core.fault(fault, WHOLE_FLEET);
       core.ports.timers.after(PAUSE_MS, () => this.#look(build));

@@ -34,7 +34,10 @@ export interface LifeCore {
 /** Delay before retrying a failed read of the store. */
 const PAUSE_MS = 500;
 
-/** The `release` records, all in memory, so that no decision reads one. The store checks them in every commit. */
+/**
+ * Keeps all `release` records in memory, so that no decision has to read one from the store. Each commit makes the
+ * store check that the records it relies on are unchanged.
+ */
 export class ReleaseRegistry {
   readonly #core: LifeCore;
   readonly #held = new Map<Digest, Versioned<ReleaseRecord>>();
@@ -54,9 +57,10 @@ export class ReleaseRegistry {
   async load(): Promise<void> {
     const { journal, ports } = this.#core;
     const all = await journal.all('release');
-    for (const held of all) this.#held.set(held.value.build, held);
+    for (const stored of all) this.#held.set(stored.value.build, stored);
     const barred = all.filter(({ value }) => value.state !== 'admitted').map(({ value }) => [value.build, value]);
     this.barred = barred.length === 0 ? undefined : Object.fromEntries(barred);
+
     const copies = (await ports.revocations?.list()) ?? [];
     for (const copy of copies.filter(({ build }) => this.barred?.[build]?.state !== 'revoked')) {
       const isWritten = await this.write(copy, { recovered: true });
@@ -103,7 +107,7 @@ export class ReleaseRegistry {
    */
   async add(builds: readonly { readonly build: Digest; readonly plan: Digest }[]): Promise<void> {
     const { library, journal, ports } = this.#core;
-    const one = async ({ build, plan: digest }: (typeof builds)[number]): Promise<void> => {
+    const addRecord = async ({ build, plan: digest }: (typeof builds)[number]): Promise<void> => {
       const plan = await library.anyPlan(digest);
       if (plan === null) return;
       await journal.commit([creation(firstRecord(build, plan, IDUNN, moment(ports.clock)))], []);
@@ -113,17 +117,17 @@ export class ReleaseRegistry {
       ...new Map(builds.filter(({ build }) => !this.#held.has(build)).map((b) => [b.build, b])).values(),
     ];
     for (let from = 0; from < missing.length && !this.#core.stopped; from += ADDS_AT_ONCE) {
-      await Promise.all(missing.slice(from, from + ADDS_AT_ONCE).map(one));
+      await Promise.all(missing.slice(from, from + ADDS_AT_ONCE).map(addRecord));
     }
   }
 
   /** Writes the record and its history entry in one commit. Returns `false` on a conflict. */
-  async write(record: ReleaseRecord, more: WriteOptions = {}): Promise<boolean> {
+  async write(record: ReleaseRecord, options: WriteOptions = {}): Promise<boolean> {
     const { journal, ports } = this.#core;
     const { build } = record;
     const mutation = put('release', build, record, this.get(build)?.generation ?? 'absent');
     try {
-      const result = await journal.commit([mutation], this.#historyOf(record, more), more.conditions);
+      const result = await journal.commit([mutation], this.#historyOf(record, options), options.conditions);
       if (result.kind === 'committed') this.created([record], result.generations);
       else await this.reread(build);
       return result.kind === 'committed';
@@ -141,8 +145,8 @@ export class ReleaseRegistry {
   }
 
   async reread(build: Digest): Promise<void> {
-    const held = await this.#core.journal.read('release', build);
-    if (held !== null) this.#take(build, held);
+    const stored = await this.#core.journal.read('release', build);
+    if (stored !== null) this.#take(build, stored);
   }
 
   /** Reloads the record, because a commit whose reply was lost may have succeeded. */
@@ -152,8 +156,8 @@ export class ReleaseRegistry {
   }
 
   /**
-   * Writes a revocation's copy. The revocation is valid without it. After a failure, a repeated command or the next
-   * start retries.
+   * Copies a revocation to a place outside the store. The revocation is valid without the copy, so a failure is only
+   * reported. A repeated command or the next start tries again.
    */
   async copy(build: Digest): Promise<void> {
     const record = this.get(build)?.value;
@@ -161,12 +165,12 @@ export class ReleaseRegistry {
     await this.#core.ports.revocations?.keep(record).catch((fault) => this.#core.fault(fault, record.sealedFor));
   }
 
-  #take(build: Digest, held: Versioned<ReleaseRecord>): void {
-    if (held.generation <= (this.get(build)?.generation ?? 0)) return;
-    this.#held.set(build, held);
+  #take(build: Digest, stored: Versioned<ReleaseRecord>): void {
+    if (stored.generation <= (this.get(build)?.generation ?? 0)) return;
+    this.#held.set(build, stored);
     const { [build]: before, ...others } = this.barred ?? {};
-    if (before === undefined && held.value.state === 'admitted') return;
-    const barred = held.value.state === 'admitted' ? others : { ...others, [build]: held.value };
+    if (before === undefined && stored.value.state === 'admitted') return;
+    const barred = stored.value.state === 'admitted' ? others : { ...others, [build]: stored.value };
     this.barred = Object.keys(barred).length === 0 ? undefined : barred;
     this.#onChange(build);
   }

@@ -54,6 +54,7 @@ async function replaceOn(
   if (receipt !== null) {
     return (await journal.read('transaction', receipt.value.transaction))?.value.result?.refusal ?? null;
   }
+
   const actor = actors.get(target);
   if (actor === undefined || actor.record === null) return null;
   // A queued transaction may replace the build, so wait. A head that already has a result is stuck, and yields to the
@@ -65,12 +66,13 @@ async function replaceOn(
     await rollouts().steer({ ...by, operationId: `${by.operationId}:${head.id}`, target, verb: 'advance', all: true });
     return null;
   }
+
   const next = replacementFor(actor.record.value, build, registry.barred);
   if (next === null) {
     const since = actor.record.value.admissions?.some(({ beforeMove }) => beforeMove) ? ' since the last move' : '';
     return refusal('nothing-to-roll-back', `No other build${since} is kept and allowed to run.`);
   }
-  const taken = await submit({ ...by, kind: 'rollback', target, to: next.release });
-  if (!taken.ok && taken.refusal.code === 'intake-uncertain') throw new Error(taken.refusal.reason);
-  return taken.ok ? null : taken.refusal;
+  const submitted = await submit({ ...by, kind: 'rollback', target, to: next.release });
+  if (!submitted.ok && submitted.refusal.code === 'intake-uncertain') throw new Error(submitted.refusal.reason);
+  return submitted.ok ? null : submitted.refusal;
 }

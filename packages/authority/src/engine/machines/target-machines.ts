@@ -38,9 +38,9 @@ export class TargetMachines {
   readonly #around: Deps;
   readonly #byLink = new Map<MachineLink, MachineLiveness>();
 
-  constructor(given: FleetPorts, around: Deps) {
+  constructor(given: FleetPorts, deps: Deps) {
     this.#given = given;
-    this.#around = around;
+    this.#around = deps;
     const machineOf = (target: string): string => this.#placeOf(target);
     this.ports = Object.assign(Object.create(given) as FleetPorts, { machineOf, on: given.on.bind(given) });
   }
@@ -54,17 +54,18 @@ export class TargetMachines {
     const machine = this.#given.on(name);
     const { link } = machine;
     if (link === undefined) return null;
-    const known = this.#byLink.get(link);
-    if (known !== undefined) return known;
-    const there = (): HostedTarget[] => [...this.#around.actors.values()].filter((one) => this.of(one.target) === made);
-    const made: MachineLiveness = new MachineLiveness(name, link, this.#given, {
+    const existing = this.#byLink.get(link);
+    if (existing !== undefined) return existing;
+    const hostedTargets = (): HostedTarget[] =>
+      [...this.#around.actors.values()].filter((actor) => this.of(actor.target) === liveness);
+    const liveness: MachineLiveness = new MachineLiveness(name, link, this.#given, {
       isCluster: isCluster(machine),
-      isAtWork: () => there().some(({ runs }) => runs.size > 0),
-      changed: (anew) => this.#around.changed(name, there(), anew),
+      isAtWork: () => hostedTargets().some(({ runs }) => runs.size > 0),
+      changed: (anew) => this.#around.changed(name, hostedTargets(), anew),
     });
-    this.#byLink.set(link, made);
+    this.#byLink.set(link, liveness);
     this.#around.met(machine);
-    return made;
+    return liveness;
   }
 
   /** Returns the binding's machine if that machine or the planned one differs from the recorded machine. */

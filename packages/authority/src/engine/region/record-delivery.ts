@@ -19,23 +19,24 @@ export async function recordDelivery(
 ): Promise<Outcome<'recorded'>> {
   const { lease } = machineFor(ports, target);
   for (let attempt = 0; attempt < INTAKE_ATTEMPTS; attempt += 1) {
-    const held = await journal.read('target', target);
-    if (held === null || !awaitsDelivery(held.value, firstEpochOf(stamp))) return ok('recorded');
+    const stored = await journal.read('target', target);
+    if (stored === null || !awaitsDelivery(stored.value, firstEpochOf(stamp))) return ok('recorded');
     // Adopt a database server's lease row now. Until the row has this stamp, the server refuses this machine's
     // commands, such as a restore.
-    const isIdle = held.value.queue.length === 0 && held.value.cut === undefined;
+    const isIdle = stored.value.queue.length === 0 && stored.value.cut === undefined;
     const adopted = isIdle && traitsOf(state).isFencedByLogin ? await lease.adopt?.(state, firstEpochOf(stamp)) : null;
     // A missing database does not fail the delivery. Only a restore or `--new-state` replaces it, and both wait until
     // the delivery is over.
     if (adopted?.ok === false) return adopted.refusal.code === 'store-missing' ? ok('recorded') : adopted;
-    const found = await lease.look?.(state);
-    if (found?.kind === 'unknown') return refused(whyUnread(state, found.because));
+
+    const root = await lease.look?.(state);
+    if (root?.kind === 'unknown') return refused(whyUnread(state, root.because));
     // A root without stores may be a bare mount point, which must not become the known state.
-    if (found?.kind !== 'seen' || !found.value.hasStores || lease.mark === undefined) return ok('recorded');
+    if (root?.kind !== 'seen' || !root.value.hasStores || lease.mark === undefined) return ok('recorded');
     const marked = await lease.mark(state, 'accept');
     if (!marked.ok) return marked;
-    const next = { ...held.value, state: { id: marked.value, stamp } };
-    const result = await journal.commit([put('target', target, next, held.generation)], []);
+    const next = { ...stored.value, state: { id: marked.value, stamp } };
+    const result = await journal.commit([put('target', target, next, stored.generation)], []);
     if (result.kind === 'unknown') return refused(refusal('intake-uncertain', result.because));
     if (result.kind === 'committed') return ok('recorded');
   }

@@ -13,16 +13,16 @@ export async function recordsOf(
   { space, kind }: Pick<RecordKey, 'space' | 'kind'>,
   target: string | null,
 ): Promise<readonly StoredRecord[]> {
-  const found: StoredRecord[] = [];
+  const records: StoredRecord[] = [];
   for (let after: string | undefined; ; ) {
     const page = await store.list(space, kind, after === undefined ? { limit: PAGE } : { limit: PAGE, after });
-    found.push(...page.filter(({ value }) => target === null || isOf(value['target'], target)));
+    records.push(...page.filter(({ value }) => target === null || belongsTo(value['target'], target)));
     after = page.at(-1)?.key.id;
-    if (page.length < PAGE) return found;
+    if (page.length < PAGE) return records;
   }
 }
 
-const isOf = (name: unknown, target: string): boolean =>
+const belongsTo = (name: unknown, target: string): boolean =>
   name === target || (typeof name === 'string' && targetOf(name) === target);
 
 /** Throws unless each deletion is known to be durable. */

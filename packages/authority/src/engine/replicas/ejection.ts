@@ -24,29 +24,31 @@ export class ReplicaEjection {
     const admitted = actors.flatMap(({ record }) => record?.value.admitted ?? []);
     const route = admitted[0] === undefined ? undefined : library.currentPlan(admitted[0].plan)?.route?.name;
     if (route === undefined || this.#core.machines?.of(target)?.isResponsive === false) return;
+
     const before = this.#known.get(target);
     const activations = admitted.flatMap(({ incarnation, document: { activation } }) => {
-      const word = ports.observerFor(target).read(incarnation);
-      const present = word.kind === 'seen' && word.value.activation === activation ? word.value.present : null;
+      const report = ports.observerFor(target).read(incarnation);
+      const present = report.kind === 'seen' && report.value.activation === activation ? report.value.present : null;
       // Without a report about this launch, keep the previous decision about it (I10).
       if (present === null) return before?.activations.includes(activation) === true ? [activation] : [];
       return present.fresh && present.state === 'active' ? [] : [activation];
     });
     if (before?.isSent === true && before.activations.join() === activations.join()) return;
-    const known = { activations, isSent: true };
-    this.#known.set(target, known);
+
+    const ejected = { activations, isSent: true };
+    this.#known.set(target, ejected);
     // If the router refuses the list, the observer's next report sends it again.
     const proxy = machineFor(ports, target).route;
     proxy.shun?.(route, activations).then(
-      (sent) => (known.isSent = sent.ok),
+      (sent) => (ejected.isSent = sent.ok),
       (fault: unknown) => this.#core.fault(fault, target),
     );
   }
 
   /** Sends every list again, because a router may have restarted. */
   resend(): void {
-    for (const [target, known] of this.#known) {
-      known.isSent = false;
+    for (const [target, ejected] of this.#known) {
+      ejected.isSent = false;
       this.look(target);
     }
   }

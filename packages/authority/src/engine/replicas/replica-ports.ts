@@ -7,7 +7,7 @@ import type { Journal } from '../journal.ts';
 import { type Sharing, sharedRoute } from './shared-route.ts';
 
 export interface Family extends Sharing {
-  /** The target may have further replicas. */
+  /** True if the target may have further replicas. */
   isShared(): boolean;
 }
 
@@ -25,15 +25,16 @@ export function replicaPorts(
   const target = targetOf(name);
   const real = (): MachinePorts => machineFor(ports, target);
   const running: WorkloadPort['running'] = async () => {
-    const all = await real().workload.running(target);
-    if (all.kind !== 'seen') return all;
-    const issued = await Promise.all(all.value.map(({ activation }) => journal.read('activation', activation)));
+    const launches = await real().workload.running(target);
+    if (launches.kind !== 'seen') return launches;
+    const issued = await Promise.all(launches.value.map(({ activation }) => journal.read('activation', activation)));
     // A launch that belongs to no existing replica is assigned to the first replica, which ends it.
     const owners = await Promise.all(
-      issued.map(async (one) => (one === null ? null : journal.read('target', one.value.target))),
+      issued.map(async (record) => (record === null ? null : journal.read('target', record.value.target))),
     );
-    return seen(all.value.filter((_, index) => (owners[index]?.value.target ?? target) === name));
+    return seen(launches.value.filter((_, index) => (owners[index]?.value.target ?? target) === name));
   };
+
   let shared: { readonly real: MachinePorts; readonly seen: MachinePorts } | null = null;
   function on(machineName: string): MachinePorts {
     const machine = ports.on(machineName);
@@ -63,10 +64,12 @@ function renamed<T extends object>(port: T, name: string, changes: Partial<T> = 
       if (key in changes) return Reflect.get(changes, key);
       const part: unknown = Reflect.get(port, key);
       if (typeof part === 'function') return (...args: unknown[]): unknown => part.apply(port, args.map(translate));
-      return isFurther(name) && NAMING.has(key) && part !== undefined ? renamed(part as object, name) : part;
+      return isFurther(name) && PORTS_TAKING_TARGET.has(key) && part !== undefined
+        ? renamed(part as object, name)
+        : part;
     },
   });
 }
 
 /** The fleet's ports that take a target's name. */
-const NAMING: ReadonlySet<string | symbol> = new Set<keyof FleetPorts>(['freeze', 'home']);
+const PORTS_TAKING_TARGET: ReadonlySet<string | symbol> = new Set<keyof FleetPorts>(['freeze', 'home']);

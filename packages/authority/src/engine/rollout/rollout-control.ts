@@ -29,11 +29,11 @@ export class RolloutControl implements RolloutsApi {
     const { journal, ports } = this.#core;
     const id = (await journal.read('target', target))?.value.rollouts?.[0];
     if (id === undefined) return null;
-    const [held, tx] = await Promise.all([journal.read('rollout', id), journal.read('transaction', id)]);
-    if (held === null || tx === null) return null;
-    const { base, candidate, policy, rules, shareOf, stage, decisions, begunAt } = held.value;
+    const [stored, tx] = await Promise.all([journal.read('rollout', id), journal.read('transaction', id)]);
+    if (stored === null || tx === null) return null;
+    const { base, candidate, policy, rules, shareOf, stage, decisions, begunAt } = stored.value;
     const now = moment(ports.clock);
-    const state = stateOf(held.value, tx.value);
+    const state = stateOf(stored.value, tx.value);
     const run = this.#actors.get(target)?.runs.get(id);
     const waiting = state === 'promoted' ? null : (run?.waiting ?? null);
     return {
@@ -45,9 +45,9 @@ export class RolloutControl implements RolloutsApi {
       rules,
       shareOf,
       stage,
-      revision: held.generation,
+      revision: stored.generation,
       state,
-      ...counted(held.value, state, run, now),
+      ...recentCounts(stored.value, state, run, now),
       waitingOn: waiting === null ? null : noteOf(waiting, now),
       decisions: decisions.map((decision) => ({ ...decision, at: isoAt(decision.at) })),
       refusal: 'why' in tx.value.state ? tx.value.state.why : (tx.value.result?.refusal ?? null),
@@ -66,12 +66,12 @@ export class RolloutControl implements RolloutsApi {
   async steer(steering: Steering): Promise<Outcome<SteeringReceipt>> {
     const reload = (): void => this.#actors.get(steering.target)?.invalidate();
     // A command whose reply was lost may still have been recorded.
-    const taken = await steer(this.#core, steering).catch((fault: unknown) => {
+    const receipt = await steer(this.#core, steering).catch((fault: unknown) => {
       reload();
       throw fault;
     });
-    if (taken.ok ? !taken.value.repeated : taken.refusal.code === 'intake-uncertain') reload();
-    return taken;
+    if (receipt.ok ? !receipt.value.repeated : receipt.refusal.code === 'intake-uncertain') reload();
+    return receipt;
   }
 
   /** The wait shown for a command queued behind a rollout, which may take days. */
@@ -107,7 +107,7 @@ function stateOf(record: RolloutRecord, { state, result, ended, log }: Transacti
 }
 
 /** Shows only counts that the router reported recently (I10). */
-function counted(
+function recentCounts(
   record: RolloutRecord,
   state: RolloutState,
   run: TransactionRun | undefined,

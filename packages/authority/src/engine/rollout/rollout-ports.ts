@@ -25,10 +25,10 @@ export function readRollout(
     ports.policies?.read(tx.target) ?? ({ kind: 'absent' } as const),
     isShared(tx) ? journal.read('rollout', tx.id) : null,
     ...(isInStages(tx) ? queue.slice(1) : []).map((id) => journal.read('transaction', id)),
-  ]).then(([policy, held, ...behind]) => {
-    const stop = behind.find((one) => one !== null && endsTarget(one.value.request))?.value;
+  ]).then(([policy, stored, ...behind]) => {
+    const stop = behind.find((queued) => queued !== null && endsTarget(queued.value.request))?.value;
     const further = ports.replicas?.furtherState(tx.target);
-    return { policy, record: held?.value ?? null, canShare, restartWaits, further, stop };
+    return { policy, record: stored?.value ?? null, canShare, restartWaits, further, stop };
   });
 }
 
@@ -41,6 +41,7 @@ export async function share(
   if (!shared.ok) return shared;
   const tally = (await port.tally?.(route)) ?? ({ kind: 'absent' } as const);
   if (tally.kind === 'unknown') return refused(refusal('evidence-unknown', tally.because));
+  // The router has followed the order if it has a tally exactly when a share was ordered.
   if ((tally.kind === 'absent') === (order === null)) return ok(tally.kind === 'seen' ? tally.value : null);
   return refused(refusal('evidence-unknown', `${route} ${order === null ? 'still has a' : 'has no'} share`));
 }

@@ -17,15 +17,19 @@ export function readSite(
   if (core.machines?.of(target.target)?.isResponsive === false) return null;
   if (state.phase === 'stopping' && servedSite(target) === null) {
     const routed = machineFor(core.ports, target.target).site?.isRouted(target.target);
-    return routed?.then((is) => (is ? { site: { plans: {}, link: NOT_READ, isUnrecorded: true } } : {})) ?? null;
+    return (
+      routed?.then((isRouted) => (isRouted ? { site: { plans: {}, link: NOT_READ, isUnrecorded: true } } : {})) ?? null
+    );
   }
+
   const isOfSite = (plan: Digest): boolean =>
     state.phase === 'sealing' || (state.phase === 'planned' && core.library.isStatic(plan));
   const digest =
     state.phase === 'flipping' ? state.site.plan : 'plan' in state && isOfSite(state.plan) ? state.plan : null;
   const planned = state.phase === 'planned' ? plannedSite(effects.answers)?.plan : undefined;
-  const kept = state.phase === 'planned' || state.phase === 'flipping' ? flipsOf(target).map(({ plan }) => plan) : [];
-  const digests = digest === null ? kept : [digest, ...kept];
+  const retainedPlans =
+    state.phase === 'planned' || state.phase === 'flipping' ? flipsOf(target).map(({ plan }) => plan) : [];
+  const digests = digest === null ? retainedPlans : [digest, ...retainedPlans];
   if (planned === undefined && digests.length === 0) return null;
   return readLinkAndFreeze(core, digests, planned, state.phase === 'sealing');
 }
@@ -36,7 +40,7 @@ async function readLinkAndFreeze(
   planned: StaticPlan | undefined,
   readsFreeze: boolean,
 ): Promise<Pick<DeployEvidence, 'site' | 'freeze'>> {
-  const loaded = await Promise.all(digests.map(async (one) => [one, await staticPlan(library, one)] as const));
+  const loaded = await Promise.all(digests.map(async (digest) => [digest, await staticPlan(library, digest)] as const));
   const plan = planned ?? loaded[0]?.[1];
   if (plan === undefined) throw new Error('a static release has no plan');
   const link = (await machineFor(ports, plan.target).site?.link(plan)) ?? { kind: 'absent' };

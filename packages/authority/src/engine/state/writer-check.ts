@@ -19,8 +19,8 @@ export async function checkWriters(core: EngineCore, target: string, plan: Plan)
   if (expected === null) return unknown('a transaction may be opening or locking roles');
   const writers = await lease.writers(state);
   if (writers.kind !== 'seen') return writers;
-  const strays = writers.value.filter((one) => !expected.includes(one));
-  const missing = expected.filter((one) => !writers.value.includes(one));
+  const strays = writers.value.filter((writer) => !expected.includes(writer));
+  const missing = expected.filter((writer) => !writers.value.includes(writer));
   if (strays.length + missing.length === 0) return seen([]);
 
   // Restored records may be older than what serves. So nothing is locked out if the lease names another activation, and
@@ -29,13 +29,13 @@ export async function checkWriters(core: EngineCore, target: string, plan: Plan)
   const served = plan.route === null ? absent : await route.read(plan.route.name);
   if (served.kind === 'unknown') return served;
   if ((await servingAtRest(core, target))?.join() !== expected.join()) return unknown('a transaction has begun');
-  const found = missing.map((one) => `${one} should serve, but cannot log in`);
+  const differences = missing.map((writer) => `${writer} should serve, but cannot log in`);
   for (const stray of strays) {
     const serves = served.kind === 'seen' && served.value.members.some(({ activation }) => activation === stray);
     const locked = serves ? undefined : await lease.lockOut?.(state, stray, plan.deadlines.relinquishMs);
-    found.push(`${stray} is not live, and ${locked?.ok ? 'could write until Idunn locked it out' : 'can write'}`);
+    differences.push(`${stray} is not live, and ${locked?.ok ? 'could write until Idunn locked it out' : 'can write'}`);
   }
-  return seen(found);
+  return seen(differences);
 }
 
 /** The admitted activation of each replica, in order. `null` unless all replicas are at rest. */
@@ -43,7 +43,9 @@ async function servingAtRest({ journal }: EngineCore, target: string): Promise<r
   const read = async (replica: number) => (await journal.read('target', replicaName(target, replica)))?.value;
   const first = await read(1);
   const further = await Promise.all(furtherUpTo(scaleOf(first).highest).map(read));
-  const all = [first, ...further].filter((record) => record !== undefined);
-  const isBusy = all.some((one) => one.queue.length + one.draining.length > 0 || one.restart || one.stranded);
-  return isBusy || !first?.admitted ? null : all.flatMap(({ admitted }) => admitted?.document.activation ?? []);
+  const records = [first, ...further].filter((record) => record !== undefined);
+  const isBusy = records.some(
+    (record) => record.queue.length + record.draining.length > 0 || record.restart || record.stranded,
+  );
+  return isBusy || !first?.admitted ? null : records.flatMap(({ admitted }) => admitted?.document.activation ?? []);
 }

@@ -21,15 +21,15 @@ const LOOK_AGAIN_MS = 10_000;
 const CONFIRM_MS = 1_000;
 const CODES: ReadonlySet<IncidentCode> = new Set(['policy-unreadable', 'trust-lapsed', 'trust-unjudged']);
 /** The requester recorded when a target is taken down because its build's trust has lapsed. */
-const BY = { actor: 'policy', tenant: 'local' } as const;
+const POLICY_REQUESTER = { actor: 'policy', tenant: 'local' } as const;
 
-interface Kept {
+interface CachedVerdict {
   readonly transaction: string;
   readonly plan: Digest;
   evidence: Promise<TrustEvidence | null>;
 }
 
-interface Around {
+interface TrustDeps {
   actorsOf(target: string): readonly TargetActor[];
   readonly takeOff: ReleasesApi['takeOff'];
 }
@@ -41,7 +41,7 @@ interface Around {
  */
 export class TrustWatch implements TrustQuestions {
   readonly #core: EngineCore;
-  readonly #around: Around;
+  readonly #around: TrustDeps;
   readonly #due = new Set<string>();
   /** For each target that must stop: the policy that says so, and since when. */
   readonly #stopping = new Map<string, { readonly policy: Digest; readonly sinceMs: number }>();
@@ -49,14 +49,14 @@ export class TrustWatch implements TrustQuestions {
    * For each replica in a handover, the cached verdict on its successor. Only this watch refreshes it, so the write gap
    * never waits for a check.
    */
-  readonly #kept = new Map<string, Kept>();
+  readonly #kept = new Map<string, CachedVerdict>();
   readonly #timers = new Map<string, () => void>();
   #isLooking = false;
   #unsubscribe: (() => void) | undefined;
 
-  constructor(core: EngineCore, around: Around) {
+  constructor(core: EngineCore, deps: TrustDeps) {
     this.#core = core;
-    this.#around = around;
+    this.#around = deps;
   }
 
   start(targets: Iterable<string>): void {
@@ -86,8 +86,8 @@ export class TrustWatch implements TrustQuestions {
     const plan = this.#core.ports.trust === undefined ? undefined : subjectOf(tx)?.plan;
     if (plan === undefined) return null;
     if (!('passage' in tx.state)) return this.#evidenceOf(tx.target, plan);
-    const kept = this.#kept.get(tx.target);
-    if (kept?.transaction === tx.id && kept.plan === plan) return kept.evidence;
+    const cached = this.#kept.get(tx.target);
+    if (cached?.transaction === tx.id && cached.plan === plan) return cached.evidence;
     const evidence = this.#evidenceOf(tx.target, plan);
     this.#kept.set(tx.target, { transaction: tx.id, plan, evidence });
     evidence.catch(() => this.#kept.delete(tx.target));
@@ -95,17 +95,17 @@ export class TrustWatch implements TrustQuestions {
   }
 
   async judged(uses: readonly ReleaseUse[]): Promise<readonly ReleaseUse[]> {
-    const all: ReleaseUse[] = [];
+    const judgedUses: ReleaseUse[] = [];
     for (const use of uses) {
       const trust = await this.#judge(await this.#policyOf(use.target), use.plan, true);
-      all.push(trust === null ? use : { ...use, trust });
+      judgedUses.push(trust === null ? use : { ...use, trust });
     }
-    return all;
+    return judgedUses;
   }
 
   async whyNoneTrusts(uses: readonly ReleaseUse[]): Promise<Refusal | null> {
-    const whys = (await this.judged(uses)).map(({ trust }) => (trust && 'why' in trust ? trust.why : null));
-    return whys.includes(null) ? null : (whys[0] ?? null);
+    const refusals = (await this.judged(uses)).map(({ trust }) => (trust && 'why' in trust ? trust.why : null));
+    return refusals.includes(null) ? null : (refusals[0] ?? null);
   }
 
   look(target: string): void {
@@ -137,35 +137,43 @@ export class TrustWatch implements TrustQuestions {
 
   async #lookAt(target: string): Promise<void> {
     for (const actor of this.#around.actorsOf(target)) await this.#renew(actor);
+
     const records = this.#around.actorsOf(target).flatMap(({ record }) => record?.value ?? []);
     const served = new Map(records.flatMap(servedBy).map(({ plan, build }) => [plan, build]));
     const causes = new Map<IncidentCode, string>();
     const down = records[0]?.down;
-    if (down?.actor === BY.actor && (await this.#core.journal.read('desired', target))?.value.desired === 'up') {
+    if (
+      down?.actor === POLICY_REQUESTER.actor &&
+      (await this.#core.journal.read('desired', target))?.value.desired === 'up'
+    ) {
       causes.set(
         'trust-lapsed',
         `${target} was taken down. ${down.reason} idunn up ${target} starts a build that passes.`,
       );
     }
+
     const policy = await this.#policyOf(target);
     if (policy.kind === 'unknown') causes.set('policy-unreadable', policy.because);
-    let stopRequest: Parameters<Around['takeOff']>[1] = null;
+    let stopRequest: Parameters<TrustDeps['takeOff']>[1] = null;
     for (const [plan, build] of policy.kind === 'unknown' ? [] : served) {
       const verdict = await this.#judge(policy, plan, false);
       if (verdict === null || verdict.kind === 'trusted') continue;
       const detail = `Build ${shortBuild(build)}: ${verdict.why.reason}`;
       causes.set(verdict.kind === 'unknown' ? 'trust-unjudged' : 'trust-lapsed', `${detail} ${verdict.why.remedy}`);
       // The first replica's plan goes first, because its stop ends all replicas.
-      if (verdict.kind === 'refused' && verdict.stops) stopRequest ??= { ...BY, plan, reason: detail.slice(0, 512) };
+      if (verdict.kind === 'refused' && verdict.stops)
+        stopRequest ??= { ...POLICY_REQUESTER, plan, reason: detail.slice(0, 512) };
     }
     if (this.#core.stopped) return;
+
     // An open `trust-lapsed` incident stays open while the build cannot be judged (I10).
-    const isBlind = causes.has('policy-unreadable') || causes.has('trust-unjudged');
-    this.#core.incidents.report(target, causes, 'trust', new Set(isBlind ? ['trust-lapsed'] : []));
+    const cannotJudge = causes.has('policy-unreadable') || causes.has('trust-unjudged');
+    this.#core.incidents.report(target, causes, 'trust', new Set(cannotJudge ? ['trust-lapsed'] : []));
     const mustWaitMs =
       stopRequest !== null && policy.kind === 'seen' ? this.#untilConfirmedMs(target, policy.value.digest) : 0;
     if (mustWaitMs > 0) this.#lookLater(target, mustWaitMs);
-    else if (isBlind) this.#lookLater(target);
+    else if (cannotJudge) this.#lookLater(target);
+    // `null` withdraws the stop request, either because it no longer applies or because it is not confirmed yet.
     if (stopRequest !== null || this.#stopping.delete(target))
       this.#around.takeOff(target, mustWaitMs > 0 ? null : stopRequest);
   }
@@ -179,10 +187,10 @@ export class TrustWatch implements TrustQuestions {
   }
 
   async #renew(actor: TargetActor): Promise<void> {
-    const kept = this.#kept.get(actor.target);
-    if (kept === undefined) return;
-    if (actor.record?.value.takenBy !== kept.transaction) return void this.#kept.delete(actor.target);
-    kept.evidence = Promise.resolve(await this.#evidenceOf(actor.target, kept.plan));
+    const cached = this.#kept.get(actor.target);
+    if (cached === undefined) return;
+    if (actor.record?.value.takenBy !== cached.transaction) return void this.#kept.delete(actor.target);
+    cached.evidence = Promise.resolve(await this.#evidenceOf(actor.target, cached.plan));
     actor.wake();
   }
 
@@ -195,13 +203,13 @@ export class TrustWatch implements TrustQuestions {
     return verdict && { plan, verdict };
   }
 
-  async #judge(read: Evidence<NamedPolicy>, digest: Digest, anew: boolean): Promise<TrustVerdict | null> {
-    if (read.kind === 'unknown') return { kind: 'unknown', why: policyUnreadable(read.because) };
+  async #judge(policyReading: Evidence<NamedPolicy>, digest: Digest, anew: boolean): Promise<TrustVerdict | null> {
+    if (policyReading.kind === 'unknown') return { kind: 'unknown', why: policyUnreadable(policyReading.because) };
     const { ports, library } = this.#core;
     if (ports.trust === undefined) return null;
     const plan = await library.anyPlan(digest);
     if (plan === null) throw new Error(`the plan ${digest} is not recorded`);
-    const policy = read.kind === 'seen' ? read.value : null;
+    const policy = policyReading.kind === 'seen' ? policyReading.value : null;
     return verdictOf(policy, await ports.trust.judge(policy, plan, anew));
   }
 }

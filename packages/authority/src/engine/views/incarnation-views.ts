@@ -16,7 +16,7 @@ export function incarnations(
 ): readonly IncarnationView[] {
   const shown: IncarnationView[] = [];
   const show = (role: IncarnationView['role'], subject: Deployable, activation: string | null): void => {
-    if (shown.some((one) => one.incarnation === subject.incarnation && one.role === role)) return;
+    if (shown.some((view) => view.incarnation === subject.incarnation && view.role === role)) return;
     shown.push(incarnationView(ports, actor.target, role, subject, activation, now));
   };
   if (admitted !== null) show('admitted', admitted, admitted.document.activation);
@@ -62,12 +62,12 @@ function incarnationView(
   now: Moment,
 ): IncarnationView {
   const { incarnation, release, build, revision } = subject;
-  const word = ports.observerFor(target).read(incarnation);
-  const said =
-    word.kind === 'seen' && (activation === null || word.value.activation === activation) ? word.value : null;
-  const present = said?.present ?? null;
-  const ready = said?.ready ?? null;
-  // Observed on the monotonic clock, shown on the wall clock of now.
+  const reading = ports.observerFor(target).read(incarnation);
+  const report =
+    reading.kind === 'seen' && (activation === null || reading.value.activation === activation) ? reading.value : null;
+  const present = report?.present ?? null;
+  const ready = report?.ready ?? null;
+  // The observer's times are monotonic, so they are converted by the current wall clock.
   const observedAt = (atMs: number): string => isoAtMs(atMs, now);
   return {
     incarnation,
@@ -84,6 +84,6 @@ function incarnationView(
             fresh: present.fresh,
           },
     ready: ready === null ? null : { receipt: ready.receipt, observedAt: observedAt(ready.observedAtMs) },
-    disagreements: said?.disagreements ?? [],
+    disagreements: report?.disagreements ?? [],
   };
 }

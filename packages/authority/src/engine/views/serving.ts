@@ -7,26 +7,27 @@ import type { ServingTarget } from '../target-api.ts';
 
 /** Lists the targets that are up. It reads only the engine's memory, so it can be called every few seconds. */
 export function servingTargets({ ports }: EngineCore, actors: Iterable<TargetActor>): readonly ServingTarget[] {
-  const found = new Map<string, ServingTarget>();
+  const byTarget = new Map<string, ServingTarget>();
   for (const actor of actors) {
     const record = actor.record?.value;
     const served = record && (record.admitted ?? servedSite(record));
     if (!served) continue;
     const target = targetOf(actor.target);
-    const known = found.get(target);
-    const replicas = [...(known?.replicas ?? [])];
+    const earlier = byTarget.get(target);
+    const replicas = [...(earlier?.replicas ?? [])];
     if (record.admitted !== null) {
       const { activation } = record.admitted.document;
-      const word = actor.standing && ports.observerFor(target).read(record.admitted.incarnation);
-      const state = word?.kind === 'seen' && word.value.activation === activation ? word.value.present?.state : null;
+      const report = actor.standing && ports.observerFor(target).read(record.admitted.incarnation);
+      const state =
+        report?.kind === 'seen' && report.value.activation === activation ? report.value.present?.state : null;
       const isWell = state === 'active' ? true : state === 'degraded' ? false : null;
       const ends = actor.restarts.endsOf(activation);
       const gone = isStalled(actor) ? 'stalled' : actor.restarts.isGone && 'gone';
       replicas.push({ replica: replicaIn(actor.target), activation, isWell, ends, ...(gone && { gone }) });
     }
-    found.set(target, { target, plan: known && isFurther(actor.target) ? known.plan : served.plan, replicas });
+    byTarget.set(target, { target, plan: earlier && isFurther(actor.target) ? earlier.plan : served.plan, replicas });
   }
-  return [...found.values()];
+  return [...byTarget.values()];
 }
 
 function isStalled({ restarts, runs, record }: TargetActor): boolean {

@@ -9,7 +9,7 @@ import { pathBelow } from './find.ts';
 
 const NEVER_SENT = new Set(['.git', '.ssh', '.gnupg', '.aws', SERVICES_FILE]);
 const LIMITS = { files: 20_000, bytes: 256 * 1_024 ** 2 };
-/** A writable directory with more files is not configuration. */
+/** A writable directory with more files than this counts as data, not as configuration. */
 const CONFIGURATION_FILES_LIMIT = 1_000;
 /** Matches the usual file names of databases, logs and a proxy's certificate store. */
 const DATA_FILE =
@@ -19,7 +19,7 @@ export interface FolderContents {
   readonly files: ReadonlyMap<string, { readonly mode: StoredFile['mode']; readonly bytes: Buffer }>;
   /** The mounted paths that were left out as data, and are not empty. */
   readonly data: readonly string[];
-  /** The env files that Docker would have got, and that no variable of the service replaces. */
+  /** The env files that were left out although Docker would have received them. No variable replaces their values. */
   readonly envFiles: readonly string[];
   /** The mounted paths, the build contexts and the single files that the project names. */
   readonly roots: readonly { readonly path: string; readonly isWritable: boolean; readonly exists: boolean }[];
@@ -36,62 +36,73 @@ export const isWithin = (path: string, top: string): boolean => top === '.' || `
  */
 export function collectFolder(top: string, project: FoundProjectFiles, sent: readonly string[]): FolderContents {
   const folder = new Folder(top, pathsOf(project));
-  const use = folderUse(project, (path) => folder.text(path));
-  const named = [...use.files, ...use.mounts.map(({ path }) => path)];
+  const usage = folderUse(project, (path) => folder.text(path));
+  const namedPaths = [...usage.files, ...usage.mounts.map(({ path }) => path)];
   const wasSent = ({ path, isConfiguration }: FolderMount): boolean =>
-    isConfiguration && sent.some((one) => isWithin(one, path) && !named.includes(one));
-  const isSources = ({ path }: FolderMount): boolean => path === '.' || use.builds.some((one) => one.context === path);
-  const data = use.mounts.filter((one) => !wasSent(one) && !isSources(one) && holdsData(folder, one));
+    isConfiguration && sent.some((one) => isWithin(one, path) && !namedPaths.includes(one));
+  const isSourceTree = ({ path }: FolderMount): boolean =>
+    path === '.' || usage.builds.some((one) => one.context === path);
+  const data = usage.mounts.filter((one) => !wasSent(one) && !isSourceTree(one) && holdsData(folder, one));
   const leftOut = new Set(data.map(({ path }) => path).filter((path) => !folder.isEmpty(path)));
+
   const entries = new Map<string, Stats>();
   // A data file that is mounted by itself is sent empty. If it were missing, Docker would mount a directory.
-  const blanks: string[] = [];
+  const emptyFiles: string[] = [];
   const envFiles = new Set<string>();
-  function take(root: string, rules: Ignoring = ignoring('')): void {
+  function collectUnder(root: string, rules: Ignoring = ignoring('')): void {
+    // An ignored directory is still entered if the rules have exceptions, which may include a file inside it again.
     const skips = ([path, status]: Entry): boolean =>
       NEVER_SENT.has(posix.basename(path)) ||
-      use.secrets.includes(path) ||
+      usage.secrets.includes(path) ||
       data.some((one) => one.path === path) ||
       (path !== root && rules.ignores(posix.relative(root, path)) && !(status.isDirectory() && rules.hasExceptions));
     for (const [path, status] of folder.walk(root, skips)) {
-      const isWritten = DATA_FILE.test(path) && use.mounts.some((one) => one.isWritable && isWithin(path, one.path));
-      if (isWritten && status.size > 0) leftOut.add(path);
+      const isDataFile = DATA_FILE.test(path) && usage.mounts.some((one) => one.isWritable && isWithin(path, one.path));
+      if (isDataFile && status.size > 0) leftOut.add(path);
       if (isEnvFile(path)) envFiles.add(path);
-      else if (!isWritten) entries.set(path, status);
-      else if (path === root) blanks.push(path);
+      else if (!isDataFile) entries.set(path, status);
+      else if (path === root) emptyFiles.push(path);
       if (entries.size > LIMITS.files) throw new Error(`with ${root}, it has more than ${LIMITS.files} files`);
     }
   }
-  for (const { context, dockerfile } of use.builds) {
+
+  for (const { context, dockerfile } of usage.builds) {
     const ignoreFiles = [`${dockerfile}.dockerignore`, posix.join(context, '.dockerignore')];
-    take(context, ignoring(ignoreFiles.map((path) => folder.text(path)).find((text) => text !== undefined) ?? ''));
-    for (const path of ignoreFiles) take(path);
+    collectUnder(
+      context,
+      ignoring(ignoreFiles.map((path) => folder.text(path)).find((text) => text !== undefined) ?? ''),
+    );
+    for (const path of ignoreFiles) collectUnder(path);
   }
   // Leave out a mount inside a data directory too: one container may mount read-only what another writes its data to.
   const isInData = (path: string): boolean =>
     data.some((one) => isWithin(path, one.path)) && folder.status(path)?.isFile() !== true;
-  for (const { path } of use.mounts) if (!isInData(path)) take(path);
-  for (const path of use.files) take(path);
+  for (const { path } of usage.mounts) if (!isInData(path)) collectUnder(path);
+  for (const path of usage.files) collectUnder(path);
+
   const bytes = [...entries.values()].reduce((sum, { size }) => sum + size, 0);
   if (bytes > LIMITS.bytes) throw new Error(`its files have more than ${LIMITS.bytes / 1_024 ** 2} MiB`);
+
   // Drop a link to a directory if files were collected through it, because those files take its place.
-  const isPassed = ([path, status]: Entry): boolean =>
+  const isTraversedLink = ([path, status]: Entry): boolean =>
     status.isSymbolicLink() && [...entries.keys()].some((other) => other.startsWith(`${path}/`));
-  const kept = [...entries].filter((entry) => !isPassed(entry));
-  const files = new Map(kept.map((entry) => [entry[0], folder.read(entry)]));
-  for (const path of blanks) files.set(path, { mode: '100644', bytes: Buffer.alloc(0) });
-  const readOnly = [...use.builds.map(({ context }) => context), ...use.files].map((path) => ({
+  const entriesToSend = [...entries].filter((entry) => !isTraversedLink(entry));
+  const files = new Map(entriesToSend.map((entry) => [entry[0], folder.read(entry)]));
+  for (const path of emptyFiles) files.set(path, { mode: '100644', bytes: Buffer.alloc(0) });
+
+  const readOnly = [...usage.builds.map(({ context }) => context), ...usage.files].map((path) => ({
     path,
     isWritable: false,
   }));
   return {
     files,
     data: [...leftOut],
-    envFiles: [...envFiles].filter((path) => path !== '.env' && !named.includes(path)),
-    roots: [...use.mounts, ...readOnly].map((root) => ({ ...root, exists: folder.status(root.path) !== undefined })),
+    envFiles: [...envFiles].filter((path) => path !== '.env' && !namedPaths.includes(path)),
+    roots: [...usage.mounts, ...readOnly].map((root) => ({ ...root, exists: folder.status(root.path) !== undefined })),
   };
 }
 
+/** Whether a mount is a directory of data that containers write. Such a directory is not sent. */
 function holdsData(folder: Folder, { path, isWritable, isConfiguration }: FolderMount): boolean {
   if (!isWritable || folder.status(path)?.isDirectory() !== true) return false;
   if (!isConfiguration) return true;

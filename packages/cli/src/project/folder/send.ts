@@ -15,7 +15,10 @@ interface SendOptions {
   /** Set when the files are sent only for a plan, so that a later plain `up` does not deploy this version. */
   readonly preview?: boolean;
   readonly dialogue: Dialogue | null;
-  /** The files of `--compose`, in place of the binding's. Without them, an edit made in the page is never replaced. */
+  /**
+   * The files that `--compose` names, which override the binding's. Only if they are given may the upload replace an
+   * edit that was made in the dashboard.
+   */
   readonly named?: FoundProjectFiles;
 }
 
@@ -30,39 +33,44 @@ export async function sendFolder(
   const stored = await client.readProject(target);
   if (!stored.ok) return stored;
   const { commit: parent, files: before, namedFiles, isFromPage, texts } = stored.value;
-  const project = named ?? (await projectOf(folder, namedFiles));
+  const project = named ?? (await projectFiles(folder, namedFiles));
   const contents = collect(folder, project, before);
   if (!contents.ok) return contents;
   const { data, envFiles, roots } = contents.value;
-  const found = Array.from(contents.value.files, ([path, file]) => ({ path, ...file, id: blobIdOf(file.bytes) }));
+
+  const localFiles = Array.from(contents.value.files, ([path, file]) => ({ path, ...file, id: blobIdOf(file.bytes) }));
   // Keep the stored files of paths that are missing here: a newer compose file may come without the configuration.
-  const kept = before.filter(({ path }) => roots.some((root) => !root.exists && isWithin(path, root.path)));
-  const files = [...found, ...kept];
+  const storedOnly = before.filter(({ path }) => roots.some((root) => !root.exists && isWithin(path, root.path)));
+  const files = [...localFiles, ...storedOnly];
   const changed = changedPaths(before, files);
   if (data.length > 0)
     say(`Taken for data, and not sent: ${data.join(', ')}. To send configuration, mount it with :ro.`);
   if (envFiles.length > 0)
     say(`warning: ${envFiles.join(', ')} is not sent. Pass its values as build args or variables.`);
-  if (kept.length > 0) say(`Not in this folder, and kept as stored: ${someFiles(kept.map(({ path }) => path))}.`);
+  if (storedOnly.length > 0)
+    say(`Not in this folder, and kept as stored: ${someFiles(storedOnly.map(({ path }) => path))}.`);
   if (changed.length === 0) return answered(parent);
+
   const replacesEdit = isFromPage && !preview && texts.some(({ path }) => changed.includes(path));
   if (replacesEdit && named === undefined) {
     const flags = texts.map(({ path }) => `--compose ${path}`).join(' ');
     const remedy = `Copy the page’s text into this folder. To replace it instead, add: ${flags}`;
     return declined('push-repository-unusable', `${target} was last edited in the page, and differs here`, remedy);
   }
-  const others = roots.filter(({ path }) => !pathsOf(project).includes(path));
+
+  const otherRoots = roots.filter(({ path }) => !pathsOf(project).includes(path));
   const doubts = [
-    ...doubtsAbout(folder, others, before, changed, preview),
+    ...doubtsAbout(folder, otherRoots, before, changed, preview),
     ...(replacesEdit ? ['This replaces the text that was saved in the page.'] : []),
   ];
   const agreed = await agreeTo(doubts, dialogue);
   if (!agreed.ok) return agreed;
-  const known = new Set(before.map(({ id }) => id));
+
+  const storedIds = new Set(before.map(({ id }) => id));
   const { commit, pack } = packSnapshot({
     parent,
     files,
-    contents: found.filter(({ id }) => !known.has(id)).map(({ bytes }) => bytes),
+    contents: localFiles.filter(({ id }) => !storedIds.has(id)).map(({ bytes }) => bytes),
     author: 'folder',
     subject: printable(`${before.length === 0 ? 'Add' : 'Change'} ${someFiles(changed)}`),
     atMs: systemClock().wallMs(),
@@ -87,14 +95,16 @@ function doubtsAbout(
   const added = changed.filter((path) => !stored.has(path));
   // The root `.` always has a stored file, the compose file. Treat it as new anyway, so that each added file counts.
   const isNew = (root: string): boolean => root === '.' || !before.some(({ path }) => isWithin(path, root));
-  const fresh = new Set(
-    roots.flatMap(({ path }) => (isNew(path) && added.some((one) => isWithin(one, path)) ? path : [])),
+  const newRoots = new Set(
+    roots.flatMap(({ path }) => (isNew(path) && added.some((file) => isWithin(file, path)) ? path : [])),
   );
-  const isWritten = (path: string): boolean => roots.some((root) => root.isWritable && isWithin(path, root.path));
-  const replaced = preview || before.length === 0 ? [] : changed.filter(isWritten);
-  const names = fresh.has('.') ? 'all' : [...fresh].join(', ');
+
+  const isInWritableMount = (path: string): boolean =>
+    roots.some((root) => root.isWritable && isWithin(path, root.path));
+  const replaced = preview || before.length === 0 ? [] : changed.filter(isInWritableMount);
+  const names = newRoots.has('.') ? 'all' : [...newRoots].join(', ');
   return [
-    ...(fresh.size > 0 ? [`The project gets ${names} of ${top}, unencrypted. New: ${someFiles(added)}.`] : []),
+    ...(newRoots.size > 0 ? [`The project gets ${names} of ${top}, unencrypted. New: ${someFiles(added)}.`] : []),
     ...(replaced.length > 0 ? [`This replaces what a container may have written to ${someFiles(replaced)}.`] : []),
   ];
 }
@@ -108,7 +118,7 @@ async function agreeTo(doubts: readonly string[], dialogue: Dialogue | null): Pr
   return !agreed.ok || agreed.value ? agreed : stopped();
 }
 
-async function projectOf(folder: ProjectClone, named: readonly string[]): Promise<FoundProjectFiles> {
+async function projectFiles(folder: ProjectClone, named: readonly string[]): Promise<FoundProjectFiles> {
   const dockerfile = named.find(isDockerfile);
   if (dockerfile !== undefined) return { files: [], dockerfile };
   if (named.length > 0) return { files: named };
@@ -132,7 +142,7 @@ function collect(
 
 function changedPaths(before: readonly StoredFile[], after: readonly StoredFile[]): readonly string[] {
   const versions = Map.groupBy([...after, ...before], ({ path }) => path);
-  return [...versions].flatMap(([path, [one, other]]) =>
-    one?.id === other?.id && one?.mode === other?.mode ? [] : path,
+  return [...versions].flatMap(([path, [first, second]]) =>
+    first?.id === second?.id && first?.mode === second?.mode ? [] : path,
   );
 }

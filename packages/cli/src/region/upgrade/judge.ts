@@ -1,3 +1,4 @@
+// Decides the order in which a region's members are upgraded, and whether a member works again afterwards.
 import type { RegionAnswer, RegionMachineAnswer, Upgrade } from '@idunn/client';
 import { nameOf } from '@idunn/install/upgrade';
 
@@ -26,13 +27,17 @@ export function whyNotBack(before: RegionAnswer, now: RegionAnswer): string | nu
     const why = now.bucket.problem ?? now.troubles[0]?.detail ?? 'it has sent no heartbeat';
     return `it takes no part in the region: ${why}`;
   }
-  for (const was of before.services.filter(({ home, state }) => home === now.machine && state === 'serving')) {
-    const is = now.services.find(({ service }) => service === was.service);
-    if (is === undefined) return `it does not know ${was.service}`;
-    if (is.wanted === 'down') continue;
-    if (is.state !== 'serving') return `${is.service} is ${is.state}`;
-    const [wasCopied, isCopied] = [was, is].map((one) => one.copiedAgoMs !== null && one.copyProblem === null);
-    if (wasCopied && !isCopied) return `${is.service} is not copied${is.copyProblem ? `: ${is.copyProblem}` : ''}`;
+
+  for (const earlier of before.services.filter(({ home, state }) => home === now.machine && state === 'serving')) {
+    const current = now.services.find(({ service }) => service === earlier.service);
+    if (current === undefined) return `it does not know ${earlier.service}`;
+    if (current.wanted === 'down') continue;
+    if (current.state !== 'serving') return `${current.service} is ${current.state}`;
+    const [wasCopied, isCopied] = [earlier, current].map(
+      (snapshot) => snapshot.copiedAgoMs !== null && snapshot.copyProblem === null,
+    );
+    if (wasCopied && !isCopied)
+      return `${current.service} is not copied${current.copyProblem ? `: ${current.copyProblem}` : ''}`;
   }
   return null;
 }

@@ -18,13 +18,13 @@ export interface RegionUpgradeOptions extends MemberOptions, MemberWays {
 }
 
 /** How long one step waits for a move, for another upgrade, or for a member to come back. */
-const PATIENCE_MS = 300_000;
-const LOOK_MS = 1_000;
+const WAIT_LIMIT_MS = 300_000;
+const POLL_MS = 1_000;
 /** Each retry is a login, and a firewall may block a client that connects more often. */
 const RETRY_MS = 7_000;
-const PASSING: ReadonlySet<string> = new Set(['move-open', 'upgrade-running']);
+const TRANSIENT_CODES: ReadonlySet<string> = new Set(['move-open', 'upgrade-running']);
 
-/** `idunn region upgrade [PACKAGE]`. It stores nothing: a second run finds from the members what is left to do. */
+/** `idunn region upgrade [PACKAGE]`. It stores no progress: a second run asks the members what is left to do. */
 export async function regionUpgrade(
   environment: Environment,
   spec: string | undefined,
@@ -35,26 +35,28 @@ export async function regionUpgrade(
   const { client, json } = opened.value;
   const view = await client.region();
   if (!view.ok) return refuse(environment, json, view.refusal);
-  using open = new DisposableStack();
-  const run = new RegionUpgrader(opened.value, view.value, spec, options);
-  const ended = await run.toTheEnd(open);
+  using connections = new DisposableStack();
+  const upgrader = new RegionUpgrader(opened.value, view.value, spec, options);
+  const ended = await upgrader.toTheEnd(connections);
+
   const answer: RegionUpgrade = {
     schema: 'idunn.region-upgrade/v1',
     region: view.value.name,
-    members: view.value.machines.map(({ name }) => ({ name, upgrade: run.upgrades.get(name) ?? null })),
-    floor: run.floor,
+    members: view.value.machines.map(({ name }) => ({ name, upgrade: upgrader.upgrades.get(name) ?? null })),
+    floor: upgrader.floor,
     refusal: ended.ok ? null : ended.refusal,
   };
   if (json) printJson(environment, answer);
   else if (!ended.ok) refuse(environment, false, ended.refusal);
+
   if (ended.ok) return EXIT.done;
-  const outcomes = [...run.upgrades.values()].map(({ outcome }) => outcome);
+  const outcomes = [...upgrader.upgrades.values()].map(({ outcome }) => outcome);
   if (outcomes.includes('rolled-back')) return EXIT.rolledBack;
   return outcomes.includes('done') || outcomes.includes('failed') ? EXIT.failed : exitOfRefusal(ended.refusal);
 }
 
 /** Names the member in a refusal. */
-const on = <T>(name: string, answer: Answer<T>): Answer<T> =>
+const withMemberName = <T>(name: string, answer: Answer<T>): Answer<T> =>
   answer.ok ? answer : { ok: false, refusal: { ...answer.refusal, reason: `${name}: ${answer.refusal.reason}` } };
 
 class RegionUpgrader {
@@ -74,14 +76,15 @@ class RegionUpgrader {
     this.floor = view.floor ?? 1;
   }
 
-  async toTheEnd(open: DisposableStack): Promise<Answer<unknown>> {
-    const members = await this.#reachAll(open);
+  async toTheEnd(connections: DisposableStack): Promise<Answer<unknown>> {
+    const members = await this.#reachAll(connections);
     if (!members.ok) return members;
     const checked = await this.#checkAll(members.value);
     if (!checked.ok) return checked;
     if (this.#options.check === true) return answered(this.#say('Every member passed. Nothing has changed.'));
+
     for (const member of members.value) {
-      const upgraded = on(member.name, await this.#upgrade(member));
+      const upgraded = withMemberName(member.name, await this.#upgrade(member));
       if (!upgraded.ok) return upgraded;
     }
     const different = differentVersions(this.upgrades);
@@ -94,21 +97,25 @@ class RegionUpgrader {
     printLines(json ? environment.err : environment.out, [printable(line)]);
   }
 
-  async #reachAll(open: DisposableStack): Promise<Answer<ReachedMember[]>> {
+  async #reachAll(connections: DisposableStack): Promise<Answer<ReachedMember[]>> {
     const view = this.#view;
     if (view.bucket.problem !== null || view.machines.length === 0) {
       return decline('bucket-unreachable', `The members cannot be listed: ${view.bucket.problem ?? 'no answer yet'}.`);
     }
-    const stranger = [...(this.#options.ssh?.keys() ?? [])].find(
-      (name) => !view.machines.some((one) => one.name === name),
+    const unknownMember = [...(this.#options.ssh?.keys() ?? [])].find(
+      (name) => !view.machines.some((listed) => listed.name === name),
     );
-    if (stranger !== undefined) return decline('member-unknown', `The region has no member ${stranger}.`);
+    if (unknownMember !== undefined) return decline('member-unknown', `The region has no member ${unknownMember}.`);
     for (const { name } of view.machines.filter(({ state }) => state === 'ended')) {
       this.#say(`${name}  is off, and left out. When it is back, install the version there and run idunn upgrade.`);
     }
+
     const members: ReachedMember[] = [];
     for (const machine of upgradeOrder(view)) {
-      const member = on(machine.name, await reachMember(this.#context, { view, machine }, this.#options, open));
+      const member = withMemberName(
+        machine.name,
+        await reachMember(this.#context, { view, machine }, this.#options, connections),
+      );
       if (!member.ok) return member;
       members.push(member.value);
     }
@@ -119,19 +126,20 @@ class RegionUpgrader {
   async #checkAll(members: readonly ReachedMember[]): Promise<Answer<unknown>> {
     const from = this.#spec === undefined ? null : await packageAt(this.#spec, this.#context.environment.directory);
     if (from?.ok === false) return from;
-    const then = this.#options.check === true ? 'check' : 'install';
+    const action = this.#options.check === true ? 'check' : 'install';
     for (const member of members) {
-      this.#say(`${member.name}  ${from === null ? 'checking its installed command' : `${then}ing ${this.#spec}`}`);
+      this.#say(`${member.name}  ${from === null ? 'checking its installed command' : `${action}ing ${this.#spec}`}`);
       const checked = await this.#step(member, () =>
-        from === null ? upgradeOn(member, ['--check']) : prepareOn(member, from.value, then),
+        from === null ? upgradeOn(member, ['--check']) : prepareOn(member, from.value, action),
       );
-      if (!checked.ok) return on(member.name, checked);
+      if (!checked.ok) return withMemberName(member.name, checked);
       for (const line of renderChanges(checked.value.changes ?? [])) this.#say(`${member.name}${line}`);
     }
+
     // Compare versions only if an upgrade is pending. Members that run from clones never have the same build, and the
     // region's floor must still rise once all of them are upgraded.
-    const changes = [...this.upgrades.values()].some(({ outcome }) => outcome === 'checked');
-    const different = from === null && changes ? differentVersions(this.upgrades) : null;
+    const hasPendingUpgrade = [...this.upgrades.values()].some(({ outcome }) => outcome === 'checked');
+    const different = from === null && hasPendingUpgrade ? differentVersions(this.upgrades) : null;
     if (different === null) return answered(null);
     return decline('versions-differ', `The installed commands differ: ${different}.`);
   }
@@ -142,26 +150,30 @@ class RegionUpgrader {
     const before = await client.region();
     const words = [...(this.#spec === undefined ? [] : ['--named']), ...(reason ? [`--reason=${reason}`] : [])];
     const checked = this.upgrades.get(name);
-    const isThere = checked?.outcome === 'unchanged';
-    if (!isThere) this.#say(`${name}  upgrading; its services go on`);
-    const upgraded = isThere ? answered(checked) : await this.#step(member, () => upgradeOn(member, words));
+    const isUpToDate = checked?.outcome === 'unchanged';
+    if (!isUpToDate) this.#say(`${name}  upgrading; its services go on`);
+    const upgraded = isUpToDate ? answered(checked) : await this.#step(member, () => upgradeOn(member, words));
     if (!upgraded.ok) return upgraded;
+
     const { outcome, refusal, outdated, to } = upgraded.value;
     if (refusal !== null) {
       const state = outcome === 'rolled-back' ? 'runs its former version again' : 'has no daemon';
       this.#say(`${name}  ${nameOf(to)} did not come up. ${name} ${state}, and the upgrade stops here.`);
       return { ok: false, refusal };
     }
+
     // Tolerate an outdated observer: a freeze can block its replacement, and the other members do not depend on it.
-    const old = outdated.filter((helper) => helper !== OBSERVER);
-    if (old.length > 0) return decline('member-upgrade-failed', `Not yet replaced: ${old.join(', ')}.`);
-    const back = await this.#patiently(name, LOOK_MS, null, async () => {
+    const outdatedHelpers = outdated.filter((helper) => helper !== OBSERVER);
+    if (outdatedHelpers.length > 0)
+      return decline('member-upgrade-failed', `Not yet replaced: ${outdatedHelpers.join(', ')}.`);
+
+    const recovered = await this.#patiently(name, POLL_MS, null, async () => {
       const now = await client.region();
       const why = now.ok ? whyNotBack(before.ok ? before.value : this.#view, now.value) : now.refusal.reason;
       return why === null ? now : decline('member-upgrade-failed', why);
     });
-    if (back.ok) this.#say(`${name}  runs ${nameOf(to)}${isThere ? ' already' : ''}`);
-    return back;
+    if (recovered.ok) this.#say(`${name}  runs ${nameOf(to)}${isUpToDate ? ' already' : ''}`);
+    return recovered;
   }
 
   async #raiseFloor(): Promise<Answer<unknown>> {
@@ -173,6 +185,7 @@ class RegionUpgrader {
     if (this.#options.keepFloor === true) {
       return answered(this.#say('Each can still return with idunn upgrade --back. To finish: idunn region upgrade'));
     }
+
     const raised = await client.askRegion({ action: 'raise-floor', ...reasonIn(this.#options) });
     if (!raised.ok) return raised;
     this.floor = Number(raised.value.subject);
@@ -180,12 +193,12 @@ class RegionUpgrader {
   }
 
   async #step({ name }: ReachedMember, run: () => Promise<Answer<Upgrade>>): Promise<Answer<Upgrade>> {
-    const answer = await this.#patiently(name, RETRY_MS, PASSING, run);
+    const answer = await this.#patiently(name, RETRY_MS, TRANSIENT_CODES, run);
     if (answer.ok) this.upgrades.set(name, answer.value);
     return answer;
   }
 
-  /** Repeats `ask` while it is refused with one of the codes, or with any if they are `null`. */
+  /** Repeats `ask` until the time limit, while it is refused with one of `codes`. `null` retries every refusal. */
   async #patiently<T>(
     name: string,
     everyMs: number,
@@ -193,12 +206,12 @@ class RegionUpgrader {
     ask: () => Promise<Answer<T>>,
   ): Promise<Answer<T>> {
     const { environment } = this.#context;
-    const untilMs = environment.nowMs() + PATIENCE_MS;
-    for (let said = ''; ; await pause(environment, everyMs)) {
+    const untilMs = environment.nowMs() + WAIT_LIMIT_MS;
+    for (let lastReason = ''; ; await pause(environment, everyMs)) {
       const answer = await ask();
       if (answer.ok || codes?.has(answer.refusal.code) === false || environment.nowMs() > untilMs) return answer;
-      if (answer.refusal.reason !== said) this.#say(`${name}  waiting: ${answer.refusal.reason}`);
-      said = answer.refusal.reason;
+      if (answer.refusal.reason !== lastReason) this.#say(`${name}  waiting: ${answer.refusal.reason}`);
+      lastReason = answer.refusal.reason;
     }
   }
 }

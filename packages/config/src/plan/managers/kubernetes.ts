@@ -41,12 +41,19 @@ export function withPodEndpoint(launch: LaunchContract): LaunchContract {
   return { ...launch, endpoint: { protocol, host, fromPort: port, toPort: port } };
 }
 
-/** The same program in a container on this machine, for a rehearsal. A launch for no cluster stays as it is. */
-export function inLocalContainer<Asked extends { readonly launch: LaunchContract }>(asked: Asked): Asked {
-  const pod = podContractOf(asked.launch);
-  if (pod === null) return asked;
+/** Turns a pod's launch into that of a local container, for a rehearsal. Any other launch is returned unchanged. */
+export function inLocalContainer<Asked extends { readonly launch: LaunchContract }>(request: Asked): Asked {
+  const pod = podContractOf(request.launch);
+  if (pod === null) return request;
   const { scratch, port, writable } = pod;
-  const kept = { scratch, ...(port !== undefined && { port }), ...(writable && { writable }) };
-  const manager = { driver: 'container', network: 'bridge', mounts: [], devices: [], stores: [], ...kept } as const;
-  return { ...asked, launch: { ...asked.launch, manager } };
+  const podSettings = { scratch, ...(port !== undefined && { port }), ...(writable && { writable }) };
+  const manager = {
+    driver: 'container',
+    network: 'bridge',
+    mounts: [],
+    devices: [],
+    stores: [],
+    ...podSettings,
+  } as const;
+  return { ...request, launch: { ...request.launch, manager } };
 }

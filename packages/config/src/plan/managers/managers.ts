@@ -20,7 +20,7 @@ const PLANNINGS: Partial<Record<Binding['workload']['driver'], ManagerPlanning>>
 export const isManaged = ({ workload, compose }: Binding): boolean =>
   PLANNINGS[workload.driver] !== undefined || compose !== undefined;
 
-/** What the binding's process manager cannot do. */
+/** Reports what the recipe or the binding asks for, but the binding's process manager cannot do. */
 export function checkManager(inputs: ManagerInputs): readonly ConfigFault[] {
   const { asked, bound } = inputs;
   const { driver } = bound.binding.workload;

@@ -12,23 +12,24 @@ const UPLOADS_AT_ONCE = 4;
 
 /** `POST /v1/targets/:target/artifacts?bytes=N`: keeps a prebuilt artifact for an `up` that names its digest. */
 export function artifactsRoute(server: FastifyInstance, parts: Pick<ApiParts, 'keepUpload'>, knows: KnowsTarget): void {
-  const underWay = new Set<{ readonly target: string }>();
+  const activeUploads = new Set<{ readonly target: string }>();
   const route = { ...routeOf('uploadArtifact'), limitBytes: PREBUILT_LIMIT_BYTES };
   uploadRoute<ArtifactUploaded>(server, route, async ({ request, bytes }) => {
     const { target = '' } = request.params;
     const known = await knows(target);
     if (!known.ok) return known;
-    if ([...underWay].filter((one) => one.target === target).length >= UPLOADS_AT_ONCE) {
+    if ([...activeUploads].filter((upload) => upload.target === target).length >= UPLOADS_AT_ONCE) {
       const remedy = 'Repeat the command when one of them has ended.';
       return refused(refusal('queue-full', `${UPLOADS_AT_ONCE} uploads for ${target} are under way.`, { remedy }));
     }
-    const own = { target };
-    underWay.add(own);
+
+    const thisUpload = { target };
+    activeUploads.add(thisUpload);
     try {
-      const kept = await parts.keepUpload(target, bytes, Number(request.query['bytes'] ?? 0));
-      return kept.ok ? ok({ schema: 'idunn.uploaded-artifact/v1', target, ...kept.value }) : kept;
+      const stored = await parts.keepUpload(target, bytes, Number(request.query['bytes'] ?? 0));
+      return stored.ok ? ok({ schema: 'idunn.uploaded-artifact/v1', target, ...stored.value }) : stored;
     } finally {
-      underWay.delete(own);
+      activeUploads.delete(thisUpload);
     }
   });
 }

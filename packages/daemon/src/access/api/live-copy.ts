@@ -7,7 +7,7 @@ const CHARACTERS_IN_A_MESSAGE = 256 * 1024;
 /** A client that is further behind than this many removals gets the full status again. */
 const KEPT_REMOVALS = 1_000;
 
-interface Kept<T> {
+interface Versioned<T> {
   readonly value: T;
   readonly text: string;
   readonly version: number;
@@ -17,8 +17,8 @@ interface Kept<T> {
 export class LiveCopy {
   #version = 0;
   #oldestResumable = 0;
-  #fleet: Kept<DeepReadonly<FleetStatus>> | undefined;
-  readonly #targets = new Map<string, Kept<ReadTarget>>();
+  #fleet: Versioned<DeepReadonly<FleetStatus>> | undefined;
+  readonly #targets = new Map<string, Versioned<ReadTarget>>();
   readonly #removed = new Map<string, number>();
 
   get version(): number {
@@ -33,16 +33,18 @@ export class LiveCopy {
     this.#fleet = this.#keep(this.#fleet, fleet);
   }
 
-  /** Stores the `found` targets, and removes the `asked` targets that were not found. */
-  setTargets(asked: readonly string[], found: readonly ReadTarget[]): void {
-    for (const one of found) {
-      this.#targets.set(one.target, this.#keep(this.#targets.get(one.target), one));
-      this.#removed.delete(one.target);
+  /** Stores the `found` targets, and removes the `queried` targets that were not found. */
+  setTargets(queried: readonly string[], found: readonly ReadTarget[]): void {
+    for (const status of found) {
+      this.#targets.set(status.target, this.#keep(this.#targets.get(status.target), status));
+      this.#removed.delete(status.target);
     }
+
     const present = new Set(found.map(({ target }) => target));
-    for (const target of asked) {
+    for (const target of queried) {
       if (!present.has(target) && this.#targets.delete(target)) this.#removed.set(target, ++this.#version);
     }
+
     for (const [target, version] of this.#removed) {
       if (this.#removed.size <= KEPT_REMOVALS) break;
       this.#removed.delete(target);
@@ -50,13 +52,13 @@ export class LiveCopy {
     }
   }
 
-  /** The messages that update a client from version `known`, or from nothing if that is `null`. Never empty. */
-  since(known: number | null, at: string): DeepReadonly<LiveMessage>[] {
-    const reset = known === null || known < this.#oldestResumable || known > this.#version;
-    const isNew = (version: number): boolean => reset || version > known;
+  /** The messages that update a client from `clientVersion`, or from nothing if that is `null`. Never empty. */
+  since(clientVersion: number | null, at: string): DeepReadonly<LiveMessage>[] {
+    const reset = clientVersion === null || clientVersion < this.#oldestResumable || clientVersion > this.#version;
+    const isNew = (version: number): boolean => reset || version > clientVersion;
     const pieces = inPieces([...this.#targets.values()].filter(({ version }) => isNew(version)));
     const removed = reset ? [] : [...this.#removed].filter(([, version]) => isNew(version)).map(([target]) => target);
-    const first = {
+    const firstMessageFields = {
       ...(reset && { reset }),
       ...(this.#fleet !== undefined && isNew(this.#fleet.version) && { fleet: this.#fleet.value }),
       removed,
@@ -64,20 +66,20 @@ export class LiveCopy {
     return pieces.map((targets, index) => ({
       schema: 'idunn.live/v1',
       at,
-      ...(index === 0 ? first : { removed: [] }),
+      ...(index === 0 ? firstMessageFields : { removed: [] }),
       targets,
       complete: index === pieces.length - 1,
     }));
   }
 
-  #keep<T>(before: Kept<T> | undefined, value: T): Kept<T> {
+  #keep<T>(before: Versioned<T> | undefined, value: T): Versioned<T> {
     const text = JSON.stringify(value);
     return text === before?.text ? before : { value, text, version: ++this.#version };
   }
 }
 
-/** At least one piece, which may be empty. */
-function inPieces(targets: readonly Kept<ReadTarget>[]): ReadTarget[][] {
+/** Splits the targets into pieces of one message each. There is always at least one piece, which may be empty. */
+function inPieces(targets: readonly Versioned<ReadTarget>[]): ReadTarget[][] {
   let piece: ReadTarget[] = [];
   let characters = 0;
   const pieces = [piece];

@@ -18,11 +18,12 @@ export function liveRoute(server: FastifyInstance, parts: ApiParts, events: Even
     unsubscribe();
     closing.abort();
   });
+
   const serve = serving(server, parts);
-  serve('followStatus', {}, async ({ request, reply, signal: gone }) => {
+  serve('followStatus', {}, async ({ request, reply, signal: clientGone }) => {
     const [life, version] = splitId(String(request.headers['last-event-id']));
     const stream = beginEvents(reply);
-    const signal = AbortSignal.any([gone, closing.signal]);
+    const signal = AbortSignal.any([clientGone, closing.signal]);
     const visitor = visitors.get(request.raw);
     const steps = visitor?.services
       ? followVisible(watch, visitor, signal)
@@ -36,7 +37,7 @@ export function liveRoute(server: FastifyInstance, parts: ApiParts, events: Even
   return watch;
 }
 
-/** Sends the full status again whenever a part comes into a person's sight, or leaves it. */
+/** Follows the status for a person who sees only some services. Resends all of it whenever that set changes. */
 async function* followVisible(watch: LiveWatch, visitor: ApiVisitor, signal: AbortSignal): AsyncGenerator<LiveStep> {
   let visible = String(visitor.services);
   for await (const step of watch.follow(null, signal)) {
@@ -49,8 +50,8 @@ async function* followVisible(watch: LiveWatch, visitor: ApiVisitor, signal: Abo
 async function* asEvents(steps: AsyncIterable<LiveStep>, life: string, visitor?: ApiVisitor): AsyncGenerator<string> {
   for await (const { messages, version } of steps) {
     for (const message of messages) {
-      const seen = visitor?.narrow?.('GET /v1/live', message) ?? message;
-      yield `${message.complete ? `id: ${life}:${version}\n` : ''}data: ${JSON.stringify(seen)}\n\n`;
+      const visibleMessage = visitor?.narrow?.('GET /v1/live', message) ?? message;
+      yield `${message.complete ? `id: ${life}:${version}\n` : ''}data: ${JSON.stringify(visibleMessage)}\n\n`;
     }
   }
 }

@@ -35,6 +35,7 @@ export function pushRoutes(
     const known = await parts.pushes.known(target, signal);
     return known.ok ? ok({ schema: 'idunn.pushes-view/v1', target, ...known.value }) : known;
   });
+
   const route = { ...routeOf('push'), limitBytes: PACK_LIMIT_BYTES };
   uploadRoute<PushAnswer>(server, route, async ({ request, bytes, signal }) => {
     const { target = '' } = request.params;
@@ -42,16 +43,17 @@ export function pushRoutes(
     if (!query.ok) return query;
     const known = await knows(target);
     if (!known.ok) return known;
-    let count = 0;
+
+    let receivedBytes = 0;
     async function* counted(): AsyncGenerator<Buffer> {
       for await (const chunk of bytes) {
-        count += chunk.length;
+        receivedBytes += chunk.length;
         yield chunk;
       }
     }
     const { commit, preview, tags } = query.value;
     const push = { target, commit, preview: preview === 'true', ...(tags !== undefined && { tags: tags.split(',') }) };
-    const kept = await parts.pushes.take(push, counted(), signal);
-    return kept.ok ? ok({ schema: 'idunn.push/v1', target, commit, bytes: count }) : kept;
+    const stored = await parts.pushes.take(push, counted(), signal);
+    return stored.ok ? ok({ schema: 'idunn.push/v1', target, commit, bytes: receivedBytes }) : stored;
   });
 }

@@ -5,25 +5,28 @@ import { send } from './answer.ts';
 import type { ApiParts } from './deps.ts';
 import { serving } from './serve.ts';
 
-const outside = refused(refusal('region-missing', 'This machine is in no region.'));
+const notInRegion = refused(refusal('region-missing', 'This machine is in no region.'));
 
 export function regionRoutes(server: FastifyInstance, parts: ApiParts): void {
   const serve = serving(server, parts);
-  serve('getRegion', {}, async () => (await parts.region?.look()) ?? outside);
+  serve('getRegion', {}, async () => (await parts.region?.look()) ?? notInRegion);
   serve('askRegion', {}, async ({ body, by, signal }) => {
-    if (body.action !== 'add-service') return (await parts.region?.act(body, await by(), signal)) ?? outside;
-    if (!parts.region?.view()) return outside;
+    if (body.action !== 'add-service') return (await parts.region?.act(body, await by(), signal)) ?? notInRegion;
+    if (!parts.region?.view()) return notInRegion;
     const { addToRegion } = await import('../../hosts/region/add-service.ts');
     return addToRegion({ ...parts.domains, parts, signal }, body.service, await by());
   });
 }
 
-/** Lets a service's home answer the requests about it. That member checks the caller's rights, by its own binding. */
+/**
+ * Forwards each request about a service to the member that runs it. That member checks the caller's rights against its
+ * own binding.
+ */
 export function forwardRequests(server: FastifyInstance, { region }: ApiParts): void {
   server.addHook('preValidation', async (request, reply) => {
     const forwarder = region?.forwarder;
     if (forwarder !== undefined) return (await forwarder.answer(request, reply)) ? reply : undefined;
-    return (request.headers[MEMBER_HEADER] ?? THIS_MEMBER) === THIS_MEMBER ? undefined : send(reply, outside);
+    return (request.headers[MEMBER_HEADER] ?? THIS_MEMBER) === THIS_MEMBER ? undefined : send(reply, notInRegion);
   });
   server.addHook('preClose', async () => region?.forwarder?.cut());
 }
@@ -34,7 +37,7 @@ export async function atHome(
   target: string,
   known: Outcome<'known'>,
 ): Promise<Outcome<'known'>> {
-  // A service that was restored elsewhere still has its old data here.
+  // Do not refuse a service that was restored elsewhere, because its old data is still here.
   if (offsite?.isRestoredElsewhere(target)) return known;
   const away = known.ok ? (await engine.target(target))?.away : undefined;
   return away?.code === 'service-elsewhere' ? refused(away) : known;

@@ -10,13 +10,13 @@ import type { PeerCredentials } from '@idunn/kernel/ownership';
 import type { FastifyRequest } from 'fastify';
 import type { ForwardedCaller } from '../../hosts/region/caller.ts';
 
-/** `(uid_t) -1`: nobody logged in. */
+/** The login uid that the kernel reports for a process without a login: `(uid_t) -1`. */
 const NO_LOGIN = 4_294_967_295;
 
 /** The name recorded for a caller on the operator's socket whose identity cannot be proven. */
 export const OPERATOR = 'operator';
 
-/** A session of the page, or a caller on a tenant's socket. Its checks get the request once the API has routed it. */
+/** A session of the page, or a caller on a tenant's socket. The API routes a request before it calls these checks. */
 export interface ApiVisitor extends Requester {
   readonly rights: Exclude<ForwardedCaller['rights'], 'operator'>;
   whyNotListed(request: FastifyRequest): Refusal | null;
@@ -35,7 +35,10 @@ export const visitors = new WeakMap<IncomingMessage, ApiVisitor>();
 /** The requests that another member of the region has sent. */
 export const forwarded = new WeakMap<IncomingMessage, ForwardedCaller>();
 
-/** A visitor of another member may see the service that it asks about, but not the rest of this machine's fleet. */
+/**
+ * A guest is a visitor whose request another member forwarded. A guest may see the service that the request names, but
+ * not the rest of this machine's fleet.
+ */
 export const isGuest = ({ raw }: FastifyRequest): boolean => forwarded.has(raw) && visitors.has(raw);
 
 export const isSession = ({ raw }: FastifyRequest): boolean =>
@@ -70,10 +73,10 @@ export async function whoAsks(
   const reason = (body as { readonly reason?: unknown } | null | undefined)?.reason;
   // Over ssh, this header holds the key's name in authorized_keys. It is added to the proven identity.
   const key = headers?.[KEY_HEADER];
-  const through = typeof key === 'string' && /^[a-z0-9-]{1,63}$/.test(key) ? `/key:${key}` : '';
+  const keySuffix = typeof key === 'string' && /^[a-z0-9-]{1,63}$/.test(key) ? `/key:${key}` : '';
   const visitor = raw && (forwarded.get(raw) ?? visitors.get(raw));
   return {
-    actor: visitor?.actor ?? (await parts.requester(socket)) + through,
+    actor: visitor?.actor ?? (await parts.requester(socket)) + keySuffix,
     tenant: visitor?.tenant ?? 'local',
     ...(typeof reason === 'string' ? { reason } : {}),
   };
@@ -96,9 +99,9 @@ export function createRequesters({
   loginUidOf = readLoginUid,
 }: RequesterOptions): (socket: Socket) => Promise<string> {
   const names = new Map<number, string>();
-  const nameOf = async (uid: number): Promise<string> => {
-    const known = names.get(uid);
-    if (known !== undefined) return known;
+  const lookUpUserName = async (uid: number): Promise<string> => {
+    const cachedName = names.get(uid);
+    if (cachedName !== undefined) return cachedName;
     const name = await loginOf(uid);
     if (name.kind === 'seen') names.set(uid, name.value);
     return name.kind === 'seen' ? name.value : String(uid);
@@ -108,7 +111,7 @@ export function createRequesters({
     if (peer === null) return OPERATOR;
     // The caller is waiting for our response, so its pid cannot have been reused.
     const login = await loginUidOf(peer.pid);
-    return login === null ? `user:${await nameOf(peer.uid)}` : `login:${await nameOf(login)}`;
+    return login === null ? `user:${await lookUpUserName(peer.uid)}` : `login:${await lookUpUserName(login)}`;
   };
 }
 

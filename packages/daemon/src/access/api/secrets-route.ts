@@ -16,10 +16,10 @@ export function secretsRoutes(
 ): void {
   const serve = serving(server, parts);
   serve('listSecrets', {}, async ({ query: { target } }) => {
-    const known = target === undefined ? ok(await parts.fleet()) : await knows(target);
+    const targetCheck = target === undefined ? ok(await parts.fleet()) : await knows(target);
     const list = await parts.secrets.list(target);
-    // Secrets outlive a binding that was deleted.
-    return known.ok || list.secrets.length > 0 ? ok(list) : known;
+    // Secrets outlive a deleted binding, so an unknown target is refused only if it has no secrets.
+    return targetCheck.ok || list.secrets.length > 0 ? ok(list) : targetCheck;
   });
   serve('setSecrets', { knows: knowsAtHome, bodyLimit: BODY_LIMIT_BYTES }, async ({ params, body, by, request }) => {
     const names = body.secrets.map(({ name }) => name);
@@ -29,9 +29,9 @@ export function secretsRoutes(
   serve('removeSecret', {}, async ({ params: { target }, body, by, request }) => {
     const allowed = isSession(request) ? await parts.variables.checkSessionSecrets(target, [body.name]) : ok(null);
     if (!allowed.ok) return allowed;
-    const known = await knows(target);
+    const targetCheck = await knows(target);
     const removed = await parts.secrets.remove(target, body.name, await by());
-    return removed.ok || known.ok ? removed : known;
+    return removed.ok || targetCheck.ok ? removed : targetCheck;
   });
   serve('rotateSecretKey', {}, async ({ by }) => parts.secrets.rotateKey(await by()));
 }

@@ -1,3 +1,5 @@
+// Registers the API's routes from their declarations in `CALLS`, and validates each request before its handler runs.
+
 import type { Requester } from '@idunn/authority';
 import type { DeepReadonly } from '@idunn/client';
 import { type Outcome, ok } from '@idunn/kernel';
@@ -33,8 +35,8 @@ export interface ParsedRequest<Name extends CallName> {
 
 export type ApiReply<Name extends CallName> = DeepReadonly<CallAnswer<Name>>;
 
-/** `null`: the handler has taken the reply over, to write a stream. */
-type Handler<Name extends CallName> = (asked: ParsedRequest<Name>) => Promise<Outcome<ApiReply<Name>> | null>;
+/** A handler returns `null` if it writes the reply itself, as a stream. */
+type Handler<Name extends CallName> = (request: ParsedRequest<Name>) => Promise<Outcome<ApiReply<Name>> | null>;
 
 interface Options extends RouteShorthandOptions {
   /** Checks the target that the path or the body names, before the handler runs. */
@@ -59,20 +61,24 @@ export function serving(server: FastifyInstance, parts: ServingParts): Serve {
     const call = CALLS[name];
     const { method, path } = routeOf(name);
     async function answer(request: FastifyRequest, reply: FastifyReply): Promise<Outcome<unknown> | null> {
-      const gone = new AbortController();
-      reply.raw.on('close', () => gone.abort());
+      const clientGone = new AbortController();
+      reply.raw.on('close', () => clientGone.abort());
+
       const body = call.body === null || call.body === 'bytes' ? NONE : readBody(shapeOf(call.body), request.body);
       if (!body.ok) return body;
       const query = call.query === null ? NONE : readQuery(shapeOf(call.query), request.query);
       if (!query.ok) return query;
+
       const target = targetIn(request.params) ?? targetIn(body.value);
-      const known = target === null ? undefined : await knows?.(target);
-      if (known?.ok === false) return known;
+      const targetCheck = target === null ? undefined : await knows?.(target);
+      if (targetCheck?.ok === false) return targetCheck;
+      // In a region, the command's id is noted before the handler runs, so that a later home refuses a repeat (I12).
       const noted = body.value === undefined ? undefined : await parts.region?.forwarder?.noteCommand(name, request);
       if (noted?.ok === false) return noted;
+
       const by = () => whoAsks(parts, request);
-      const asked = { params: request.params, body: body.value, query: query.value, by, signal: gone.signal };
-      return (handler as (asked: object) => Promise<Outcome<unknown> | null>)({ ...asked, request, reply });
+      const parsed = { params: request.params, body: body.value, query: query.value, by, signal: clientGone.signal };
+      return (handler as (asked: object) => Promise<Outcome<unknown> | null>)({ ...parsed, request, reply });
     }
     server[method === 'GET' ? 'get' : 'post'](path, options, async (request, reply) => {
       const outcome = await answer(request, reply);

@@ -63,15 +63,15 @@ export function bareServer(logger: FastifyBaseLogger): FastifyInstance {
   const server = fastify({
     loggerInstance: logger,
     logController: new LogController({ disableRequestLogging: true }),
-    // zod checks requests and answers. Fastify would load its own compilers of JSON Schema all the same.
+    // zod checks requests and answers. These stubs keep Fastify from loading its own JSON Schema compilers.
     schemaController: { compilersFactory: { buildValidator: noSchemas, buildSerializer: noSchemas } },
     bodyLimit: BODY_LIMIT_BYTES,
     frameworkErrors: (error, _request, reply) => void invalid(reply, error.message),
   });
   server.setErrorHandler((error: { statusCode?: number; message?: string }, request, reply) => {
     if (error.statusCode !== undefined && error.statusCode < 500) return invalid(reply, error.message);
-    const ofAgent = refusalOfAgent(error);
-    if (ofAgent !== null) return send(reply, refused(ofAgent));
+    const agentRefusal = refusalOfAgent(error);
+    if (agentRefusal !== null) return send(reply, refused(agentRefusal));
     request.log.error({ err: error }, 'a request hit an internal error');
     if (error instanceof StoreFault) return send(reply, refused(refusal(error.code, error.message)));
     return send(reply, refused(refusal('daemon-failed', error.message ?? 'a fault without a message')));
@@ -88,8 +88,8 @@ export function apiServer(parts: ApiParts, events: EventLog, logger: FastifyBase
   const server = bareServer(logger);
   // Refuse a repeated query parameter, because it is ambiguous.
   server.addHook('preValidation', async (request, reply) => {
-    const twice = Object.entries(request.query as object).find(([, value]) => typeof value !== 'string');
-    if (twice !== undefined) await invalid(reply, `${twice[0]} is given more than once`);
+    const repeated = Object.entries(request.query as object).find(([, value]) => typeof value !== 'string');
+    if (repeated !== undefined) await invalid(reply, `${repeated[0]} is given more than once`);
   });
   forwardRequests(server, parts);
   server.addHook('preSerialization', (request, reply, payload: Partial<Problem>, done) => {
@@ -99,6 +99,7 @@ export function apiServer(parts: ApiParts, events: EventLog, logger: FastifyBase
     done(null, payload);
   });
 
+  /** Refuses a target that neither the bindings nor the records have. If the fleet is unreadable, any name passes. */
   const knows = async (target: string): Promise<Outcome<'known'>> => {
     const fleet = await parts.fleet(target);
     if (!fleet.ok || fleet.value.targets.includes(target)) return ok('known');
@@ -124,26 +125,30 @@ export function apiServer(parts: ApiParts, events: EventLog, logger: FastifyBase
     return ok(isGuest(request) ? { ...status, faults: [], incidents: [], batches: [], machines: [] } : status);
   });
   serve('command', {}, async ({ body, request, by, signal }) => {
-    const known = 'target' in body ? await knows(body.target) : ok('known' as const);
-    const named = 'transaction' in body ? await parts.engine.transaction(body.transaction) : null;
-    const found =
-      body.kind === 'restore' && known.ok
+    const targetCheck = 'target' in body ? await knows(body.target) : ok('known' as const);
+    const transaction = 'transaction' in body ? await parts.engine.transaction(body.transaction) : null;
+    const resolvedBody =
+      body.kind === 'restore' && targetCheck.ok
         ? await withRestoreFiles(parts, body, await hiddenUntilMs(parts, request, body.target))
         : ok(body);
-    if (!found.ok) return found;
-    const command = { ...found.value, ...(named && { transaction: named.id }), ...(await by()) };
-    const checked = await checkCommand(parts, command, known);
+    if (!resolvedBody.ok) return resolvedBody;
+
+    const command = { ...resolvedBody.value, ...(transaction && { transaction: transaction.id }), ...(await by()) };
+    const checked = await checkCommand(parts, command, targetCheck);
     if (!checked.ok) return checked;
     if (command.kind === 'up' && isSession(request) && parts.drafting !== undefined) {
-      const why = await whyNotFromPage(parts.drafting.context, command);
-      if (why !== null) return refused(why);
+      const pageRefusal = await whyNotFromPage(parts.drafting.context, command);
+      if (pageRefusal !== null) return refused(pageRefusal);
     }
-    const fetched = command.kind === 'rollback' && (await parts.region?.fetchPrevious(command.target, command.to));
-    if (fetched && !fetched.ok) return fetched;
+
+    const previousRelease =
+      command.kind === 'rollback' && (await parts.region?.fetchPrevious(command.target, command.to));
+    if (previousRelease && !previousRelease.ok) return previousRelease;
     const untried = command.kind === 'up' ? await parts.whyUntried?.(command, signal) : null;
     if (untried) return untried;
     const needsOthers = 'target' in command ? await whyNotAlone(parts, command, signal) : null;
     if (needsOthers !== null) return needsOthers;
+
     const receipt = await (command.kind === 'restart'
       ? submitRestart(parts, command, signal)
       : parts.engine.submit(command));
@@ -155,8 +160,11 @@ export function apiServer(parts: ApiParts, events: EventLog, logger: FastifyBase
     return ok(transactionAnswerOf(view));
   });
   serve('getHistory', {}, async ({ query, request }) => {
-    const only = visitors.get(request.raw)?.services;
-    const { entries: all, ...paging } = await historyPage({ history: (page) => parts.history(page, only) }, query);
+    const visibleServices = visitors.get(request.raw)?.services;
+    const { entries: all, ...paging } = await historyPage(
+      { history: (page) => parts.history(page, visibleServices) },
+      query,
+    );
     const entries = all.filter(({ subject }) => subject !== WHOLE_FLEET || !isGuest(request));
     const view = historyOf((await parts.version()).fleet, entries);
     return ok({ ...view, ...paging, ...(query.brief === 'true' && commitSubjectsOf(parts, entries)) });
@@ -167,15 +175,15 @@ export function apiServer(parts: ApiParts, events: EventLog, logger: FastifyBase
   serve('verify', { knows }, ({ params, query, signal }) => parts.verify(params.target, query, signal));
   serve('listIncidents', {}, async ({ query, request }) => {
     const { subject } = query;
-    // The stops on the whole fleet belong to no target, and may be unreadable.
+    // A stop on the whole fleet may be unreadable. Its incident belongs to no target, so that subject is accepted too.
     const isKnown = subject === undefined || subject === WHOLE_FLEET || whereElse(parts, subject) !== null;
     const known = isKnown ? ok('known') : await knows(subject);
     if (!known.ok) return known;
     const { fleet } = await parts.version();
     const incidents = [];
-    for (const one of await parts.incidents(query)) {
-      if (!one.closedAt || Date.parse(one.since) >= (await hiddenUntilMs(parts, request, one.subject)))
-        incidents.push(one);
+    for (const incident of await parts.incidents(query)) {
+      if (!incident.closedAt || Date.parse(incident.since) >= (await hiddenUntilMs(parts, request, incident.subject)))
+        incidents.push(incident);
     }
     return ok({ schema: 'idunn.incidents/v1', fleet, incidents });
   });

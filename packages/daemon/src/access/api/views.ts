@@ -1,3 +1,5 @@
+// Converts the engine's views into the API's answers.
+
 import type { EngineApi, EngineEvent, OperationReceipt, TargetView, TransactionView } from '@idunn/authority';
 import {
   type DeepReadonly,

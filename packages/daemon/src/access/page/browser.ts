@@ -1,3 +1,5 @@
+// The page's protections in a browser: security headers, the checks of host and origin, and the session cookie.
+
 import type { IncomingHttpHeaders } from 'node:http';
 import { API_HEADER, API_VERSION } from '@idunn/client';
 import { type Refusal, refusal } from '@idunn/kernel';
@@ -26,13 +28,16 @@ export function whyNotOurHost(origin: string, { host = '' }: IncomingHttpHeaders
 
 /** Refuses a request from another origin. SameSite cookies are not enough: they allow other ports and sibling hosts. */
 export function whyNotOurOrigin(origin: string, method: string, headers: IncomingHttpHeaders): Refusal | null {
-  // A browser names the origin of every request but a GET of the same origin.
+  // A browser omits `Origin` only from a same-origin GET, so any other request without that header is refused.
   const { origin: from = method === 'GET' ? origin : null, 'sec-fetch-site': site = 'same-origin' } = headers;
   if (from === origin && site === 'same-origin') return null;
   return refusal('page-origin-refused', `The API answers only the page at ${origin}.`);
 }
 
-/** The port keeps the cookies of several fleets apart. No sibling host can set a cookie whose name has `__Host-`. */
+/**
+ * The name includes the port, to keep the cookies of several fleets apart. The prefix `__Host-` prevents a sibling host
+ * from setting the cookie.
+ */
 function cookieName(origin: string): string {
   const { protocol, port } = new URL(origin);
   return `${protocol === 'https:' ? '__Host-' : ''}idunn-session${port && `-${port}`}`;
@@ -47,8 +52,8 @@ export function cookieLine(origin: string, value: string, lifetimeMs: number): s
 const COOKIES_LIMIT = 32;
 
 /**
- * A browser sends the cookie to every port of the host, and so to deployed services. The key is in the storage of the
- * page's own origin, which no service can read. A request needs both.
+ * Reads the session's cookie and key. A request needs both, because a browser sends the cookie to every port of the
+ * host, and so to deployed services. The key is in the storage of the page's own origin, which no service can read.
  */
 export function credentialOf(origin: string, headers: IncomingHttpHeaders): Credential | null {
   const key = headers['idunn-session-key'];
@@ -57,6 +62,6 @@ export function credentialOf(origin: string, headers: IncomingHttpHeaders): Cred
 
 export function cookiesOf(origin: string, headers: IncomingHttpHeaders): readonly string[] {
   const prefix = `${cookieName(origin)}=`;
-  const named = (headers.cookie ?? '').split(/;\s*/).filter((one) => one.startsWith(prefix));
-  return named.slice(-COOKIES_LIMIT).map((one) => one.slice(prefix.length));
+  const sessionCookies = (headers.cookie ?? '').split(/;\s*/).filter((cookie) => cookie.startsWith(prefix));
+  return sessionCookies.slice(-COOKIES_LIMIT).map((cookie) => cookie.slice(prefix.length));
 }

@@ -22,27 +22,31 @@ const TYPES: Readonly<Record<string, string>> = {
 /** The paths that may be served. They are not URL-decoded, and can name no folder but `assets`. */
 const FILE = /^\/(?:assets\/)?[\w-][\w.-]{0,200}$/;
 
-/** Answers with the files of the built page, which hold nothing of a fleet. Any other path is a deep link. */
+/** Serves the files of the built page, which contain no data of a fleet. Other paths are deep links into the page. */
 export function pageFiles(directory: string): (request: FastifyRequest, reply: FastifyReply) => Promise<FastifyReply> {
   const compressed = new Map<string, Promise<Buffer>>();
   return async ({ url, headers }, reply) => {
     const [path = ''] = url.split('?');
     const isAsset = path.startsWith('/assets/');
+    // A deep link gets index.html. An invalid path under /assets/ gets `null`, which becomes a 404.
     const name = FILE.test(path) && Object.hasOwn(TYPES, extname(path)) ? path : isAsset ? null : '/index.html';
-    const about = { limitBytes: FILE_LIMIT_BYTES };
-    const bytes = name === null ? null : await readPlainFile(join(directory, name), about);
+    const readOptions = { limitBytes: FILE_LIMIT_BYTES };
+    const bytes = name === null ? null : await readPlainFile(join(directory, name), readOptions);
     if (bytes === null && name === '/index.html') {
       return send(reply, refused(refusal('page-not-built', 'The page’s index.html is missing.')));
     }
     if (bytes === null || name === null) return reply.code(404).send('There is no such file.\n');
+
     void reply.type(TYPES[extname(name)] ?? '');
     if (!isAsset) return reply.send(bytes);
-    // An asset's name holds the hash of its content.
+
+    // An asset's name contains the hash of its content, so a browser may cache it for good.
     void reply.header('cache-control', 'public, max-age=31536000, immutable').header('vary', 'accept-encoding');
+    // The pattern matches `gzip`, unless the browser rules it out with `q=0`.
     if (!/\bgzip\b(?!;\s*q=0(?:\.0*)?\s*(?:,|$))/.test(headers['accept-encoding'] ?? '')) return reply.send(bytes);
     if (compressed.size >= COMPRESSED_LIMIT_FILES) compressed.clear();
-    const packed = compressed.get(name) ?? promisify(gzip)(bytes, { level: 9 });
-    compressed.set(name, packed);
-    return reply.header('content-encoding', 'gzip').send(await packed);
+    const gzipped = compressed.get(name) ?? promisify(gzip)(bytes, { level: 9 });
+    compressed.set(name, gzipped);
+    return reply.header('content-encoding', 'gzip').send(await gzipped);
   };
 }

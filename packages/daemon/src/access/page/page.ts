@@ -24,13 +24,13 @@ export interface PageOptions
 
 const relayOrigin = (port: number): string => new URL(`http://127.0.0.1:${port}`).origin;
 
-const listOf = (records: readonly SessionRecord[]): Sessions => ({
+const describeSessions = (records: readonly SessionRecord[]): Sessions => ({
   schema: 'idunn.sessions/v1',
   sessions: records
     .toSorted((a, b) => a.createdAtMs - b.createdAtMs)
-    .map((one) => {
-      const { id, origin, proof, createdAtMs } = one;
-      return { id, state: proof.state, ...sessionOf(one), origin, createdAt: new Date(createdAtMs).toISOString() };
+    .map((record) => {
+      const { id, origin, proof, createdAtMs } = record;
+      return { id, state: proof.state, ...sessionOf(record), origin, createdAt: new Date(createdAtMs).toISOString() };
     }),
 });
 
@@ -45,7 +45,7 @@ export async function openPage(options: PageOptions) {
     ...options,
     sessionStore,
     site,
-    passkeys: () => (passkeys ??= import('./passkeys.ts').then((one) => one.passkeys(options, people))),
+    passkeys: () => (passkeys ??= import('./passkeys.ts').then((module) => module.passkeys(options, people))),
     entranceOf: (request) => entrances.get(request) ?? { origin: '' },
   });
   await gate.ready();
@@ -58,53 +58,53 @@ export async function openPage(options: PageOptions) {
   const onFault = (err: unknown): void => log.error({ part: 'page', err }, 'the listener of the page has a fault');
 
   let listening: Promise<Outcome<PageListener | null>> = Promise.resolve(ok(null));
-  let listeningAs = JSON.stringify(null);
+  let appliedSettingsJson = JSON.stringify(null);
   /** Applies the settings to the listener, and retries if listening had failed. */
   const listen = (settings: PageSettings | null): typeof listening =>
-    (listening = listening.then((now) => {
-      if (now.ok && listeningAs === JSON.stringify(settings)) return now;
-      if (now.ok) now.value?.close();
-      listeningAs = JSON.stringify(settings);
+    (listening = listening.then((listener) => {
+      if (listener.ok && appliedSettingsJson === JSON.stringify(settings)) return listener;
+      if (listener.ok) listener.value?.close();
+      appliedSettingsJson = JSON.stringify(settings);
       if (settings === null) return ok(null);
       const origin = originOfSettings(settings);
       return listenForPage(settings, (request, response) => enter({ origin }, request, response), { timers, onFault });
     }));
 
-  async function ownOrigin(): Promise<string | null> {
-    const now = await listening;
-    return (await domain?.origin()) ?? (now.ok ? now.value?.origin : null) ?? null;
+  async function currentOrigin(): Promise<string | null> {
+    const listener = await listening;
+    return (await domain?.origin()) ?? (listener.ok ? listener.value?.origin : null) ?? null;
   }
 
   return {
     people,
     domain,
-    /** A request that the relay of `idunn open` received on this port. */
+    /** Handles a request that the relay of `idunn open` received on `port`. */
     relayed: (port: number, only: string | undefined, request: IncomingMessage, response: ServerResponse): void =>
       enter({ origin: relayOrigin(port), only }, request, response),
     async address(fleet: string, settings: PageSettings | null): Promise<PageAddress> {
-      const now = await listen(settings);
-      const origin = await ownOrigin();
-      const problem = now.ok || origin !== null ? null : now.refusal;
+      const listener = await listen(settings);
+      const origin = await currentOrigin();
+      const problem = listener.ok || origin !== null ? null : listener.refusal;
       return { schema: 'idunn.page/v1', fleet, origin, problem: problem as PageAddress['problem'] };
     },
-    async link(asked: LinkRequest, by: Requester): Promise<Outcome<PageLink>> {
-      const { person, target, port, lifetimeMs = DEFAULT_LIFETIME_MS } = asked;
-      const origin = port === undefined ? await ownOrigin() : relayOrigin(port);
+    async link(request: LinkRequest, by: Requester): Promise<Outcome<PageLink>> {
+      const { person, target, port, lifetimeMs = DEFAULT_LIFETIME_MS } = request;
+      const origin = port === undefined ? await currentOrigin() : relayOrigin(port);
       if (origin === null) return refused(refusal('request-invalid', 'port: the daemon itself does not listen'));
       const actor = `${by.actor}/page${person === undefined ? '' : `:${person}`}`;
-      const roles = [...new Set(asked.roles)];
-      const made = await sessionStore.link(by, { actor, roles, origin, lifetimeMs });
-      if (!made.ok) return made;
-      const { record, secret } = made.value;
+      const roles = [...new Set(request.roles)];
+      const created = await sessionStore.link(by, { actor, roles, origin, lifetimeMs });
+      if (!created.ok) return created;
+      const { record, secret } = created.value;
       // A browser sends no fragment anywhere, so no log, referrer or preview sees the secret.
       const url = `${origin}/${target === undefined ? '' : `services/${target}`}#${secret}`;
       const { expiresAt } = sessionOf(record);
       return ok({ schema: 'idunn.page-link/v1', id: record.id, url, actor, roles, expiresAt, lifetimeMs });
     },
-    sessions: async (): Promise<Sessions> => listOf(await sessionStore.list()),
+    sessions: async (): Promise<Sessions> => describeSessions(await sessionStore.list()),
     async end(id: string | null, by: Requester): Promise<Outcome<Sessions>> {
       const ended = await sessionStore.end(id, by);
-      if (id === null || ended.length > 0) return ok(listOf(ended));
+      if (id === null || ended.length > 0) return ok(describeSessions(ended));
       return refused(refusal('session-unknown', `There is no session or unused link ${id}.`));
     },
     async close(): Promise<void> {

@@ -16,7 +16,9 @@ const NO_DOMAIN = refused(refusal('dashboard-domain-needed', 'The dashboard has 
 const invalid = (reason: string, remedy: string): Outcome<never> =>
   refused(refusal('request-invalid', reason, { remedy }));
 
-/** The ssh bridge already refuses a restricted key. Any role on the page would give it more rights. */
+/**
+ * Refuses a restricted ssh key, as the ssh bridge already does. Any role on the page would give the key more rights.
+ */
 export const NO_KEY: RouteShorthandOptions = {
   preHandler({ headers }, reply, next) {
     if (!(KEY_HEADER in headers)) return next();
@@ -25,15 +27,16 @@ export const NO_KEY: RouteShorthandOptions = {
 };
 
 export function peopleRoutes(serve: Serve, { store, address, whyUnknown }: PeopleDeps): void {
-  /** A passkey belongs to a host name, and browsers offer it only over https. */
+  /** The page's origin, or `null` if passkeys cannot work there. They need https and a host name, not an IP address. */
   async function passkeyOrigin(): Promise<string | null> {
     const url = URL.parse((await address()).origin ?? '');
     return url?.protocol === 'https:' && isIP(url.hostname.replaceAll(/[[\]]/g, '')) === 0 ? url.origin : null;
   }
-  async function list(after?: Outcome<unknown>): Promise<Outcome<People>> {
-    if (after?.ok === false) return after;
-    const [origin, opened] = [await passkeyOrigin(), await store()];
-    const people = await opened.inTurn((all) => all.map((one) => opened.describe(one, origin)));
+  /** Lists the people, unless the change that came before was refused. */
+  async function list(change?: Outcome<unknown>): Promise<Outcome<People>> {
+    if (change?.ok === false) return change;
+    const [origin, peopleStore] = [await passkeyOrigin(), await store()];
+    const people = await peopleStore.inTurn((records) => records.map((person) => peopleStore.describe(person, origin)));
     return ok({ schema: 'idunn.people/v1', origin, people: people.toSorted((a, b) => a.name.localeCompare(b.name)) });
   }
   async function whyInvalid({ role, services }: PersonRoleRequest): Promise<Outcome<never> | null> {
@@ -45,8 +48,8 @@ export function peopleRoutes(serve: Serve, { store, address, whyUnknown }: Peopl
 
   serve('listPeople', NO_KEY, () => list());
   serve('invitePerson', NO_KEY, async ({ body, by }) => {
-    const [why, origin] = [await whyInvalid(body), await passkeyOrigin()];
-    return why ?? (origin === null ? NO_DOMAIN : (await store()).invite(body, origin, await by()));
+    const [invalidRole, origin] = [await whyInvalid(body), await passkeyOrigin()];
+    return invalidRole ?? (origin === null ? NO_DOMAIN : (await store()).invite(body, origin, await by()));
   });
   serve('linkPerson', NO_KEY, async ({ body: { name, lost = false }, by }) => {
     const origin = await passkeyOrigin();

@@ -19,8 +19,8 @@ export interface PageContext extends Pick<PageOptions, 'store' | 'ids' | 'site' 
 }
 
 /**
- * The operator's routes for the page, and the check of every request of a session. The rest is loaded on first use.
- * `start` opens the listener, if fleet.toml names one, and serves the domain.
+ * Adds the operator's routes for the page, and the hooks that check every request of a session. The page's other code
+ * is loaded on first use. `start` opens the listener, if fleet.toml names one, and serves the domain.
  */
 export function pageRoutes(
   api: FastifyInstance,
@@ -31,27 +31,27 @@ export function pageRoutes(
   const targetOf = ownerIn(parts);
   let loaded: ReturnType<typeof openPage> | null = null;
   const page = (): ReturnType<typeof openPage> =>
-    (loaded ??= import('./page.ts').then((one) =>
-      one.openPage({ ...context, api, clock, timers, log: api.log, targetOf, apps: parts }),
+    (loaded ??= import('./page.ts').then((module) =>
+      module.openPage({ ...context, api, clock, timers, log: api.log, targetOf, apps: parts }),
     ));
   const address = async () => (await page()).address(context.fleet().id, context.fleet().page ?? null);
   api.addHook('preClose', async () => (await loaded)?.close());
 
   // Check the route before reading the body, and check the body before the handler runs.
   api.addHook('onRequest', (request, reply, next) => {
-    const why = visitors.get(request.raw)?.whyNotListed(request) ?? null;
-    if (why === null) next();
-    else void send(reply, refused(why));
+    const denial = visitors.get(request.raw)?.whyNotListed(request) ?? null;
+    if (denial === null) next();
+    else void send(reply, refused(denial));
   });
   api.addHook('preHandler', async (request, reply) => {
-    const why = (await visitors.get(request.raw)?.whyNotPermitted(request)) ?? null;
-    return why === null ? undefined : send(reply, refused(why));
+    const denial = (await visitors.get(request.raw)?.whyNotPermitted(request)) ?? null;
+    return denial === null ? undefined : send(reply, refused(denial));
   });
   api.addHook('preSerialization', (request, reply, payload, next) => {
     const narrow = reply.statusCode === 200 ? visitors.get(request.raw)?.narrow : undefined;
     next(null, narrow?.(patternOf(request), payload) ?? payload);
   });
-  // Several answers hold a whole plan, with its route.
+  // Several answers contain a whole plan, whose route may have a password hash. A session must not see that hash.
   api.addHook('onSend', (request, _reply, payload, next) =>
     next(null, typeof payload === 'string' && isSession(request) ? withoutPasswordHash(payload) : payload),
   );

@@ -19,20 +19,20 @@ export function sessionVisitor(
   const { roles, services } = 'roles' in rights ? rights : { roles: rights, services: null };
   // The session names only apps. Their parts are looked up at each use, and in a region by the app's home.
   const partsOf = (app: string): readonly string[] => deps.apps?.coveredParts?.(app) ?? [];
-  const visible = (): readonly string[] | undefined => services?.flatMap((app) => [app, ...partsOf(app)]);
+  const visibleServices = (): readonly string[] | undefined => services?.flatMap((app) => [app, ...partsOf(app)]);
   const withParts = (role: PageRole): PageRole[] => [
     role,
     ...partsOf(/^steward:(.*)/.exec(role)?.[1] ?? '').map((part) => `steward:${part}` as const),
   ];
-  // A further replica is TARGET~N, and an incarnation TARGET@sha256:….
+  // Strip the suffix of a further replica (TARGET~N) or an incarnation (TARGET@sha256:…) to get the service's name.
   const sees = (target: string): boolean =>
-    visible()?.includes(target.replace(/(?:~\d+)?(?:@sha256:[\da-f]{64})?$/, '')) ?? true;
+    visibleServices()?.includes(target.replace(/(?:~\d+)?(?:@sha256:[\da-f]{64})?$/, '')) ?? true;
   return {
     actor,
     tenant,
     rights,
     get services() {
-      return visible();
+      return visibleServices();
     },
     ...(services && { sees, narrow: (route, answer) => NARROWED[route]?.(answer as never, sees) ?? answer }),
     whyNotListed: (routed) => whyNotListed(patternOf(routed)),
@@ -46,11 +46,12 @@ export function sessionVisitor(
         coversAllParts: (app: string) => deps.apps?.appOf?.(app).parts?.length === partsOf(app).length,
       };
       const route = patternOf(routed);
-      const why = await whyNotPermitted(roles.flatMap(withParts), route, request);
-      if (why?.code !== 'role-insufficient' || !actor.startsWith('person:') || roles.includes('operate')) {
-        return why ?? (services && whyUnseen(sees, route, request));
+      const denial = await whyNotPermitted(roles.flatMap(withParts), route, request);
+      if (denial?.code !== 'role-insufficient' || !actor.startsWith('person:') || roles.includes('operate')) {
+        return denial ?? (services && whyUnseen(sees, route, request));
       }
-      return { ...why, reason: 'Your role does not allow this.', remedy: 'Ask an admin to do it, or for access.' };
+      // An invited person who is no admin is told to ask an admin, instead of the usual advice about the command line.
+      return { ...denial, reason: 'Your role does not allow this.', remedy: 'Ask an admin to do it, or for access.' };
     },
   };
 }

@@ -37,42 +37,46 @@ export function tenantViews(
       const query = readQuery(schema, request.query);
       if (!query.ok) return send(reply, query);
       const { target, subject } = query.value;
-      const named = target ?? subject;
-      if (named !== undefined && !(target === undefined ? await scope.owns(named) : scope.hasTarget(named))) {
-        return send(reply, refused(notOwn(named, scope.tenant)));
+      const requestedName = target ?? subject;
+      if (
+        requestedName !== undefined &&
+        !(target === undefined ? await scope.owns(requestedName) : scope.hasTarget(requestedName))
+      ) {
+        return send(reply, refused(notOwn(requestedName, scope.tenant)));
       }
-      return send(reply, await answer(named === undefined ? scope.targets() : [named], query.value));
+      return send(reply, await answer(requestedName === undefined ? scope.targets() : [requestedName], query.value));
     });
   }
 
   view('/v1/fleet', z.object({}), async (targets) => {
     const { fleet, machine, directory } = await parts.version();
-    const own = { targets, profiles: {}, faults: [] };
-    return ok<DeepReadonly<FleetAnswer>>({ schema: 'idunn.fleet-view/v1', fleet, machine, directory, ...own });
+    const tenantFields = { targets, profiles: {}, faults: [] };
+    return ok<DeepReadonly<FleetAnswer>>({ schema: 'idunn.fleet-view/v1', fleet, machine, directory, ...tenantFields });
   });
-  view('/v1/status', statusQuery, async (own) => {
+  view('/v1/status', statusQuery, async (targetNames) => {
     const stateVersion = await parts.engine.stateVersion();
-    const targets = await readTargets(parts, own);
-    const whole = await readFleetStatus(parts, await parts.fleet(own[0]), targets);
-    const { schema, fleet, machine, directory, daemon, separation } = whole;
-    const about = { schema, fleet, machine, directory, daemon, separation };
-    return ok<DeepReadonly<Status>>({ ...about, faults: [], incidents: [], stateVersion, targets });
+    const targets = await readTargets(parts, targetNames);
+    const fleetStatus = await readFleetStatus(parts, await parts.fleet(targetNames[0]), targets);
+    const { schema, fleet, machine, directory, daemon, separation } = fleetStatus;
+    const fleetFields = { schema, fleet, machine, directory, daemon, separation };
+    return ok<DeepReadonly<Status>>({ ...fleetFields, faults: [], incidents: [], stateVersion, targets });
   });
   view('/v1/history', historyQuery, async (subjects, query) => {
     const { limit, before } = query;
     const page = { limit, newestFirst: true, ...(before !== undefined && { after: before }) };
-    const own = new Set(scope.targets());
-    const found = [];
+    const tenantTargets = new Set(scope.targets());
+    const newestEntries = [];
     // A transaction's entries are stored under its target. The operator's view adds those of the whole fleet.
     for (const subject of subjects) {
-      if (own.has(subject)) {
+      if (tenantTargets.has(subject)) {
         const entries = await store.history({ ...page, subject });
-        const removed = (await lastRemoval(subject))?.sequence ?? 0;
-        found.push(...entries.filter(({ sequence }) => sequence > removed));
-      } else found.push(...(await parts.history(query)));
-      found.sort((a, b) => b.sequence - a.sequence).splice(limit);
+        // Show only what happened after the last removal of a service with this name.
+        const removalSequence = (await lastRemoval(subject))?.sequence ?? 0;
+        newestEntries.push(...entries.filter(({ sequence }) => sequence > removalSequence));
+      } else newestEntries.push(...(await parts.history(query)));
+      newestEntries.sort((a, b) => b.sequence - a.sequence).splice(limit);
     }
-    const entries = found.filter(({ subject }) => own.has(subject));
+    const entries = newestEntries.filter(({ subject }) => tenantTargets.has(subject));
     const answer = historyOf((await parts.version()).fleet, entries);
     return ok({ ...answer, ...(query.brief === 'true' && commitSubjectsOf(parts, entries)) });
   });
@@ -80,8 +84,10 @@ export function tenantViews(
     const incidents: Incidents['incidents'] = [];
     for (const subject of subjects) {
       const removedMs = (all ? await lastRemoval(subject) : null)?.atMs ?? 0;
-      const found = await parts.incidents({ subject, all });
-      incidents.push(...found.filter(({ since, closedAt }) => closedAt === null || Date.parse(since) > removedMs));
+      const subjectIncidents = await parts.incidents({ subject, all });
+      incidents.push(
+        ...subjectIncidents.filter(({ since, closedAt }) => closedAt === null || Date.parse(since) > removedMs),
+      );
     }
     return ok<Incidents>({ schema: 'idunn.incidents/v1', fleet: (await parts.version()).fleet, incidents });
   });

@@ -1,3 +1,5 @@
+// The daemon's steps in undoing an adoption: it gives the data and the address back to the systemd unit.
+
 import { join } from 'node:path';
 import type { StateContract } from '@idunn/config';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
@@ -12,30 +14,36 @@ export async function returnState(
   signal: AbortSignal,
 ): Promise<Outcome<{ readonly keptIn: readonly string[] }>> {
   const { target, id, root, stores, dryRun } = request;
-  const served = await new BackupKeeper(context, drivers).servedPlan(target);
-  const gone = await engine.whyStateGone(target, served?.state ?? null);
+  const servedPlan = await new BackupKeeper(context, drivers).servedPlan(target);
+  const gone = await engine.whyStateGone(target, servedPlan?.state ?? null);
   if (gone !== null) return refused(gone);
+
   const paths = stores.map(({ path }) => join(root, path));
-  const lacking = paths[(await drivers.hosts.local.upkeep.realPaths(target, paths)).indexOf(null)];
-  const change = lacking === undefined ? changeOf(request, served?.state ?? null) : `${lacking} is gone`;
+  const missingPath = paths[(await drivers.hosts.local.upkeep.realPaths(target, paths)).indexOf(null)];
+  const change =
+    missingPath === undefined ? describeStateChange(request, servedPlan?.state ?? null) : `${missingPath} is gone`;
   if (change !== null) {
     const remedy = 'Roll back to a build with the state of the adoption, or keep Idunn with idunn adopt UNIT --finish.';
     return refused(
       refusal('adopt-state-unclear', `The unit cannot take the state of ${target}: ${change}.`, { remedy }),
     );
   }
+
   if (dryRun) return ok({ keptIn: [] });
-  const owners = served?.launch.identity?.users.map(({ uid }) => uid) ?? [];
+  const owners = servedPlan?.launch.identity?.users.map(({ uid }) => uid) ?? [];
   const returned = await drivers.hosts.local.adoption.giveBack({ id, root, stores, owners }, signal);
   return returned.ok ? ok({ keptIn: returned.value }) : returned;
 }
 
 /** Describes how the state differs from the one that was adopted. `null` if it does not. */
-function changeOf({ root, stateSchema, stores }: RequestOf<'return'>, now: StateContract | null): string | null {
-  if (now === null) return null;
-  if (now.root !== root) return `it has moved from ${root} to ${now.root}`;
-  if (now.schema !== stateSchema) return `its schema has changed from ${stateSchema} to ${now.schema}`;
-  const added = outermost(now.stores).find(({ path }) => !stores.some((store) => store.path === path));
+function describeStateChange(
+  { root, stateSchema, stores }: RequestOf<'return'>,
+  current: StateContract | null,
+): string | null {
+  if (current === null) return null;
+  if (current.root !== root) return `it has moved from ${root} to ${current.root}`;
+  if (current.schema !== stateSchema) return `its schema has changed from ${stateSchema} to ${current.schema}`;
+  const added = outermost(current.stores).find(({ path }) => !stores.some((store) => store.path === path));
   return added === undefined ? null : `the store ${added.id} is new`;
 }
 
@@ -44,10 +52,15 @@ export async function releaseRoute(
   { context, drivers }: AdoptionDeps,
   { target, route }: RequestOf<'release'>,
 ): Promise<Outcome<Record<string, never>>> {
-  const served = await new BackupKeeper(context, drivers).servedPlan(target);
-  for (const name of new Set([route ?? [], served?.route?.name ?? []].flat())) {
-    const read = await drivers.hosts.local.route.read(name);
-    if (read.kind === 'seen' && read.value.members.some((one) => !one.incarnation.startsWith(`${target}@`))) continue;
+  const servedPlan = await new BackupKeeper(context, drivers).servedPlan(target);
+  for (const name of new Set([route ?? [], servedPlan?.route?.name ?? []].flat())) {
+    const liveRoute = await drivers.hosts.local.route.read(name);
+    // Leave a route that leads to another target.
+    if (
+      liveRoute.kind === 'seen' &&
+      liveRoute.value.members.some((member) => !member.incarnation.startsWith(`${target}@`))
+    )
+      continue;
     const removed = await drivers.hosts.local.route.remove(name);
     if (!removed.ok) return removed;
   }

@@ -9,27 +9,28 @@ import { holdLock, type Outcome, ok, RoundLoop, refusal, refused, type Timers } 
 const SWEEP_MS = 2_000;
 
 /** The fields that the daemon reads from the record of `idunn adopt`. */
-interface Recorded {
+interface AdoptionRecord {
   readonly id: string;
   readonly phase: string;
   readonly unit: { readonly name: string; readonly user: boolean };
+  /** The command line that resumes the adoption. */
   readonly again?: readonly [string, ...string[]];
 }
 
-const commandOf = ({ unit }: Recorded): string => `idunn adopt ${unit.user ? '--user ' : ''}${unit.name}`;
+const adoptCommand = ({ unit }: AdoptionRecord): string => `idunn adopt ${unit.user ? '--user ' : ''}${unit.name}`;
 
-const nextOf = (one: Recorded): string =>
-  one.phase === 'adopted'
-    ? `Keep it with ${commandOf(one)} --finish, or go back with ${commandOf(one)} --back.`
-    : `Run ${commandOf(one)} to go on.`;
+const nextStepAdvice = (record: AdoptionRecord): string =>
+  record.phase === 'adopted'
+    ? `Keep it with ${adoptCommand(record)} --finish, or go back with ${adoptCommand(record)} --back.`
+    : `Run ${adoptCommand(record)} to go on.`;
 
 /** The adoptions that are neither finished nor undone. The command advances them; the daemon only tracks them. */
 export class OpenAdoptions {
   readonly #directory: string;
   readonly #loop: RoundLoop;
   readonly #engine: Pick<EngineApi, 'reportAdoption'>;
-  #interrupted: ReadonlyMap<string, Recorded> = new Map();
-  /** Each step is resumed only once. If it dies again, an operator must act. */
+  #interrupted: ReadonlyMap<string, AdoptionRecord> = new Map();
+  /** The steps that the daemon has resumed. If a step is interrupted a second time, an operator must act. */
   readonly #takenUp = new Set<string>();
   #isTakingUp = false;
 
@@ -44,13 +45,14 @@ export class OpenAdoptions {
    * Removing the target would prevent an undo and leave the unit unable to start.
    */
   admit({ kind, target, operationId = '' }: { kind: string; target: string; operationId?: string }): Outcome<null> {
-    const open = this.#read(target);
-    if (open === null || kind === 'down' || operationId.includes(open.id)) return ok(null);
-    // An undo that is stuck has left the target's data intact.
-    const isFree = open.phase === 'adopted' || open.phase === 'finish' || (open.phase === 'return' && kind === 'up');
-    if (isFree && kind !== 'remove') return ok(null);
-    const reason = `${target} has an open adoption of ${open.unit.name}, at: ${open.phase}.`;
-    return refused(refusal('adopt-target-busy', reason, { remedy: nextOf(open) }));
+    const adoption = this.#read(target);
+    if (adoption === null || kind === 'down' || operationId.includes(adoption.id)) return ok(null);
+    // An undo that is stuck in `return` has left the target's data intact, so `up` may start the target again.
+    const allowsCommands =
+      adoption.phase === 'adopted' || adoption.phase === 'finish' || (adoption.phase === 'return' && kind === 'up');
+    if (allowsCommands && kind !== 'remove') return ok(null);
+    const reason = `${target} has an open adoption of ${adoption.unit.name}, at: ${adoption.phase}.`;
+    return refused(refusal('adopt-target-busy', reason, { remedy: nextStepAdvice(adoption) }));
   }
 
   /** Starts the periodic check that resumes an `idunn adopt` interrupted by a kill or a reboot. */
@@ -79,22 +81,27 @@ export class OpenAdoptions {
   /** Returns the adoptions by target, and opens an incident for each stalled one. */
   look(): ReadonlyMap<string, NonNullable<TargetStatus['adoption']>> {
     const all = this.#all();
-    const moving = all.filter(([, { phase }]) => phase !== 'adopted');
-    const interrupted = new Map(moving.length > 0 && !this.#isCommandAtWork() ? moving : []);
+    const inProgress = all.filter(([, { phase }]) => phase !== 'adopted');
+    const interrupted = new Map(inProgress.length > 0 && !this.#isCommandAtWork() ? inProgress : []);
     for (const target of new Set([...this.#interrupted.keys(), ...interrupted.keys()])) {
-      const one = interrupted.get(target);
-      const detail = one && `${commandOf(one)} ended in its step ${one.phase}, so the service may be down`;
+      const record = interrupted.get(target);
+      const detail = record && `${adoptCommand(record)} ended in its step ${record.phase}, so the service may be down`;
       this.#engine.reportAdoption(target, detail ?? null);
     }
     this.#interrupted = interrupted;
-    return new Map(all.map(([target, one]) => [target, { unit: one.unit.name, phase: one.phase, next: nextOf(one) }]));
+    return new Map(
+      all.map(([target, record]) => [
+        target,
+        { unit: record.unit.name, phase: record.phase, next: nextStepAdvice(record) },
+      ]),
+    );
   }
 
   doctor(): readonly DoctorCheck[] {
     return [...this.look()].map(([target, { unit, phase, next }]) => {
-      const isLeft = this.#interrupted.has(target);
-      const detail = `${unit} as ${target} is at: ${phase}${isLeft ? '; interrupted, so the service may be down' : ''}`;
-      return { check: 'adoption', verdict: isLeft ? 'bad' : 'note', detail, remedy: next };
+      const halted = this.#interrupted.has(target);
+      const detail = `${unit} as ${target} is at: ${phase}${halted ? '; interrupted, so the service may be down' : ''}`;
+      return { check: 'adoption', verdict: halted ? 'bad' : 'note', detail, remedy: next };
     });
   }
 
@@ -109,20 +116,20 @@ export class OpenAdoptions {
     return lock.kind === 'elsewhere';
   }
 
-  #all(): readonly (readonly [target: string, Recorded])[] {
+  #all(): readonly (readonly [target: string, AdoptionRecord])[] {
     const names = orNull(() => readdirSync(this.#directory)) ?? [];
     return names.flatMap((name) => {
       const target = name.replace(/\.json$/, '');
-      const one = target === name ? null : this.#read(target);
-      return one === null ? [] : [[target, one] as const];
+      const record = target === name ? null : this.#read(target);
+      return record === null ? [] : [[target, record] as const];
     });
   }
 
   /** Ignores a damaged record, which `idunn adopt` reports. */
-  #read(target: string): Recorded | null {
+  #read(target: string): AdoptionRecord | null {
     const file = join(this.#directory, `${target}.json`);
-    const read = orNull(() => JSON.parse(readFileSync(file, 'utf8')) as (Recorded & { schema: string }) | null);
-    return read?.schema === 'idunn.adoption-record/v1' ? read : null;
+    const record = orNull(() => JSON.parse(readFileSync(file, 'utf8')) as (AdoptionRecord & { schema: string }) | null);
+    return record?.schema === 'idunn.adoption-record/v1' ? record : null;
   }
 }
 

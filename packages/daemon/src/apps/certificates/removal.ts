@@ -19,14 +19,14 @@ export async function removeCertificates(
       ? [{ isOwn: plan.target === target, names: plan.route.names }]
       : [],
   );
-  const kept = new Set(routes.flatMap(({ isOwn, names }) => (isOwn ? [] : names)));
-  kept.add((await readDomain(store))?.name ?? '');
+  const namesInUse = new Set(routes.flatMap(({ isOwn, names }) => (isOwn ? [] : names)));
+  namesInUse.add((await readDomain(store))?.name ?? '');
   // A preview that is reset keeps its certificate, because an authority issues only a few for one name.
   for (const { value } of await recordsOf(store, PREVIEW_KIND, null)) {
     const { host, wish } = previewSchema.parse(value);
-    if (!wish.isRemoved) kept.add(host);
+    if (!wish.isRemoved) namesInUse.add(host);
   }
   // Include the routes' names, because a first order may be running that has stored nothing yet.
-  const all = new Set([...stored, ...routes.flatMap(({ names }) => names)]);
-  for (const name of all) if (!kept.has(name) && !isWildcardName(name)) await acme.remove(name);
+  const candidates = new Set([...stored, ...routes.flatMap(({ names }) => names)]);
+  for (const name of candidates) if (!namesInUse.has(name) && !isWildcardName(name)) await acme.remove(name);
 }

@@ -12,11 +12,11 @@ import { type Clock, messageOf, RoundLoop, type Timers } from '@idunn/kernel';
 import { coverageOf } from './coverage.ts';
 import { type OrderSchedule, scheduleOf } from './schedule.ts';
 
-/** Timers are monotonic, so the wall clock is read again after this time at the latest. */
+/** The longest wait between two checks. Timers are monotonic, and would not notice a jump of the wall clock. */
 const LOOK_AGAIN_MS = 600_000;
 const AFTER_FAULT_MS = 10_000;
 
-/** A route that needs certificates. A wildcard is one too, but has no address to listen on. */
+/** A route that needs certificates. A wildcard is treated as such a route, without an address to listen on. */
 export type CertifiedRoute = Pick<RouteContract, 'names' | 'tls' | 'redirect'> & Partial<Pick<RouteContract, 'listen'>>;
 
 export interface KeeperDeps {
@@ -59,8 +59,9 @@ export interface KeptName extends OrderSchedule {
 export class CertificateKeeper {
   readonly #deps: KeeperDeps;
   readonly #routes = new Map<string, CertifiedRoute>();
-  /** Targets whose route is to be read again; `true`: an operator has just deployed it. */
+  /** The targets whose route must be read again. The value is true if an operator has just deployed the target. */
   readonly #changed = new Map<string, boolean>();
+  /** The names for which an operator's renewal or deployment has requested an order. */
   readonly #asked = new Set<string>();
   /** Failures that could not be written to a full disk. Forgetting them would retry the CA without back-off. */
   readonly #unwritten = new Map<string, OrderFailure>();
@@ -68,7 +69,7 @@ export class CertificateKeeper {
   /** Initially true, because the last daemon may have died between storing a certificate and reloading the proxy. */
   #mustReload = true;
   #turn: Promise<unknown> = Promise.resolve();
-  /** A round only queues a look, because looks take turns with the ends of orders. Each look sets the timer. */
+  /** A round only queues a call of `look`, which must not overlap with the end of an order. `look` sets the timer. */
   readonly #loop: RoundLoop;
 
   constructor(deps: KeeperDeps) {
@@ -114,20 +115,25 @@ export class CertificateKeeper {
     for (const name of this.#asked) if (!names.has(name)) this.#asked.delete(name);
     this.#loop.runIn(null);
     if (names.size === 0) return [];
+
     const wildcards = (await this.#deps.wildcards?.look()) ?? [];
-    const kept: KeptName[] = [];
-    for (const name of [...names].toSorted()) kept.push(await this.#cover(await this.#read(name), wildcards));
+    const states: KeptName[] = [];
+    for (const name of [...names].toSorted()) states.push(await this.#cover(await this.#read(name), wildcards));
     if (this.#mustReload) this.#mustReload = !(await reload());
+
     for (const target of this.#routes.keys()) {
-      const failing = kept.filter(({ targets, isIncident }) => isIncident && targets.includes(target));
+      const failing = states.filter(({ targets, isIncident }) => isIncident && targets.includes(target));
       report(target, failing.length === 0 ? null : failing.map(incidentText).join(' '));
     }
-    const due = kept.filter(({ isOrdering, wildcard }) => isOrdering && wildcard === undefined);
+
+    const due = states.filter(({ isOrdering, wildcard }) => isOrdering && wildcard === undefined);
+    // A name without a valid certificate goes first, and otherwise the name that has been due longest.
     const next = due.find(({ isValid }) => !isValid) ?? due.toSorted((a, b) => a.atMs - b.atMs)[0];
     if (next !== undefined && this.#order === null && !this.#loop.stopped.aborted) this.#begin(next);
-    const waits = kept.flatMap(({ atMs, isOrdering }) => (isOrdering ? [] : [atMs - clock.wallMs()]));
+
+    const waits = states.flatMap(({ atMs, isOrdering }) => (isOrdering ? [] : [atMs - clock.wallMs()]));
     this.#loop.runIn(Math.max(1, Math.min(this.#mustReload ? AFTER_FAULT_MS : LOOK_AGAIN_MS, ...waits)));
-    return kept;
+    return states;
   }
 
   async #readRoutes(): Promise<void> {
@@ -172,13 +178,13 @@ export class CertificateKeeper {
     return { ...schedule, name, targets: routes.map(([target]) => target).toSorted(), route, certificate, isOrdering };
   }
 
-  /** Gives a name the certificate of its wildcard. If the machine does not take it, the name orders its own. */
-  async #cover(own: KeptName, wildcards: readonly KeptName[]): Promise<KeptName> {
-    const { name, targets, route } = own;
-    const wildcard = wildcards.find((one) => one.name === wildcardOver(name));
-    if (wildcard === undefined || this.#order?.name === name) return own;
-    const coverage = coverageOf(wildcard, own.certificate, this.#deps.clock.wallMs());
-    if (coverage === 'own' || (coverage === 'copy' && !(await this.#copy(wildcard.name, name)))) return own;
+  /** Copies the covering wildcard's certificate to a name. If the copy fails, the name orders its own certificate. */
+  async #cover(state: KeptName, wildcards: readonly KeptName[]): Promise<KeptName> {
+    const { name, targets, route } = state;
+    const wildcard = wildcards.find((candidate) => candidate.name === wildcardOver(name));
+    if (wildcard === undefined || this.#order?.name === name) return state;
+    const coverage = coverageOf(wildcard, state.certificate, this.#deps.clock.wallMs());
+    if (coverage === 'own' || (coverage === 'copy' && !(await this.#copy(wildcard.name, name)))) return state;
     this.#asked.delete(name);
     // The wildcard has one incident for all of its names.
     return { ...wildcard, name, targets, route, wildcard: wildcard.name, isIncident: false };
@@ -205,19 +211,20 @@ export class CertificateKeeper {
     return { certificate: null, openOrder: null, failure: { ...failure, notBeforeMs: atMs + AFTER_FAULT_MS } };
   }
 
-  #begin(kept: KeptName): void {
+  #begin(state: KeptName): void {
     const { acme, authority } = this.#deps;
-    const { name, challenges } = kept;
-    const asked = authority();
+    const { name, challenges } = state;
+    const issuer = authority();
     this.#asked.delete(name);
-    const answer = asked === null ? Promise.resolve(NO_AUTHORITY) : acme.order({ authority: asked, name, challenges });
-    const ended = answer.catch(faultOfCall).then((said) =>
+    const answer =
+      issuer === null ? Promise.resolve(NO_AUTHORITY) : acme.order({ authority: issuer, name, challenges });
+    const ended = answer.catch(resultFromFault).then((result) =>
       // Serialized with `look`, which could otherwise see the old files and no running order.
       this.#inTurn(async () => {
         this.#order = null;
-        if (said.kind === 'fault') await this.#failed(kept, said, asked?.directory ?? '');
-        if (said.kind === 'issued') this.#issued(name);
-        if (said.kind === 'silent') this.#mustReload = true;
+        if (result.kind === 'fault') await this.#failed(state, result, issuer?.directory ?? '');
+        if (result.kind === 'issued') this.#issued(name);
+        if (result.kind === 'silent') this.#mustReload = true;
         void this.#loop.run();
         this.#deps.orderEnded?.();
       }),
@@ -231,11 +238,22 @@ export class CertificateKeeper {
     this.#deps.log(`a certificate for ${name} was issued`);
   }
 
-  async #failed({ name, route, failure: before }: KeptName, fault: OrderFault, directory: string): Promise<void> {
+  async #failed(
+    { name, route, failure: previousFailure }: KeptName,
+    fault: OrderFault,
+    directory: string,
+  ): Promise<void> {
     const { acme, clock, whereIs, log } = this.#deps;
     const { code, notBeforeMs } = fault;
     const reason = code === 'certificate-name-unproven' ? `${fault.reason} ${await whereIs(route)}` : fault.reason;
-    const failure = { code, reason, notBeforeMs, directory, atMs: clock.wallMs(), count: (before?.count ?? 0) + 1 };
+    const failure = {
+      code,
+      reason,
+      notBeforeMs,
+      directory,
+      atMs: clock.wallMs(),
+      count: (previousFailure?.count ?? 0) + 1,
+    };
     log(`the order for ${name} failed: ${reason}`);
     await acme.noteFailure(name, failure).then(
       () => this.#unwritten.delete(name),
@@ -245,7 +263,7 @@ export class CertificateKeeper {
 }
 
 /** An order on a silent machine may go on there. The next reading shows how it ended. */
-function faultOfCall(fault: unknown) {
+function resultFromFault(fault: unknown) {
   if (fault instanceof MachineSilent) return { kind: 'silent' } as const;
   const reason = messageOf(fault);
   return { kind: 'fault', code: 'certificate-refused', reason, notBeforeMs: null } as const;
@@ -260,7 +278,7 @@ const NO_AUTHORITY = {
 
 export function incidentText({ name, certificate, failure }: KeptName): string {
   const until = certificate === null ? null : new Date(certificate.expiresAtMs).toISOString();
-  const stands =
+  const summary =
     until === null ? `${name} has no certificate` : `The certificate of ${name} (until ${until}) is not renewed`;
-  return `${stands}: ${failure?.reason}`;
+  return `${summary}: ${failure?.reason}`;
 }

@@ -30,21 +30,21 @@ export function certificateKeepers(context: DaemonContext, hosts: Hosts, engine:
     engine.reportCertificates(WHOLE_FLEET, [...sharedDetails.values()].filter(Boolean).join(' ') || null);
   }
 
-  async function routeOf(target: string, on: string): Promise<RouteContract | null> {
+  async function routeOf(target: string, machineName: string): Promise<RouteContract | null> {
     if (target === DASHBOARD) {
-      const domain = on === machine.name ? await readDomain(store) : null;
+      const domain = machineName === machine.name ? await readDomain(store) : null;
       return domain && dashboardRoute(domain);
     }
     const record = await readRecord(store, 'target', target);
     const flip = record && servedSite(record);
     const plan = flip ? await readStaticPlan(store, flip.plan) : (await admittedDossier(store, target))?.plan;
     // In a cluster, cert-manager orders the certificates.
-    if (plan) return plan.machine === on && podContractOf(plan.launch) === null ? plan.route : null;
-    // Records from a backup may not know a site that is still served.
-    return on === machine.name ? hosts.local.routeOfSite(target) : null;
+    if (plan) return plan.machine === machineName && podContractOf(plan.launch) === null ? plan.route : null;
+    // Records that were restored from a backup may lack a site that is still served, so ask the host for its route.
+    return machineName === machine.name ? hosts.local.routeOfSite(target) : null;
   }
 
-  function open(name: string): CertificateKeeper {
+  function createKeeper(name: string): CertificateKeeper {
     const port = (): CertificatePort => {
       const { certificates } = hosts.on(name);
       if (certificates === undefined) throw new MachineSilent(name);
@@ -52,9 +52,9 @@ export function certificateKeepers(context: DaemonContext, hosts: Hosts, engine:
     };
     return new CertificateKeeper({
       acme: {
-        read: async (...asked) => port().read(...asked),
-        order: async (...asked) => port().order(...asked),
-        noteFailure: async (...asked) => port().noteFailure(...asked),
+        read: async (...args) => port().read(...args),
+        order: async (...args) => port().order(...args),
+        noteFailure: async (...args) => port().noteFailure(...args),
         close: () => hosts.local.certificates.close(),
       },
       authority: () => fleet.last.fleet.acme ?? null,
@@ -81,7 +81,7 @@ export function certificateKeepers(context: DaemonContext, hosts: Hosts, engine:
     /** Passes every target to every machine's keeper, because a target may have moved. */
     follow(targets: readonly string[], isDeployed: boolean): void {
       for (const name of new Set(targets.map((target) => engine.machineOf(target)))) {
-        if (!keepers.has(name)) keepers.set(name, open(name));
+        if (!keepers.has(name)) keepers.set(name, createKeeper(name));
       }
       for (const keeper of keepers.values()) keeper.follow(targets, isDeployed);
     },
@@ -89,12 +89,12 @@ export function certificateKeepers(context: DaemonContext, hosts: Hosts, engine:
     async look(renew?: string): Promise<readonly KeptName[]> {
       const orSilence = (fault: unknown) => (fault instanceof MachineSilent ? fault : Promise.reject(fault));
       const answers = await Promise.all(
-        [wildcards, ...keepers.values()].map((one) => one.look(renew).catch(orSilence)),
+        [wildcards, ...keepers.values()].map((keeper) => keeper.look(renew).catch(orSilence)),
       );
-      const kept = answers.flatMap((one) => (one instanceof MachineSilent ? [] : one));
-      const silence = answers.find((one) => one instanceof MachineSilent);
-      if (silence && renew !== undefined && !kept.some(({ name }) => name === renew)) throw silence;
-      return kept;
+      const names = answers.flatMap((answer) => (answer instanceof MachineSilent ? [] : answer));
+      const silence = answers.find((answer) => answer instanceof MachineSilent);
+      if (silence && renew !== undefined && !names.some(({ name }) => name === renew)) throw silence;
+      return names;
     },
     async stop(): Promise<void> {
       await Promise.all([wildcards, ...keepers.values()].map((keeper) => keeper.stop()));

@@ -19,7 +19,7 @@ export interface CertificateParts {
   /** Orders a new certificate for the name. Resolves once the order has begun. */
   renew(name: string, by: Requester): Promise<Outcome<CertificateAnswer>>;
   listWildcards(): Promise<WildcardList>;
-  /** Saves the credentials, and tries them with an order. Resolves once that has begun. */
+  /** Saves the DNS credentials, and tests them by ordering the certificate. Resolves once the order has begun. */
   setWildcard(request: SetWildcardRequest, by: Requester): Promise<Outcome<CertificateAnswer>>;
   removeWildcard(name: string, by: Requester): Promise<Outcome<WildcardList>>;
 }
@@ -42,35 +42,39 @@ export function wireCertificates(context: DaemonContext, { hosts }: Drivers, eng
     // Reload, or the order would go to the CA that fleet.toml named before.
     const faults = (await fleet.read()).faults.filter(({ file }) => file === join(fleet.directory, 'fleet.toml'));
     if (faults.length > 0) return refusedFaults(faults);
-    const all = await keeper.look(name);
-    const kept = all.find((one) => one.name === name);
-    if (kept === undefined && isWildcardName(name)) {
+
+    const states = await keeper.look(name);
+    const state = states.find((entry) => entry.name === name);
+    if (state === undefined && isWildcardName(name)) {
       const remedy = `Name your DNS provider, as in: idunn certificate renew '${name}' --dns cloudflare`;
       return refused(refusal('certificate-unknown', `There is no wildcard certificate ${name} yet.`, { remedy }));
     }
-    if (kept === undefined) {
-      const known = all.length === 0 ? 'none does' : `those that do: ${all.map((one) => one.name).join(', ')}`;
-      return refused(refusal('certificate-unknown', `No running service asks for ${name} by ACME; ${known}.`));
+    if (state === undefined) {
+      const knownNames =
+        states.length === 0 ? 'none does' : `those that do: ${states.map((entry) => entry.name).join(', ')}`;
+      return refused(refusal('certificate-unknown', `No running service asks for ${name} by ACME; ${knownNames}.`));
     }
-    if (kept.wildcard !== undefined) return renew(kept.wildcard, by);
-    const asked = { kind: 'certificate.asked', atMs: machine.clock.wallMs(), body: { name } };
-    const subjects = isWildcardName(name) ? [WHOLE_FLEET] : kept.targets;
-    const history = subjects.map((subject) => askedEntry(by, { ...asked, subject }));
+    if (state.wildcard !== undefined) return renew(state.wildcard, by);
+
+    const historyEntry = { kind: 'certificate.asked', atMs: machine.clock.wallMs(), body: { name } };
+    const subjects = isWildcardName(name) ? [WHOLE_FLEET] : state.targets;
+    const history = subjects.map((subject) => askedEntry(by, { ...historyEntry, subject }));
     const { kind } = await store.commit({ mutations: [], history });
-    if (kind !== 'committed') throw new StoreFault('store-write-failed', `${asked.kind}: ${kind}`);
-    if (kept.isOrdering) return ok(answerOf(kept));
-    const reason = `No order is placed before ${isoOf(kept.atMs)}. ${kept.failure?.reason}`;
-    return refused(refusal(kept.failure?.code ?? 'certificate-rate-limited', reason));
+    if (kind !== 'committed') throw new StoreFault('store-write-failed', `${historyEntry.kind}: ${kind}`);
+
+    if (state.isOrdering) return ok(describeCertificate(state));
+    const reason = `No order is placed before ${isoOf(state.atMs)}. ${state.failure?.reason}`;
+    return refused(refusal(state.failure?.code ?? 'certificate-rate-limited', reason));
   }
 
   async function listWildcards(): Promise<WildcardList> {
-    const all = await keeper.look();
-    const wildcards = all
+    const states = await keeper.look();
+    const wildcards = states
       .filter(({ name }) => isWildcardName(name))
-      .map(async (kept) => ({
-        certificate: answerOf(kept),
-        provider: await keeper.wildcards.providerOf(kept.name),
-        covers: all.filter(({ wildcard }) => wildcard === kept.name).map(({ name }) => name),
+      .map(async (state) => ({
+        certificate: describeCertificate(state),
+        provider: await keeper.wildcards.providerOf(state.name),
+        covers: states.filter(({ wildcard }) => wildcard === state.name).map(({ name }) => name),
       }));
     return {
       schema: 'idunn.wildcards/v1',
@@ -88,7 +92,7 @@ export function wireCertificates(context: DaemonContext, { hosts }: Drivers, eng
       if (fleet.last.fleet.acme === undefined && stored?.length === 0) return;
       const targets = (await listRecords(store, 'target', null))
         .map(({ target }) => target)
-        .filter((one) => !isFurther(one));
+        .filter((target) => !isFurther(target));
       keeper.follow(targets, false);
     },
     follow: (target, isAsked) => keeper.follow([target], isAsked),
@@ -98,9 +102,9 @@ export function wireCertificates(context: DaemonContext, { hosts }: Drivers, eng
       if (event.event === 'outcome') keeper.follow([event.target], ['admitted', 'unchanged'].includes(event.outcome));
     },
     async list(target) {
-      const kept = (await keeper.look()).filter(({ targets }) => target === undefined || targets.includes(target));
+      const states = (await keeper.look()).filter(({ targets }) => target === undefined || targets.includes(target));
       const directory = fleet.last.fleet.acme?.directory ?? null;
-      return { schema: 'idunn.certificates/v1', directory, certificates: kept.map(answerOf) };
+      return { schema: 'idunn.certificates/v1', directory, certificates: states.map(describeCertificate) };
     },
     renew,
     listWildcards,
@@ -112,7 +116,7 @@ export function wireCertificates(context: DaemonContext, { hosts }: Drivers, eng
       const removed = await keeper.wildcards.remove(name, by);
       return removed.ok ? ok(await listWildcards()) : removed;
     },
-    doctor: async () => (await keeper.look()).filter(({ wildcard }) => wildcard === undefined).map(checkOf),
+    doctor: async () => (await keeper.look()).filter(({ wildcard }) => wildcard === undefined).map(toDoctorCheck),
     stop: () => keeper.stop(),
   };
 }
@@ -129,8 +133,8 @@ const WILDCARD_REMEDIES: Partial<Record<OrderFailure['code'], string>> = {
 const remedyOf = ({ name, wildcard = name }: KeptName, { code }: OrderFailure): string =>
   (isWildcardName(wildcard) ? WILDCARD_REMEDIES[code] : undefined) ?? catalogue[code].remedy;
 
-function answerOf(kept: KeptName): CertificateAnswer {
-  const { name, targets, certificate, failure, isValid, isOrdering, atMs, wildcard } = kept;
+function describeCertificate(state: KeptName): CertificateAnswer {
+  const { name, targets, certificate, failure, isValid, isOrdering, atMs, wildcard } = state;
   return {
     schema: 'idunn.certificate/v1',
     name,
@@ -150,20 +154,20 @@ function answerOf(kept: KeptName): CertificateAnswer {
             challenge: certificate.origin?.challenge ?? null,
           },
     failures: failure?.count ?? 0,
-    failure: failure === null ? null : { code: failure.code, reason: failure.reason, remedy: remedyOf(kept, failure) },
+    failure: failure === null ? null : { code: failure.code, reason: failure.reason, remedy: remedyOf(state, failure) },
   };
 }
 
-function checkOf(kept: KeptName): DoctorCheck {
-  const { name, certificate, failure } = kept;
+function toDoctorCheck(state: KeptName): DoctorCheck {
+  const { name, certificate, failure } = state;
   const check = 'certificate';
   if (failure !== null) {
-    const verdict = kept.isIncident ? 'bad' : 'note';
-    return { check, verdict, detail: incidentText(kept), remedy: remedyOf(kept, failure) };
+    const verdict = state.isIncident ? 'bad' : 'note';
+    return { check, verdict, detail: incidentText(state), remedy: remedyOf(state, failure) };
   }
-  if (certificate === null || kept.isOrdering) {
+  if (certificate === null || state.isOrdering) {
     return { check, verdict: 'note', detail: `${name} is being ordered`, remedy: null };
   }
-  const detail = `${name} until ${isoOf(certificate.expiresAtMs)}; it is renewed at ${isoOf(kept.atMs)}`;
+  const detail = `${name} until ${isoOf(certificate.expiresAtMs)}; it is renewed at ${isoOf(state.atMs)}`;
   return { check, verdict: 'good', detail, remedy: null };
 }

@@ -15,10 +15,10 @@ import { type DomainDeps, dnsChecker, openPortNotes, readBound, readLive } from 
 import { twinOf } from './name.ts';
 import { setOpenPort } from './open-port.ts';
 
-const unable = (reason: string, remedy: string): Outcome<never> =>
+const refuseUnsupported = (reason: string, remedy: string): Outcome<never> =>
   refused(refusal('route-feature-unsupported', reason, { remedy }));
 
-/** Reads a binding whose route can have the feature. A static site gets its route with its first domain. */
+/** Reads a binding, and refuses if its route cannot have the feature. */
 async function readRouted(
   deps: DomainDeps,
   target: string,
@@ -28,21 +28,25 @@ async function readRouted(
   const bound = await readBound(deps, target);
   if (!bound.ok) return bound;
   const { binding } = bound.value;
+  // A route must be HTTP. Only a static site may lack one, because its first domain creates it. A password always needs
+  // an existing route.
   if (binding.route ? binding.route.protocol !== 'http' : feature === 'password' || !isStaticBinding(binding)) {
     const remedy = `If it is a web app, give it a [route] with protocol = "http": idunn edit ${target}`;
-    return unable(`Idunn routes no HTTP requests to ${target}.`, remedy);
+    return refuseUnsupported(`Idunn routes no HTTP requests to ${target}.`, remedy);
   }
   const cell = feature && refusedCell(feature, placesOfBinding(binding));
-  return cell ? unable(`This needs Idunn’s own router, which is not in front of ${target}.`, cell.wayOut) : bound;
+  return cell
+    ? refuseUnsupported(`This needs Idunn’s own router, which is not in front of ${target}.`, cell.wayOut)
+    : bound;
 }
 
 const callersIn = (deps: DomainDeps, { binding }: BindingDocument): readonly string[] =>
   callersOf(
     binding,
-    othersThan(deps, binding.target).map((one) => one.binding),
+    othersThan(deps, binding.target).map((other) => other.binding),
   );
 
-function consequences(
+function addressChangeNotes(
   deps: DomainDeps,
   before: BindingDocument,
   after: BindingDocument,
@@ -50,15 +54,15 @@ function consequences(
   const [from, to] = [addressOf(before), addressOf(after)];
   const { target, route } = after.binding;
   if (from === to || from === '') return { address: [], callers: [] };
-  const old = from.replace(/^\w+:\/\/(?:0\.0\.0\.0|\[::\]):(\d+).*/, 'port $1 of the server');
-  const kept = route?.internal ?? before.binding.route?.internal;
+  const oldAddress = from.replace(/^\w+:\/\/(?:0\.0\.0\.0|\[::\]):(\d+).*/, 'port $1 of the server');
+  const internalAddress = route?.internal ?? before.binding.route?.internal;
   const reach = to.includes('//127.') ? ', which is not public' : '';
   return {
-    address: [`The address of ${target} changes from ${old} to ${to}${reach}.`],
-    callers: callersIn(deps, after).map((one) =>
-      kept
-        ? `${one} still reaches it at ${kept.host}:${kept.port}.`
-        : `${one} has a link to the old address. Run idunn up ${one} next.`,
+    address: [`The address of ${target} changes from ${oldAddress} to ${to}${reach}.`],
+    callers: callersIn(deps, after).map((caller) =>
+      internalAddress
+        ? `${caller} still reaches it at ${internalAddress.host}:${internalAddress.port}.`
+        : `${caller} has a link to the old address. Run idunn up ${caller} next.`,
     ),
   };
 }
@@ -77,22 +81,25 @@ export async function changeDomains(
     if (add.length + remove.length === 0) return setOpenPort(deps, bound, { openPort, deploys }, by);
     return refused(refusal('request-invalid', 'One request changes either the domains or the port.'));
   }
+
   const wanted = requestedDomains(binding, (await readLive(deps, target)).plan?.route?.names ?? [], request);
   if (!wanted.ok) return wanted;
   const [before, { domains, added }] = [domainsIn(binding), wanted.value];
+
   const { fleet, store } = deps.context;
-  const ofPage = [(await readDomain(store))?.name, URL.parse(fleet.last.fleet.page?.origin ?? '')?.hostname];
-  const others = othersThan(deps, target).map((one) => one.binding);
-  for (const name of added.filter((one) => !before.has(one))) {
-    const holder = ofPage.includes(name) ? 'the dashboard' : holderOf(name, binding, others);
+  const dashboardNames = [(await readDomain(store))?.name, URL.parse(fleet.last.fleet.page?.origin ?? '')?.hostname];
+  const others = othersThan(deps, target).map((other) => other.binding);
+  for (const name of added.filter((domain) => !before.has(domain))) {
+    const holder = dashboardNames.includes(name) ? 'the dashboard' : holderOf(name, binding, others);
     if (holder !== undefined) return refused(refusal('domain-taken', `${name} belongs to ${holder}.`));
   }
   if (domains.size === 0 && isClusterBinding(binding) && binding.route?.prefixes !== undefined) {
-    return unable(
+    return refuseUnsupported(
       `The ingress would serve ${target} under every name.`,
       `Take prefixes out first, with idunn edit ${target}.`,
     );
   }
+
   const localPort = domains.size === 0 ? await freePort(dirname(document.file)) : 0;
   const edited = parseEdited(deps, bound, withDomains(bound, domains, others, localPort));
   if (!edited.ok) return edited;
@@ -101,15 +108,17 @@ export async function changeDomains(
     const authority = await ensureAuthority(fleet, request.agreeToTerms === true);
     if (!authority.ok) return authority;
   }
+
   const changed = [...domains].filter(([name, to]) => before.get(name) !== to);
   const removed = [...before.keys()].filter((name) => !domains.has(name));
   const history = [
     ...changed.map(([name, to]) => ({ kind: 'domain.added', body: { name, ...(to !== null && { redirectsTo: to }) } })),
     ...removed.map((name) => ({ kind: 'domain.removed', body: { name } })),
   ];
+
   const variables = withHostVariables(bound, edited.value);
   const additions = changed.map(([name, to]) => `Added ${name}${to === null ? '' : `, which redirects to ${to}`}.`);
-  const { address, callers } = consequences(deps, bound, edited.value);
+  const { address, callers } = addressChangeNotes(deps, bound, edited.value);
   const notes = [
     ...additions,
     ...removed.map((name) => `Removed ${name}.`),
@@ -122,6 +131,7 @@ export async function changeDomains(
       .map((name) => `To redirect ${twinOf(name)} to it too: idunn domain add ${target} ${name} --redirect`),
     ...(hasAcme ? [] : added.map((name) => `Idunn orders no certificate for ${target}. Yours must cover ${name}.`)),
   ];
+
   const { check } = await dnsChecker(deps, edited.value.binding);
   const dns = await Promise.all(added.map((name) => check(name)));
   const applied = await applyEdit(deps, bound, { text: variables.text, history, deploys, by });
@@ -142,6 +152,7 @@ export async function setPassword(
     binding: { route },
     document,
   } = bound.value;
+
   const salt = deps.context.machine.ids.fresh('salt').slice('salt-'.length);
   const hash = login && (await loginHash(loginDigest(`${login.user}:${login.password}`), salt));
   const text = withSetting(document.text, 'route', 'password', login && tomlOf({ user: login.user, hash }));
@@ -150,9 +161,12 @@ export async function setPassword(
     ? [
         `Saved the password of ${target}. The user name is ${login.user}.`,
         ...(route?.tls ? [] : ['Without HTTPS, browsers send it unencrypted.']),
-        ...callersIn(deps, bound.value).map((one) => `${one} has a link to ${target}, and needs the password too.`),
+        ...callersIn(deps, bound.value).map(
+          (caller) => `${caller} has a link to ${target}, and needs the password too.`,
+        ),
       ]
     : [route?.password ? `Removed the password of ${target}.` : `No password is saved for ${target}.`];
+
   const applied = await applyEdit(deps, bound.value, {
     text,
     history: text === document.text ? [] : [entry],

@@ -23,7 +23,7 @@ export async function readBound({ context }: DomainDeps, target: string): Promis
   return bound === undefined ? refused(refusal('target-not-bound', `No binding names ${target}.`)) : ok(bound);
 }
 
-/** The plan that serves a service or a static site, and the command that is at work on it. */
+/** The live plan of a service or a static site, and the first transaction in its queue. */
 export async function readLive(
   { context: { store } }: DomainDeps,
   target: string,
@@ -37,12 +37,12 @@ export async function dnsChecker(
   { hosts }: DomainDeps,
   binding: Binding,
 ): Promise<{ record: string; check: (name: string, hasCertificate?: boolean) => Promise<DnsCheck> }> {
-  const own = await machineAddresses(hosts, binding);
+  const addresses = await machineAddresses(hosts, binding);
   // A route on loopback has a proxy in front, which may listen on any address.
   const listenHost = binding.route?.listen.host.replace(/^(?:127\..*|::1|localhost)$/, '::');
   return {
-    record: recordFor(own, binding.route?.tls && listenHost),
-    check: (name, hasCertificate) => checkDns(name, own, { listenHost, hasCertificate }),
+    record: recordFor(addresses, binding.route?.tls && listenHost),
+    check: (name, hasCertificate) => checkDns(name, addresses, { listenHost, hasCertificate }),
   };
 }
 
@@ -67,17 +67,20 @@ export async function listDomains(deps: DomainDeps, target: string): Promise<Out
     deps.parts.certificates.list(target),
     dnsChecker(deps, binding),
   ]);
+  // `saved` comes first to set the order of the names, and last so that its route replaces the live one.
   const routes = new Map(
     [saved, live, saved].flatMap((route) => route?.names.map((name) => [name, route] as const) ?? []),
   );
   const domains = [...routes].map(async ([name, route]) => {
-    const leadsTo = (one: typeof live) => (one?.names.includes(name) ? (one.nameRedirects?.[name] ?? null) : undefined);
-    const certificate = certificates.find((one) => one.name === name) ?? null;
+    // Returns `undefined` if the route lacks the name, and `null` if it serves the name without a redirect.
+    const redirectIn = (contract: typeof live) =>
+      contract?.names.includes(name) ? (contract.nameRedirects?.[name] ?? null) : undefined;
+    const certificate = certificates.find((candidate) => candidate.name === name) ?? null;
     return {
       name,
       url: urlOf({ ...route, names: [name] }, isClusterBinding(binding)),
-      redirectsTo: leadsTo(route) ?? null,
-      state: stateOf(leadsTo(saved), leadsTo(live)),
+      redirectsTo: redirectIn(route) ?? null,
+      state: stateOf(redirectIn(saved), redirectIn(live)),
       dns: await check(name, provesAddress(certificate)),
       certificate,
     };

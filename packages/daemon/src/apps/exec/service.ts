@@ -49,7 +49,7 @@ export interface ExecDeps {
   readonly admitted: (target: string) => Promise<Dossier | null>;
   readonly keepAwake?: (target: string) => Promise<Outcome<Disposable>>;
   readonly whyNot?: (plan: Dossier['plan']) => Promise<Refusal | null>;
-  /** Whether a service that is in no container runs as root. If omitted, it may. */
+  /** Whether a service outside a container runs as root. If this is omitted, the service is assumed to run as root. */
   readonly runsAsRoot?: (plan: Dossier['plan'], activation: string) => Promise<boolean>;
   /** If omitted, no build is revoked. */
   readonly permit?: EngineApi['releases']['permit'];
@@ -75,11 +75,13 @@ export function createExecService(deps: ExecDeps): ExecService {
     if (barred !== null) return refused(barred);
     const away = withLease && dossier.plan.region !== undefined ? (await engine.target(target))?.away : undefined;
     if (away !== undefined) return refused(away);
+
     const { document, release } = dossier.body;
     const { activation } = document;
     const runsAsRoot = async (): Promise<boolean> => (await deps.runsAsRoot?.(dossier.plan, activation)) ?? true;
-    const tooPowerful = onPage ? await whyNoTerminal(dossier.plan, request.container, runsAsRoot) : null;
-    if (tooPowerful !== null) return refused(tooPowerful);
+    const terminalRefusal = onPage ? await whyNoTerminal(dossier.plan, request.container, runsAsRoot) : null;
+    if (terminalRefusal !== null) return refused(terminalRefusal);
+
     const { launch, state, machine } = dossier.plan;
     const project = projectOf(launch);
     if (request.container !== undefined && project === null) {
@@ -95,12 +97,13 @@ export function createExecService(deps: ExecDeps): ExecService {
       return refused(refusal('request-invalid', '--dump is for a database in a Compose project.', { remedy }));
     }
     const container = inProject?.value.container ?? request.container ?? project?.website?.service;
-    const where = container === undefined ? {} : { container };
-    const missing = kinds.find((one) => state?.[one] === undefined);
-    if (project === null && missing !== undefined) {
-      const { notUsedCode, title } = SERVERS[missing];
+    const containerField = container === undefined ? {} : { container };
+    const missingKind = kinds.find((requested) => state?.[requested] === undefined);
+    if (project === null && missingKind !== undefined) {
+      const { notUsedCode, title } = SERVERS[missingKind];
       return refused(refusal(notUsedCode, `The live release of ${target} has no ${title} store.`));
     }
+
     const { exec, upkeep } = hosts.on(machine);
     if (exec === undefined) return refused(refusal('agent-too-old', `The agent of ${machine} cannot run commands.`));
     const run = ids.fresh('exec');
@@ -108,17 +111,30 @@ export function createExecService(deps: ExecDeps): ExecService {
     const server = kind && SERVERS[kind];
     const line = server ? [request.dump ? server.dumpProgram : server.client, ...command] : command;
     // Redact all arguments as one text, so that the secrets are read once. No argument contains a zero byte.
-    const words = line.length === 0 ? [] : (await redact(line.join('\0'))).split('\0');
-    const who = by.reason === undefined ? by : { ...by, reason: await redact(by.reason) };
+    const redactedWords = line.length === 0 ? [] : (await redact(line.join('\0'))).split('\0');
+    const redactedRequester = by.reason === undefined ? by : { ...by, reason: await redact(by.reason) };
+
     const permitted = permit?.(dossier.body.build);
     if (permitted?.ok === false) return permitted;
     const requires = permitted === undefined ? [] : [permitted.value];
-    const recorded = { command: words, withLease, ...where, ...(onPage && { onPage }) };
-    await registry.begin({ run, subject: target, activation }, who, recorded, requires);
-    const asked = { run, target, activation: document, release, launch, state, command, withLease, terminal, ...where };
+    const recorded = { command: redactedWords, withLease, ...containerField, ...(onPage && { onPage }) };
+    await registry.begin({ run, subject: target, activation }, redactedRequester, recorded, requires);
+
+    const hostRequest = {
+      run,
+      target,
+      activation: document,
+      release,
+      launch,
+      state,
+      command,
+      withLease,
+      terminal,
+      ...containerField,
+    };
     // To the host, `psql` means the client of whichever server the state has.
-    const ofDatabase = inProject?.value ?? (kind && { psql: true as const });
-    const started = await exec.start({ ...asked, ...ofDatabase }).catch((fault: unknown) => {
+    const databaseFields = inProject?.value ?? (kind && { psql: true as const });
+    const started = await exec.start({ ...hostRequest, ...databaseFields }).catch((fault: unknown) => {
       onFault(fault);
       return refused(refusal('exec-not-started', messageOf(fault)));
     });
@@ -126,39 +142,40 @@ export function createExecService(deps: ExecDeps): ExecService {
       await registry.end(run, { outcome: 'refused', refusal: started.refusal.code });
       return started;
     }
+
     // Look up the cause at once, because the transaction that stops the command may finish first.
-    const why = started.value.ending.then((cause) => explain(target, cause));
+    const endRefusal = started.value.ending.then((cause) => explain(target, cause));
     const ended = started.value.ended.then(async ({ exitCode, cause }) => {
       await registry.end(run, { outcome: cause ?? 'exited', exitCode }).catch(onFault);
-      return { exitCode, refusal: cause === null ? null : await why };
+      return { exitCode, refusal: cause === null ? null : await endRefusal };
     });
     return ok({ ...started.value, run, activation, ended });
   }
 
   async function explain(target: string, cause: ExecCause): Promise<Refusal> {
-    const isAsked = cause === 'fenced' || cause === 'service-stopped' || cause === 'service-died';
-    const tx = isAsked ? ((await engine.target(target).catch(() => null))?.transaction ?? null) : null;
+    const mayBeByTransaction = cause === 'fenced' || cause === 'service-stopped' || cause === 'service-died';
+    const tx = mayBeByTransaction ? ((await engine.target(target).catch(() => null))?.transaction ?? null) : null;
     const by = tx === null || tx.kind === 'continuity' ? '' : ` (${tx.kind} by ${tx.actor}, ${tx.id})`;
-    return refusal('exec-ended', `Idunn ended the command: ${because(target)[cause]}${by}.`, { detail: { cause } });
+    return refusal('exec-ended', `Idunn ended the command: ${causeTexts(target)[cause]}${by}.`, { detail: { cause } });
   }
 
   return {
     async start(request, by) {
       if (running >= EXEC_LIMIT) return refused(refusal('exec-busy', `${EXEC_LIMIT} commands run already.`));
-      const held = new DisposableStack();
-      held.defer(() => void (running -= 1));
-      const leave = (): void => held.dispose();
+      const resources = new DisposableStack();
+      resources.defer(() => void (running -= 1));
+      const releaseResources = (): void => resources.dispose();
       running += 1;
       let started: Outcome<ExecSession> | null = null;
       try {
         const awake = await deps.keepAwake?.(request.target);
         if (awake?.ok === false) return awake;
-        held.use(awake?.value);
+        resources.use(awake?.value);
         started = await begin(request, by).catch(asRefused);
         return started;
       } finally {
-        if (started?.ok === true) void started.value.ended.then(leave, leave);
-        else leave();
+        if (started?.ok === true) void started.value.ended.then(releaseResources, releaseResources);
+        else releaseResources();
       }
     },
     async recover() {
@@ -170,7 +187,7 @@ export function createExecService(deps: ExecDeps): ExecService {
   };
 }
 
-const because = (target: string): Readonly<Record<ExecCause, string>> => ({
+const causeTexts = (target: string): Readonly<Record<ExecCause, string>> => ({
   fenced: `the process of ${target} that it had joined was fenced`,
   'service-stopped': `the process of ${target} that it ran beside was stopped`,
   'service-died': `the process of ${target} that it ran beside has exited`,

@@ -2,7 +2,8 @@ import type { ApiParts } from '../../access/api/deps.ts';
 
 const ENTRIES_LIMIT = 500;
 const FAILED = new Set<unknown>(['rejected', 'aborted', 'cancelled', 'expired', 'rolled-back']);
-const OF_THE_FORM = /^(?:server\.added|domain\.added|port\.|binding\.corrected)/;
+/** The kinds of history entry with which the page's form edits the binding. */
+const FORM_EDIT_KIND = /^(?:server\.added|domain\.added|port\.|binding\.corrected)/;
 
 type EntryFields = Partial<Record<'outcome' | 'before' | 'digest' | 'phase' | 'transaction', string>>;
 
@@ -23,16 +24,17 @@ export async function readAddition(parts: Pick<ApiParts, 'history'>, target: str
   const removals = bodies.flatMap(({ phase, transaction }) => (phase === 'removing' ? [transaction] : []));
   // A server, an address or a correction edits the binding too. Each such edit leads from one digest to the next.
   const edits: EntryFields[] = [];
-  let last: string | null = null;
+  let lastTransaction: string | null = null;
   for (const { kind, body } of entries) {
     const { outcome, before, digest = null, transaction } = body as EntryFields;
-    if (OF_THE_FORM.test(kind) && before !== undefined && digest !== null) edits.unshift({ before, digest });
+    if (FORM_EDIT_KIND.test(kind) && before !== undefined && digest !== null) edits.unshift({ before, digest });
     if (kind === 'binding.granted') {
-      const now = edits.reduce((sum, one) => (one.before === sum && one.digest) || null, digest);
-      return { hasServed: false, transaction: last, digest: now };
+      // Follow the edits from the granted digest, oldest first. A gap in that chain gives `null`.
+      const expectedDigest = edits.reduce((current, edit) => (edit.before === current && edit.digest) || null, digest);
+      return { hasServed: false, transaction: lastTransaction, digest: expectedDigest };
     }
     if (kind !== 'transaction.outcome' || removals.includes(transaction)) continue;
-    last ??= transaction ?? null;
+    lastTransaction ??= transaction ?? null;
     if (!FAILED.has(outcome)) return { hasServed: true, transaction: transaction ?? null, digest: null };
   }
   return null;

@@ -30,7 +30,7 @@ import { secretsAmong } from './variables.ts';
 const IS_SOURCE = import.meta.url.endsWith('.ts');
 const EXAMINER = new URL(IS_SOURCE ? './examiner.ts' : './examiner.js', import.meta.url);
 const CHECKER = new URL(IS_SOURCE ? '../../check-files.ts' : '../../check-files.js', import.meta.url);
-/** The route's port, also in a variable that holds the service's own address. */
+/** Matches the route's port in a binding: in `listen`, and in a variable that contains the service's own address. */
 const CHOSEN_PORT = /(?<=^listen = \{ host = "127\.0\.0\.1", port = |\/\/(?:localhost|127\.0\.0\.1):)\d+/gm;
 const ANSWER_MS = 60_000;
 const ANSWER_LIMIT_BYTES = 8 * 1_048_576;
@@ -61,20 +61,24 @@ export async function draftService(
   await context.fleet.read();
   const bindings = join(context.fleet.directory, 'bindings');
   const port = wishes.port ?? (await freePort(bindings));
-  const read = await (wishes.image ? draftImage(deps, wishes, port, signal) : draftCommit(deps, wishes, port, signal));
-  if (!read.ok) return read;
-  const { binding: text, missing: _missing, users, directories, secrets, sourceLine, ...shown } = read.value;
+  const source = await (wishes.image
+    ? draftImage(deps, wishes, port, signal)
+    : draftCommit(deps, wishes, port, signal));
+  if (!source.ok) return source;
+
+  const { binding: text, missing: _missing, users, directories, secrets, sourceLine, ...shown } = source.value;
   const path = join(bindings, `${shown.target}.toml`);
-  const replaced = await failedGuess(deps, shown.target, path, sourceLine);
+  const replaced = await readReplaceableBinding(deps, shown.target, path, sourceLine);
   const replaces = replaced !== null;
-  const obstacles = await obstaclesOf(deps, read.value, { file: path, port, replaced });
-  const doubts = replaces ? [replacing(shown.target), ...shown.doubts] : shown.doubts;
+  const obstacles = await findObstacles(deps, source.value, { file: path, port, replaced });
+  const doubts = replaces ? [replacementDoubt(shown.target), ...shown.doubts] : shown.doubts;
+
   // The digest leaves out a port that Idunn chose. If it is taken before the user agrees, the next free one will do.
   const digest = digestBytes(wishes.port === undefined ? text.replaceAll(CHOSEN_PORT, '') : text);
   const route = valueAt(tomlOrEmpty(text), ['route']);
   const isWebsite = route !== undefined && valueAt(route, ['protocol']) !== 'tcp';
-  const about = { schema: 'idunn.service-draft/v1', binding: { path, text }, digest, isWebsite } as const;
-  const draft = { ...about, ...shown, doubts, obstacles };
+  const header = { schema: 'idunn.service-draft/v1', binding: { path, text }, digest, isWebsite } as const;
+  const draft = { ...header, ...shown, doubts, obstacles };
   return ok({ draft, users, directories, replaces, secrets: { ...secretsAmong(wishes.variables), ...secrets } });
 }
 
@@ -87,38 +91,49 @@ async function draftCommit(
 ): Promise<Outcome<ReadSource>> {
   const { context, drivers } = deps;
   const { directory: fleet } = context.fleet;
-  const read = await openRepository(deps, wishes, (view) => readCommit(view, wishes.directory ?? ''), signal);
-  if (!read.ok) return read;
-  const { origin } = read.value;
-  const { settings, secrets } = read.value.access;
+  const repository = await openRepository(deps, wishes, (view) => readCommit(view, wishes.directory ?? ''), signal);
+  if (!repository.ok) return repository;
+  const { origin } = repository.value;
+  const { settings, secrets } = repository.value.access;
   const access = settingLines(settings);
-  const { committed, ...found } = read.value.found;
-  if (found.tracked.length === 0) {
-    const reason = `${found.ref} has no file in ${wishes.directory ?? 'its tree'}.`;
+  const { committed, ...commitFacts } = repository.value.found;
+  if (commitFacts.tracked.length === 0) {
+    const reason = `${commitFacts.ref} has no file in ${wishes.directory ?? 'its tree'}.`;
     return refused(
       refusal('init-repository-unusable', reason, { remedy: 'Commit the program, or correct “Directory”.' }),
     );
   }
+
   const machine = await readMachine((name) => context.machine.account.environment[name]);
-  const engine = await readEngine(found, fleet, (name) => context.machine.account.environment[name]);
+  const engine = await readEngine(commitFacts, fleet, (name) => context.machine.account.environment[name]);
   const controlGroups = drivers.hosts.local.hasControlGroups;
-  const facts = { ...found, ...machine, ...engine, repository: origin, remote: null, untracked: [], controlGroups };
+  const facts = {
+    ...commitFacts,
+    ...machine,
+    ...engine,
+    repository: origin,
+    remote: null,
+    untracked: [],
+    controlGroups,
+  };
   const { user } = context.machine;
   const data = await dataDirectoryOf(fleet, user.uid === 0);
-  const asked: Examination = { wishes, facts, committed, fleet, data, port, access, user };
-  const examined = await ask<Outcome<Examined>>(EXAMINER, asked, signal);
+  const examination: Examination = { wishes, facts, committed, fleet, data, port, access, user };
+  const examined = await callChildProgram<Outcome<Examined>>(EXAMINER, examination, signal);
   if (!examined.ok) return examined;
+
   const { checked, ...shown } = examined.value;
   const drafts = {
     fleet: { directory: fleet, text: null },
     recipe: { file: shown.recipe.path, text: checked.recipe },
     binding: { file: join(fleet, 'bindings', `${shown.target}.toml`), text: checked.binding },
   };
-  const { faults } = shown.missing.length > 0 ? { faults: [] } : await ask<DraftAnswer>(CHECKER, drafts, signal);
+  const { faults } =
+    shown.missing.length > 0 ? { faults: [] } : await callChildProgram<DraftAnswer>(CHECKER, drafts, signal);
   return ok({
     ...shown,
-    ref: found.ref,
-    commit: found.commit,
+    ref: commitFacts.ref,
+    commit: commitFacts.commit,
     faults,
     secrets,
     sourceLine: `\norigin = ${quoted(origin)}\n`,
@@ -126,10 +141,10 @@ async function draftCommit(
 }
 
 /** The text of a binding that was generated from this origin, was never edited, and never served. */
-async function failedGuess({ unproven }: DraftDeps, target: string, file: string, sourceLine: string) {
+async function readReplaceableBinding({ unproven }: DraftDeps, target: string, file: string, sourceLine: string) {
   const text = await readFile(file, 'utf8').catch(() => '');
-  const isOurs = text.includes(sourceLine) && digestBytes(text) === (await unproven(target));
-  return isOurs ? text : null;
+  const isReplaceable = text.includes(sourceLine) && digestBytes(text) === (await unproven(target));
+  return isReplaceable ? text : null;
 }
 
 /** Reads only the binding's own field, because its embedded recipe comes from the untrusted repository. */
@@ -138,42 +153,54 @@ export function stateRootIn(binding: string | null, file: string): string | unde
   return parsed?.ok ? parsed.value.binding.state?.root : undefined;
 }
 
-const replacing = (target: string) => ({
+const replacementDoubt = (target: string) => ({
   what: `${target} was added before, and has never served`,
   remedy: 'Adding it again replaces its settings with these.',
 });
 
-async function obstaclesOf(
+async function findObstacles(
   { context, isKnown }: DraftDeps,
   { target, recipe, missing, servers = [], directories: [state] }: ReadSource,
   { file, port, replaced }: { readonly file: string; readonly port: number; readonly replaced: string | null },
 ): Promise<Refusal[]> {
-  const found = missing.map((name) => refusal('service-program-missing', `The daemon has no ${name} to grant.`));
+  const obstacles = missing.map((name) => refusal('service-program-missing', `The daemon has no ${name} to grant.`));
   const remedy = recipe.committed ? `Change target in ${recipe.path}, and commit it.` : 'Choose another name.';
   const hasFile = (await lstat(file).catch(() => null)) !== null;
   const isTaken = hasFile || context.fleet.last.targets.includes(target) || (await isKnown(target));
   if (target === OBSERVER_TARGET || (isTaken && replaced === null)) {
-    const rest = hasFile ? `${remedy} To change that service, edit ${file}.` : remedy;
-    return [...found, refusal('target-name-taken', `The fleet has a service ${target} already.`, { remedy: rest })];
+    const fullRemedy = hasFile ? `${remedy} To change that service, edit ${file}.` : remedy;
+    return [
+      ...obstacles,
+      refusal('target-name-taken', `The fleet has a service ${target} already.`, { remedy: fullRemedy }),
+    ];
   }
+
   // Look for a server that a deleted app of this name has left. The new app would be linked to its data.
-  const left = servers.map(({ kind }) => `${target}-${kind}`).find((one) => context.fleet.last.targets.includes(one));
-  if (left !== undefined && replaced === null) {
-    const rest = `${remedy} Or run idunn remove ${left} --delete-state, and delete its binding.`;
-    found.push(refusal('target-name-taken', `The database server ${left} exists already.`, { remedy: rest }));
+  const leftoverServer = servers
+    .map(({ kind }) => `${target}-${kind}`)
+    .find((server) => context.fleet.last.targets.includes(server));
+  if (leftoverServer !== undefined && replaced === null) {
+    const fullRemedy = `${remedy} Or run idunn remove ${leftoverServer} --delete-state, and delete its binding.`;
+    obstacles.push(
+      refusal('target-name-taken', `The database server ${leftoverServer} exists already.`, { remedy: fullRemedy }),
+    );
   }
-  // A service's name must not expose existing data, such as /srv/www. A root granted earlier was empty then.
+
+  // Choosing a name must not give a service existing data, such as /srv/www. The root of a replaced binding is exempt,
+  // because it was empty when it was granted.
   if (state !== undefined && !(await isUnused(state)) && state !== stateRootIn(replaced, file)) {
-    const rest = `${remedy} To run on that data, use idunn init.`;
-    found.push(refusal('target-name-taken', `${state} is there already, and not empty.`, { remedy: rest }));
+    const fullRemedy = `${remedy} To run on that data, use idunn init.`;
+    obstacles.push(refusal('target-name-taken', `${state} is there already, and not empty.`, { remedy: fullRemedy }));
   }
   if (!(await isFreePort(port))) {
-    found.push(refusal('request-invalid', `Something listens on port ${port}.`, { remedy: 'Choose another port.' }));
+    obstacles.push(
+      refusal('request-invalid', `Something listens on port ${port}.`, { remedy: 'Choose another port.' }),
+    );
   }
-  return found;
+  return obstacles;
 }
 
-async function ask<T>(program: URL, request: unknown, signal: AbortSignal): Promise<T> {
+async function callChildProgram<T>(program: URL, request: unknown, signal: AbortSignal): Promise<T> {
   const file = fileURLToPath(program);
   const options = { input: JSON.stringify(request), signal, limitMs: ANSWER_MS, limitBytes: ANSWER_LIMIT_BYTES };
   return JSON.parse(await outputOf(process.execPath, [...process.execArgv, file], options)) as T;

@@ -58,35 +58,47 @@ export interface ReadSource
     DeepReadonly<Pick<ServiceDraft, 'ref' | 'commit' | 'faults' | 'asProject'>> {
   /** The values to store, by name. They are no part of the draft (F30). */
   readonly secrets: Readonly<Record<string, string>>;
-  /** An earlier binding with this text was for the same source. */
+  /** A piece of the binding's text that names the source. An earlier binding that contains it has the same source. */
   readonly sourceLine: string;
 }
 
-/** Pure. The binding is `idunn init`'s template, filled with checked fields and with programs that were found. */
-export function examine(asked: Examination): Answer<Examined> {
-  const { wishes, facts, committed, fleet, port, access, user } = asked;
+/**
+ * Proposes the files without side effects. The binding is the template of `idunn init`, filled with validated fields
+ * and with the programs that were found.
+ */
+export function examine(examination: Examination): Answer<Examined> {
+  const { wishes, facts, committed, fleet, port, access, user } = examination;
   const path = posix.join(facts.prefix, RECIPE);
-  const proposed = proposalFor(asked, path);
+  const proposed = proposalFor(examination, path);
   if (!proposed.ok) return { ok: false, refusal: { ...proposed.refusal, remedy: onPage(proposed.refusal.remedy) } };
+
   const proposal = proposed.value;
   const { target } = proposal;
   const service = proposal.kind === 'static' ? null : proposal;
   const { stores = [], postgres } = service ?? {};
-  const own = uniqueUser(fleet, target);
+  const serviceUser = uniqueUser(fleet, target);
   const overlaps = service?.health.kind === 'idunn' || stores.length === 0;
-  const users = service === null || user.uid !== 0 ? [] : [own, ...(overlaps ? [`${own}-2`] : [])];
-  const stateRoot = stateRootOf(asked.data, target);
+  const users = service === null || user.uid !== 0 ? [] : [serviceUser, ...(overlaps ? [`${serviceUser}-2`] : [])];
+
+  const stateRoot = stateRootOf(examination.data, target);
   const { binding: text, missing, ...files } = filesOf(proposal, facts, { stateRoot, port, users, access });
   const recipe = committed ?? shortened(files.recipe);
   // Leave out the values that the form asks for, so that they do not count as mistakes in the files.
-  const plain = filesOf(service === null ? proposal : { ...service, asked: [] }, facts, { stateRoot, port, access });
-  const complete = committed ?? plain.recipe;
+  const filesToCheck = filesOf(service === null ? proposal : { ...service, asked: [] }, facts, {
+    stateRoot,
+    port,
+    access,
+  });
+  const recipeToCheck = committed ?? filesToCheck.recipe;
+
   const tasks = service === null ? [] : [...service.processes, service.releaseCommand ?? []].flat();
-  const started = [service?.service, ...tasks.map(({ program }) => program)].flatMap((one) => one?.interpreter ?? []);
-  const programs = [...proposal.steps.map(({ argv }) => argv[0]), ...started];
-  const kept = [
+  const interpreters = [service?.service, ...tasks.map(({ program }) => program)].flatMap(
+    (program) => program?.interpreter ?? [],
+  );
+  const programs = [...proposal.steps.map(({ argv }) => argv[0]), ...interpreters];
+  const keptData = [
     ...(postgres ? ['a PostgreSQL database'] : []),
-    ...stores.map((one) => posix.join(stateRoot, one.path)),
+    ...stores.map((store) => posix.join(stateRoot, store.path)),
   ];
   const grants = {
     Source: `${facts.ref.replace('refs/heads/', '')} of ${facts.repository}, ${facts.commit.slice(0, 7)} or newer`,
@@ -107,25 +119,30 @@ export function examine(asked: Examination): Answer<Examined> {
         : users.length > 0
           ? `${users.join(' and ')}, created for it`
           : `${user.name}, as the daemon`,
-    Data: kept.map((one) => `keeps ${one}`).join(', ') || 'none',
-    Backups: kept.length === 0 ? '' : DAILY_BACKUPS,
+    Data: keptData.map((data) => `keeps ${data}`).join(', ') || 'none',
+    Backups: keptData.length === 0 ? '' : DAILY_BACKUPS,
   };
-  const { optional = [], ...needs } = service === null ? { servers: [] } : needsOf(service, asked);
-  const linked = needs.servers.flatMap((one) => one.variables.map((name) => ({ name, value: '', secret: false })));
-  const unset = {
+
+  const { optional = [], ...needs } = service === null ? { servers: [] } : needsOf(service, examination);
+  const linked = needs.servers.flatMap((server) =>
+    server.variables.map((name) => ({ name, value: '', secret: false })),
+  );
+  const optionalDoubt = {
     what: `it may also read ${optional.join(', ')}`,
     remedy: 'If it needs one of them, add it to “Variables” or “Secrets”.',
   };
-  // The deployment makes a mounted directory, with the files that the repository has in it.
-  const inside = stores.flatMap((one) => (one.kind === 'files' && !one.mount ? posix.join(stateRoot, one.path) : []));
+  // Leave out mounted directories, because the deployment creates them with the repository's files.
+  const storeDirectories = stores.flatMap((store) =>
+    store.kind === 'files' && !store.mount ? posix.join(stateRoot, store.path) : [],
+  );
   return answered({
     target,
     recipe: { path, text: recipe, committed: committed !== null },
     ...needs,
     binding: withVariables(shortened(text), wishes.variables) + (committed === null ? fallbackText(recipe, path) : ''),
     checked: {
-      recipe: users.length === 0 ? complete : withoutMigrations(complete),
-      binding: withVariables(plain.binding, [...linked, ...(wishes.variables ?? [])]),
+      recipe: users.length === 0 ? recipeToCheck : withoutMigrations(recipeToCheck),
+      binding: withVariables(filesToCheck.binding, [...linked, ...(wishes.variables ?? [])]),
     },
     guesses: proposal.guesses.map(({ kind = 'suspected', what, because }) => ({
       what: kind === 'suspected' ? `probably ${what}` : what,
@@ -138,12 +155,12 @@ export function examine(asked: Examination): Answer<Examined> {
           what: isUnsafe ? `unsafe: ${what}` : isBlocking ? `it is unlikely to work yet: ${what}` : what,
           remedy: onPage(remedy),
         })),
-      ...(optional.length > 0 ? [unset] : []),
+      ...(optional.length > 0 ? [optionalDoubt] : []),
     ],
     grants: Object.entries(grants).flatMap(([what, value]) => (value === '' ? [] : [{ what, value }])),
     missing,
     users,
-    directories: kept.length === 0 ? [] : [stateRoot, ...inside],
+    directories: keptData.length === 0 ? [] : [stateRoot, ...storeDirectories],
   });
 }
 
@@ -153,29 +170,31 @@ function proposalFor({ wishes, facts, committed }: Examination, path: string): A
   const parsed = committed === null ? null : parseRecipe(committed, path);
   if (parsed?.ok === false) return parsed as Answer<never>;
   const recipe = parsed?.value.recipe;
-  const wished = givenNames(wishes).some(namesServer) ? false : undefined;
-  const postgres = recipe ? (recipe.state?.store ?? []).some(({ kind }) => kind === 'postgres') : wished;
+  const wantsPostgres = givenNames(wishes).some(namesServer) ? false : undefined;
+  const postgres = recipe ? (recipe.state?.store ?? []).some(({ kind }) => kind === 'postgres') : wantsPostgres;
   let proposed = proposeAlone(facts, { target, health, start, stores, postgres, tcp: false, embedded: false });
-  // The first `up` finds a public key in its trial. The page may run none, so it asks for the key.
-  const keys = proposed.ok ? proposed.value.doubts.flatMap(publicKeyOf) : [];
+  // A trial would detect a secret key that is public in the repository. The page may skip the trial, so the form asks
+  // for the key.
+  const exposedKeys = proposed.ok ? proposed.value.doubts.flatMap(exposedKeyVariables) : [];
   if (recipe) {
-    const own = proposalOf(recipe, facts, proposed.ok ? proposed.value : null);
-    proposed = answered({ ...own, ...(recipe.tools && { tools: recipe.tools }) });
+    const fromRecipe = proposalOf(recipe, facts, proposed.ok ? proposed.value : null);
+    proposed = answered({ ...fromRecipe, ...(recipe.tools && { tools: recipe.tools }) });
   } else if (proposed.ok) proposed = answered(withTools(proposed.value, facts));
   if (!proposed.ok || proposed.value.kind === 'static') return proposed;
+
   const { variables, open, doubts, asked = [] } = proposed.value;
-  const isLeft = ({ name }: { readonly name: string }): boolean => !Object.hasOwn(settings, name);
+  const isUnset = ({ name }: { readonly name: string }): boolean => !Object.hasOwn(settings, name);
   const given = Object.entries(settings).map(([name, value]) => ({ name, value, why: 'given on the page' }));
   return answered({
     ...proposed.value,
-    variables: [...variables.filter(isLeft), ...given],
-    open: open.filter((one) => isLeft(one) && keys.every(({ name }) => name !== one.name)),
-    asked: [...asked, ...keys.filter(isLeft)],
-    doubts: doubts.filter((one) => publicKeyOf(one).length === 0),
+    variables: [...variables.filter(isUnset), ...given],
+    open: open.filter((variable) => isUnset(variable) && exposedKeys.every(({ name }) => name !== variable.name)),
+    asked: [...asked, ...exposedKeys.filter(isUnset)],
+    doubts: doubts.filter((doubt) => exposedKeyVariables(doubt).length === 0),
   });
 }
 
-const publicKeyOf = ({ isUnsafe, about }: Doubt): readonly AskedVariable[] =>
+const exposedKeyVariables = ({ isUnsafe, about }: Doubt): readonly AskedVariable[] =>
   isUnsafe && about?.variable?.endsWith('SECRET_KEY')
     ? [{ name: about.variable, why: 'without it, the app may use a key from its repository', isSecret: true }]
     : [];
@@ -185,20 +204,20 @@ const givenNames = ({ settings = {}, variables = [] }: ServiceWishes): string[] 
   ...variables.map(({ name }) => name),
 ];
 
-/** The servers and values that a service still lacks. A variable that names a hosted server stands in for Idunn's. */
+/** The servers and values that a service still lacks. Idunn adds no server if a given variable names a hosted one. */
 function needsOf(service: Proposal, { wishes, facts, committed }: Examination) {
   const given = givenNames(wishes);
   // MySQL is left out: it needs a store in the recipe, and the form of its URL depends on the app.
   const caches = declaredServers(facts, service).filter(
     ({ kind, variables }) => kind === 'redis' && !variables.some((name) => given.includes(name)),
   );
-  const isOpen = ({ name }: { readonly name: string }): boolean =>
+  const lacksValue = ({ name }: { readonly name: string }): boolean =>
     !given.includes(name) && !caches.some(({ variables }) => variables.includes(name));
-  const open = service.open.filter(isOpen);
+  const open = service.open.filter(lacksValue);
   const required = committed === null ? [] : open.map(({ name, where }) => ({ name, why: where, isSecret: true }));
   return {
     servers: [...(service.postgres ? [{ kind: 'postgres' as const, variables: [] }] : []), ...caches],
-    asked: [...(service.asked ?? []).filter(isOpen), ...required],
+    asked: [...(service.asked ?? []).filter(lacksValue), ...required],
     optional: committed === null ? open.map(({ name }) => name) : [],
   };
 }

@@ -26,7 +26,10 @@ import { withVariables } from './variables.ts';
 const invalid = (reason: string, remedy: string): Outcome<never> =>
   refused(refusal('request-invalid', reason, { remedy }));
 
-/** Reads an image in its registry, and drafts the binding of `idunn up --image`. That maps root, and mounts nothing. */
+/**
+ * Reads an image in its registry, and drafts the same binding as `idunn up --image`. The binding maps the container's
+ * root user, and mounts nothing.
+ */
 export async function draftImage(
   { context: { fleet, machine }, drivers }: Readonly<{ context: DaemonContext; drivers: Pick<Drivers, 'hosts'> }>,
   wishes: ServiceWishes,
@@ -48,6 +51,7 @@ export async function draftImage(
       }),
     );
   }
+
   const access = { ...machineAccess(fleet.last.fleet, machine.account), signal };
   const read = await readImage(
     image,
@@ -55,18 +59,20 @@ export async function draftImage(
     machine.timers,
   );
   if (!read.ok) return refused(inForm(read.refusal));
+
   const facts = read.value;
   const service = imageServiceOf(
     facts,
     { ...wishes.image, image, health, registryUser: login?.user },
     'port' in wishes,
   );
-  const inside = service.port ?? facts.port;
-  if (service.protocol !== null && inside === null) {
+  const containerPort = service.port ?? facts.port;
+  if (service.protocol !== null && containerPort === null) {
     const reason = `The image does not tell which port to serve. It has ${facts.ports.join(', ') || 'none'}.`;
     const remedy = 'Fill in “Container port”.';
     return refused(refusal('request-invalid', reason, { remedy, detail: subcode('no-container-port') }));
   }
+
   const users = machine.user.uid === 0 ? [uniqueUser(fleet.directory, target)] : [];
   const stateRoot = stateRootOf(await dataDirectoryOf(fleet.directory, machine.user.uid === 0), target);
   const binding = withVariables(
@@ -74,20 +80,25 @@ export async function draftImage(
     wishes.variables,
   );
   const parsed = parseBinding(binding, `${target}.toml`);
+
   const volumes = [...new Set([...facts.volumes, ...service.volumes])];
-  const kept = volumes.join(', ');
+  const volumeList = volumes.join(', ');
   const needsRoot = engine.mapsIds === false && isRootUser(facts.user);
-  // A pasted project has no registry login, no TCP route and no chosen port.
+  // Idunn offers a pasted project instead only if the request has no registry login, TCP route or chosen port, because
+  // such a project supports none of them.
   const fitsProject = parsed.ok && login === undefined && service.protocol !== 'tcp' && wishes.port === undefined;
   const isProject = needsRoot && fitsProject && (await drivers.hosts.local.tryProjects()).kind === 'usable';
   const rootDoubt = {
     what: 'The image starts as root, which needs your permission on this server',
     remedy: `Its first deployment will stop for that. Then run idunn up ${target} --allow-root.`,
   };
+
   const grants = {
     Image: image,
-    Data: kept ? `keeps ${kept}, and backs it up ${DAILY_BACKUPS}` : 'none: name a directory to keep in “Volumes”',
-    Port: service.protocol === null ? 'none: the image names no port' : `${inside} of the container`,
+    Data: volumeList
+      ? `keeps ${volumeList}, and backs it up ${DAILY_BACKUPS}`
+      : 'none: name a directory to keep in “Volumes”',
+    Port: service.protocol === null ? 'none: the image names no port' : `${containerPort} of the container`,
   };
   return ok({
     target,
@@ -98,7 +109,7 @@ export async function draftImage(
     recipe: { path: '', text: '', committed: false },
     guesses: [],
     doubts: needsRoot ? [rootDoubt] : [],
-    ...(isProject && { asProject: projectOfImage({ image, args, volumes, port: inside }) }),
+    ...(isProject && { asProject: projectOfImage({ image, args, volumes, port: containerPort }) }),
     missing: [],
     grants: Object.entries(grants).map(([what, value]) => ({ what, value })),
     directories: service.isStateless ? [] : [stateRoot],

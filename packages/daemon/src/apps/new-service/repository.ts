@@ -59,16 +59,17 @@ export async function lookAtRepository(
   const [{ origin, found: paths }, { directory = '' }] = [opened.value, wishes];
   const { choices, hasDefault } = projectChoices(paths, directory);
   const hasRecipe = paths.includes(posix.join(directory, RECIPE));
-  const usual = hasDefault && !hasRecipe ? choices[0] : undefined;
-  // A recipe can build a Dockerfile without Docker. Only Compose runs a compose file as it is written.
+  const defaultChoice = hasDefault && !hasRecipe ? choices[0] : undefined;
+  // Without Compose, a lone Dockerfile is left to a recipe, which can build it without Docker. A compose file has no
+  // such fallback, because only Compose runs it as it is written.
   const lacksEngine =
-    usual?.dockerfile !== undefined && (await deps.drivers.hosts.local.tryProjects()).kind !== 'usable';
+    defaultChoice?.dockerfile !== undefined && (await deps.drivers.hosts.local.tryProjects()).kind !== 'usable';
   return ok({
     schema: 'idunn.repository/v1',
     target: nameOfFolder(posix.basename(directory || origin.replace(':', '/'), '.git')) || 'app',
     hasRecipe,
-    choices: choices.map((one) => [...pathsOf(one)]),
-    files: usual === undefined || lacksEngine ? [] : [...pathsOf(usual)],
+    choices: choices.map((choice) => [...pathsOf(choice)]),
+    files: defaultChoice === undefined || lacksEngine ? [] : [...pathsOf(defaultChoice)],
   });
 }
 
@@ -81,9 +82,10 @@ interface CommitFacts
 
 export async function readCommit({ ref, commit, files, read }: CommitView, prefix: string): Promise<CommitFacts> {
   const top = prefix === '' ? '' : `${prefix}/`;
-  const own = (all: typeof files) => all.flatMap(({ path }) => (path.startsWith(top) ? [path.slice(top.length)] : []));
-  const tracked = own(files);
-  const executable = own(files.filter(({ mode }) => mode === '100755'));
+  const pathsUnderPrefix = (all: typeof files) =>
+    all.flatMap(({ path }) => (path.startsWith(top) ? [path.slice(top.length)] : []));
+  const tracked = pathsUnderPrefix(files);
+  const executable = pathsUnderPrefix(files.filter(({ mode }) => mode === '100755'));
   const everything = () => Promise.resolve(files.map(({ path }) => path));
   const sources = await readSources({ prefix, tracked, executable, everything, read });
   const committed = (await read(posix.join(prefix, RECIPE), RECIPE_LIMIT_BYTES))?.toString('utf8') ?? null;

@@ -36,9 +36,9 @@ export interface PreviewOrder {
   readonly route: Table;
   /** The value that stands in for a password of production. */
   readonly standIn: (password: string) => string;
-  /** By variable, those secrets of a Compose project that are only the URL of one of its containers. */
+  /** The secrets of a Compose project whose value is only the URL of one of its containers, keyed by variable name. */
   readonly containerUrls?: Binding['environment'];
-  /** For a staging: the text of each file, and what differs from a preview. */
+  /** Set for a staging. `textOf` renders each file, and `adapt` changes what differs from a preview. */
   readonly variant?: {
     readonly textOf: (table: Table) => string;
     adapt(copy: BindingCopy, member: PreviewMember, from: BindingDocument): BindingCopy;
@@ -58,51 +58,53 @@ export interface GeneratedBinding {
 export type BindingCopy = Omit<GeneratedBinding, 'member' | 'bound'> & { readonly table: Table };
 
 const HEADER = '# Idunn writes this file at each push, and deletes it with its preview. Change [previews] of';
-const SAME = 'schema tools capabilities network interpreter operator_slot deadlines continuity rollout health';
-const OF_SOURCE = `origin ref host_keys token_user ca_file image server minimum_revision recipe fallback lfs_pointers
+const TOP_LEVEL_KEYS =
+  'schema tools capabilities network interpreter operator_slot deadlines continuity rollout health';
+const SOURCE_KEYS = `origin ref host_keys token_user ca_file image server minimum_revision recipe fallback lfs_pointers
   outside_links colliding_names`;
-const OF_RUNNER = 'kind image registries allowed_programs network memory_bytes processes cpu_millis';
-const OF_STATE = 'own_database overlap shared_writers transition irreversible_cut require_undo backup_in_parts';
-const OF_COMPOSE = 'files dockerfile servers profiles website health limits untracked';
-const OF_ROUTE = 'protocol proxy_protocol trusted_proxies idle_ms limits compress';
+const RUNNER_KEYS = 'kind image registries allowed_programs network memory_bytes processes cpu_millis';
+const STATE_KEYS = 'own_database overlap shared_writers transition irreversible_cut require_undo backup_in_parts';
+const COMPOSE_KEYS = 'files dockerfile servers profiles website health limits untracked';
+const ROUTE_KEYS = 'protocol proxy_protocol trusted_proxies idle_ms limits compress';
 
 export const pick = (table: unknown, keys: string): Table =>
   Object.fromEntries(Object.entries(Object(table)).filter(([key]) => keys.split(/\s+/).includes(key)));
 export const mapValues = <T>(table: Readonly<Record<string, T>>, map: (value: T, key: string) => unknown): Table =>
   Object.fromEntries(Object.entries(table).map(([key, value]) => [key, map(value, key)]));
 export const unlessEmpty = (table: Table): Table | undefined =>
-  Object.values(table).some((one) => one !== undefined) ? table : undefined;
+  Object.values(table).some((value) => value !== undefined) ? table : undefined;
 
-export const sharesSource = ({ source }: Binding, { source: own }: Binding): boolean =>
-  isFromGit(source) && source.origin === own.origin && source.ref === own.ref;
+export const sharesSource = ({ source }: Binding, { source: appSource }: Binding): boolean =>
+  isFromGit(source) && source.origin === appSource.origin && source.ref === appSource.ref;
 
-/** The bindings of the members that production still has, each after those that it links to. */
+/** Generates a binding for each member that production still has. A service comes after those that it links to. */
 export function previewBindings(order: PreviewOrder, fileOf: (target: string) => string): Outcome<GeneratedBinding[]> {
   const generated: GeneratedBinding[] = [];
-  const ofPreview = (value: Table): string => `${HEADER} ${order.app.binding.target}.\n${stringify(value)}\n`;
-  const textOf = order.variant?.textOf ?? ofPreview;
+  const previewText = (value: Table): string => `${HEADER} ${order.app.binding.target}.\n${stringify(value)}\n`;
+  const textOf = order.variant?.textOf ?? previewText;
   for (const member of order.members) {
     const file = fileOf(member.target);
-    const from = member.from === null ? ownServer(order, member, file) : order.bindings.get(member.from);
+    const from = member.from === null ? standInServerBinding(order, member, file) : order.bindings.get(member.from);
     if (from === undefined) continue;
-    const copy = copyOf(order, member, from);
+    const copy = copyBinding(order, member, from);
     const { table, ...rest } = order.variant?.adapt(copy, member, from) ?? copy;
-    const parsed = (value: Table) => parseBinding(textOf(value), file);
-    const first = parsed(table);
-    if (!first.ok) return first;
-    const followed = followedVariables(from, first.value);
-    const { compose, environment: copied } = first.value.binding;
+    const parseTable = (value: Table) => parseBinding(textOf(value), file);
+    const firstPass = parseTable(table);
+    if (!firstPass.ok) return firstPass;
+
+    const followed = followedVariables(from, firstPass.value);
+    const { compose, environment: copied } = firstPass.value.binding;
     const environment = unlessEmpty(
       compose ? withoutCopiedAddresses(followed, copied, order.settings.environment) : followed,
     );
-    const bound = from === order.app ? parsed({ ...table, environment }) : first;
+    const bound = from === order.app ? parseTable({ ...table, environment }) : firstPass;
     if (!bound.ok) return bound;
     generated.push({ ...rest, member, bound: bound.value });
   }
   return ok(providersFirst(generated));
 }
 
-function ownServer({ members }: PreviewOrder, { target, server, root, port }: PreviewMember, file: string) {
+function standInServerBinding({ members }: PreviewOrder, { target, server, root, port }: PreviewMember, file: string) {
   const [named, app] = [parseServer(server ?? ''), members[0]?.from ?? ''];
   const parsed = named && parseBinding(serverBinding({ ...named, app, target, stateRoot: root, port }).text, file);
   return parsed?.ok ? parsed.value : undefined;
@@ -117,71 +119,71 @@ interface Original {
   readonly secrets: Record<string, SecretSource>;
 }
 
-function copyOf(order: PreviewOrder, member: PreviewMember, { binding, document }: BindingDocument) {
+function copyBinding(order: PreviewOrder, member: PreviewMember, { binding, document }: BindingDocument) {
   const [app, written] = [order.app.binding, document.value];
-  const [original, isOwn] = [{ binding, written, secrets: {} }, sharesSource(binding, app)];
+  const [original, hasAppSource] = [{ binding, written, secrets: {} }, sharesSource(binding, app)];
   const { source, registry, runner } = buildTables(original, order.settings);
   const { tables, random, missing } = processTables(original, order, member);
-  const own = { port: member.port };
+  const memberAddress = { port: member.port };
   const table = {
-    ...pick(written, SAME),
+    ...pick(written, TOP_LEVEL_KEYS),
     target: member.target,
     preview_of: app.target,
     part_of: binding === app ? undefined : order.members[0]?.target,
     tenant: app.tenant,
-    source: { ...source, ...(isOwn && order.source) },
+    source: { ...source, ...(hasAppSource && order.source) },
     registry,
     runner,
     compose: binding.compose && {
-      ...pick(written['compose'], OF_COMPOSE),
+      ...pick(written['compose'], COMPOSE_KEYS),
       grants: order.settings.private_images?.map((repository) => `private-image:${repository}`),
     },
     retention: { ...pick(written['retention'], 'cache_bytes'), releases: 2 },
     route: binding.route && {
-      ...pick(written['route'], OF_ROUTE),
+      ...pick(written['route'], ROUTE_KEYS),
       ...(binding === app
         ? {
             ...pick(written['route'], 'prefixes strip_prefix'),
             ...order.route,
-            internal: isCalled(order) ? own : undefined,
+            internal: isAppLinkedTo(order) ? memberAddress : undefined,
           }
-        : { listen: own }),
+        : { listen: memberAddress }),
     },
     ...(isStaticBinding(binding) ? { workload: pick(binding.workload, 'driver') } : tables),
   };
-  return { table, secrets: original.secrets, random, missing, sharesSource: isOwn };
+  return { table, secrets: original.secrets, random, missing, sharesSource: hasAppSource };
 }
 
 /** Whether a part links to the app, or the app to itself. */
-const isCalled = ({ app, bindings, members }: PreviewOrder): boolean =>
+const isAppLinkedTo = ({ app, bindings, members }: PreviewOrder): boolean =>
   members
     .flatMap(({ from }) => Object.values(bindings.get(from ?? '')?.binding.link ?? {}))
     .some(({ service }) => service === app.binding.target);
 
 function buildTables({ binding, written, secrets }: Original, { environment }: PreviewOrder['settings']) {
   /** Copies one of production's secrets. The copy gets no `[secret]` table, so no recipe can ask for it. */
-  function copied(kind: 'access' | 'shared', { secret }: { readonly secret: string }): Table {
+  function copySecret(kind: 'access' | 'shared', { secret }: { readonly secret: string }): Table {
     const name = `${kind}.${secret}`.slice(0, 100);
     secrets[name] = { kind, secret };
     return { secret: name };
   }
   const access = ({ token, deploy_key: key }: Pick<Binding['source'], 'token' | 'deploy_key'>): Table => ({
-    token: token && copied('access', token),
-    deploy_key: key && copied('access', key),
+    token: token && copySecret('access', token),
+    deploy_key: key && copySecret('access', key),
   });
-  const runner = mapValues(binding.runner, (one, name) => ({
-    ...pick(Object(written['runner'])[name], OF_RUNNER),
-    environment: mapValues(one.environment, (value, variable) => {
+  const runner = mapValues(binding.runner, (runnerTable, name) => ({
+    ...pick(Object(written['runner'])[name], RUNNER_KEYS),
+    environment: mapValues(runnerTable.environment, (value, variable) => {
       const given = settingOf(Object.hasOwn(environment, variable) ? (environment[variable] ?? null) : null);
-      if (given?.kind === 'secret') return copied('shared', { secret: given.value });
+      if (given?.kind === 'secret') return copySecret('shared', { secret: given.value });
       // A secret becomes empty instead of random, because a wrong token would fail a download that works without one.
       return given?.value ?? (typeof value === 'string' ? withoutCredentials(variable, value) : '');
     }),
   }));
-  const submodule = binding.source.submodule.map((one) => ({ ...one, ...access(one) }));
+  const submodule = binding.source.submodule.map((entry) => ({ ...entry, ...access(entry) }));
   return {
-    source: { ...pick(written['source'], OF_SOURCE), ...access(binding.source), ...(submodule[0] && { submodule }) },
-    registry: binding.registry && { ...binding.registry, token: copied('access', binding.registry.token) },
+    source: { ...pick(written['source'], SOURCE_KEYS), ...access(binding.source), ...(submodule[0] && { submodule }) },
+    registry: binding.registry && { ...binding.registry, token: copySecret('access', binding.registry.token) },
     runner: unlessEmpty(runner),
   };
 }
@@ -189,19 +191,20 @@ function buildTables({ binding, written, secrets }: Original, { environment }: P
 function processTables({ binding, written, secrets }: Original, order: PreviewOrder, member: PreviewMember) {
   const [{ app, settings, members }, isServer] = [order, binding.source.server !== undefined];
   const copyOfService = (target: string): string | undefined => members.find(({ from }) => from === target)?.target;
-  const database = binding === app.binding ? databaseOf(binding, members) : null;
+  const database = binding === app.binding ? standInDatabaseTables(binding, members) : null;
   const links = Object.entries(binding.link ?? {}).flatMap(([name, link]) => {
     const service = copyOfService(link.service);
     return service === undefined ? [] : [[name, { ...link, service }] as const];
   });
   const link = { ...database?.link, ...Object.fromEntries(links) };
-  // A server's other variables follow from `source.server`.
-  const own = isServer ? (Object(written['environment']) as Binding['environment']) : binding.environment;
+
+  // For a server, copy only the variables that its file sets. The others follow from `source.server`.
+  const baseEnvironment = isServer ? (Object(written['environment']) as Binding['environment']) : binding.environment;
   const overrides = Object.entries(settings.environment).filter(
-    ([name]) => sharesSource(binding, app.binding) || Object.hasOwn(own, name),
+    ([name]) => sharesSource(binding, app.binding) || Object.hasOwn(baseEnvironment, name),
   );
   const variables = previewVariables(
-    { ...own, ...order.containerUrls },
+    { ...baseEnvironment, ...order.containerUrls },
     {
       hasContainers: binding.compose !== undefined,
       tables: binding.secret,
@@ -212,13 +215,16 @@ function processTables({ binding, written, secrets }: Original, order: PreviewOr
   );
   Object.assign(secrets, variables.secrets);
   if (!settings.workers) delete variables.environment['SOLID_QUEUE_IN_PUMA'];
+
   const secret = mapValues(binding.secret, (table, name) => {
     const server = table.server && copyOfService(table.server);
-    // A project's databases get their passwords while its data is copied, and so before any secret is generated.
+    // A Compose project gets stand-ins instead of generated secrets. Its databases need their passwords while the data
+    // is copied, which is before any secret is generated.
     if (server || (table.generate && !binding.compose)) return server ? { server } : { stored: true, generate: true };
     secrets[name] = { kind: 'stand-in', secret: name };
     return { stored: true };
   });
+
   const { driver, network, container_root: root, single_process } = binding.workload;
   const store = serverStoreOf(binding.state);
   const tables = {
@@ -228,31 +234,34 @@ function processTables({ binding, written, secrets }: Original, order: PreviewOr
       user: member.user,
     },
     state: binding.state && {
-      ...pick(written['state'], OF_STATE),
-      // The id names the database, for which a preview's name may be too long.
+      ...pick(written['state'], STATE_KEYS),
+      // The id becomes the database's name. A preview's name may be too long for that, so the id uses a digest.
       ...(store && { [store.kind]: { secret: store.secret }, id: `preview-${digestJson(member.target).slice(-8)}` }),
       root: member.root,
     },
     environment: unlessEmpty(variables.environment),
     secret: unlessEmpty({ ...secret, ...database?.secret }),
     link: unlessEmpty(link),
-    credential: binding.credential?.map((one) => ({
-      ...one,
-      targets: one.targets.flatMap((to) => copyOfService(to) ?? []),
+    credential: binding.credential?.map((credential) => ({
+      ...credential,
+      targets: credential.targets.flatMap((to) => copyOfService(to) ?? []),
     })),
     endpoint: binding.endpoint && {},
     limits: unlessEmpty({ ...Object(written['limits']), ...(!isServer && pick(settings, 'memory_bytes cpu_millis')) }),
     // Turn the replay off, because a branch must not see production's requests.
     rehearsal: isServer ? undefined : { ...pick(written['rehearsal'], 'timeout_ms copy_limit_bytes'), replay: 'off' },
   };
-  const files = Object.entries(binding.compose?.untracked ?? {}).flatMap(([path, file]) =>
+  const secretFiles = Object.entries(binding.compose?.untracked ?? {}).flatMap(([path, file]) =>
     'secret' in file ? path : [],
   );
-  return { ...variables, random: [...variables.random, ...files], tables };
+  return { ...variables, random: [...variables.random, ...secretFiles], tables };
 }
 
-/** The lines that lead to the server which stands in for a hosted database. `null` if there is none. */
-function databaseOf({ state }: Binding, members: readonly PreviewMember[]): { link: Table; secret: Table } | null {
+/** The link and secret for the server that stands in for a hosted database. `null` if there is no such server. */
+function standInDatabaseTables(
+  { state }: Binding,
+  members: readonly PreviewMember[],
+): { link: Table; secret: Table } | null {
   const [store, member] = [serverStoreOf(state), members.find(({ from }) => from === null)];
   const { kind } = parseServer(member?.server ?? '') ?? {};
   if (store === undefined || member === undefined || kind === undefined) return null;
@@ -263,11 +272,11 @@ function databaseOf({ state }: Binding, members: readonly PreviewMember[]): { li
 function providersFirst(all: readonly GeneratedBinding[]): GeneratedBinding[] {
   const [visited, sorted] = [new Set<string>(), [] as GeneratedBinding[]];
   function visit(target: string): void {
-    const one = all.find(({ member }) => member.target === target);
-    if (one === undefined || visited.has(target)) return;
+    const generated = all.find(({ member }) => member.target === target);
+    if (generated === undefined || visited.has(target)) return;
     visited.add(target);
-    for (const { service, wait = true } of Object.values(one.bound.binding.link ?? {})) if (wait) visit(service);
-    sorted.push(one);
+    for (const { service, wait = true } of Object.values(generated.bound.binding.link ?? {})) if (wait) visit(service);
+    sorted.push(generated);
   }
   const isServer = ({ bound }: GeneratedBinding): boolean => bound.binding.source.server !== undefined;
   for (const { member } of [...all.filter(isServer), ...all]) visit(member.target);

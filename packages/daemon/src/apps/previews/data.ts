@@ -38,7 +38,7 @@ interface SeedOrder extends DataOrder {
 
 export type CopiedData = Readonly<{ backup: string; takenAt: string; commit: string }>;
 
-/** Fills the stores of a preview that has never run. `commit` is production's, which the data fits. */
+/** Fills the stores of a preview that has never run. Returns production's commit too, because the data fits it. */
 export async function copyData(deps: PreviewDeps, order: DataCopyOrder): Promise<Outcome<CopiedData>> {
   const { context, drivers, parts } = deps;
   const { from, settings, by, signal, progress } = order;
@@ -53,10 +53,12 @@ export async function copyData(deps: PreviewDeps, order: DataCopyOrder): Promise
   // A revoked build must not run (I13).
   const permitted = parts.engine.releases.permit(build);
   if (!permitted.ok) return permitted;
+
   const keeper = new BackupKeeper(context, drivers, parts.engine);
   const version = codeVersionOfPlan(plan);
   const backup = await keeper.forPreview({ target: from, version, by }, signal, () => progress(`Backing up ${from}`));
   if (!backup.ok) return backup;
+
   const { file, manifest } = backup.value;
   progress(`Copying the data of ${from}, as of ${manifest.takenAt}`);
   const request = {
@@ -78,7 +80,8 @@ async function restore(order: DataCopyOrder, file: string, commit: string): Prom
   order.progress(`Loading the copy into ${order.into}`);
   const restored = await order.run(command);
   if (restored.ok || restored.refusal.code !== 'backup-not-accepted') return restored;
-  // A service that never ran is restored by the recipe at the head of its ref, which may be ahead of what is live.
+  // A service that never ran is restored with the recipe at the head of its ref, which may be ahead of production. So
+  // deploy production's commit first, and restore again.
   const deployed = await order.run({ kind: 'up', ref: commit });
   return deployed.ok ? order.run(command) : deployed;
 }
@@ -87,11 +90,12 @@ async function liveRelease({ store, machines }: DaemonContext, target: string) {
   const record = await readRecord(store, 'target', target);
   const served = record && lastServed(record);
   const plan = served && (await readServicePlan(store, served.plan));
-  const not = (why: string, remedy: string) => refused(refusal('preview-not-copied', `${target} ${why}.`, { remedy }));
-  if (!served || !plan) return not('has never served', `Run idunn up ${target} first.`);
+  const refuseCopy = (why: string, remedy: string) =>
+    refused(refusal('preview-not-copied', `${target} ${why}.`, { remedy }));
+  if (!served || !plan) return refuseCopy('has never served', `Run idunn up ${target} first.`);
   const remedy = 'Set data = "empty" in [previews].';
-  if (plan.state === null) return not('keeps no data', remedy);
-  if (machines.entry(plan.machine) !== null) return not(`has its backups on ${plan.machine}, not here`, remedy);
+  if (plan.state === null) return refuseCopy('keeps no data', remedy);
+  if (machines.entry(plan.machine) !== null) return refuseCopy(`has its backups on ${plan.machine}, not here`, remedy);
   return ok({ ...served, plan });
 }
 
@@ -113,29 +117,32 @@ export async function seedData(
   const request = { target: into, command: [...argv], withLease: true, terminal: null };
   const started = await parts.execs.start({ ...request, ...(container && { container }) }, by);
   if (!started.ok) return started;
+
   const session = started.value;
-  let [output, because] = ['', ''];
+  let [output, stopReason] = ['', ''];
   const read = async (stream: typeof session.stderr): Promise<void> => {
     for await (const text of stream?.setEncoding('utf8') ?? []) output = `${output}${text}`.slice(-OUTPUT_CHARACTERS);
   };
   const end = (why: string): void => {
-    because = why;
+    stopReason = why;
     session.end('caller-gone');
   };
   const interrupt = (): void => end('was interrupted');
-  const cancel = context.machine.timers.after(SEED_LIMIT_MS, () => end('took more than an hour'));
+  const cancelTimeout = context.machine.timers.after(SEED_LIMIT_MS, () => end('took more than an hour'));
   signal.addEventListener('abort', interrupt);
   if (signal.aborted) interrupt();
+
   session.endInput();
   const reading = Promise.allSettled([read(session.stdout), read(session.stderr)]);
-  const { exitCode, refusal: ended } = await session.ended.finally(cancel);
+  const { exitCode, refusal: endRefusal } = await session.ended.finally(cancelTimeout);
   signal.removeEventListener('abort', interrupt);
   await reading;
-  if (exitCode === 0 && ended === null) return ok(null);
-  if (ended !== null && because === '') return refused(ended);
+
+  if (exitCode === 0 && endRefusal === null) return ok(null);
+  if (endRefusal !== null && stopReason === '') return refused(endRefusal);
   const redacted = (await drivers.hosts.local.upkeep.redact(into, session.activation, output)).trimEnd();
-  const last = redacted.split(/\r?\n/).slice(-OUTPUT_LINES).join('\n  | ');
-  const lines = last && `; its last lines:\n  | ${last}`;
-  const how = because || `ended with exit code ${exitCode}`;
+  const lastLines = redacted.split(/\r?\n/).slice(-OUTPUT_LINES).join('\n  | ');
+  const lines = lastLines && `; its last lines:\n  | ${lastLines}`;
+  const how = stopReason || `ended with exit code ${exitCode}`;
   return refused(refusal('seed-failed', `The seed of ${into} ${how}${lines || '.'}`));
 }

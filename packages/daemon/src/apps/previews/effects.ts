@@ -46,7 +46,7 @@ export function effectsOf(work: PreviewWork): Effects {
       withProduction(async ({ settings: { seed: argv, container } }) => {
         if (argv === undefined) return ok('no seed');
         await begin();
-        return awake(deps, into, () => seedData(deps, { into, argv, container, by, signal, progress }));
+        return whileAwake(deps, into, () => seedData(deps, { into, argv, container, by, signal, progress }));
       }),
     clear: (record) => clear(work, record),
   };
@@ -54,27 +54,36 @@ export function effectsOf(work: PreviewWork): Effects {
 
 const newOperationId = ({ context: { machine } }: PreviewDeps): string => risingId(machine.ids, machine.clock, 'op');
 
-async function awake<T>({ parts }: PreviewDeps, target: string, use: () => Promise<Outcome<T>>): Promise<Outcome<T>> {
+async function whileAwake<T>(
+  { parts }: PreviewDeps,
+  target: string,
+  use: () => Promise<Outcome<T>>,
+): Promise<Outcome<T>> {
   const woken = await parts.sleep.keepAwake(target);
   // Go on even if the preview did not wake, so that a broken commit can be replaced.
   using _ = woken.ok ? woken.value : null;
   return await use();
 }
 
-/** The copy starts on production's commit, so that the branch's migration runs as it later will in production. */
+/**
+ * Copies production's data, and starts the preview on production's commit. The branch's migration then runs as it later
+ * will in production.
+ */
 async function fill(work: PreviewWork, record: PreviewRecord, production: PreviewedService) {
   const { deps, signal, progress } = work;
   const { settings, app } = production;
   if (settings.data !== 'copy' || app.binding.state === undefined) return ok(null);
   const generated = await grant(deps, record, production, {});
   if (!generated.ok) return generated;
-  const at = generated.value.findIndex(({ member }) => member.target === record.name);
-  return awake(deps, record.name, async () => {
-    for (const part of generated.value.slice(0, at)) {
+  const appIndex = generated.value.findIndex(({ member }) => member.target === record.name);
+  return whileAwake(deps, record.name, async () => {
+    // The parts that the app needs come before it in the list, and must run before its data is restored.
+    for (const part of generated.value.slice(0, appIndex)) {
       const live = part.sharesSource ? await deps.parts.engine.target(part.member.from ?? '') : null;
       const started = await up(work, record, part, live?.admitted?.revision ?? null);
       if (!started.ok) return started;
     }
+
     const { by } = record.wish;
     const copied = await copyData(deps, {
       from: record.service,
@@ -83,11 +92,12 @@ async function fill(work: PreviewWork, record: PreviewRecord, production: Previe
       by,
       signal,
       progress,
-      run: (action) => run(work, { ...by, ...action, target: record.name, operationId: newOperationId(deps) }),
+      run: (action) => runCommand(work, { ...by, ...action, target: record.name, operationId: newOperationId(deps) }),
     });
     if (!copied.ok) return copied;
+
     const { commit, takenAt } = copied.value;
-    const started = await up(work, record, generated.value[at] as GeneratedBinding, commit);
+    const started = await up(work, record, generated.value[appIndex] as GeneratedBinding, commit);
     return started.ok
       ? ok({ takenAt, isScrubbed: settings.scrub !== false || settings.neutralise.length > 0 })
       : started;
@@ -101,25 +111,33 @@ async function deploy(work: PreviewWork, record: PreviewRecord, production: Prev
   const generated = await grant(deps, record, production, { ref, ...pinned });
   if (!generated.ok) return generated;
   await journal.write({ notes: notesOn(generated.value) });
-  return awake(deps, name, async () => {
+  return whileAwake(deps, name, async () => {
     let transaction = '';
-    for (const one of generated.value) {
-      const isApp = one.member.target === name;
-      const started = await up(work, record, one, one.sharesSource ? wish.commit : null, isApp ? operationId : null);
+    for (const binding of generated.value) {
+      const isApp = binding.member.target === name;
+      const started = await up(
+        work,
+        record,
+        binding,
+        binding.sharesSource ? wish.commit : null,
+        isApp ? operationId : null,
+      );
       if (!started.ok) return started;
       if (isApp) transaction = started.value;
     }
-    const ofProject = await projectNotes(deps, name, production.settings);
-    if (ofProject.length > 0) await journal.write({ notes: [...notesOn(generated.value), ...ofProject] });
+    const composeNotes = await projectNotes(deps, name, production.settings);
+    if (composeNotes.length > 0) await journal.write({ notes: [...notesOn(generated.value), ...composeNotes] });
     return ok(await migrationOf(deps.parts, transaction));
   });
 }
 
 function notesOn(generated: readonly GeneratedBinding[]): string[] {
-  const named = (kind: 'random' | 'missing'): string => [...new Set(generated.flatMap((one) => one[kind]))].join(', ');
+  const variableList = (kind: 'random' | 'missing'): string =>
+    [...new Set(generated.flatMap((binding) => binding[kind]))].join(', ');
   return [
-    named('random') && `These have random values in place of production’s: ${named('random')}.`,
-    named('missing') && `These have no value until you give them one in [previews.environment]: ${named('missing')}.`,
+    variableList('random') && `These have random values in place of production’s: ${variableList('random')}.`,
+    variableList('missing') &&
+      `These have no value until you give them one in [previews.environment]: ${variableList('missing')}.`,
   ].filter(Boolean);
 }
 
@@ -130,31 +148,35 @@ async function up(
   ref: string | null,
   operationId: string | null = null,
 ): Promise<Outcome<string>> {
-  const what = ref === null ? `its own ${bound.binding.source.server ?? from}` : `${ref.slice(0, 7)} of ${from}`;
+  const description = ref === null ? `its own ${bound.binding.source.server ?? from}` : `${ref.slice(0, 7)} of ${from}`;
   work.progress(
-    bound.binding.source.ref === branch || ref === null ? `Deploying ${what}` : `Starting the copy on ${what}`,
+    bound.binding.source.ref === branch || ref === null
+      ? `Deploying ${description}`
+      : `Starting the copy on ${description}`,
   );
   const by = { ...wish.by, reason: `the preview of ${titleOf(branch)} of ${service}` };
   const command = { kind: 'up', target, ref, ...by } as const;
-  const first = await run(work, { ...command, operationId: operationId ?? newOperationId(work.deps) });
-  const isForgotten = !first.ok && first.refusal.code === 'operation-unknown';
-  return isForgotten ? run(work, { ...command, operationId: newOperationId(work.deps) }) : first;
+  const firstAttempt = await runCommand(work, { ...command, operationId: operationId ?? newOperationId(work.deps) });
+  const isForgotten = !firstAttempt.ok && firstAttempt.refusal.code === 'operation-unknown';
+  return isForgotten ? runCommand(work, { ...command, operationId: newOperationId(work.deps) }) : firstAttempt;
 }
 
 /** Submits a command, and returns its transaction once that has succeeded. */
-async function run({ deps, journal, signal }: PreviewWork, command: Command): Promise<Outcome<string>> {
+async function runCommand({ deps, journal, signal }: PreviewWork, command: Command): Promise<Outcome<string>> {
   const [{ parts }, { target, kind, actor, tenant }] = [deps, command];
   if (signal.aborted && (kind === 'up' || kind === 'restore'))
     return refused(refusal('work-aborted', 'A later request for the preview has replaced this one.'));
   const checked = await checkCommand(parts, command, ok('known'));
   const receipt = checked.ok ? await parts.engine.submit(command) : checked;
   if (!receipt.ok) return receipt;
+
   const { transaction } = receipt.value;
   const cancel = (): void =>
     void parts.engine.submit({ kind: 'cancel', transaction, actor, tenant, operationId: newOperationId(deps) });
   if (kind === 'up') await journal.write({ deployment: { target, transaction } });
   if (kind === 'up' && signal.aborted) cancel();
   else if (kind === 'up') signal.addEventListener('abort', cancel);
+
   const result = await resultOf(parts.engine, transaction).finally(() => signal.removeEventListener('abort', cancel));
   if (/^(?:admitted|unchanged|done)$/.test(result?.outcome ?? '')) return ok(transaction);
   return refused(result?.refusal ?? refusal('daemon-failed', `${kind} of ${target} ended as ${result?.outcome}.`));
@@ -171,19 +193,22 @@ async function clear(
   // Parts that use each other's credentials can be removed only once one of them is down.
   for (const { target } of programs.length > 1 ? programs : []) {
     if ((await work.deps.parts.engine.target(target))?.admitted)
-      await run(work, { kind: 'down', target, operationId: newOperationId(work.deps), ...wish.by });
+      await runCommand(work, { kind: 'down', target, operationId: newOperationId(work.deps), ...wish.by });
   }
-  // The engine keeps a service that another one still needs, so that one gets its turn in a later round.
-  for (let left = members; left.length > 0; ) {
-    const needed: PreviewMember[] = [];
-    for (const member of left) {
+
+  // The engine refuses to remove a service that another still needs. Retry it in the next round, and give up if a whole
+  // round removes nothing.
+  for (let remaining = members; remaining.length > 0; ) {
+    const stillInUse: PreviewMember[] = [];
+    for (const member of remaining) {
       const removed = await removeMember(work, member, wish.by);
       if (removed.ok) continue;
-      needed.push(member);
-      if (removed.refusal.code !== 'provider-in-use' || needed.length === left.length) return removed;
+      stillInUse.push(member);
+      if (removed.refusal.code !== 'provider-in-use' || stillInUse.length === remaining.length) return removed;
     }
-    left = needed;
+    remaining = stillInUse;
   }
+
   const { certificates } = drivers.hosts.local;
   if (wish.isRemoved) await removeCertificates(context.store, certificates, name, context.machine.name);
   return ok('cleared');
@@ -193,7 +218,7 @@ async function removeMember(work: PreviewWork, member: PreviewMember, by: Reques
   const { context, parts } = work.deps;
   const { target } = member;
   const command = { kind: 'remove', target, deleteState: true, operationId: newOperationId(work.deps), ...by } as const;
-  const removed = (await parts.engine.target(target)) && (await run(work, command));
+  const removed = (await parts.engine.target(target)) && (await runCommand(work, command));
   if (removed?.ok === false) return removed;
   await removeTree(backupDirectory(context.directories, { target }));
   return ok(await revoke(work.deps, member, by));

@@ -61,6 +61,7 @@ export async function grant(
   const { host, salt, progress, wish } = record;
   const login = await loginOf(deps, record.service);
   if (!login.ok) return login;
+
   const { user, password } = login.value;
   const route = {
     ...addressOf(app.binding, settings),
@@ -68,6 +69,7 @@ export async function grant(
     password: { user, hash: await loginHash(loginDigest(`${user}:${password}`), saltOf(record, password)) },
     sleep_after: `${Math.ceil(settings.sleep_after / 1_000)}s`,
   };
+
   const { bindings } = context.fleet.last.fleet;
   const standIn = standInsInForm(
     await templateValues(deps, app.binding, app.binding.environment),
@@ -85,17 +87,19 @@ export async function grant(
   };
   const generated = previewBindings(order, (target) => bindingFileOf(deps, target));
   if (!generated.ok) return generated;
-  const own = generated.value.map(({ bound }) => bound);
+
+  const previewDocuments = generated.value.map(({ bound }) => bound);
   const others = [...bindings.values()].filter(({ binding }) =>
-    own.every((one) => one.binding.target !== binding.target),
+    previewDocuments.every((preview) => preview.binding.target !== binding.target),
   );
-  const { faults } = bindTogether([...others, ...own]);
+  const { faults } = bindTogether([...others, ...previewDocuments]);
   if (faults[0] !== undefined) {
     const remedy = 'Name another port in [previews], such as listen = { host = "0.0.0.0", port = 8443 }.';
     return refused(
       refusal('preview-name-taken', `The preview cannot have its address: ${faults[0].message}.`, { remedy }),
     );
   }
+
   for (const { member, bound, secrets } of generated.value) {
     const stored = await storeSecrets(deps, order, { member, secrets }, wish.by);
     if (!stored.ok) return stored;
@@ -123,7 +127,7 @@ export async function storeSecrets(
   const values = [];
   for (const [name, from] of Object.entries(secrets)) {
     const owner = (from.kind === 'shared' ? app : bindings.get(member.from ?? '')) ?? app;
-    const bytes = await valueOf(deps, owner, from, standIn);
+    const bytes = await previewSecretValue(deps, owner, from, standIn);
     if (!bytes.ok) return bytes;
     values.push({ name, bytes: bytes.value });
   }
@@ -132,7 +136,7 @@ export async function storeSecrets(
 
 const digest = (salt: string, value: string | Buffer): string => createHmac('sha256', salt).update(value).digest('hex');
 
-async function valueOf(
+async function previewSecretValue(
   deps: PreviewDeps,
   { binding }: BindingDocument,
   from: SecretSource,
@@ -140,12 +144,14 @@ async function valueOf(
 ) {
   if (from.kind !== 'stand-in') return deps.drivers.readSecret(sourceOf(binding, from.secret));
   const stored = 'secret' in from ? await storedText(deps, binding, from.secret) : null;
-  const isName = 'secret' in from && isUserName(from.secret) && binding.secret[from.secret]?.generate === true;
+  const isGeneratedUserName =
+    'secret' in from && isUserName(from.secret) && binding.secret[from.secret]?.generate === true;
   // A copied database names its owner, so the preview needs the same user.
-  if (isName && binding.compose !== undefined && stored !== null) return ok(Buffer.from(stored));
+  if (isGeneratedUserName && binding.compose !== undefined && stored !== null) return ok(Buffer.from(stored));
+
   const original = stored ?? ('text' in from ? from.text : from.secret);
-  const file = 'secret' in from && envFileStandIn(binding, from.secret, original, standIn);
-  const value = file || standIn(original);
+  const envFile = 'secret' in from && envFileStandIn(binding, from.secret, original, standIn);
+  const value = envFile || standIn(original);
   // Laravel accepts only a key of this form.
   return ok(
     Buffer.from(original.startsWith('base64:') ? `base64:${Buffer.from(value, 'hex').toString('base64')}` : value),
@@ -158,8 +164,9 @@ export async function revoke(deps: PreviewDeps, { target, user, root }: PreviewM
   await context.secrets.removeAll(target, by);
   await removeTree(root);
   if (existsSync(file)) await recordGrant(context, by, { kind: 'binding.deleted', subject: target, body: {} });
-  for (const one of [join(dirname(file), `.${target}.adding`), file]) await removeTree(one);
-  // Each read of the bindings gives a service its key, also between its removal and here.
+  for (const path of [join(dirname(file), `.${target}.adding`), file]) await removeTree(path);
+  // A read of the bindings gives each service a key, and may have done so since the service was removed. So remove the
+  // key only after a read that no longer finds the binding.
   await context.fleet.read();
   await context.keyring.remove(target);
   if ((await accountOf(user)).kind !== 'absent') await outputOf('userdel', [user], USERADD);

@@ -4,7 +4,9 @@ import { type PreviewStep, together } from './decide.ts';
 import { NO_PROGRESS, type PreviewMember, type PreviewProgress, type PreviewRecord } from './record.ts';
 
 export interface Effects {
-  /** The recorded members, and a free name, user, directory and port for each new one. Creates nothing. */
+  /**
+   * Returns the recorded members, and chooses a free name, user, directory and port for each new one. Creates nothing.
+   */
   members(record: PreviewRecord): Promise<Outcome<readonly PreviewMember[]>>;
   /** Gives a new preview its data. It runs no code of the branch. */
   fill(record: PreviewRecord): Promise<Outcome<PreviewProgress['data']>>;
@@ -23,18 +25,21 @@ export interface PreviewJournal {
   forget(): Promise<void>;
 }
 
-/** A refusal of `create` or `deploy` is recorded, and ends that revision. One of `clear` is returned for a retry. */
+/**
+ * Takes one step, and records a refusal as its failure. A failed `create` or `deploy` ends that revision of the wish. A
+ * failed `clear` also returns its refusal, and is retried later.
+ */
 export async function takeStep(
   step: PreviewStep,
   record: PreviewRecord,
   effects: Effects,
   journal: PreviewJournal,
 ): Promise<Outcome<unknown>> {
-  const done = await { clear, create, deploy }[step](record, effects, journal);
-  if (done.ok) return done;
-  const failure = done.refusal as Refusal & PreviewProgress['failure'];
+  const outcome = await { clear, create, deploy }[step](record, effects, journal);
+  if (outcome.ok) return outcome;
+  const failure = outcome.refusal as Refusal & PreviewProgress['failure'];
   await journal.write(step === 'clear' ? { failure } : { failure, revision: record.wish.revision, intent: null });
-  return step === 'clear' ? done : ok('failed');
+  return step === 'clear' ? outcome : ok('failed');
 }
 
 async function clear(record: PreviewRecord, effects: Effects, journal: PreviewJournal): Promise<Outcome<unknown>> {
@@ -55,20 +60,24 @@ async function create(record: PreviewRecord, effects: Effects, journal: PreviewJ
 }
 
 async function deploy(record: PreviewRecord, effects: Effects, journal: PreviewJournal): Promise<Outcome<unknown>> {
-  const [{ revision }, { intent: earlier, stage, migration: before, data }] = [record.wish, record.progress];
+  const [{ revision }, { intent: earlierIntent, stage, migration: earlierMigration, data }] = [
+    record.wish,
+    record.progress,
+  ];
   // The service may have got another part since the last push.
   const members = await effects.members(record);
   if (!members.ok) return members;
-  const intent = earlier?.revision === revision ? earlier : { revision, operationId: effects.newOperationId() };
+  const intent =
+    earlierIntent?.revision === revision ? earlierIntent : { revision, operationId: effects.newOperationId() };
   const begun = await journal.write({ members: members.value, intent, failure: null });
   const deployed = await effects.deploy(begun, intent.operationId);
   if (!deployed.ok) return deployed;
   if (stage === 'filled') {
-    // A seed cannot be repeated on its own half-written rows, so a crash starts the preview again.
+    // A seed cannot run again on half-written rows. With the stage `partial`, a crash recreates the preview instead.
     const seeded = await effects.seed(begun, () => journal.write({ stage: 'partial' }));
     if (!seeded.ok) return seeded;
   }
-  // A migration of an empty database says nothing about production's.
-  const migration = data === null ? null : together(before, deployed.value);
+  // Report a migration only for copied data. One on an empty database says nothing about production's.
+  const migration = data === null ? null : together(earlierMigration, deployed.value);
   return ok(await journal.write({ stage: 'ready', revision, intent: null, migration }));
 }

@@ -24,17 +24,17 @@ const slugOf = (text: string, length: number): string =>
 const joined = (...words: readonly string[]): string => words.filter(Boolean).join('-');
 
 /**
- * The name of a preview's service, and the first label of its host. It has at most 48 of a-z, 0-9 and inner hyphens,
- * whatever the branch is called. The digest keeps `fix/a` and `Fix-A` apart.
+ * The name of a preview's service, and the first label of its host. Whatever the branch is called, the name has at most
+ * 48 characters: a-z, 0-9 and inner hyphens. The digest keeps `fix/a` and `Fix-A` apart.
  */
 export const previewName = (service: string, ref: string): string =>
   joined(slugOf(service, 20), slugOf(branchOf(ref) ?? `pr-${pullOf(ref)}`, 20), digestJson([service, ref]).slice(-6));
 
 /** The name of a preview's copy of a part, such as `PREVIEW-redis` for `shop-redis`. It has at most 63 characters. */
 export function partName(preview: string, service: string, part: string): string {
-  const own = part.startsWith(`${service}-`) ? part.slice(service.length + 1) : null;
-  const fits = own !== null && own.length <= 14;
-  return joined(preview, fits ? own : joined(slugOf(own ?? part, 9), digestJson(part).slice(-4)));
+  const suffix = part.startsWith(`${service}-`) ? part.slice(service.length + 1) : null;
+  const fits = suffix !== null && suffix.length <= 14;
+  return joined(preview, fits ? suffix : joined(slugOf(suffix ?? part, 9), digestJson(part).slice(-4)));
 }
 
 /** `*` matches any text, slashes too. All other characters stand for themselves. */

@@ -31,19 +31,22 @@ export async function storedText({ drivers }: PreviewDeps, binding: Binding, nam
   return read?.ok ? read.value.toString() : null;
 }
 
-/** The values of those variables whose names ask for a generated form. A secret without a value counts as its name. */
+/**
+ * Reads a project's variables whose names ask for a generated value. For a secret without a value, the secret's name is
+ * used instead.
+ */
 export async function templateValues(
   deps: PreviewDeps,
   binding: Binding,
   variables: Binding['environment'],
 ): Promise<ReadonlyMap<string, string>> {
-  const found = new Map<string, string>();
+  const values = new Map<string, string>();
   for (const [name, bound] of Object.entries(variables)) {
     if (binding.compose === undefined || generatedFormOf(name) === null) continue;
     const { kind, value = '' } = settingOf(bound) ?? {};
-    found.set(name, kind === 'secret' ? ((await storedText(deps, binding, value)) ?? value) : value);
+    values.set(name, kind === 'secret' ? ((await storedText(deps, binding, value)) ?? value) : value);
   }
-  return found;
+  return values;
 }
 
 /**
@@ -51,13 +54,13 @@ export async function templateValues(
  * gets each URL with its own password. Otherwise the variable would have no value there.
  */
 export async function containerUrls(deps: PreviewDeps, binding: Binding): Promise<Binding['environment']> {
-  const found: Binding['environment'] = {};
+  const urls: Binding['environment'] = {};
   for (const [name, bound] of Object.entries(binding.compose ? binding.environment : {})) {
     const setting = settingOf(bound);
     const text = setting?.kind === 'secret' ? await storedText(deps, binding, setting.value) : null;
-    if (text !== null && isContainerUrl(text)) found[name] = { text, always: true };
+    if (text !== null && isContainerUrl(text)) urls[name] = { text, always: true };
   }
-  return found;
+  return urls;
 }
 
 /**
@@ -74,17 +77,19 @@ export function envFileStandIn(
     Object.entries(binding.compose?.untracked ?? {}).find(([, file]) => 'secret' in file && file.secret === secret) ??
     [];
   if (!/(?:^|[./_-])env(?:$|[._-][^/]*$)/.test(path)) return null;
-  const valueOf = (name: string, value: string): string =>
+  const previewValue = (name: string, value: string): string =>
     isPlainValue(name, value) ? value : isContainerUrl(value) ? withStandIns(value, standIn, true) : standIn(value);
   try {
-    return [...readEnvFile(path, text)].map(([name, value]) => `${name}=${valueOf(name, value)}\n`).join('') || null;
+    return (
+      [...readEnvFile(path, text)].map(([name, value]) => `${name}=${previewValue(name, value)}\n`).join('') || null
+    );
   } catch {
     // The secret is named like an env file, but does not hold one.
     return null;
   }
 }
 
-/** The part of a scrub's request with which the copy's databases get the preview's passwords. */
+/** The fields of a scrub request that give the copied databases the preview's passwords. Empty except for a project. */
 export function projectScrub(
   { context }: PreviewDeps,
   preview: string,
@@ -96,7 +101,7 @@ export function projectScrub(
   return { project: { container, environment, secrets } };
 }
 
-/** Says what a preview that serves lacks of its compose file and of production's data. */
+/** Notes for the operator on which parts of the compose file and of production's data a running preview lacks. */
 export async function projectNotes(
   { context: { store } }: PreviewDeps,
   preview: string,
@@ -109,8 +114,8 @@ export async function projectNotes(
   const [withheld, unlimited] = [contract?.withheld, contract?.unenforcedLimits?.join(' or ')];
   if (withheld === undefined) return [];
   const isScrubbed = scrub !== false || neutralise.length > 0;
-  const which = `PostgreSQL, MySQL or SQLite database${isScrubbed ? ' that the scrub changes' : ''}`;
-  const others = uploads
+  const copiedDatabases = `PostgreSQL, MySQL or SQLite database${isScrubbed ? ' that the scrub changes' : ''}`;
+  const otherDataNote = uploads
     ? 'Redis and other databases start empty. Other files are copied as they are, and may still hold deleted data.'
     : 'All other data starts empty.';
   return [
@@ -120,6 +125,6 @@ export async function projectNotes(
     ...(withheld.length > 0
       ? [`A preview gets nothing of the server, so it runs without ${withheld.join(', ')}.`]
       : []),
-    ...(data === 'copy' ? [`A copy has the rows of each ${which}. ${others}`] : []),
+    ...(data === 'copy' ? [`A copy has the rows of each ${copiedDatabases}. ${otherDataNote}`] : []),
   ];
 }

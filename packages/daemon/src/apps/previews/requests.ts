@@ -26,16 +26,16 @@ export interface PreviewState extends PreviewDeps {
 }
 
 export const previewsOf = ({ records }: PreviewState, service: string): PreviewRecord[] =>
-  records.all().filter((one) => one.service === service);
+  records.all().filter((record) => record.service === service);
 
-const headsOf = ({ drivers }: PreviewState, { app: { binding } }: PreviewedService, refs: readonly string[]) =>
+const fetchHeads = ({ drivers }: PreviewState, { app: { binding } }: PreviewedService, refs: readonly string[]) =>
   drivers.source.heads({ target: binding.target, origin: binding.source.origin, refs }, AbortSignal.timeout(FETCH_MS));
 
 const noteFollowed = ({ followed }: PreviewState, target: string, change: (now: FollowedRecord) => object) =>
-  followed.update(target, (known) => {
-    const now = known ?? { schema: 'idunn.followed-branches/v1', target, seen: null, orders: [] };
-    const next = { ...now, ...change(now) };
-    return known !== undefined && JSON.stringify(next) === JSON.stringify(known) ? known : next;
+  followed.update(target, (stored) => {
+    const current = stored ?? { schema: 'idunn.followed-branches/v1', target, seen: null, orders: [] };
+    const next = { ...current, ...change(current) };
+    return stored !== undefined && JSON.stringify(next) === JSON.stringify(stored) ? stored : next;
   });
 
 /** Returns the preview's name. */
@@ -46,34 +46,38 @@ export async function changePreview(
   by: Requester,
 ): Promise<Outcome<string>> {
   const refs = pull === undefined ? [refOfBranch(branch)] : refsOfPull(pull);
-  const own = previewsOf(state, service);
-  // The list shows both names, so a command takes both.
-  const known = own.find(({ ref }) => refs.includes(ref)) ?? own.find(({ name }) => name === branch);
-  if (known === undefined && action !== 'up') {
-    const remedy = own.length > 0 ? `Name one of: ${own.map(({ ref }) => titleOf(ref)).join(', ')}.` : 'It has none.';
+  const previews = previewsOf(state, service);
+  // The list shows the branch and the preview's name, so a command accepts either.
+  const existing = previews.find(({ ref }) => refs.includes(ref)) ?? previews.find(({ name }) => name === branch);
+  if (existing === undefined && action !== 'up') {
+    const remedy =
+      previews.length > 0 ? `Name one of: ${previews.map(({ ref }) => titleOf(ref)).join(', ')}.` : 'It has none.';
     return refused(refusal('preview-unknown', `${service} has no preview of ${titleOf(refs[0] ?? '')}.`, { remedy }));
   }
-  if (known !== undefined && action === 'down') return ok(await remove(state, known, by));
+  if (existing !== undefined && action === 'down') return ok(await remove(state, existing, by));
+
   const production = await productionOf(state, service);
   if (!production.ok) return production;
-  if (known !== undefined && action === 'reset')
-    return want(state, production.value, { ref: known.ref, commit: known.wish.commit, resets: 1 }, by);
-  const wanted = known === undefined ? refs : [known.ref];
-  const heads = await headsOf(state, production.value, wanted);
+  if (existing !== undefined && action === 'reset')
+    return requestPreview(state, production.value, { ref: existing.ref, commit: existing.wish.commit, resets: 1 }, by);
+
+  const wanted = existing === undefined ? refs : [existing.ref];
+  const heads = await fetchHeads(state, production.value, wanted);
   if (!heads.ok) return heads;
-  const [ref, head] = [...heads.value].find(([one]) => wanted.includes(one)) ?? [];
+  const [ref, head] = [...heads.value].find(([candidate]) => wanted.includes(candidate)) ?? [];
   if (ref === undefined || head === undefined) {
     const { origin } = production.value.app.binding.source;
     const reason = `${origin} has no ${pull ? '' : 'branch '}${titleOf(refs[0] ?? '')}.`;
     return refused(refusal('source-ref-missing', reason, { remedy: 'Check the name, and push it there first.' }));
   }
+
   // Require the full commit id, because a fork's author could make another commit with the same first digits.
   if (branchOf(ref) === null && !/^(?:[0-9a-f]{40}|[0-9a-f]{64})$/.test(commit ?? '')) {
     const reason = `The ${titleOf(ref)} may come from a fork, so only a commit that you name in full can run.`;
     const remedy = `Read its code, and then add: --commit ${head}`;
     return refused(refusal('request-invalid', reason, { remedy }));
   }
-  return want(
+  return requestPreview(
     state,
     production.value,
     { ref, commit: branchOf(ref) === null ? (commit ?? head) : head, resets: 0 },
@@ -81,7 +85,7 @@ export async function changePreview(
   );
 }
 
-async function want(
+async function requestPreview(
   state: PreviewState,
   production: PreviewedService,
   { ref, commit, resets }: { readonly ref: string; readonly commit: string; readonly resets: 0 | 1 },
@@ -89,31 +93,40 @@ async function want(
 ): Promise<Outcome<string>> {
   const [{ context, records, runner }, service] = [state, production.app.binding.target];
   const [name, atMs] = [previewName(service, ref), context.machine.clock.wallMs()];
-  const [known, host] = [records.get(name), `${name}.${production.settings.domain}`];
-  if (known !== undefined && (known.ref !== ref || known.service !== service))
-    return refused(refusal('preview-name-taken', `${titleOf(known.ref)} has the name that ${titleOf(ref)} would get.`));
-  const isNew = known === undefined || known.wish.isRemoved;
+  const [existing, host] = [records.get(name), `${name}.${production.settings.domain}`];
+  if (existing !== undefined && (existing.ref !== ref || existing.service !== service))
+    return refused(
+      refusal('preview-name-taken', `${titleOf(existing.ref)} has the name that ${titleOf(ref)} would get.`),
+    );
+
+  const isNew = existing === undefined || existing.wish.isRemoved;
   const address = addressOf(production.app.binding, production.settings);
-  const needsCertificate = (isNew || known.host !== host) && 'acme' in (address.tls ?? {});
+  const needsCertificate = (isNew || existing.host !== host) && 'acme' in (address.tls ?? {});
   const wildcard = needsCertificate ? await state.drivers.hosts.local.certificates.read(wildcardOver(host)) : null;
-  const isOrdered = wildcard !== null && !isReliable(wildcard.certificate, atMs);
-  const orders = state.followed.all().flatMap((one) => one.orders);
-  const why =
+  const ordersCertificate = wildcard !== null && !isReliable(wildcard.certificate, atMs);
+  const orders = state.followed.all().flatMap((followed) => followed.orders);
+  const obstacle =
     (isNew ? whyFull(state, production) : null) ??
     whySameSite(context.fleet.last.fleet, production.settings) ??
     whyCaughtByOther(fleetOn(context.fleet.last.fleet, context.machine.name), address) ??
-    (isOrdered ? whyNoCertificate(context.fleet.last.fleet, host, orders, atMs) : null) ??
+    (ordersCertificate ? whyNoCertificate(context.fleet.last.fleet, host, orders, atMs) : null) ??
     (await state.drivers.hosts.local.whyNotIsolated());
-  if (why !== null) return refused(why);
-  await noteFollowed(state, service, (now) => ({
-    orders: [...now.orders.filter((one) => atMs - one.atMs < WEEK_MS), ...(isOrdered ? [{ host, atMs }] : [])],
+  if (obstacle !== null) return refused(obstacle);
+
+  await noteFollowed(state, service, (current) => ({
+    orders: [
+      ...current.orders.filter((order) => atMs - order.atMs < WEEK_MS),
+      ...(ordersCertificate ? [{ host, atMs }] : []),
+    ],
     // Mark the commit as seen. If the preview is removed, the next poll must not take it for a new push.
-    seen: now.seen && [...new Set([...now.seen, markOf(ref, commit)])],
+    seen: current.seen && [...new Set([...current.seen, markOf(ref, commit)])],
   }));
-  if (isNew || resets > 0) await note(state, isNew ? 'preview.added' : 'preview.reset', { service, ref, name }, by);
-  const record = await records.update(name, (now): PreviewRecord => {
-    const { revision = 0, resets: before = 0, isRemoved = false } = now?.wish ?? {};
-    const counts = { revision: revision + 1, resets: before + Math.max(resets, Number(isRemoved)) };
+  if (isNew || resets > 0)
+    await addHistoryEntry(state, isNew ? 'preview.added' : 'preview.reset', { service, ref, name }, by);
+  const record = await records.update(name, (current): PreviewRecord => {
+    const { revision = 0, resets: earlierResets = 0, isRemoved = false } = current?.wish ?? {};
+    // Asking again for a preview that is being removed counts as a reset.
+    const counts = { revision: revision + 1, resets: earlierResets + Math.max(resets, Number(isRemoved)) };
     const wish = {
       commit,
       ...counts,
@@ -123,8 +136,9 @@ async function want(
       by: { actor: by.actor, tenant: by.tenant },
     };
     const fresh = { name, service, ref, salt: randomBytes(32).toString('hex'), progress: NO_PROGRESS };
-    return { schema: 'idunn.preview/v1', ...fresh, ...now, host, wish };
+    return { schema: 'idunn.preview/v1', ...fresh, ...current, host, wish };
   });
+
   runner.report(record);
   runner.run(name);
   return ok(name);
@@ -135,7 +149,7 @@ function whyFull(state: PreviewState, { app: { binding }, settings: { max } }: P
   return refusal('preview-limit', `${binding.target} has as many previews as previews.max allows: ${max}.`);
 }
 
-const note = (
+const addHistoryEntry = (
   { context }: PreviewState,
   kind: string,
   { service, ref, name }: Pick<PreviewRecord, 'service' | 'ref' | 'name'>,
@@ -144,9 +158,9 @@ const note = (
 
 export async function remove(state: PreviewState, record: PreviewRecord, by: Requester): Promise<string> {
   const { name, wish } = record;
-  if (!wish.isRemoved) await note(state, 'preview.removed', record, by);
+  if (!wish.isRemoved) await addHistoryEntry(state, 'preview.removed', record, by);
   const removed = { isRemoved: true, by: { actor: by.actor, tenant: by.tenant } };
-  await state.records.update(name, (now) => now && { ...now, wish: { ...now.wish, ...removed } });
+  await state.records.update(name, (current) => current && { ...current, wish: { ...current.wish, ...removed } });
   state.runner.run(name);
   return name;
 }
@@ -158,42 +172,52 @@ export async function lookAt(state: PreviewState, service: string): Promise<read
   const removeAll = async (records: readonly PreviewRecord[], reason: string): Promise<void> => {
     for (const record of records) await remove(state, record, { ...FOLLOWER, reason });
   };
+
   const nowMs = state.context.machine.clock.wallMs();
   const maxAgeMs = production.ok ? production.value.settings.max_age : null;
-  const old = previewsOf(state, service).filter(({ wish }) => nowMs > wish.atMs + (maxAgeMs ?? wish.maxAgeMs));
-  await removeAll(old, 'it reached previews.max_age');
-  // A removal that has failed is tried again.
+  const expired = previewsOf(state, service).filter(({ wish }) => nowMs > wish.atMs + (maxAgeMs ?? wish.maxAgeMs));
+  await removeAll(expired, 'it reached previews.max_age');
+  // Run every preview again, which retries a removal that has failed.
   for (const { name } of previewsOf(state, service)) state.runner.run(name);
+
   if (!production.ok) {
     const isWithdrawn = production.refusal.code === 'previews-not-allowed';
-    // A binding that is missing or has a fault says nothing about its previews (I10).
+    // Remove previews only if a valid binding disallows them. A missing or faulty binding proves nothing (I10).
     if (isWithdrawn && state.context.fleet.last.targets.includes(service))
       await removeAll(previewsOf(state, service), 'the binding allows no previews');
     return [textOf(production.refusal)];
   }
+
   const { app, settings } = production.value;
-  const own = previewsOf(state, service);
-  const pulls = own.flatMap(({ ref }) => (branchOf(ref) === null ? ref : []));
-  const heads = await headsOf(state, production.value, [refOfBranch('*'), ...pulls]);
+  const previews = previewsOf(state, service);
+  const pulls = previews.flatMap(({ ref }) => (branchOf(ref) === null ? ref : []));
+  const heads = await fetchHeads(state, production.value, [refOfBranch('*'), ...pulls]);
   if (!heads.ok) return [textOf(heads.refusal)];
   const origin = {
     heads: heads.value,
     ownRef: app.binding.source.ref,
     seen: state.followed.get(service)?.seen ?? null,
   };
-  const changes = follow(origin, own, settings);
+  const changes = follow(origin, previews, settings);
   await removeAll(changes.remove, 'its branch was deleted');
+
   const [warnings, seen] = [new Set<string>(), new Set(changes.seen)];
   for (const [ref, commit] of changes.deploy) {
-    const wanted = await want(state, production.value, { ref, commit, resets: 0 }, { ...FOLLOWER, reason: 'a push' });
+    const wanted = await requestPreview(
+      state,
+      production.value,
+      { ref, commit, resets: 0 },
+      { ...FOLLOWER, reason: 'a push' },
+    );
     if (wanted.ok) continue;
     warnings.add(textOf(wanted.refusal));
+    // Leave the commit unseen, so that the next poll tries it again.
     seen.delete(markOf(ref, commit));
   }
   await noteFollowed(state, service, () => ({ seen: [...seen] }));
   if (changes.waiting.length > 0) {
-    const named = changes.waiting.slice(0, 10).map(titleOf).join(', ');
-    warnings.add(`previews.max is ${settings.max}, so ${changes.waiting.length} more must wait for room: ${named}.`);
+    const titles = changes.waiting.slice(0, 10).map(titleOf).join(', ');
+    warnings.add(`previews.max is ${settings.max}, so ${changes.waiting.length} more must wait for room: ${titles}.`);
   }
   return [...warnings];
 }

@@ -44,17 +44,18 @@ export class PreviewRunner {
     const step = this.#running.get(name)?.step ?? null;
     if (step !== WAITING) return step;
     const service = this.#records.get(name)?.service;
-    const isAtWork = (one: PreviewRecord): boolean => (this.#running.get(one.name)?.step ?? WAITING) !== WAITING;
-    const other = this.#records.all().find((one) => one.service === service && isAtWork(one));
+    const isAtWork = (record: PreviewRecord): boolean => (this.#running.get(record.name)?.step ?? WAITING) !== WAITING;
+    const other = this.#records.all().find((record) => record.service === service && isAtWork(record));
     return `${WAITING} ${other ? `the preview of ${titleOf(other.ref)}` : 'another preview'}, because they take turns`;
   }
 
   /** Takes the preview's steps until none is left. A step that has become useless is cancelled. */
   run(name: string): void {
     const record = this.#records.get(name);
-    const known = this.#running.get(name);
-    if (record && known?.begun && isOvertaken(known.begun.step, known.begun.wish, record.wish)) known.abort.abort();
-    if (known !== undefined || record === undefined || nextStep(record) === null) return;
+    const current = this.#running.get(name);
+    if (record && current?.begun && isOvertaken(current.begun.step, current.begun.wish, record.wish))
+      current.abort.abort();
+    if (current !== undefined || record === undefined || nextStep(record) === null) return;
     const running = { abort: new AbortController(), step: '' };
     this.#running.set(name, running);
     void this.#loop(name, running)
@@ -84,18 +85,19 @@ export class PreviewRunner {
   }
 
   /**
-   * Queues a step. A small server has room for one build at a time, and for one removal, which wakes a database server.
+   * Queues a step. A small server has room for only one build and one removal at a time; a removal wakes a database
+   * server. Returns `null` if the step was cancelled or became unnecessary while it waited.
    */
   async #inTurn(name: string, step: PreviewStep, running: Running): Promise<Outcome<unknown> | null> {
     const { signal } = running.abort;
-    const left = Promise.withResolvers<null>();
-    const leave = (): void => left.resolve(null);
+    const leftQueue = Promise.withResolvers<null>();
+    const leave = (): void => leftQueue.resolve(null);
     signal.addEventListener('abort', leave);
     const turn = this.#turns.take(step === 'clear' ? 'removals' : 'builds', async () => {
       signal.removeEventListener('abort', leave);
       return signal.aborted ? null : this.#take(name, step, running);
     });
-    return Promise.race([turn, left.promise]);
+    return Promise.race([turn, leftQueue.promise]);
   }
 
   async #take(name: string, step: PreviewStep, running: Running): Promise<Outcome<unknown> | null> {
@@ -112,13 +114,13 @@ export class PreviewRunner {
       progress,
       signal: running.abort.signal,
       production: () => productionOf(deps, record.service),
-      usedPorts: () => this.#records.all().flatMap((one) => one.progress.members.map(({ port }) => port)),
+      usedPorts: () => this.#records.all().flatMap((preview) => preview.progress.members.map(({ port }) => port)),
     });
     progress('Preparing');
     const taken = await takeStep(step, record, withoutFaults(effects), journal);
-    const now = this.#records.get(name);
-    const hasEnded = step !== 'clear' && now?.progress.revision === record.wish.revision;
-    if (hasEnded && !running.abort.signal.aborted) this.report({ ...now, wish: record.wish });
+    const latest = this.#records.get(name);
+    const hasEnded = step !== 'clear' && latest?.progress.revision === record.wish.revision;
+    if (hasEnded && !running.abort.signal.aborted) this.report({ ...latest, wish: record.wish });
     return taken;
   }
 
@@ -140,14 +142,14 @@ export class PreviewRunner {
   #journalOf({ name, wish }: PreviewRecord): PreviewJournal {
     const update = async (change: (now: PreviewRecord) => PreviewRecord | undefined) => {
       if (this.#isStopped) throw new Error('the daemon is stopping');
-      return this.#records.update(name, (now) => now && change(now)).finally(this.#changed);
+      return this.#records.update(name, (record) => record && change(record)).finally(this.#changed);
     };
     return {
       write: async (change) => ({
-        ...((await update((now) => ({ ...now, progress: { ...now.progress, ...change } }))) as PreviewRecord),
+        ...((await update((record) => ({ ...record, progress: { ...record.progress, ...change } }))) as PreviewRecord),
         wish,
       }),
-      forget: async () => void (await update((now) => (now.wish.isRemoved ? undefined : now))),
+      forget: async () => void (await update((record) => (record.wish.isRemoved ? undefined : record))),
     };
   }
 }
@@ -156,8 +158,8 @@ export class PreviewRunner {
 function withoutFaults(effects: Effects): Effects {
   const guarded = (['members', 'fill', 'deploy', 'seed', 'clear'] as const).map((name) => [
     name,
-    (...words: never[]) =>
-      (effects[name] as (...words: never[]) => Promise<unknown>)(...words).catch((fault: unknown) =>
+    (...args: never[]) =>
+      (effects[name] as (...words: never[]) => Promise<unknown>)(...args).catch((fault: unknown) =>
         refused(refusal('daemon-failed', messageOf(fault))),
       ),
   ]);

@@ -43,10 +43,12 @@ export async function changeProject(
     const remedy = `Leave out the options that are for a project, and run idunn edit ${target} instead.`;
     return refused(refusal('request-invalid', `${target} is not a Compose project.`, { remedy }));
   }
+
   const machine = projectMachine({ context, drivers }, target, binding.node);
   const text = changedText(bound, request, request.route && (await addressFor(machine, bound, request.route)));
   const edited = parseEdited({ context }, bound, text);
   if (!edited.ok) return edited;
+
   const record = (kind: string, body = {}) => recordGrant(context, by, { kind, subject: target, body });
   if (request.completes === true && projectStage(bound) === 'draft') {
     await record('project.added');
@@ -56,8 +58,9 @@ export async function changeProject(
   for (const grant of new Set(request.grants)) {
     if (!binding.compose.grants.includes(grant)) await record('project.granted', { grant });
   }
-  const followed = request.route && binding.route ? withHostVariables(bound, edited.value).text : text;
-  const written = followed === document.text ? null : await rewriteBinding(bound, followed);
+
+  const finalText = request.route && binding.route ? withHostVariables(bound, edited.value).text : text;
+  const written = finalText === document.text ? null : await rewriteBinding(bound, finalText);
   if (written?.ok === false) return written;
   await context.fleet.read();
   return ok(settingsOf(edited.value));
@@ -68,9 +71,9 @@ async function addressFor(
   { binding }: BindingDocument,
   { host, port, mayMove = false, avoid = [] }: NonNullable<ChangeProjectRequest['route']>,
 ): Promise<ListenAddress> {
-  const now = binding.route?.listen;
-  const wanted = { host: host ?? now?.host ?? '127.0.0.1', port: port ?? now?.port };
-  if (wanted.port !== undefined && (!mayMove || wanted.port === now?.port)) return { ...wanted, port: wanted.port };
+  const current = binding.route?.listen;
+  const wanted = { host: host ?? current?.host ?? '127.0.0.1', port: port ?? current?.port };
+  if (wanted.port !== undefined && (!mayMove || wanted.port === current?.port)) return { ...wanted, port: wanted.port };
   if (wanted.port !== undefined && (await machine.freePort(wanted.port)) === wanted.port)
     return { ...wanted, port: wanted.port };
   let free = await machine.freePort();

@@ -19,7 +19,7 @@ const ONLY_HELPERS = 'This file has only databases and helpers. To run the app i
 type PasteDeps = ProjectDeps & Pick<ApiParts, 'variables'> & { readonly isInvited: boolean };
 type Pasted = Outcome<ApiReply<'pasteProject'>>;
 
-const taken = (reason: string): Outcome<never> =>
+const refuseTakenName = (reason: string): Outcome<never> =>
   refused(refusal('target-name-taken', reason, { remedy: 'Choose another name.' }));
 
 export async function pasteProject(
@@ -31,10 +31,10 @@ export async function pasteProject(
   const { target } = request;
   await deps.context.fleet.read();
   // A draft also takes the name, because somebody's `idunn up` may be waiting for an answer.
-  if (deps.context.fleet.last.targets.includes(target)) return taken(`There is a service ${target}.`);
+  if (deps.context.fleet.last.targets.includes(target)) return refuseTakenName(`There is a service ${target}.`);
   const source = await openPageSource(deps, request, by, signal);
   if (!source.ok) return source;
-  // The page can grant no port, and most files publish their database only for development.
+  // Close the other ports: the page cannot grant them, and most files publish a database only for development.
   const drafted = await draftProject(deps, target, { ...source.value.draft, closesOtherPorts: true }, by, signal);
   if (!drafted.ok) return drafted;
   let pasted: Pasted | undefined;
@@ -50,9 +50,12 @@ export async function pasteProject(
 
 /** Refuses a name that was used before, so that the page cannot get the data or secrets of an earlier service. */
 async function whyUsedBefore({ context }: ProjectDeps, target: string): Promise<Outcome<never> | null> {
-  if ((await readRecord(context.store, 'target', target)) !== null) return taken(`There was a service ${target}.`);
+  if ((await readRecord(context.store, 'target', target)) !== null)
+    return refuseTakenName(`There was a service ${target}.`);
   const root = context.fleet.last.fleet.bindings.get(target)?.binding.state?.root;
-  return root === undefined || (await isUnused(root)) ? null : taken(`${root} is there already, and not empty.`);
+  return root === undefined || (await isUnused(root))
+    ? null
+    : refuseTakenName(`${root} is there already, and not empty.`);
 }
 
 async function fillDraft(
@@ -67,23 +70,27 @@ async function fillDraft(
   if (!commit.ok) return commit;
   const stored = await storeVariables(deps, request, by);
   if (!stored.ok) return stored;
+
   const survey = async (): Promise<Outcome<ProjectSurvey>> => {
     await deps.context.fleet.read();
     return deps.drivers.hosts.local.release.surveyProject({ target, ref: commit.value }, signal);
   };
-  const first = await survey();
-  if (!first.ok) return first;
-  // The running container of a lone Dockerfile tells its port.
-  const likeliest = source.draft.dockerfile === undefined ? likeliestWebsite(first.value) : 'app';
+  const firstSurvey = await survey();
+  if (!firstSurvey.ok) return firstSurvey;
+
+  // For a lone Dockerfile, name no port: Idunn learns it from the running container.
+  const likeliest = source.draft.dockerfile === undefined ? likeliestWebsite(firstSurvey.value) : 'app';
   const website = wanted === 'none' ? null : (wanted ?? likeliest);
-  const why = whyIncomplete(first.value, website);
-  if (why !== null) return why;
-  const avoid = portsOf(first.value.services).flatMap(({ published }) => published?.port ?? []);
+  const incomplete = whyIncomplete(firstSurvey.value, website);
+  if (incomplete !== null) return incomplete;
+
+  const avoid = portsOf(firstSurvey.value.services).flatMap(({ published }) => published?.port ?? []);
   const routed = await changeProject(deps, target, website === null ? {} : { website, health, route: { avoid } }, by);
-  // The route replaces the website's own port, which then needs no grant.
-  const second = routed.ok ? await survey() : routed;
-  if (!second.ok) return second;
-  const added = adds ? await changeProject(deps, target, { grants: ['root'], completes: true }, by) : second;
+  // Survey again, because the route replaces the website's published port, which then needs no grant.
+  const routedSurvey = routed.ok ? await survey() : routed;
+  if (!routedSurvey.ok) return routedSurvey;
+
+  const added = adds ? await changeProject(deps, target, { grants: ['root'], completes: true }, by) : routedSurvey;
   if (!added.ok) return added;
   if (adds) {
     const digest = digestBytes(deps.context.fleet.last.fleet.bindings.get(target)?.document.text ?? '');
@@ -93,14 +100,15 @@ async function fillDraft(
       body: { commit: commit.value, digest },
     });
   }
-  const lacksApp = request.repository !== undefined && hasOnlyHelpers(second.value.services);
-  const warnings = [...second.value.warnings, ...(lacksApp ? [ONLY_HELPERS] : [])];
-  const neededGrants = second.value.neededGrants.filter(({ grant }) => grant !== 'root');
+
+  const lacksApp = request.repository !== undefined && hasOnlyHelpers(routedSurvey.value.services);
+  const warnings = [...routedSurvey.value.warnings, ...(lacksApp ? [ONLY_HELPERS] : [])];
+  const neededGrants = routedSurvey.value.neededGrants.filter(({ grant }) => grant !== 'root');
   return ok({
     schema: 'idunn.pasted-project/v1',
     target,
     website,
-    survey: { ...second.value, neededGrants, warnings },
+    survey: { ...routedSurvey.value, neededGrants, warnings },
   });
 }
 
@@ -111,7 +119,7 @@ function likeliestWebsite({ template, services }: ProjectSurvey): string | null 
 
 function whyIncomplete(survey: ProjectSurvey, website: string | null): Outcome<never> | null {
   const invalid = (reason: string, remedy: string) => refused(refusal('compose-invalid', reason, { remedy }));
-  const required = survey.unsetVariables.flatMap((one) => (one.required ? one.name : []));
+  const required = survey.unsetVariables.flatMap((variable) => (variable.required ? variable.name : []));
   if (required.length > 0) {
     const more = { remedy: 'Fill in the values.', detail: { asked: required } };
     return refused(refusal('compose-invalid', `The file needs ${required.join(', ')}.`, more));
@@ -140,7 +148,7 @@ async function storeVariables(
     ...variables.filter(({ name, value }) => isStorable(name, value)),
   ];
   if (all.length === 0) return ok(null);
-  const latest = [...new Map(all.map((one) => [one.name, one])).values()];
+  const latest = [...new Map(all.map((variable) => [variable.name, variable])).values()];
   const request = readBody(changeVariablesRequest, {
     variables: latest.map(({ name, value }) => ({ name, value })),
     secret: true,

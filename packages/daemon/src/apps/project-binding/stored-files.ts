@@ -57,21 +57,26 @@ export async function editProject(
     const reason = `The page cannot edit ${target}, as it reaches the machine: ${stored.machineGrants.join(', ')}.`;
     return refused(refusal('role-insufficient', reason, { remedy: `Run idunn up ${target} --compose FILE` }));
   }
-  const changed = texts.filter(({ path, text }) => !stored.texts.some((one) => one.path === path && one.text === text));
+
+  const changed = texts.filter(
+    ({ path, text }) => !stored.texts.some((file) => file.path === path && file.text === text),
+  );
   if (changed.length === 0) return read;
   if (commit !== stored.commit) {
     const remedy = 'Copy your text, load the page again, and repeat your change.';
     return refused(refusal('state-changed', `Somebody has changed the files of ${target} meanwhile.`, { remedy }));
   }
-  const other = changed.find(({ path }) => !stored.texts.some((one) => one.path === path));
-  if (other !== undefined) return refused(refusal('request-invalid', `${other.path} is no compose file of ${target}.`));
+  const unknownFile = changed.find(({ path }) => !stored.texts.some((file) => file.path === path));
+  if (unknownFile !== undefined)
+    return refused(refusal('request-invalid', `${unknownFile.path} is no compose file of ${target}.`));
+
   const saved = await storeTexts(deps, stored, changed, signal);
   if (!saved.ok) return saved;
   await recordGrant(deps.context, by, { kind: 'project.edited', subject: target, body: { commit: saved.value } });
   return readProject(deps, target, signal);
 }
 
-/** Pushes the version that has these texts and the parent's other files. Answers its commit. */
+/** Pushes a commit with these texts and the parent's other files, and returns the commit's id. */
 export async function storeTexts(
   { context, drivers }: ProjectDeps,
   { target, commit: parent, files }: Pick<Stored, 'target' | 'commit' | 'files'>,
@@ -88,6 +93,6 @@ export async function storeTexts(
     subject: `${files.length === 0 ? 'Add' : 'Change'} ${[...contents.keys()].join(', ')} in the page`,
     atMs: context.machine.clock.wallMs(),
   });
-  const kept = await pushParts(context, drivers.source).take({ target, commit, preview: false }, pack, signal);
-  return kept.ok ? ok(commit) : kept;
+  const pushed = await pushParts(context, drivers.source).take({ target, commit, preview: false }, pack, signal);
+  return pushed.ok ? ok(commit) : pushed;
 }

@@ -1,4 +1,4 @@
-// Gives a template of Coolify's the variables that it asks for, as ordinary lines of its binding.
+// Adds the variables that a Coolify template asks for to the project's binding, as ordinary lines.
 
 import {
   addressValue,
@@ -25,11 +25,11 @@ function withTemplateVariables(
 ): string {
   const { environment, secret } = bound.binding;
   let { text } = bound.document;
-  for (const name of generated.filter((one) => !Object.hasOwn(environment, one))) {
+  for (const name of generated.filter((variable) => !Object.hasOwn(environment, variable))) {
     if (!Object.hasOwn(secret, name)) text = withSetting(text, 'secret', name, '{ stored = true, generate = true }');
     text = withVariable(text, name, { secret: name });
   }
-  for (const [name, path] of Object.entries(addresses).filter(([one]) => !Object.hasOwn(environment, one)))
+  for (const [name, path] of Object.entries(addresses).filter(([variable]) => !Object.hasOwn(environment, variable)))
     text = withVariable(text, name, { text: addressValue(name, visitedAddressOf(bound, server) + path) });
   return text;
 }
@@ -68,7 +68,7 @@ export function generatedForData(binding: Binding | undefined): readonly string[
   );
 }
 
-/** The secrets that the running removal keeps with the data. */
+/** The names of the secrets that the removal in progress must keep, because it keeps the data that needs them. */
 export async function secretsOfData(
   { fleet, store }: Pick<DaemonContext, 'fleet' | 'store'>,
   target: string,

@@ -86,7 +86,7 @@ export function changedText(
   if (health !== undefined) set('compose', 'health', health);
   if (health !== undefined && (binding.compose?.health ?? binding.continuity.failed_after_ms) === undefined)
     settings.push(RESTART_IF_HUNG);
-  if (grants.some((one) => !granted.includes(one))) set('compose', 'grants', [...new Set([...granted, ...grants])]);
+  if (grants.some((grant) => !granted.includes(grant))) set('compose', 'grants', [...new Set([...granted, ...grants])]);
   if (Object.keys(untracked).length > 0) {
     const added = Object.entries(untracked).map(([path, how]) => [path, 'variables' in how ? how.variables : how]);
     set('compose', 'untracked', { ...binding.compose?.untracked, ...Object.fromEntries(added) });
@@ -97,6 +97,6 @@ export function changedText(
     settings.push(...PROTECTIONS);
     set('route', 'compress', true);
   }
-  const text = settings.reduce((sum, setting) => withSetting(sum, ...setting), document.text);
+  const text = settings.reduce((edited, setting) => withSetting(edited, ...setting), document.text);
   return request.completes === true ? withoutCommentLines(text, DRAFT_LINE) : text;
 }

@@ -33,22 +33,26 @@ export function createRemoval(context: DaemonContext, drivers: RemovalDrivers): 
   const { store, directories } = context;
   return {
     async removeState(target) {
-      const kept = deletablePart(await recordedState(store, target), drivers.isRestoredElsewhere?.(target) === true);
-      const host = kept === null ? null : hostUnlessRemoved(drivers, kept.machine);
-      if (kept === null || host === null) return ok('erased');
-      // A repeat after a crash: the stored secrets are deleted only after the database.
-      if (await lacksServerUrl(context, kept)) return ok('erased');
+      const recorded = deletablePart(
+        await recordedState(store, target),
+        drivers.isRestoredElsewhere?.(target) === true,
+      );
+      const host = recorded === null ? null : hostUnlessRemoved(drivers, recorded.machine);
+      if (recorded === null || host === null) return ok('erased');
+      // The secrets are deleted only after the database. So if the URL is gone, this is a repeat after a crash.
+      if (await lacksServerUrl(context, recorded)) return ok('erased');
       // Check again, because another owner may have claimed the state since the command was accepted (I1).
-      const why = await whyNotDeletable(context, drivers, target, kept);
-      if (why?.code === 'claim-unreadable') throw new Error(why.reason);
-      await host.upkeep.closeState(target, kept.state);
-      if (why === null) throwIfRefused(await host.upkeep.removeState(target, kept.state));
-      else context.log.warn({ part: 'removal', refusal: why }, `the state of ${target} is kept`);
+      const obstacle = await whyNotDeletable(context, drivers, target, recorded);
+      if (obstacle?.code === 'claim-unreadable') throw new Error(obstacle.reason);
+      await host.upkeep.closeState(target, recorded.state);
+      if (obstacle === null) throwIfRefused(await host.upkeep.removeState(target, recorded.state));
+      else context.log.warn({ part: 'removal', refusal: obstacle }, `the state of ${target} is kept`);
       return ok('erased');
     },
     async removeFiles(target, by) {
-      const kept = await recordedState(store, target);
-      if (kept !== null) await hostUnlessRemoved(drivers, kept.machine)?.upkeep.closeState(target, kept.state);
+      const recorded = await recordedState(store, target);
+      if (recorded !== null)
+        await hostUnlessRemoved(drivers, recorded.machine)?.upkeep.closeState(target, recorded.state);
       await removeOnHosts(context, drivers, target);
       for (const kind of ['freeze', 'hold'] as const) await removeTree(stopFile(directories.state, kind, target));
       drivers.subjects?.forget(target);
@@ -57,7 +61,7 @@ export function createRemoval(context: DaemonContext, drivers: RemovalDrivers): 
       await drivers.routeSettings?.forget(target);
       await drivers.people?.().forgetService(target, by);
       await context.secrets.removeAll(target, by, await secretsOfData(context, target));
-      for (const kind of DAEMON_KINDS.filter((one) => !SECRET_KINDS.includes(one))) {
+      for (const kind of DAEMON_KINDS.filter((candidate) => !SECRET_KINDS.includes(candidate))) {
         const keys = (await recordsOf(store, kind, target)).map(({ key }) => key);
         await deleteRecords(store, keys);
       }
@@ -66,16 +70,20 @@ export function createRemoval(context: DaemonContext, drivers: RemovalDrivers): 
   };
 }
 
-/** The daemon's machine and the one where the target ran last must answer. An earlier one is cleared if it does. */
+/**
+ * Deletes the target's files on every machine that it used. This must succeed on the daemon's machine and where the
+ * target ran last. On any other machine, a failure is only logged.
+ */
 async function removeOnHosts(context: DaemonContext, drivers: RemovalDrivers, target: string): Promise<void> {
   const { store, machine, machines, log } = context;
   const activations = (await listRecords(store, 'activation', target)).map(({ activation }) => activation);
   const builds = await buildsOf(context, target);
   const plans = (await listRecords(store, 'plan', target)).map(({ plan }) => plan);
-  const last = (await recordedPlan(store, target))?.machine;
+  const lastMachine = (await recordedPlan(store, target))?.machine;
   const isRestored = drivers.isRestoredElsewhere?.(target) === true;
   const visited = machines.visitedBy(target);
   const clusters = plans.flatMap((plan) => (podContractOf(plan.launch) === null ? [] : plan.machine));
+
   for (const name of new Set([...visited, ...clusters, machine.name])) {
     const host = hostUnlessRemoved(drivers, name);
     if (host === null) continue;
@@ -83,12 +91,12 @@ async function removeOnHosts(context: DaemonContext, drivers: RemovalDrivers, ta
       (machines.entry(plan.machine)?.name ?? machine.name) === name ? (plan.launch ?? []) : [],
     );
     const withDynamicUsers = launches.find(hasDynamicUser);
-    const state = name === last ? await stateToLock(context, host, target, isRestored) : null;
+    const state = name === lastMachine ? await stateToLock(context, host, target, isRestored) : null;
     const files = { activations, ...(state && { state }), ...builds, ...(withDynamicUsers && { withDynamicUsers }) };
     const removing = removeCertificates(store, host.certificates, target, name).then(() =>
       host.upkeep.removeFiles(target, files),
     );
-    if (name === last || name === machine.name) throwIfRefused(await removing);
+    if (name === lastMachine || name === machine.name) throwIfRefused(await removing);
     else {
       const removed = await removing.catch(asRefused);
       if (!removed.ok)

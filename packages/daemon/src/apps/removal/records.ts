@@ -21,12 +21,12 @@ export async function recordedState(store: RecordReader, target: string): Promis
 }
 
 /**
- * The state that a removal may delete. That leaves out the database of a service that was restored elsewhere: an added
- * server is down for good, and any other may serve the new machine.
+ * The state that a removal may delete. For a service that was restored elsewhere, that excludes its server database: a
+ * server from `idunn add` is down for good, and any other server may now serve the new machine.
  */
-export function deletablePart(kept: RecordedState | null, isRestoredElsewhere: boolean): RecordedState | null {
-  if (kept === null || !isRestoredElsewhere) return kept;
-  return { ...kept, state: withoutServer(kept.state) };
+export function deletablePart(recorded: RecordedState | null, isRestoredElsewhere: boolean): RecordedState | null {
+  if (recorded === null || !isRestoredElsewhere) return recorded;
+  return { ...recorded, state: withoutServer(recorded.state) };
 }
 
 /** The plan of the release that served last, else of the newest one that was sealed. It needs no binding. */

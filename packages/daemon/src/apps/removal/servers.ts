@@ -13,16 +13,16 @@ export async function whyServerStays(
   if (backupOfServer(server) !== 'store') return null;
   for (const user of targets) {
     const [binding, plan] = [bindings.get(user)?.binding, await planOf(user)];
-    // The record still knows of a store whose binding has a fault.
+    // Check the recorded plan too, because it still names the store when the binding has a fault.
     const secret = serverStoreOf(plan?.state)?.secret;
     const isRecorded = secret !== undefined && 'storedFor' in secret && secret.storedFor === target;
-    if (!isRecorded && !Object.values(binding?.secret ?? {}).some((one) => one.server === target)) continue;
+    if (!isRecorded && !Object.values(binding?.secret ?? {}).some((table) => table.server === target)) continue;
     // Even a service that is down has its data there, and needs the password that a removal deletes.
     if (plan !== null) {
       const remedy = `Remove ${user} first. For an app with all its parts: idunn remove APP --with-parts.`;
       return refusal('provider-in-use', `${target} holds the database of ${user}.`, { remedy });
     }
-    // Whoever removed another app was told that its data stays.
+    // This user belongs to another app. Whoever removed that app was told that its data stays, so do not delete it.
     if (deleteState && server?.part_of !== undefined && server.part_of !== (binding?.part_of ?? user)) {
       const remedy = `Leave out --delete-state. If that data may go too, delete the binding of ${user} first.`;
       return refusal('provider-in-use', `${target} may still hold the database of ${user}.`, { remedy });

@@ -36,17 +36,19 @@ export async function whyNotDeletable(
     const isGone = machines.entry(machine)?.removed?.destroyed === true;
     return isGone ? null : refusal('state-not-deletable', `${machine} was removed from the fleet.`, { remedy });
   }
+
   const { id, bindings } = fleetOn((await fleet.read()).fleet, machine);
   const others = [...bindings].flatMap(([other, { binding }]) =>
     other === target || binding.state === undefined ? [] : [{ other, root: binding.state.root }],
   );
   const roots = [state.root, ...others.map(({ root }) => root)];
   const resolved = await host.upkeep.realPaths(target, roots);
-  const [own = '', ...theirs] = resolved.map((real, at) => asDirectory(real ?? roots[at] ?? ''));
-  const shared = others[theirs.findIndex((one) => one.startsWith(own) || own.startsWith(one))];
+  const [ownRoot = '', ...otherRoots] = resolved.map((real, at) => asDirectory(real ?? roots[at] ?? ''));
+  const shared = others[otherRoots.findIndex((root) => root.startsWith(ownRoot) || ownRoot.startsWith(root))];
   if (shared !== undefined) {
     return refusal('state-not-deletable', `The binding of ${shared.other} names ${shared.root} as its data directory.`);
   }
+
   const claim = await host.lease.readClaim(state);
   if (claim.kind === 'unknown') {
     const server = bindings.get(target)?.binding.secret[serverStoreOf(state)?.secret.name ?? '']?.server;
@@ -57,7 +59,7 @@ export async function whyNotDeletable(
   return refusal('state-not-deletable', `${state.root} belongs to ${claim.value.fleet}/${claim.value.target}.`);
 }
 
-/** A removal deletes the records that name a service's stores, so a second one cannot delete the data that it kept. */
+/** Refuses to delete the data that an earlier removal kept. That removal deleted the records that name the stores. */
 export async function whyDataStays(
   { store, fleet }: DaemonContext,
   drivers: StateDrivers,
@@ -68,8 +70,8 @@ export async function whyDataStays(
   const { node, state } = binding;
   const upkeep = hostUnlessRemoved(drivers, node)?.upkeep;
   // An agent refuses the question if its owner has not allowed the service.
-  const found = await upkeep?.realPaths(target, [join(state.root, CLAIM_FILE)]).catch(() => null);
-  if (typeof found?.[0] !== 'string') return null;
+  const claimPaths = await upkeep?.realPaths(target, [join(state.root, CLAIM_FILE)]).catch(() => null);
+  if (typeof claimPaths?.[0] !== 'string') return null;
   const reason = `${target} was removed earlier, so Idunn no longer knows which data in ${state.root} to delete.`;
   const remedy = `Run idunn up ${target}, or delete that directory on its server yourself. Then repeat this command.`;
   return refusal('state-not-deletable', reason, { remedy });
@@ -83,8 +85,8 @@ export async function lacksServerUrl({ secrets }: DaemonContext, { state }: Reco
 }
 
 /**
- * The target's state in a server, or that of a Compose project, if it still owns it. A server that may be gone for good
- * does not block a removal.
+ * The state that a removal locks: one in a database server or of a Compose project, if the target still owns it. An
+ * unreadable claim gives `null`, so that a server that may be gone for good does not block the removal.
  */
 export async function stateToLock(
   { store, fleet, log }: DaemonContext,

@@ -16,16 +16,18 @@ export function routeSettingsRoutes(server: FastifyInstance, parts: ApiParts, kn
   serve('setMaintenance', { knows: knowsInRegion }, async ({ params, body, by }) =>
     (parts.region?.setMaintenance ?? parts.routes.setMaintenance)(params.target, body.on, await by()),
   );
-  serve('readAccessLog', { knows }, async (asked) => {
-    const { text: _text, until: _until, status: _status, lines: last, ...range } = asked.query;
-    const choice = last === undefined || isSearch(asked.query) ? range : { ...range, lines: last };
-    const log = await parts.routes.accessLog(asked.params.target, choice, asked.signal);
+  serve('readAccessLog', { knows }, async (request) => {
+    const { text: _text, until: _until, status: _status, lines: last, ...range } = request.query;
+    const choice = last === undefined || isSearch(request.query) ? range : { ...range, lines: last };
+    const log = await parts.routes.accessLog(request.params.target, choice, request.signal);
     if (!log.ok) return log;
-    const found = searchLog<AccessRecord>(log.value, asked.query, (one) =>
-      'path' in one ? { ...one, text: one.path } : one,
+    const matches = searchLog<AccessRecord>(log.value, request.query, (record) =>
+      'path' in record ? { ...record, text: record.path } : record,
     );
-    return streamLog(asked, 'application/x-ndjson', found, (read) => {
-      const lines: AccessLine[] = Array.isArray(read) ? read.map(lineOf) : [{ schema: 'idunn.access-end/v1', ...read }];
+    return streamLog(request, 'application/x-ndjson', matches, (batch) => {
+      const lines: AccessLine[] = Array.isArray(batch)
+        ? batch.map(lineOf)
+        : [{ schema: 'idunn.access-end/v1', ...batch }];
       return lines.map((line) => `${JSON.stringify(line)}\n`).join('');
     });
   });

@@ -15,10 +15,12 @@ export function unlessSilent(fault: unknown): undefined {
 /** The router, the file server and the firewall of each machine that has a target. */
 export async function trafficChecks({ fleet, machine }: Context, hosts: Hosts): Promise<readonly DoctorCheck[]> {
   const nodes = [...fleet.last.fleet.bindings.values()].map(({ binding }) => binding.node);
-  const elsewhere = nodes.filter((node) => hosts.on(node).link?.standing().kind === 'attached');
-  const checks = [...new Set([machine.name, ...elsewhere])].map(async (name) => {
-    const found = (await hosts.on(name).traffic?.checks().catch(unlessSilent)) ?? [];
-    return name === machine.name ? found : found.map((one) => ({ ...one, check: `${one.check} on ${name}` }));
+  const attachedMachines = nodes.filter((node) => hosts.on(node).link?.standing().kind === 'attached');
+  const checks = [...new Set([machine.name, ...attachedMachines])].map(async (name) => {
+    const hostChecks = (await hosts.on(name).traffic?.checks().catch(unlessSilent)) ?? [];
+    return name === machine.name
+      ? hostChecks
+      : hostChecks.map((check) => ({ ...check, check: `${check.check} on ${name}` }));
   });
   return (await Promise.all(checks)).flat();
 }

@@ -18,9 +18,9 @@ type Maintenance = WantedRouteSettings['maintenance'];
 const IDUNN: Requester = { actor: 'idunn', tenant: 'local' };
 
 /**
- * Decides each target's maintenance, error pages and access log, and gives them to its machine. The settings file on
- * the daemon's machine is the only record of sleep, and of maintenance also for a target elsewhere. The rest follows
- * the release and the binding.
+ * Decides each target's maintenance, error pages and access log, and sends them to its machine. The settings file on
+ * the daemon's machine is the only record of sleep and maintenance, even for a target on another machine. The other
+ * settings are derived from the release and the binding.
  */
 export class RouteSettingsKeeper {
   readonly #context: DaemonContext;
@@ -59,15 +59,15 @@ export class RouteSettingsKeeper {
     route?: RouteContract | null,
   ): Promise<Outcome<RouteMaintenance>> {
     return this.#inTurn(target, async () => {
-      const why = await (route === undefined
+      const unsupported = await (route === undefined
         ? this.whyUnsupported(target, 'maintenance')
         : whyUnsupported(target, route, 'maintenance', []));
-      if (on && why !== null) return refused(why);
+      if (on && unsupported !== null) return refused(unsupported);
       const before = this.maintenanceOf(target);
       const changed = on !== (before !== undefined);
       const since = new Date(this.#context.machine.clock.wallMs()).toISOString();
-      const asked = { since, actor: by.actor, ...(by.reason !== undefined && { reason: by.reason }) };
-      const maintenance = on ? (before ?? asked) : undefined;
+      const requested = { since, actor: by.actor, ...(by.reason !== undefined && { reason: by.reason }) };
+      const maintenance = on ? (before ?? requested) : undefined;
       const applied = await this.#apply(target, maintenance);
       if (!applied.ok) {
         // Restore the old settings, so that the status shows nothing that the router may not have applied.
@@ -112,10 +112,10 @@ export class RouteSettingsKeeper {
       const before = this.maintenanceOf(target);
       // Only its home knows the route of a region's service.
       const isAway = !['here', 'unclaimed'].includes(this.#home.standing(target).kind);
-      const why = before === undefined || isAway ? null : await this.whyUnsupported(target, 'maintenance');
-      const applied = await this.#apply(target, why === null ? before : undefined);
-      if (why !== null && this.maintenanceOf(target) === undefined) {
-        await this.#record(target, false, { ...IDUNN, reason: why.reason });
+      const unsupported = before === undefined || isAway ? null : await this.whyUnsupported(target, 'maintenance');
+      const applied = await this.#apply(target, unsupported === null ? before : undefined);
+      if (unsupported !== null && this.maintenanceOf(target) === undefined) {
+        await this.#record(target, false, { ...IDUNN, reason: unsupported.reason });
       }
       if (!applied.ok && applied.refusal.code !== 'agent-silent') throw new Error(applied.refusal.reason);
     }).catch((err: unknown) => this.#context.log.warn({ err, target }, 'the settings of a route were not renewed'));
@@ -156,35 +156,40 @@ export class RouteSettingsKeeper {
     sleep = this.#stored(target)?.sleep ?? null,
   ): Promise<Outcome<'applied'>> {
     const bound = this.#context.fleet.last.fleet.bindings.get(target)?.binding;
-    // A typing mistake in the binding must not turn the log on.
+    // Without a valid binding, keep the stored settings. A typing mistake must not turn the access log on.
     const isLogged = bound ? bound.route?.access_log !== false : this.#stored(target)?.accessLog !== false;
     const isHidden = bound ? (bound.preview_of ?? bound.staging_of) !== undefined : this.#stored(target)?.noindex;
-    // A service that was removed leaves no file.
+    // A removed service gets neither `noindex` nor `compress`, so that it leaves no settings file behind.
     const exists = (await readRecord(this.#context.store, 'target', target)) !== null;
     const noindex = isHidden && exists;
     const [{ route, machine }, pages] = await Promise.all([this.placeOf(target), this.#pagesOf(target)]);
     const compress = exists && (bound ? bound.route?.compress : this.#stored(target)?.compress);
-    const wanted = {
+
+    const baseSettings = {
       ...(maintenance && { maintenance }),
       ...(pages && { pages }),
       ...(sleep && { sleep }),
       ...(!isLogged && { accessLog: false as const }),
     };
-    const newer = { ...(noindex && { noindex }), ...(compress && { compress }) };
+    const newerSettings = { ...(noindex && { noindex }), ...(compress && { compress }) };
+
     this.#missed.delete(target);
     const hasOwnRouter = route !== null && !this.#hosts.hasFilesHere(machine);
     let isOlderAgent = false;
     for (const host of [this.#hosts.local, ...(hasOwnRouter ? [this.#hosts.on(machine)] : [])]) {
       const send = (settings: WantedRouteSettings) => host.routeSettings?.apply(target, settings).catch(asRefused);
-      let applied = await send({ ...wanted, ...newer });
+      let applied = await send({ ...baseSettings, ...newerSettings });
       // An older agent refuses all settings for one unknown field, and maintenance must still reach it.
       if (applied?.ok === false && applied.refusal.code === 'agent-too-old') {
-        this.#context.log.warn({ target, machine, ...newer }, 'the agent is too old for these settings; upgrade it');
+        this.#context.log.warn(
+          { target, machine, ...newerSettings },
+          'the agent is too old for these settings; upgrade it',
+        );
         isOlderAgent = true;
-        applied = await send(wanted);
+        applied = await send(baseSettings);
       }
       if (applied?.ok === true) continue;
-      // An agent has this port only once it has greeted this daemon.
+      // `applied` is undefined if the agent has not connected to this daemon yet, and so has no `routeSettings` port.
       this.#missed.add(target);
       return applied ?? refused(notAttached(machine));
     }

@@ -36,19 +36,22 @@ export async function changeSettings(
   const bound = read.value;
   const barred = refusedIfStale(bound, request.digest) ?? refusedSection(bound.binding, request, machine.account.root);
   if (barred !== null) return barred;
+
   const written = editedText(bound, request);
   const connected = request.repository && (await withRepository(deps, bound.binding, written, request.repository));
   if (connected?.ok === false) return connected;
   const edited = parseEdited(deps, bound, connected?.value.text ?? written);
   if (!edited.ok) return refused(withoutPlaces(edited.refusal));
   const { binding, document } = edited.value;
+
   const planned = await planIfNeeded(deps, edited.value, request);
   if (!planned.ok) return refused(withoutPlaces(planned.refusal));
   const dns = await preparePreviews(deps, bound.binding, binding, request);
   if (!dns.ok) return dns;
+
   const effects = notesFor(request, binding, fleetWith(deps, edited.value), machine.clock.wallMs());
   const changes = changedKeys(bound.document.value, document.value);
-  const isBackToLive = isOfPlan(request) && changes.length > 0 && planned.value.difference === undefined;
+  const isBackToLive = changesPlan(request) && changes.length > 0 && planned.value.difference === undefined;
   const endsFailure = isBackToLive && (await hasFailedChange(deps, target));
   const review: ReviewedEdit = {
     schema: 'idunn.settings-change/v1',
@@ -64,8 +67,9 @@ export async function changeSettings(
     ],
     deployment: null,
   };
+
   if (request.dryRun === true) return ok(review);
-  // The credential comes first, so that no binding names a secret that is not there.
+  // Store the credential before the binding, so that the binding never names a missing secret.
   for (const [name, value] of Object.entries(connected?.value.secrets ?? {})) {
     const stored = await secrets.set(target, [{ name, bytes: Buffer.from(value) }], by);
     if (!stored.ok) return stored;
@@ -85,7 +89,10 @@ interface LastAttempt {
   readonly freezes: readonly unknown[];
 }
 
-/** The failure of another commit must stay in sight. A freeze would hold up the deployment, and the edit with it. */
+/**
+ * Whether deploying the live version again may clear a failed deployment. The failure of another commit must stay
+ * visible. A freeze would block the deployment, and the edit with it.
+ */
 export const mayEndFailure = ({ failed, asked, freezes }: LastAttempt, liveRef: string): boolean =>
   failed !== undefined && asked?.ref === liveRef && freezes.length === 0;
 
@@ -100,8 +107,8 @@ function refusedSection(binding: Binding, request: ChangeSettingsRequest, isRoot
   return null;
 }
 
-/** Plans the edit if it changes limits or the health path. No other form changes the plan or restarts the app. */
-const isOfPlan = ({ limits, healthPath }: ChangeSettingsRequest): boolean =>
+/** Whether the request changes limits or the health path. No other form changes the plan or restarts the app. */
+const changesPlan = ({ limits, healthPath }: ChangeSettingsRequest): boolean =>
   limits !== undefined || healthPath !== undefined;
 
 async function planIfNeeded(
@@ -109,7 +116,7 @@ async function planIfNeeded(
   edited: BindingDocument,
   request: ChangeSettingsRequest,
 ): ReturnType<typeof planEdit> {
-  if (!isOfPlan(request)) return ok({ notes: [] });
+  if (!changesPlan(request)) return ok({ notes: [] });
   const { target } = edited.binding;
   return (await readLive(deps, target)).plan ? planEdit(deps, edited) : ok({ notes: [notRunning(target)] });
 }

@@ -23,20 +23,22 @@ export async function deleteApp(
   await deps.context.fleet.read();
   const app = await readBound(deps, target);
   if (!app.ok) return app;
+
   const others = othersThan(deps, target);
   const parts = others.filter(({ binding }) => binding.part_of === target);
   const siblings = parts.filter(({ binding }) => binding.source.server === undefined);
   // The servers go last, because the deletion of a database needs them.
   const members = [app.value, ...siblings, ...parts.filter((part) => !siblings.includes(part))];
   const hasPreviews =
-    app.value.binding.previews !== undefined || others.some((one) => one.binding.preview_of === target);
+    app.value.binding.previews !== undefined || others.some((other) => other.binding.preview_of === target);
   const outside = others
     .map(({ binding }) => binding)
-    .filter((one) => one.part_of !== target && one.preview_of !== target);
+    .filter((other) => other.part_of !== target && other.preview_of !== target);
   for (const { binding } of members) {
-    const barred = refusedIfNeeded(binding, outside) ?? (await refusedIfKept(deps, binding, deleteState));
+    const barred = refusedIfNeeded(binding, outside) ?? (await refusedIfNotRemovable(deps, binding, deleteState));
     if (barred !== null) return barred;
   }
+
   const withdrawn = hasPreviews ? await removePreviews(deps, target, by) : ok(null);
   if (!withdrawn.ok) return withdrawn;
   const stopped = await stopAll(deps, siblings, by);
@@ -45,6 +47,7 @@ export async function deleteApp(
     const removed = await runEnding(deps, binding.target, { kind: 'remove', deleteState }, by);
     if (!removed.ok) return removed;
   }
+
   for (const member of members.toReversed()) {
     const unbound = await unbind(deps, member, deleteState, by);
     if (!unbound.ok) return unbound;
@@ -56,7 +59,7 @@ export async function deleteApp(
 }
 
 /** Finds what would refuse a removal, such as a freeze, before anything is deleted. */
-async function refusedIfKept(
+async function refusedIfNotRemovable(
   deps: SettingsDeps,
   { target, source }: Binding,
   deleteState: boolean,
@@ -67,7 +70,7 @@ async function refusedIfKept(
   if (atWork !== undefined && running?.request.kind === 'remove') await resultOf(deps.parts.engine, atWork);
   const removable = await deps.parts.ending.removal({ target, deleteState });
   if (removable.ok) return null;
-  // A server is in use until its app is removed.
+  // Ignore that a server is in use, because its app is removed before it.
   return source.server !== undefined && removable.refusal.code === 'provider-in-use' ? null : removable;
 }
 
@@ -78,7 +81,7 @@ function refusedIfNeeded(binding: Binding, outside: readonly Binding[]): Outcome
     return refused(refusal('request-invalid', `${target} is a preview.`, { remedy }));
   }
   const dependent = outside.find(
-    (one) => one.staging_of === target || Object.values(one.secret).some(({ server }) => server === target),
+    (other) => other.staging_of === target || Object.values(other.secret).some(({ server }) => server === target),
   );
   const [user = dependent?.target] = callersOf(binding, outside);
   if (user === undefined) return null;
@@ -88,15 +91,15 @@ function refusedIfNeeded(binding: Binding, outside: readonly Binding[]): Outcome
 
 /** Stops the parts of an app in rounds. A part that another part needs can stop only in a later round. */
 async function stopAll(deps: SettingsDeps, parts: readonly BindingDocument[], by: Requester): Promise<Outcome<null>> {
-  const left: BindingDocument[] = [];
+  const stillRunning: BindingDocument[] = [];
   for (const part of parts) {
     const { target } = part.binding;
     if ((await readLive(deps, target)).plan === undefined) continue;
     const stopped = await runEnding(deps, target, { kind: 'down' }, by);
-    if (!stopped.ok) left.push(part);
-    if (left.length === parts.length) return stopped;
+    if (!stopped.ok) stillRunning.push(part);
+    if (stillRunning.length === parts.length) return stopped;
   }
-  return left.length === 0 ? ok(null) : stopAll(deps, left, by);
+  return stillRunning.length === 0 ? ok(null) : stopAll(deps, stillRunning, by);
 }
 
 async function runEnding(deps: SettingsDeps, target: string, ending: Ending, by: Requester): Promise<Outcome<null>> {
@@ -131,8 +134,8 @@ async function unbind(
 ): Promise<Outcome<null>> {
   const { binding, document, digest } = bound;
   const copy = join(dirname(document.file), `.${binding.target}.deleted`);
-  const kept = await replaceFile(copy, document.text);
-  if (kept.kind !== 'durable') return refused(refusal('files-unusable', `${copy}: ${kept.because}`));
+  const written = await replaceFile(copy, document.text);
+  if (written.kind !== 'durable') return refused(refusal('files-unusable', `${copy}: ${written.because}`));
   await recordGrant(context, by, { kind: 'binding.deleted', subject: binding.target, body: { digest } });
   await deleteBinding(document.file, deleteState && hosts.hasFilesHere(binding.node) ? binding.state?.root : undefined);
   return ok(null);

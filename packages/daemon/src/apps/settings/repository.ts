@@ -46,22 +46,25 @@ export async function withRepository(
       'This is not a Git host’s address.',
       'Give its SSH address, or its https address without a password.',
     );
+
   const byCommand = `Change the repository with \`idunn edit ${target}\`.`;
   if (origin !== source.origin && binding.forge?.token !== undefined)
     return invalid('The token for commit statuses would go to the new address.', byCommand);
   const { login, settings, secrets, deployKey } = accessOf(wish, transport);
-  const own = (source.token ?? source.deploy_key)?.secret;
-  const taken = boundSecrets(binding).find(({ name }) => name !== own && Object.hasOwn(secrets, name));
+  const accessSecret = (source.token ?? source.deploy_key)?.secret;
+  const taken = boundSecrets(binding).find(({ name }) => name !== accessSecret && Object.hasOwn(secrets, name));
   if (taken !== undefined) return invalid(`${target} uses the secret ${taken.name} for something else.`, byCommand);
-  const found = await deps.drivers.source.look(
+
+  const head = await deps.drivers.source.look(
     { origin, ref: wanted, login, minimumRevision: source.minimum_revision },
     async ({ ref, commit }) => ({ ref, commit }),
     deps.signal,
   );
-  if (!found.ok) return refusedInForm(binding, found.refusal, deployKey);
-  const { ref, commit } = found.value;
+  if (!head.ok) return refusedInForm(binding, head.refusal, deployKey);
+  const { ref, commit } = head.value;
+
   // Remove the old credential, so that it is never sent to another host.
-  let edited = ACCESS_KEYS.reduce((sum, key) => withSetting(sum, 'source', key, null), text);
+  let edited = ACCESS_KEYS.reduce((result, key) => withSetting(result, 'source', key, null), text);
   for (const [key, value] of Object.entries({ origin, ref, ...settings })) {
     edited = withSetting(edited, 'source', key, tomlOf(value));
   }

@@ -23,7 +23,7 @@ export function sectionsOf(binding: Binding): SettingsSection[] {
     previews: hasCommits && isWeb && (binding.part_of ?? binding.staging_of) === undefined,
     limits: !isStaticBinding(binding),
     healthPath: isWeb && !isStaticBinding(binding),
-    // The backups of an app hold the data of its servers.
+    // A server has no backup settings, because its app's backups contain its data.
     backups: state !== undefined && source.server === undefined,
     compress: isWeb && route?.driver === 'router' && !isClusterBinding(binding),
   };

@@ -2,11 +2,17 @@ import { type Binding, type Fleet, isStaticBinding, placesOfBinding, refusedCell
 import type { PlannedNode } from '../../deploy/graph/admitted.ts';
 import type { SleepRelations } from './decide.ts';
 
-/** A static site has no process, so its `sleep_after` means nothing, also to its parts. */
+/**
+ * The idle time after which a service sleeps. A static site has no process, so its `sleep_after` is ignored, and its
+ * parts do not inherit it.
+ */
 export const ownLimitMs = (binding: Binding | undefined): number | undefined =>
   binding === undefined || isStaticBinding(binding) ? undefined : binding.route?.sleep_after;
 
-/** The bindings name the providers of the next deployment, and `nodes` those of the release that is up. */
+/**
+ * Works out which services depend on each other for sleep. A service's providers are those of its next deployment, from
+ * the bindings, and those of its running release, from `nodes`.
+ */
 export function relationsIn(
   { bindings, parts }: Pick<Fleet, 'bindings' | 'parts'>,
   nodes: ReadonlyMap<string, Pick<PlannedNode, 'dependencies'>>,

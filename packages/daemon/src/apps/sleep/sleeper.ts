@@ -29,7 +29,10 @@ export interface SleeperDeps {
   onFault(fault: unknown): void;
 }
 
-/** Follows `decideSleep`. Only the phases are durable, so a new daemon counts each service as just used. */
+/**
+ * Puts services to sleep and wakes them, as `decideSleep` says. Only the phases are stored, so a new daemon treats
+ * every service as just used.
+ */
 export class Sleeper {
   readonly #deps: SleeperDeps;
   readonly #pins = new Set<{ readonly target: string }>();
@@ -37,7 +40,7 @@ export class Sleeper {
   readonly #used = new Map<string, { readonly mark: string; readonly atMs: number }>();
   readonly #closed = new Set<string>();
   #relations: ReadonlyMap<string, SleepRelations> = new Map();
-  /** Resolves after the next look that begins, with whether previews wait for room. */
+  /** Resolves when the next round to start has ended. The value says whether previews are waiting for room. */
   #next = Promise.withResolvers<boolean>();
   readonly #loop: RoundLoop;
   #isRunning = false;
@@ -63,25 +66,27 @@ export class Sleeper {
     if (this.#isRunning) void this.#loop.run();
   }
 
-  /** Keeps the services awake until the result is disposed. A wake that fails or takes too long keeps them too. */
+  /** Wakes the services, and keeps them awake until the result is disposed, even if the wake fails or times out. */
   async pin(targets: readonly string[], withinMs = WAKE_MS): Promise<Disposable & { readonly woken: Outcome<null> }> {
     const { clock, timers } = this.#deps;
     const pins = targets.map((target) => ({ target }));
     for (const pin of pins) this.#pins.add(pin);
     const untilMs = clock.monotonicMs() + withinMs;
+
     const unwoken = (): (readonly [string, Sleep])[] => {
       const needed = neededBy(this.#relations, targets);
       return [...this.#deps.stored()].filter(([target]) => needed.has(target));
     };
     let isDone = !this.#deps.isUsed();
     for (let isFirst = true; !isDone; isFirst = false) {
-      const looked = within(timers, Math.max(1, untilMs - clock.monotonicMs()), this.#next.promise);
+      const nextRound = within(timers, Math.max(1, untilMs - clock.monotonicMs()), this.#next.promise);
       if (isFirst) this.look();
-      const awaitsRoom = await looked;
+      const awaitsRoom = await nextRound;
       const isCrowded = awaitsRoom && targets.some((target) => this.#relations.get(target)?.isPreview);
       const isAwake = !isCrowded && unwoken().every(([, { phase }]) => isOver(phase));
       isDone = isAwake || awaitsRoom === 'late' || !this.#isRunning;
     }
+
     const [name] = unwoken()[0] ?? [];
     const remedy = `idunn status ${name} and idunn logs ${name} show why.`;
     return {
@@ -93,11 +98,11 @@ export class Sleeper {
   }
 
   async #round(): Promise<number> {
-    const looked = this.#next;
+    const thisRound = this.#next;
     this.#next = Promise.withResolvers();
-    const seen = await this.#look().catch((fault: unknown) => this.#deps.onFault(fault));
-    looked.resolve(seen?.awaitsRoom === true);
-    return seen?.restMs ?? LOOK_MS.resting;
+    const result = await this.#look().catch((fault: unknown) => this.#deps.onFault(fault));
+    thisRound.resolve(result?.awaitsRoom === true);
+    return result?.restMs ?? LOOK_MS.resting;
   }
 
   async #look(): Promise<{ readonly restMs: number; readonly awaitsRoom: boolean } | undefined> {
@@ -106,21 +111,28 @@ export class Sleeper {
     const [relations, traffic, memory] = await Promise.all([deps.relations(), deps.traffic(), deps.memory()]);
     this.#relations = relations;
     const serving = deps.serving().filter(({ replicas }) => replicas.length > 0);
-    const up = new Map(serving.map(({ target, replicas }) => [target, replicas.map((one) => one.activation)]));
-    // A wake, a deployment and `down` all end a sleep by ending its activations.
+    const liveActivations = new Map(
+      serving.map(({ target, replicas }) => [target, replicas.map((replica) => replica.activation)]),
+    );
+
+    // Clear a sleep whose activations are all gone. That is how a wake, a deployment and `down` end it.
     for (const [target, { activations }] of deps.stored()) {
-      if (!up.get(target)?.some((one) => activations.includes(one))) await deps.store(target, undefined);
+      if (!liveActivations.get(target)?.some((activation) => activations.includes(activation)))
+        await deps.store(target, undefined);
     }
-    for (const target of this.#used.keys()) if (!up.has(target)) this.#used.delete(target);
-    const services = await Promise.all(serving.map((one) => this.#read(one, traffic)));
+    for (const target of this.#used.keys()) if (!liveActivations.has(target)) this.#used.delete(target);
+
+    const services = await Promise.all(serving.map((service) => this.#read(service, traffic)));
     const pinned = [...this.#pins].map(({ target }) => target);
     const { changes, evicted, awaitsRoom } = decideSleep({ services, relations, pinned, memory });
+    // An evicted service counts as idle for ever, until its next use.
     for (const target of evicted) this.#used.set(target, { mark: this.#used.get(target)?.mark ?? '', atMs: -Infinity });
-    for (const [target, phase] of changes) await this.#enter(target, phase, up.get(target) ?? []);
+    for (const [target, phase] of changes) await this.#enter(target, phase, liveActivations.get(target) ?? []);
     for (const { target, isStopped } of services) {
       if (isStopped && !this.#closed.has(target)) await deps.closeState(target);
       this.#closed[isStopped ? 'add' : 'delete'](target);
     }
+
     if (changes.length + evicted.length > 0) this.look();
     const isMoving = services.some(({ phase, isStopped, isStalled }) => !isOver(phase) && !isStopped && !isStalled);
     const limitsMs = services.flatMap(({ target, phase }) =>
@@ -135,23 +147,30 @@ export class Sleeper {
     const { family = [], sleepAfterMs = null, isPreview } = this.#relations.get(target) ?? {};
     const sleep = this.#deps.stored().get(target);
     const phase = sleep?.phase ?? null;
-    const routes = traffic?.filter((one) => one.target === target && one.members.length > 0) ?? [];
+    const routes = traffic?.filter((route) => route.target === target && route.members.length > 0) ?? [];
+
     const isRunning = phase === null || phase === 'drowsy';
-    // A router that is silent, or too old to count, does not show that nobody uses the service (I10).
-    const isUnseen = traffic === null || routes.some(({ sent }) => sent === undefined);
+    // If the router is silent or too old to count requests, assume that the service is in use (I10).
+    const isTrafficUnknown = traffic === null || routes.some(({ sent }) => sent === undefined);
     const isOpen = routes.some(({ members }) => members.some(({ open }) => open > 0));
-    // Sleep would hide the failure of a service. A broken preview must give its room back all the same.
+    // An unhealthy service stays awake, because sleep would hide its failure. A broken preview may sleep all the same,
+    // to give its room back.
     const isUnwell = replicas.some(({ isWell }) => (isPreview ? isWell === null : isWell !== true));
     const isInUse =
       routes.some(({ heldNow }) => heldNow > 0) ||
-      (isRunning && (isUnseen || isOpen || isUnwell)) ||
+      (isRunning && (isTrafficUnknown || isOpen || isUnwell)) ||
       (isRunning && sleepAfterMs !== null && (await this.#deps.isBusy(target)));
-    // The traffic of a part without visitors is its app's and Idunn's, and does not outlast them.
+
+    // Only the app and Idunn call a part without visitors, so that traffic does not restart the part's idle time.
     const hasVisitors = family.length > 0;
-    const mark = [...replicas.map((one) => one.activation), ...routes.map(({ sent }) => hasVisitors && sent)].join();
+    const mark = [
+      ...replicas.map((replica) => replica.activation),
+      ...routes.map(({ sent }) => hasVisitors && sent),
+    ].join();
     const nowMs = clock.monotonicMs();
     if (this.#used.get(target)?.mark !== mark || (hasVisitors && isInUse))
       this.#used.set(target, { mark, atMs: nowMs });
+
     const isOverdue = sleep !== undefined && clock.wallMs() - Date.parse(sleep.since) > WAKE_MS;
     return {
       target,

@@ -14,9 +14,9 @@ const COMMAND_WAIT_MS = 20_000;
 
 export interface DaemonSleep extends SleepParts, Pick<Sleeper, 'start' | 'stop' | 'look'> {
   readonly port: SleepPort;
-  /** Runs work that needs the service, also if it did not wake. The work then reports what it lacks. */
+  /** Wakes the service and runs `work`, even if the wake fails. `work` then reports what it lacks. */
   whileAwake<T>(target: string, work: () => Promise<T>): Promise<T>;
-  /** The engine, with each command preceded by the wake that it needs. */
+  /** Returns a wrapper of the engine that wakes the services that a command needs, and then submits it. */
   waking(): EngineApi;
 }
 
@@ -52,8 +52,8 @@ export function wireSleep(
       for (const listener of listeners) listener(target);
     },
     async closeState(target) {
-      const kept = await recordedState(store, target);
-      if (kept !== null) await local.upkeep.closeState(target, kept.state);
+      const recorded = await recordedState(store, target);
+      if (recorded !== null) await local.upkeep.closeState(target, recorded.state);
     },
     onFault: (err) => log.warn({ err, part: 'sleep' }, 'a service could not be put to sleep or woken'),
   });
@@ -87,7 +87,7 @@ export function wireSleep(
     whileAwake: (target, work) => whileAwake([target], work),
     waking: () => ({
       ...engine(),
-      runJob: (asked) => whileAwake([asked.target], () => engine().runJob(asked), COMMAND_WAIT_MS),
+      runJob: (request) => whileAwake([request.target], () => engine().runJob(request), COMMAND_WAIT_MS),
       async submit(command) {
         if (!('target' in command) || !isUsed()) return engine().submit(command);
         // To end a service, Idunn needs only its database server, where it closes the service's login.

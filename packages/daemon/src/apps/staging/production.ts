@@ -17,7 +17,7 @@ import { type CopyDownOrder, cannot, type ProductionPort, queue, type StagingCal
 const notServing = (target: string): Outcome<never> =>
   cannot(`${target} has never served, or is moving.`, `Look at idunn status ${target}, and run idunn up ${target}.`);
 
-/** The variables of a binding's build steps. A secret has a digest of its value, which is only compared. */
+/** The variables of a binding's build steps. They are only compared, so a secret appears as the digest of its value. */
 export async function buildVariables(call: StagingCall, binding: Binding): Promise<PromotionSide['variables']> {
   const variables: Record<string, string | null> = {};
   for (const [name, value] of Object.values(binding.runner).flatMap(({ environment }) => Object.entries(environment))) {
@@ -68,9 +68,11 @@ async function scrubbedBackup(call: StagingCall, target: string, copy: CopyDownO
   // A revoked build must not run (I13).
   const permitted = parts.engine.releases.permit(served.build);
   if (!permitted.ok) return permitted;
+
   const keeper = new BackupKeeper(context, drivers, parts.engine);
   const backup = await keeper.forPreview({ target, version: null, by }, signal, () => progress(`Backing up ${target}`));
   if (!backup.ok) return backup;
+
   const order: ScrubOrder = { ...copy, file: backup.value.file, plan, release: served.release };
   const note = ({ text }: { readonly text: string }): void => progress(text);
   const agent = drivers.hosts.agentOf(plan.machine);

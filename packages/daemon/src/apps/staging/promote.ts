@@ -36,15 +36,17 @@ async function prepare(work: StagingWork, staging: Binding): Promise<Outcome<Sta
     return cannot(`${from} does not serve.`, `Run idunn up ${from} first.`);
   const live = await production.read(target);
   if (!live.ok) return live;
+
   const { plan } = staged;
   const { commit } = plan.source;
   if (from === work.target && commit !== (request.commit ?? commit))
     return cannot(`${from} has just got another commit.`, 'Check it, and promote again.');
-  const other =
+  const mismatch =
     (await whyBehind(work, staging, commit, live.value.plan)) ??
     whyOtherBuild({ variables: await buildVariables(work, staging), plan }, live.value);
-  if (other !== null)
-    return cannot(other.reason, `${other.remedy} Or build it anew: idunn up ${target} --ref ${commit}`);
+  if (mismatch !== null)
+    return cannot(mismatch.reason, `${mismatch.remedy} Or build it anew: idunn up ${target} --ref ${commit}`);
+
   const release = await drivers.hosts.on(plan.machine).release.installed(staged.release);
   if (!release.ok) return release;
   const { build } = release.value;
@@ -62,12 +64,12 @@ async function prepare(work: StagingWork, staging: Binding): Promise<Outcome<Sta
 async function whyBehind({ drivers, signal }: StagingWork, staging: Binding, commit: string, live: AnyPlan) {
   const minimumRevision = live.source.commit;
   if (minimumRevision === commit || hasNoRepository(staging)) return null;
-  const found = await drivers.source.resolve(
+  const resolved = await drivers.source.resolve(
     { ...sourceRequest(staging, 'pinned-object', commit), minimumRevision },
     signal,
   );
-  if (found.ok) return null;
-  if (found.refusal.code !== 'minimum-revision-unproven') return found.refusal;
+  if (resolved.ok) return null;
+  if (resolved.refusal.code !== 'minimum-revision-unproven') return resolved.refusal;
   const reason = `${live.target} runs ${minimumRevision.slice(0, 12)}, and ${staging.target} lacks that commit.`;
   return { reason, remedy: `Merge it, and run idunn up ${staging.target}.` };
 }

@@ -14,9 +14,9 @@ import { answerWithProgress } from '../../access/api/with-progress.ts';
 export function stagingRoute(server: FastifyInstance, parts: ApiParts, knows: KnowsTarget): void {
   const [closing, turns] = [new AbortController(), new Turns()];
   server.addHook('preClose', async () => closing.abort());
-  serving(server, parts)('changeStaging', { knows }, async ({ params, body, by, signal: gone, reply }) => {
+  serving(server, parts)('changeStaging', { knows }, async ({ params, body, by, signal: clientGone, reply }) => {
     const { changeStaging } = await import('./change.ts');
-    const caller = { by: await by(), signal: AbortSignal.any([gone, closing.signal]) };
+    const caller = { by: await by(), signal: AbortSignal.any([clientGone, closing.signal]) };
     return answerWithProgress(reply, (note) => {
       const progress = (text: string): void => note({ schema: 'idunn.staging-progress/v1', text });
       // All additions share one queue, because each must see the ports that the previous one took.
@@ -25,15 +25,19 @@ export function stagingRoute(server: FastifyInstance, parts: ApiParts, knows: Kn
     });
   });
 
-  serving(server, parts)('scrubCopy', { knows }, async ({ params: { target }, body, by, signal: gone, reply }) => {
-    const { scrubCopy } = await import('./between-fleets.ts');
-    const { reason: _, ...order } = body;
-    const end = { parts, target, by: await by(), signal: AbortSignal.any([gone, closing.signal]) };
-    const scrubbed = await scrubCopy(end, order);
-    if (!scrubbed.ok) return scrubbed;
-    void send(reply.type('application/octet-stream'), scrubbed);
-    return null;
-  });
+  serving(server, parts)(
+    'scrubCopy',
+    { knows },
+    async ({ params: { target }, body, by, signal: clientGone, reply }) => {
+      const { scrubCopy } = await import('./between-fleets.ts');
+      const { reason: _, ...order } = body;
+      const end = { parts, target, by: await by(), signal: AbortSignal.any([clientGone, closing.signal]) };
+      const scrubbed = await scrubCopy(end, order);
+      if (!scrubbed.ok) return scrubbed;
+      void send(reply.type('application/octet-stream'), scrubbed);
+      return null;
+    },
+  );
 
   uploadRoute(server, { ...routeOf('takeCopy'), limitBytes: Infinity }, async ({ request, bytes, signal }) => {
     const { takeCopy } = await import('./between-fleets.ts');

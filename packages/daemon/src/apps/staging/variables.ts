@@ -1,4 +1,5 @@
-// Unlike a preview, a staging has a network. So no variable may lead it to a server or a directory of production. Pure.
+// Removes or rewrites the variables that would lead a staging to a server or a directory of production. That matters
+// because a staging, unlike a preview, has a network. The functions here are pure.
 import { type Binding, isAlwaysGiven, serverHostOf } from '@idunn/config';
 import { movedToRoot } from '../variables/moved-root.ts';
 import { settingOf } from '../variables/settings.ts';
@@ -16,12 +17,12 @@ export function withoutProduction(
   { links, hasContainers, roots }: StagingSurroundings,
 ): { readonly environment: Binding['environment']; readonly missing: readonly string[] } {
   const [environment, missing] = [{ ...variables }, [] as string[]];
-  const isOwn = (host: string): boolean => links.includes(host) || (hasContainers && /^[\w-]+$/.test(host));
+  const isStagingHost = (host: string): boolean => links.includes(host) || (hasContainers && /^[\w-]+$/.test(host));
   for (const [name, bound] of Object.entries(variables)) {
     const { kind, value = '' } = settingOf(bound) ?? {};
     if (kind !== 'text' || value === '') continue;
     const host = serverHostOf(name, value);
-    if (host !== undefined && !isOwn(host)) {
+    if (host !== undefined && !isStagingHost(host)) {
       missing.push(name);
       // If the recipe lists the variable, it needs a value, so it is emptied instead of removed.
       if (isAlwaysGiven(bound)) delete environment[name];

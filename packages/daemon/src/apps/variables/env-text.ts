@@ -12,7 +12,10 @@ const invalid = (reasons: readonly string[]): Outcome<never> =>
     refusal('secret-input-invalid', reasons.slice(0, 10).join(' '), { remedy: 'Nothing was saved. Correct the text.' }),
   );
 
-/** Most .env files have a line that cannot apply here, such as PORT. It is left out with a note, which has no value. */
+/**
+ * Reads variables from the text of a .env file. Most such files have a line that cannot apply here, such as PORT. That
+ * line is left out with a note, and the note never shows the value.
+ */
 export function readEnvText(
   binding: Binding,
   request: ChangeVariablesRequest,
@@ -20,20 +23,26 @@ export function readEnvText(
 ): Outcome<{ readonly variables: Variable[]; readonly notes: string[] }> {
   const { entries, faults, format } = parseEnvFile(Buffer.from(request.envText ?? ''));
   if (faults.length > 0) return invalid(faults.map(({ line, why }) => `Line ${line}: ${why}.`));
-  const [last, notes] = [[...new Map(entries.map((entry) => [entry.name, entry])).values()], [] as string[]];
-  const checked = changeVariablesRequest.shape.variables.safeParse(last.map(({ name, value }) => ({ name, value })));
+  const [lastEntries, notes] = [[...new Map(entries.map((entry) => [entry.name, entry])).values()], [] as string[]];
+  const checked = changeVariablesRequest.shape.variables.safeParse(
+    lastEntries.map(({ name, value }) => ({ name, value })),
+  );
   if (!checked.success) {
     return invalid(
-      checked.error.issues.map(({ path, message }) => `Line ${last.at(Number(path[0] ?? -1))?.line}: ${message}.`),
+      checked.error.issues.map(
+        ({ path, message }) => `Line ${lastEntries.at(Number(path[0] ?? -1))?.line}: ${message}.`,
+      ),
     );
   }
-  const variables = last.filter((entry) => {
+  const variables = lastEntries.filter((entry) => {
     const { name, value, doubt = /\$[{(]/.test(value) ? 'it looks like a reference' : undefined } = entry;
     const written = writtenFor(binding, entry, request);
     const isHidden = value === '[SENSITIVE]' || (format === 'vercel' && value === '');
-    const why = whyLocked(entry) ?? (written.ok ? isHidden && 'The file hides its value.' : written.refusal.reason);
-    if (why || doubt) notes.push(why ? `${name} was left out. ${why}` : `${name} was saved as text, but ${doubt}.`);
-    return !why;
+    const whyLeftOut =
+      whyLocked(entry) ?? (written.ok ? isHidden && 'The file hides its value.' : written.refusal.reason);
+    if (whyLeftOut || doubt)
+      notes.push(whyLeftOut ? `${name} was left out. ${whyLeftOut}` : `${name} was saved as text, but ${doubt}.`);
+    return !whyLeftOut;
   });
   return variables.length > 0 ? ok({ variables, notes }) : invalid(['The text sets no variable.', ...notes]);
 }

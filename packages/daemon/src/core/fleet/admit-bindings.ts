@@ -5,7 +5,9 @@ import { isRemoved } from '../../apps/removal/records.ts';
 import { type DaemonContext, OBSERVER_TARGET } from '../context.ts';
 import type { FleetReading } from './fleet-source.ts';
 
-/** The pass over all bindings, for each reading of the files. One that left a key out is repeated. */
+/**
+ * Caches the pass that creates missing keys, for each reading of the files. A pass that failed for a key is dropped.
+ */
 const passes = new WeakMap<Fleet, Promise<void>>();
 
 /**
@@ -20,9 +22,9 @@ export async function admitBindings(
   const reading =
     target === undefined || target === OBSERVER_TARGET ? ok(await fleet.read(about)) : await fleet.readFor(target);
   if (!reading.ok) return reading;
-  const { fleet: now } = reading.value;
+  const { fleet: currentFleet } = reading.value;
   function lacksKey(bound: string): boolean {
-    const binding = now.bindings.get(bound)?.binding;
+    const binding = currentFleet.bindings.get(bound)?.binding;
     // On another machine, the agent makes the signer.
     return binding !== undefined && machineOfFiles(binding) === machine.name && keyring.anchors(bound).length === 0;
   }
@@ -30,15 +32,15 @@ export async function admitBindings(
   const admit = async (bound: string): Promise<boolean> =>
     (await keyring.signer(bound)).ok || (await isRemoved(store, bound)) || (await keyring.admit(bound)).ok;
   async function admitAll(): Promise<void> {
-    let isWhole = false;
+    let isComplete = false;
     try {
-      isWhole = (await inSlices([...now.bindings.keys()].filter(lacksKey), admit)).every(Boolean);
+      isComplete = (await inSlices([...currentFleet.bindings.keys()].filter(lacksKey), admit)).every(Boolean);
     } finally {
-      if (!isWhole) passes.delete(now);
+      if (!isComplete) passes.delete(currentFleet);
     }
   }
-  const pass = passes.get(now) ?? admitAll();
-  passes.set(now, pass);
+  const pass = passes.get(currentFleet) ?? admitAll();
+  passes.set(currentFleet, pass);
   await pass;
   const key = target !== undefined && lacksKey(target) ? await keyring.admit(target) : null;
   return key?.ok === false ? key : reading;

@@ -53,11 +53,11 @@ export async function openFleet(
     const refused = await loadFleet(directory, account);
     return refused.ok ? openFleet(directory, account, clock) : refused; // Somebody corrected it in between.
   }
-  let [seen, last] = [first, reading(first.fleet, first.faults)];
+  let [lastFiles, last] = [first, reading(first.fleet, first.faults)];
   const followers: (() => Promise<void>)[] = [];
   const read = async (about?: string): Promise<FleetReading> => {
-    const now = await reader.read(about);
-    if (now !== seen) [seen, last] = [now, reading(now.fleet ?? last.fleet, now.faults)];
+    const files = await reader.read(about);
+    if (files !== lastFiles) [lastFiles, last] = [files, reading(files.fleet ?? last.fleet, files.faults)];
     for (const follow of followers) await follow();
     return last;
   };
@@ -69,11 +69,12 @@ export async function openFleet(
     read,
     afterRead: (follower) => void followers.push(follower),
     async readFor(target) {
-      const now = await read(target);
-      const broken = now.faults.some(({ file }) => file === join(directory, 'fleet.toml'));
-      if (!broken && (now.fleet.bindings.has(target) || !now.targets.includes(target))) return ok(now);
+      const current = await read(target);
+      const isFleetFileInvalid = current.faults.some(({ file }) => file === join(directory, 'fleet.toml'));
+      if (!isFleetFileInvalid && (current.fleet.bindings.has(target) || !current.targets.includes(target)))
+        return ok(current);
       const loaded = await loadFleet(directory, account);
-      return loaded.ok ? ok(now) : loaded;
+      return loaded.ok ? ok(current) : loaded;
     },
   });
 }

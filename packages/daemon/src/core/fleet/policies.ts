@@ -13,7 +13,7 @@ export class Policies implements PolicyPort {
   readonly #context: Pick<DaemonContext, 'fleet' | 'machine' | 'log'>;
   readonly #watch: DirectoryWatch;
   readonly #listeners = new Set<(targets: readonly string[]) => void>();
-  /** The last policy read for each target that names one. */
+  /** A fingerprint of the policy last read, for each target that names one. `#check` uses it to detect changes. */
   #found = new Map<string, string>();
 
   constructor(context: Pick<DaemonContext, 'fleet' | 'machine' | 'log'>) {
@@ -47,30 +47,31 @@ export class Policies implements PolicyPort {
   /** The policy of an invalid binding. A typing error elsewhere in the file must not take the policy away (I10). */
   async #ofFaultyBinding(target: string): Promise<Evidence<NamedPolicy>> {
     const file = join(this.#context.fleet.directory, 'bindings', `${target}.toml`);
-    const fault = this.#context.fleet.last.faults.find((one) => one.file === file);
+    const fault = this.#context.fleet.last.faults.find((candidate) => candidate.file === file);
     if (fault === undefined) return absent;
-    const namesOne = /^\s*["']?policy\b/m.test(await readFile(file, 'utf8').catch(() => ''));
-    return namesOne || this.#found.has(target) ? unknown(`${file}:${fault.line}: ${fault.message}.`) : absent;
+    const namesPolicy = /^\s*["']?policy\b/m.test(await readFile(file, 'utf8').catch(() => ''));
+    return namesPolicy || this.#found.has(target) ? unknown(`${file}:${fault.line}: ${fault.message}.`) : absent;
   }
 
   async #check(): Promise<void> {
     const { fleet } = this.#context;
     // Reading every binding is costly, so a fleet without policies is spared it.
     if (this.#found.size === 0 && !existsSync(join(fleet.directory, 'policies'))) return;
-    const { targets, fleet: now } = await fleet.read();
+    const { targets, fleet: currentFleet } = await fleet.read();
     const byName = new Map<string, Evidence<NamedPolicy>>();
-    const found = new Map<string, string>();
+    const fingerprints = new Map<string, string>();
     for (const target of targets) {
-      const { policy: name, tenant = '' } = now.bindings.get(target)?.binding ?? {};
+      const { policy: name, tenant = '' } = currentFleet.bindings.get(target)?.binding ?? {};
       const read = byName.get(name ?? '') ?? (await this.read(target));
       if (name !== undefined) byName.set(name, read);
       // Include the tenant, because trust in a package also depends on it.
-      if (read.kind !== 'absent') found.set(target, read.kind === 'seen' ? read.value.digest + tenant : read.because);
+      if (read.kind !== 'absent')
+        fingerprints.set(target, read.kind === 'seen' ? read.value.digest + tenant : read.because);
     }
     const before = this.#found;
-    this.#found = found;
-    const changed = [...new Set([...before.keys(), ...found.keys()])].filter(
-      (one) => before.get(one) !== found.get(one),
+    this.#found = fingerprints;
+    const changed = [...new Set([...before.keys(), ...fingerprints.keys()])].filter(
+      (target) => before.get(target) !== fingerprints.get(target),
     );
     if (changed.length > 0) for (const listener of this.#listeners) listener(changed);
   }

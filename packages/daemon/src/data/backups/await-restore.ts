@@ -19,14 +19,15 @@ export async function awaitRestore(
   if (!(await isRestoring())) return;
   const isStuck = (): boolean =>
     engine.incidents().some(({ subject, code }) => subject === target && code === 'restore-unfinished');
-  const over = Promise.withResolvers<void>();
-  const end = (): void => over.resolve();
-  const look = (): void => void isRestoring().then((is) => (!is || isStuck() || signal.aborted) && end(), end);
+  const finished = Promise.withResolvers<void>();
+  const end = (): void => finished.resolve();
+  const look = (): void =>
+    void isRestoring().then((restoring) => (!restoring || isStuck() || signal.aborted) && end(), end);
   using cleanup = new DisposableStack();
   cleanup.defer(engine.subscribe((event) => event.target === target && look()));
   cleanup.defer(machine.timers.after(WAIT_LIMIT_MS, end));
   signal.addEventListener('abort', end);
   cleanup.defer(() => signal.removeEventListener('abort', end));
   look();
-  await over.promise;
+  await finished.promise;
 }

@@ -1,4 +1,4 @@
-// Restores the fleet's own backup, and drops the records that no longer hold.
+// Restores the fleet's own backup, and drops the records that may be out of date.
 
 import { existsSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
@@ -47,7 +47,7 @@ export async function restoreFleet(
 ): Promise<Outcome<FleetRestore>> {
   const { directory } = context;
   await using scratch = await scratchIn(directory);
-  const [configuration, own] = [join(scratch.path, 'all/configuration'), join(scratch.path, 'all/idunn')];
+  const [configuration, unpackedState] = [join(scratch.path, 'all/configuration'), join(scratch.path, 'all/idunn')];
   const backup = await unpackFleet(context, file, join(scratch.path, 'all'));
   if (!backup.ok) return backup;
 
@@ -60,30 +60,32 @@ export async function restoreFleet(
     const why = `${file} is a backup of the fleet ${backup.value.fleet}, and ${directory} holds the fleet ${id}.`;
     return refused(refusal('fleet-exists', why));
   }
+
   const directories = resolveDirectories(directory, parsed.value.fleet, context.account);
   const { state } = directories;
   // Services that run as other users must be able to traverse the new directories.
   const umask = process.umask(0o022);
   const made = await makeDirectories(directories, context.user.uid).finally(() => process.umask(umask));
   if (!made.ok) return made;
-  using held = new DisposableStack();
-  held.use(lockStore(join(state, RECORDS)));
+  using locks = new DisposableStack();
+  locks.use(lockStore(join(state, RECORDS)));
   if (confirm !== id && hasRecordsOrKeys(state)) {
     const remedy = `To put them aside and go back to the backup, add --confirm ${id}.`;
     return refused(refusal('fleet-exists', `${state} holds records or keys of the fleet ${id}.`, { remedy }));
   }
 
-  const resuming = await withCopy(context, join(own, RECORDS), async (store): Promise<Outcome<boolean>> => {
-    const isHome = await hasRelease(store, directories.releases);
-    const unclaimed = isHome ? (await joinedSince(context, store)).join(', ') : '';
+  const resuming = await withCopy(context, join(unpackedState, RECORDS), async (store): Promise<Outcome<boolean>> => {
+    const hasReleasesHere = await hasRelease(store, directories.releases);
+    const unclaimed = hasReleasesHere ? (await joinedSince(context, store)).join(', ') : '';
     if (unclaimed !== '') {
       const why = `${file} would start ${unclaimed} without a claim: it is from before [region] was deployed.`;
       const remedy = `Name a later backup. If no other machine runs ${unclaimed}, delete [region] from the binding.`;
       return refused(refusal('fleet-exists', why, { remedy }));
     }
+
     await inspect?.(store);
     const people = await recordsOf(store, PERSON_KIND, null);
-    if (!isHome) await forgetDeployments(store);
+    if (!hasReleasesHere) await forgetDeployments(store);
     // A claim may have been released since the backup. Only the bucket can say.
     await forget(store, REGION_RECORD_KINDS);
     // A person may have been removed, or a device lost, since the backup. So people return without a way to log in.
@@ -96,16 +98,17 @@ export async function restoreFleet(
       store,
       RECORD_KINDS.filter(({ kind }) => kind === 'batch' || kind === 'data-version'),
     );
-    await enter(context, store, backup.value, reason);
-    return ok(isHome);
+    await recordRestore(context, store, backup.value, reason);
+    return ok(hasReleasesHere);
   });
   if (!resuming.ok) return resuming;
+
   const resumes = resuming.value;
   const kept = await addMissing(configuration, directory);
-  const replaced = await exchange(own, state, { resumes, nowMs: context.clock.wallMs() });
+  const replaced = await exchange(unpackedState, state, { resumes, nowMs: context.clock.wallMs() });
   const opened = await openFleet(directory, context.account);
   if (!opened.ok) return opened;
-  const targets = opened.value.last.targets.map((target) => needsOf(opened.value.last.fleet, target));
+  const targets = opened.value.last.targets.map((target) => describeNeeds(opened.value.last.fleet, target));
   return ok({ schema: 'idunn.fleet-restore/v1', backup: backup.value, directory, resumes, kept, replaced, targets });
 }
 
@@ -137,14 +140,16 @@ async function forgetDeployments(store: RecordStore): Promise<void> {
     const plan = (await servedLast(store, target))?.plan;
     // A region brings the data of its services itself.
     if (plan?.region !== undefined || (state === undefined && !plan?.state)) continue;
-    // A record of an earlier version has no id. Then the owner claim must be there.
+    // A record from an earlier version of Idunn has no state id. An empty `state` then requires the owner claim.
     const next = { ...blankTarget(target, machine), state: state?.id ? { id: state.id } : {} };
     mutations.push({ key: keyOf('target', target), expect: 'absent', next: next as unknown as RecordValue });
   }
   await forget(
     store,
     // Keep the build records, so that a revoked build stays revoked.
-    ALL_KINDS.filter((one) => one.kind !== 'release' && (one.space === 'journal' || RECORD_KINDS.includes(one))),
+    ALL_KINDS.filter(
+      (entry) => entry.kind !== 'release' && (entry.space === 'journal' || RECORD_KINDS.includes(entry)),
+    ),
   );
   for (const mutation of mutations) await put(store, mutation);
 }
@@ -163,7 +168,7 @@ async function forget(store: RecordStore, kinds: readonly RecordKind[]): Promise
   }
 }
 
-async function enter(
+async function recordRestore(
   { user, clock }: MaintenanceContext,
   store: RecordStore,
   backup: FleetBackup,
@@ -176,7 +181,7 @@ async function enter(
   if (kind !== 'committed') throw new StoreFault('store-write-failed', `the entry of the restore: ${kind}`);
 }
 
-function needsOf({ bindings }: Fleet, target: string): FleetRestore['targets'][number] {
+function describeNeeds({ bindings }: Fleet, target: string): FleetRestore['targets'][number] {
   const binding = bindings.get(target)?.binding;
   if (binding && machineOfFiles(binding) !== MACHINE)
     return { target, machine: binding.node, stateRoot: null, missing: [] };

@@ -31,7 +31,7 @@ import { whyOnlyWithApp } from './with-parts.ts';
 
 export const IDUNN: Requester = { actor: 'idunn', tenant: 'local' };
 
-/** History entries that are searched for a repeated backup. The target is locked meanwhile, so few are added. */
+/** How many history entries `recordOnce` searches. The target is locked during a deployment, so few are added. */
 const RECENT_ENTRIES = 100;
 
 export interface BackupOrder {
@@ -95,7 +95,7 @@ export class BackupKeeper {
     if (!records) return undefined;
     const { revision } = backupVersionOf(records);
     const releases = [lastServed(records.target), ...(records.target.admissions ?? [])];
-    const build = releases.find((one) => one !== null && codeVersionOf(one) === revision);
+    const build = releases.find((release) => release !== null && codeVersionOf(release) === revision);
     const plan = build && (await readServicePlan(this.#context.store, build.plan));
     return build && plan ? { release: build.release, launch: plan.launch } : undefined;
   }
@@ -107,9 +107,9 @@ export class BackupKeeper {
   }
 
   /**
-   * Backs up an app, after the snapshots of its queues. A job that ends between the two copies then runs again after a
-   * restore. In the other order it would be in neither. A snapshot that fails does not keep the app from being backed
-   * up.
+   * Takes snapshots of an app's queue servers, and then backs up the app. A job that ends between the two copies thus
+   * runs again after a restore; in the other order, neither copy would have it. The app is backed up even if a snapshot
+   * fails.
    */
   async take(
     order: BackupOrder,
@@ -118,34 +118,38 @@ export class BackupKeeper {
   ): Promise<Outcome<TakenBackup>> {
     const { fleet } = this.#context.fleet.last;
     const takenAt = new Date(this.#context.machine.clock.wallMs()).toISOString();
-    const only = onlyDataIn(fleet, order.target);
-    if (only !== null) return this.take({ ...order, target: only }, signal);
+    const dataHolder = onlyDataIn(fleet, order.target);
+    if (dataHolder !== null) return this.take({ ...order, target: dataHolder }, signal);
+
     const snapshots = new Map<string, Outcome<BackupFile>>();
     for (const target of snapshotParts(fleet, order.target)) {
       const part = { target, kind: order.kind, by: order.by };
       const taking = this.#take(part, signal, this.settingsOf(target), { takenAt, isWithApp: true });
       snapshots.set(target, await taking.catch(asRefused));
     }
-    const notes = [...snapshots].map(([target, one]) => snapshotNote(target, one));
+
+    const notes = [...snapshots].map(([target, snapshot]) => snapshotNote(target, snapshot));
     const occasion = { takenAt, ...(notes.length > 0 && { snapshots: notes }) };
     const taken = await this.#take(order, signal, settings, occasion).catch(asRefused);
-    const missed = [...snapshots].flatMap(([target, one]) => (one.ok ? [] : snapshotNote(target, one)));
+    const missed = [...snapshots].flatMap(([target, snapshot]) => (snapshot.ok ? [] : snapshotNote(target, snapshot)));
     if (taken.ok) return missed.length === 0 ? taken : ok({ ...taken.value, missed });
+
     // An app that has no data directory yet may still have data in its Redis.
-    const first = [...snapshots.values()].find((one) => one.ok);
-    if (first && taken.refusal.code === 'nothing-to-back-up') {
-      if (order.to === undefined) return ok({ ...first.value, missed });
-      const { target } = first.value.manifest;
+    const firstSnapshot = [...snapshots.values()].find((snapshot) => snapshot.ok);
+    if (firstSnapshot && taken.refusal.code === 'nothing-to-back-up') {
+      if (order.to === undefined) return ok({ ...firstSnapshot.value, missed });
+      const { target } = firstSnapshot.value.manifest;
       return this.#take({ ...order, target }, signal, this.settingsOf(target), { takenAt, isWithApp: true });
     }
     // Delete the snapshots of the failed backup, or each retry would leave more of them.
-    for (const [target, one] of snapshots) if (one.ok) await this.#delete(target, one.value.file).catch(asRefused);
+    for (const [target, snapshot] of snapshots)
+      if (snapshot.ok) await this.#delete(target, snapshot.value.file).catch(asRefused);
     return taken;
   }
 
   /**
-   * The newest backup if it was taken under `version`, which is a commit with its images, and otherwise a new one.
-   * No schedule prunes that, so it replaces those that earlier copies took. With `null`, it is always a new one.
+   * Returns the newest backup if it was taken under `version`, a commit with its images. Otherwise, or if `version` is
+   * `null`, takes a new one. No schedule prunes such backups, so the new one replaces those taken for earlier copies.
    */
   async forPreview(
     { target, version, by }: Readonly<{ target: string; version: string | null; by: Requester }>,
@@ -156,15 +160,16 @@ export class BackupKeeper {
     const listed = await this.listTaken(target, settings);
     if (!listed.ok) return listed;
     // Skip the backups of data that a restore has replaced, because that data may be broken.
-    const own = listed.value.backups.filter(
+    const usable = listed.value.backups.filter(
       ({ manifest }) => manifest.fleet === fleet.last.fleet.id && manifest.kind !== 'replaced',
     );
-    // A project's snapshot shows the data before its deployment, and that of the first shows none.
-    const isBefore = own[0]?.manifest.project !== undefined && own[0].manifest.kind === 'deployment';
-    if (own[0] && own[0].manifest.revision === version && !isBefore) return ok(own[0]);
+    // Do not reuse a project's deployment snapshot: it has the data from before that deployment, or none for the first.
+    const predatesDeployment = usable[0]?.manifest.project !== undefined && usable[0].manifest.kind === 'deployment';
+    if (usable[0] && usable[0].manifest.revision === version && !predatesDeployment) return ok(usable[0]);
+
     onTake();
     const order = { target, kind: 'manual', by: { ...by, reason: MARKS.forPreviews } } as const;
-    const earlier = [...own, ...(await this.snapshotsOf(target))];
+    const earlier = [...usable, ...(await this.snapshotsOf(target))];
     // This becomes the newest backup, so it needs its snapshots too.
     const taken = await this.take(order, signal, settings);
     if (taken.ok && taken.value.manifest.target !== target)
@@ -180,9 +185,10 @@ export class BackupKeeper {
     const settings = this.settingsOf(order.target);
     const find = async (): Promise<BackupFile | undefined> =>
       (await this.scheduled(order.target, settings, order.kind)).find(
-        (one) => one.manifest.takenAt === occasion.takenAt,
+        (backup) => backup.manifest.takenAt === occasion.takenAt,
       );
-    // The host refuses a file that exists. An agent may also still be writing it for a dead daemon, so look afterwards.
+    // The host refuses to overwrite a file, which an agent may still be writing for a daemon that died. So try first,
+    // and look for an earlier file only after a refusal.
     const taken = await this.#take(order, signal, settings, occasion);
     const earlier = taken.ok ? undefined : await find();
     return earlier === undefined ? taken : ok(earlier);
@@ -210,6 +216,7 @@ export class BackupKeeper {
     if (!backups.ok) return backups;
     const gone = await this.#engine?.whyStateGone(target, state);
     if (gone) return refused(gone);
+
     const build = await this.#projectBuild(plan.value);
     // A copy of a half-migrated state would pass for a good backup, and in time displace the good ones.
     // Nothing is awaited between this read and the call of the host, so a later migration waits for the copy.
@@ -224,21 +231,23 @@ export class BackupKeeper {
       const remedy = `Try again when it has ended; idunn status ${target} shows it.`;
       return refused(refusal('backup-failed', `A restore is replacing the data of ${target}.`, { remedy }));
     }
+
     const version = { revision: source.commit, ...(records && backupVersionOf(records)) };
     const about = { fleet, target, kind, takenAt, actor: by.actor, reason: by.reason ?? null, ...version };
     const isLive = record !== null && onDuty(record) !== null;
-    const now = this.#context.fleet.last.fleet;
-    const whyNot = isLive && !isWithApp ? whyOnlyWithApp(now, target) : null;
+    const currentFleet = this.#context.fleet.last.fleet;
+    const whyNot = isLive && !isWithApp ? whyOnlyWithApp(currentFleet, target) : null;
     if (whyNot !== null) return refused(whyNot);
-    const isAsked = isLive && backupOfServer(now.bindings.get(target)?.binding) === 'snapshot';
-    const server = isAsked && route !== null && { snapshotFrom: route.listen };
+    const needsServerSnapshot = isLive && backupOfServer(currentFleet.bindings.get(target)?.binding) === 'snapshot';
+    const server = needsServerSnapshot && route !== null && { snapshotFrom: route.listen };
     const request = { id: ids.fresh('backup'), ...location, state, launch, about, isLive, ...server, ...snapshots };
-    const asked = { ...request, ...(to !== undefined && { to }), ...build };
-    const taken = await backups.value.take(asked, signal);
+    const hostRequest = { ...request, ...(to !== undefined && { to }), ...build };
+
+    const taken = await backups.value.take(hostRequest, signal);
     if (!taken.ok) return taken;
     const { file, bytes, manifest } = taken.value;
-    const went = await this.#engine?.whyStateGone(target, state);
-    if (went) return backups.value.remove(target, file).then(() => refused(went));
+    const goneMeanwhile = await this.#engine?.whyStateGone(target, state);
+    if (goneMeanwhile) return backups.value.remove(target, file).then(() => refused(goneMeanwhile));
     // A scheduled backup has no caller who would see its warnings.
     const findings = kind === 'scheduled' ? [...manifest.flaws, ...(manifest.warnings ?? [])] : [];
     if (findings.length > 0) this.#context.log.warn({ part: 'backups', target, findings }, `${file} has notes`);
@@ -257,7 +266,7 @@ export class BackupKeeper {
   /** Reads a backup's manifest from the listing. Only a file that lies elsewhere is unpacked for it. */
   async find(target: string, file: string, signal: AbortSignal): Promise<Outcome<BackupFile>> {
     const listed = await this.list(target, this.settingsOf(target));
-    const found = listed.ok ? listed.value.backups.find((one) => one.file === file) : undefined;
+    const found = listed.ok ? listed.value.backups.find((backup) => backup.file === file) : undefined;
     return found === undefined ? this.check(target, file, signal) : ok(found);
   }
 
@@ -306,13 +315,15 @@ export class BackupKeeper {
   }
 
   /**
-   * Deletes the scheduled snapshots that are older than every scheduled backup of their app, or else beyond its `keep`.
+   * Deletes the scheduled snapshots that are older than every scheduled backup of their app. If the app has no such
+   * backup, the newest `keep` snapshots stay.
    */
   async pruneSnapshots(app: string, settings: BackupSettings): Promise<void> {
     for (const part of snapshotParts(this.#context.fleet.last.fleet, app)) {
-      const own = await this.scheduled(part, this.settingsOf(part));
-      const oldest = ((await this.scheduled(app, settings)).at(-1) ?? own[settings.keep - 1])?.manifest.takenAt ?? '';
-      for (const { file, manifest } of own) {
+      const snapshots = await this.scheduled(part, this.settingsOf(part));
+      const oldest =
+        ((await this.scheduled(app, settings)).at(-1) ?? snapshots[settings.keep - 1])?.manifest.takenAt ?? '';
+      for (const { file, manifest } of snapshots) {
         if (manifest.takenAt < oldest) await this.#delete(part, file);
       }
     }
@@ -338,7 +349,7 @@ export class BackupKeeper {
     // After a failed migration, each retry backs up a half-migrated state. Only the backup in `cut` can undo it.
     // The one in `beforeBreak` is the way back across the last breaking change.
     const record = await readRecord(this.#context.store, 'target', target);
-    const kept = [record?.cut, record?.beforeBreak].flatMap((one) => one?.backup ?? []);
+    const kept = [record?.cut, record?.beforeBreak].flatMap((change) => change?.backup ?? []);
     await this.prune(target, this.settingsOf(target), taken.file, 'deployment', kept);
   }
 

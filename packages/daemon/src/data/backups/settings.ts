@@ -34,16 +34,17 @@ export function backupSettings(target: string, binding?: Binding): BackupSetting
 }
 
 /**
- * `[offsite]` gives its schedule to a target that has none. A Redis that no app's backup takes along has one anyway.
+ * The settings that the scheduler uses. A target without a schedule gets that of `[offsite]`. Failing that, a Redis
+ * that is not backed up with an app is backed up daily.
  */
-export function scheduledSettings(own: BackupSettings, fleet: Fleet, target: string): BackupSettings {
+export function scheduledSettings(settings: BackupSettings, fleet: Fleet, target: string): BackupSettings {
   const binding = fleet.bindings.get(target)?.binding;
-  if (snapshotTaker(fleet, target) !== null) return { ...own, schedule: null };
-  if (own.schedule !== null) return own;
+  if (snapshotTaker(fleet, target) !== null) return { ...settings, schedule: null };
+  if (settings.schedule !== null) return settings;
   if (fleet.offsite !== undefined && isCovered(fleet, target)) {
     const keep = binding?.state?.backup_keep ?? KEEP_WITH_BUCKET;
-    return { ...own, schedule: fleet.offsite.schedule, keep, isImplied: true };
+    return { ...settings, schedule: fleet.offsite.schedule, keep, isImplied: true };
   }
   const isAlone = backupOfServer(binding) === 'snapshot' && binding?.preview_of === undefined;
-  return isAlone ? { ...own, schedule: DAILY, isImplied: true } : own;
+  return isAlone ? { ...settings, schedule: DAILY, isImplied: true } : settings;
 }

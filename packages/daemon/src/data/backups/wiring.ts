@@ -50,14 +50,16 @@ export function wireBackups(
   const settingsOf = (target: string) => scheduledSettings(keeper.settingsOf(target), fleet.last.fleet, target);
   const prune = async (target: string, newest: string, settings = settingsOf(target)): Promise<void> => {
     uploader.taken();
-    // An invalid binding may belong to a target whose backups go to the bucket.
-    const now = fleet.last.fleet;
-    const goes = now.offsite !== undefined && (isCovered(now, target) || !now.bindings.has(target));
-    const own = goes ? (await keeper.scheduled(target, settings)).map(localBackup) : [];
-    const awaited = uploader.awaited(own).map(({ file }) => file);
+    // Keep backups that await their upload. A target with an invalid binding is assumed to go to the bucket too.
+    const currentFleet = fleet.last.fleet;
+    const goesOffsite =
+      currentFleet.offsite !== undefined && (isCovered(currentFleet, target) || !currentFleet.bindings.has(target));
+    const scheduled = goesOffsite ? (await keeper.scheduled(target, settings)).map(localBackup) : [];
+    const awaited = uploader.awaited(scheduled).map(({ file }) => file);
     await keeper.prune(target, settings, newest, 'scheduled', awaited);
     await keeper.pruneSnapshots(target, settings);
   };
+
   const { parts: offsite, uploader } = wireOffsite(context, { ...drivers, ...bucket, keeper, look, prune }, engine);
   const log = (text: string): void => context.log.warn({ part: 'backups' }, text);
   const trialContext = {
@@ -68,12 +70,13 @@ export function wireBackups(
   };
   const trials = new BackupTrials({
     store: context.store,
-    run: async (...asked) => (await import('./trial-runs.ts')).runTrial(trialContext, ...asked),
+    run: async (...args) => (await import('./trial-runs.ts')).runTrial(trialContext, ...args),
     isBusy: () => uploader.isWorking,
     changed: look,
     timers: machine.timers,
     log,
   });
+
   const scheduler: BackupScheduler = new BackupScheduler({
     trials,
     keeper: {
@@ -87,29 +90,36 @@ export function wireBackups(
     },
     settled: () => uploader.look(),
     targets: () => fleet.last.validity,
-    report: (...said) => engine.reportBackups(...said),
+    report: (...args) => engine.reportBackups(...args),
     clock: machine.clock,
     timers: machine.timers,
     log,
   });
-  const answerOf = ({ manifest: whole, file, bytes }: BackupFile, snapshots: readonly BackupFile[]): BackupAnswer => {
-    const { losses: _, rows: __, project, ...manifest } = whole;
-    const parts = partsOfBackup(fleet.last.fleet, whole, snapshots);
-    const ofProject = project && {
+
+  const describeBackup = (
+    { manifest: fullManifest, file, bytes }: BackupFile,
+    snapshots: readonly BackupFile[],
+  ): BackupAnswer => {
+    const { losses: _, rows: __, project, ...manifest } = fullManifest;
+    const parts = partsOfBackup(fleet.last.fleet, fullManifest, snapshots);
+    const projectFields = project && {
       project: { images: project.images, unprotected: project.unprotected, frozenMs: project.frozenMs },
     };
     const uploaded = isUploadedBackup(file) && { isUploaded: true as const };
-    return { ...manifest, schema: 'idunn.backup/v1', file, bytes, ...parts, ...ofProject, ...uploaded };
+    return { ...manifest, schema: 'idunn.backup/v1', file, bytes, ...parts, ...projectFields, ...uploaded };
   };
-  const answered = async (one: Outcome<BackupFile>): Promise<Outcome<BackupAnswer>> =>
-    one.ok ? ok(answerOf(one.value, await keeper.snapshotsOf(one.value.manifest.target))) : one;
+  const describeOutcome = async (outcome: Outcome<BackupFile>): Promise<Outcome<BackupAnswer>> =>
+    outcome.ok ? ok(describeBackup(outcome.value, await keeper.snapshotsOf(outcome.value.manifest.target))) : outcome;
+
   const parts: BackupParts = {
     async take({ target, to }, by, signal) {
       const name = engine.machineOf(target);
-      const ofAgent = context.machines.entry(name) === null ? undefined : drivers.hosts.on(name).backups;
-      if (ofAgent !== undefined && to?.startsWith(`${context.directories.cache}/`)) {
-        const there = await answered(await take({ target, kind: 'manual', by }, signal));
-        return there.ok ? fetchFromAgent(ofAgent, there.value, { machine: name, directory: to }, signal) : there;
+      const agentBackups = context.machines.entry(name) === null ? undefined : drivers.hosts.on(name).backups;
+      if (agentBackups !== undefined && to?.startsWith(`${context.directories.cache}/`)) {
+        const onAgent = await describeOutcome(await take({ target, kind: 'manual', by }, signal));
+        return onAgent.ok
+          ? fetchFromAgent(agentBackups, onAgent.value, { machine: name, directory: to }, signal)
+          : onAgent;
       }
       // If the binding is invalid, its backup directory is unknown.
       const bound = to === undefined ? await fleet.readFor(target) : ok(null);
@@ -117,13 +127,13 @@ export function wireBackups(
       const taken = await take({ target, kind: 'manual', by, to }, signal);
       uploader.taken();
       uploader.look();
-      const answer = await answered(taken);
+      const answer = await describeOutcome(taken);
       if (!answer.ok || to === undefined) return answer;
       return withPartsBeside(serversOn(drivers.hosts, name), answer.value);
     },
-    check: async (target, file, signal) => answered(await keeper.check(target, file, signal)),
-    try: (...asked) => trials.try(...asked),
-    open: async (...asked) => (await import('./trial-runs.ts')).runOpening(trialContext, ...asked),
+    check: async (target, file, signal) => describeOutcome(await keeper.check(target, file, signal)),
+    try: (...args) => trials.try(...args),
+    open: async (...args) => (await import('./trial-runs.ts')).runOpening(trialContext, ...args),
     trialOf: (target) => trials.statusOf(target),
     async list(target) {
       const bound = await fleet.readFor(target);
@@ -146,19 +156,20 @@ export function wireBackups(
         ...partsOfListing(fleet.last.fleet, target),
         hasOffsite: isCovered(fleet.last.fleet, target),
         ...(unprotected.length > 0 && { unprotected: [...unprotected] }),
-        backups: listed.value.backups.map((one) => {
-          const isThere = uploader.holds(basename(one.file));
-          const trial = tried.get(one.file);
+        backups: listed.value.backups.map((backup) => {
+          const isInBucket = uploader.holds(basename(backup.file));
+          const trial = tried.get(backup.file);
           return {
-            ...answerOf(one, snapshots),
+            ...describeBackup(backup, snapshots),
             ...(trial && { trial }),
-            ...(isThere === null ? {} : { offsite: isThere }),
+            ...(isInBucket === null ? {} : { offsite: isInBucket }),
           };
         }),
         unreadable: [...listed.value.unreadable],
       });
     },
   };
+
   async function forgetIfGone(target: string): Promise<void> {
     if ((await keeper.servedPlan(target)) !== null) return;
     await Promise.all([trials.forget(target), removeTree(fileKeyPath(context.directories.state, target))]);

@@ -1,4 +1,5 @@
-// The backup of an app takes a snapshot of its Redis too. That is a backup of the server, of the same kind and time.
+// Backing up an app also takes a snapshot of its Redis. The snapshot is a backup of that server, with the same kind and
+// time as the app's backup.
 import type { BackupAnswer, Backups } from '@idunn/client';
 import type { Fleet } from '@idunn/config';
 import { messageOf, type Outcome, ok, type Refusal, refusal, refused, snapshotBeside } from '@idunn/kernel';
@@ -27,8 +28,8 @@ export function partsOfBackup(
   snapshots: readonly BackupFile[],
 ): Pick<BackupAnswer, 'parts'> {
   const parts = partsWithData(fleet, target).map((part) => {
-    const same = snapshots.find(({ manifest }) => manifest.target === part.target && manifest.takenAt === takenAt);
-    return { target: part.target, file: same?.file ?? null, ...(same && { bytes: same.bytes }) };
+    const snapshot = snapshots.find(({ manifest }) => manifest.target === part.target && manifest.takenAt === takenAt);
+    return { target: part.target, file: snapshot?.file ?? null, ...(snapshot && { bytes: snapshot.bytes }) };
   });
   return parts.length === 0 ? {} : { parts };
 }

@@ -35,8 +35,12 @@ export async function ownMarkers(context: DaemonContext, signal: AbortSignal): P
   if (offsite === undefined) return NOT_CONFIGURED;
   const folders = await ownFolders(context.directories.state, id);
   const sources = await allOwnSources(context.directories.state, folders);
-  const all = await OffsiteBucket.use(bucketSettings(context, offsite), (one) => one.markers(folders.fleet), signal);
-  return all.ok ? ok(all.value.filter((marker) => appliesTo(marker, sources))) : all;
+  const markers = await OffsiteBucket.use(
+    bucketSettings(context, offsite),
+    (bucket) => bucket.markers(folders.fleet),
+    signal,
+  );
+  return markers.ok ? ok(markers.value.filter((marker) => appliesTo(marker, sources))) : markers;
 }
 
 export async function removeMarkers(
@@ -49,15 +53,15 @@ export async function removeMarkers(
   return OffsiteBucket.use(bucketSettings(context, offsite), (bucket) => bucket.unmark(markers), signal);
 }
 
-/** Fetches and decrypts the bucket's copy of a backup, and compares it with the file that was tried. */
+/** Fetches and decrypts the bucket's copy of a backup, and compares it with the local file of the test restore. */
 export async function compare(
   context: DaemonContext,
   { target, name, read }: Pick<LocalBackup, 'name' | 'read'> & { readonly target: string },
   signal: AbortSignal,
 ): Promise<NonNullable<BackupTrial['offsite']>> {
   const { offsite } = context.fleet.last.fleet;
-  const kept = await readFile(fileKeyPath(context.directories.state, target), 'utf8').catch(() => '');
-  const [object = '', fileKey = ''] = kept.split(' ');
+  const lastUpload = await readFile(fileKeyPath(context.directories.state, target), 'utf8').catch(() => '');
+  const [object = '', fileKey = ''] = lastUpload.split(' ');
   if (offsite === undefined || !object.endsWith(`/${name}.age`)) {
     return { outcome: 'not-tried', reason: 'This backup is not the newest upload. Run idunn offsite backup first.' };
   }
@@ -78,7 +82,9 @@ export async function list(context: DaemonContext, backups: readonly LocalBackup
   if (fleet.offsite === undefined) return NOT_CONFIGURED;
   const { bucket, recipients, schedule, keepDays } = fleet.offsite;
   const folders = await ownFolders(context.directories.state, fleet.id);
-  const stored = await OffsiteBucket.use(bucketSettings(context, fleet.offsite), (one) => one.list(folders.fleet));
+  const stored = await OffsiteBucket.use(bucketSettings(context, fleet.offsite), (opened) =>
+    opened.list(folders.fleet),
+  );
   if (!stored.ok) return stored;
   const nowMs = context.machine.clock.wallMs();
   const nextMs = nextTime(schedule, nowMs);
@@ -100,7 +106,7 @@ export async function init(context: DaemonContext, request: OffsiteInitRequest):
   const typed = request.bucket.trim().replace(/\/$/, '');
   const location = parseBucketUrl(typed);
   if (!location.ok) return location;
-  // The same bucket keeps its `bucket_region`.
+  // If the bucket is unchanged, use its configured URL, which includes `bucket_region`.
   const url = present?.bucket.split('?')[0] === typed ? present.bucket : typed;
   const given = request.credentials ?? present?.credentials;
   if (given === undefined) {
@@ -110,7 +116,7 @@ export async function init(context: DaemonContext, request: OffsiteInitRequest):
   const read = typeof given === 'object' && 'text' in given ? parseCredentials(given.text, 'The input') : ok(given);
   if (!read.ok) return read;
   const credentials = read.value;
-  const recipients = request.recipients?.map((one) => one.trim()) ?? present?.recipients ?? [];
+  const recipients = request.recipients?.map((recipient) => recipient.trim()) ?? present?.recipients ?? [];
   const usable = encrypterFor(recipients);
   if (!usable.ok) return usable;
   const caFile = request.caFile === undefined ? (present?.caFile ?? null) : request.caFile;
@@ -119,8 +125,8 @@ export async function init(context: DaemonContext, request: OffsiteInitRequest):
   if (!tested.ok) return tested;
   if (recipients.length === 0) return refused(refusal('offsite-key-needed', 'No public age key was given.'));
 
-  const own = join(context.directories.state, 'keys', 'offsite-bucket');
-  const file = credentials === 'instance-role' ? null : 'file' in credentials ? credentials.file : own;
+  const defaultKeyFile = join(context.directories.state, 'keys', 'offsite-bucket');
+  const file = credentials === 'instance-role' ? null : 'file' in credentials ? credentials.file : defaultKeyFile;
   const values = {
     bucket: url,
     bucket_region: null,
@@ -132,8 +138,8 @@ export async function init(context: DaemonContext, request: OffsiteInitRequest):
   const change = await changeFleetFile(context.fleet.directory, (text) => withTableValues(text, 'offsite', values));
   if (!change.ok) return change;
   if (typeof credentials === 'object' && 'accessKeyId' in credentials) {
-    const kept = await replaceFile(own, credentialsText(credentials));
-    if (kept.kind !== 'durable') return refused(refusal('files-unusable', `${own}: ${kept.because}`));
+    const written = await replaceFile(defaultKeyFile, credentialsText(credentials));
+    if (written.kind !== 'durable') return refused(refusal('files-unusable', `${defaultKeyFile}: ${written.because}`));
   }
   return change.value.write();
 }

@@ -34,9 +34,9 @@ export async function allOwnSources(state: string, { fleet }: Folders): Promise<
 }
 
 async function folderIn(file: string, stem: string): Promise<string> {
-  const kept = await readFile(file, 'utf8').catch(ignoring('ENOENT'));
-  if (kept !== null && /^[\w-]+$/.test(kept.trim())) return kept.trim();
-  if (kept !== null) throw new Error(`${file} names no folder; delete it to begin a new one`);
+  const storedName = await readFile(file, 'utf8').catch(ignoring('ENOENT'));
+  if (storedName !== null && /^[\w-]+$/.test(storedName.trim())) return storedName.trim();
+  if (storedName !== null) throw new Error(`${file} names no folder; delete it to begin a new one`);
   const name = `${stem}-${randomBytes(4).toString('hex')}`;
   const draft = join(dirname(file), `.${name}`);
   await writeFile(draft, `${name}\n`, { mode: 0o600, flush: true });

@@ -21,7 +21,7 @@ export async function bindingsInBackup(
 ): Promise<Outcome<readonly BindingDocument[]>> {
   const all: BindingDocument[] = [];
   const fileNames = await sortedNamesIn(join(configuration, 'bindings'));
-  for (const name of fileNames.filter((one) => /^[^.].*\.toml$/.test(one))) {
+  for (const name of fileNames.filter((file) => /^[^.].*\.toml$/.test(file))) {
     const parsed = parseBinding(
       await readFile(join(configuration, 'bindings', name)),
       join(directory, 'bindings', name),
@@ -57,24 +57,24 @@ export async function fitBindings(
   const bindings: BindingDocument[] = [];
   const changes: string[] = [];
   for (const { binding, document } of arriving) {
-    const others = [...fleetOn(fleet, MACHINE).bindings.values(), ...bindings].map((one) => one.binding);
+    const others = [...fleetOn(fleet, MACHINE).bindings.values(), ...bindings].map((bound) => bound.binding);
     let text = binding.node === MACHINE ? document.text : withoutTopLevel(document.text, 'node');
     const root = await otherRoot(context, binding, others);
     if (root !== null) {
       text = withDataDirectory(text, binding, root);
       changes.push(`${binding.state?.root} is in use here, so ${binding.target} keeps its data in ${root}.`);
     }
-    const taken = others.flatMap(portsOf);
+    const takenPorts = others.flatMap(portsOf);
     for (const key of ['listen', 'internal'] as const) {
       const address = binding.route?.[key];
       const isShared = key === 'listen' && Boolean(binding.route?.names.length || binding.route?.prefixes);
       if (address === undefined || isShared) continue;
-      if (!taken.includes(address.port) && (await isFreePort(address.port))) continue;
+      if (!takenPorts.includes(address.port) && (await isFreePort(address.port))) continue;
       const port = await portAfter(context, address.port, [
-        ...taken,
-        ...arriving.flatMap((one) => portsOf(one.binding)),
+        ...takenPorts,
+        ...arriving.flatMap((bound) => portsOf(bound.binding)),
       ]);
-      taken.push(port);
+      takenPorts.push(port);
       text = withSetting(text, 'route', key, tomlOf({ ...address, port }));
       changes.push(`Port ${address.port} is in use here, so ${binding.target} listens on ${port}.`);
     }
@@ -115,7 +115,7 @@ async function otherRoot(
   others: readonly Binding[],
 ): Promise<string | null> {
   const isFree = async (root: string): Promise<boolean> =>
-    others.every((one) => one.state?.root !== root) && (await readdir(root).catch(() => [])).length === 0;
+    others.every((other) => other.state?.root !== root) && (await readdir(root).catch(() => [])).length === 0;
   if (state === undefined || (await isFree(state.root))) return null;
   const usual = stateRootOf(await dataDirectoryOf(fleet.directory, machine.user.uid === 0), target);
   let root = usual;

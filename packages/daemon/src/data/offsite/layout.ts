@@ -15,8 +15,8 @@ export const objectOf = (source: string, name: string): string => `${source}/${n
 export const fleetOf = (source: string): string => source.split('/')[0] ?? '';
 
 /**
- * Parses an object's name. Returns `null` if it is not a backup. Idunn leaves those alone. `uploadedMs` is by the
- * store's clock, or 0.
+ * Parses an object's name. Returns `null` for an object that is no backup, which Idunn leaves alone. `uploadedMs` is
+ * the time of the upload by the bucket's clock, or 0 if that is unknown.
  */
 export function storedAs(object: string, bytes: number, uploadedMs = 0): StoredBackup | null {
   const [, source, name, subject, ...time] = OBJECT.exec(object) ?? [];
@@ -63,7 +63,7 @@ export function whyClockBehind(stored: readonly StoredBackup[], nowMs: number): 
  */
 function retained(backups: readonly Dated[], keepDays: number): ReadonlySet<string> {
   const names = new Set<string>();
-  const distinct = new Map(backups.map((one) => [one.name, one]));
+  const distinct = new Map(backups.map((backup) => [backup.name, backup]));
   for (const all of Map.groupBy(newestFirst([...distinct.values()]), ({ subject }) => subject).values()) {
     const days = [...Map.groupBy(all, ({ takenAt }) => takenAt.slice(0, 'YYYY-MM-DD'.length)).values()];
     const daily = days.slice(0, keepDays).flatMap((day) => day.slice(0, 1));
@@ -85,10 +85,10 @@ export function toUpload<T extends Dated>(
 ): T[] {
   // Include this machine's earlier folders, so that a changed identity does not upload pruned backups again.
   const kept = retained(upTo(nowMs, [...local, ...backupsFor(stored, source)]), keepDays);
-  const there = new Set(stored.map(({ name }) => name));
+  const inBucket = new Set(stored.map(({ name }) => name));
   return newestFirst(local)
     .toReversed()
-    .filter(({ name }) => kept.has(name) && !there.has(name))
+    .filter(({ name }) => kept.has(name) && !inBucket.has(name))
     .toSorted((a, b) => Number(isOfFleet(b)) - Number(isOfFleet(a)));
 }
 
@@ -99,9 +99,9 @@ export function toDelete(
   keepDays: number,
   nowMs: number,
 ): StoredBackup[] {
-  const own = upTo(nowMs, stored).filter((one) => one.source === source);
-  const kept = retained(own, keepDays);
-  return own.filter(({ name }) => !kept.has(name));
+  const ownBackups = upTo(nowMs, stored).filter((backup) => backup.source === source);
+  const kept = retained(ownBackups, keepDays);
+  return ownBackups.filter(({ name }) => !kept.has(name));
 }
 
 interface Span {
@@ -111,7 +111,7 @@ interface Span {
   readonly last: string;
 }
 
-/** When each machine made backups; the one with the newest comes first. */
+/** The times of each machine's first and last backup. The machine with the newest backup comes first. */
 const spansOf = (stored: readonly StoredBackup[]): readonly Span[] =>
   [...Map.groupBy(lastMadeFirst(stored), ({ source }) => source)].map(([source, all]) => ({
     source,
@@ -122,22 +122,25 @@ const spansOf = (stored: readonly StoredBackup[]): readonly Span[] =>
 
 const precedes = (one: Span, other: Span): boolean => one.fleet === other.fleet && one.last < other.first;
 
-/** The other machine that last took a backup since this one's first. `stored` is of one fleet. */
+/** Finds another machine that has made a backup since this machine's first. `stored` must belong to one fleet. */
 export function secondMachine(stored: readonly StoredBackup[], source: string): Span | undefined {
   const spans = spansOf(stored);
-  const own = spans.find((one) => one.source === source);
-  return own && spans.find((one) => one !== own && !precedes(one, own));
+  const ownSpan = spans.find((span) => span.source === source);
+  return ownSpan && spans.find((span) => span !== ownSpan && !precedes(span, ownSpan));
 }
 
 /** The backups of a machine and of those that it replaced, newest first. `stored` is of one fleet. */
 export function backupsFor(stored: readonly StoredBackup[], source: string): StoredBackup[] {
   const spans = spansOf(stored);
-  const own = spans.find((one) => one.source === source);
-  const line = spans.filter((one) => own === undefined || one === own || precedes(one, own));
-  return lastMadeFirst(stored).filter((backup) => line.some((one) => one.source === backup.source));
+  const ownSpan = spans.find((span) => span.source === source);
+  const lineage = spans.filter((span) => ownSpan === undefined || span === ownSpan || precedes(span, ownSpan));
+  return lastMadeFirst(stored).filter((backup) => lineage.some((span) => span.source === backup.source));
 }
 
-/** The machine to restore. Where two ran at the same time, as in a drill, the newer need not be the right one. */
+/**
+ * Chooses the machine whose backups are restored. Refuses if two machines ran at the same time, as in a drill, because
+ * the newer need not be the right one.
+ */
 export function chooseSource(
   stored: readonly StoredBackup[],
   wanted: string | null,
@@ -150,7 +153,7 @@ export function chooseSource(
     const reason = `The bucket holds no backups${wanted === null ? '' : ` of ${wanted}`} at this URL.`;
     return refused(refusal('offsite-backup-missing', reason, choose));
   }
-  if (!others.every((one) => precedes(one, latest))) {
+  if (!others.every((span) => precedes(span, latest))) {
     const reason = 'The bucket holds backups of several fleets, or of machines that ran at the same time.';
     return refused(refusal('offsite-ambiguous', reason, choose));
   }

@@ -55,8 +55,9 @@ export function restoredElsewhere({ target, from, to, atMs }: StoredMarker): Ref
 }
 
 /**
- * The markers that a restore writes and deletes. The machine of an earlier restore gets one too, because it may have
- * been lost before its first upload. The destination loses its own, because it may have run the service before.
+ * The markers that a restore writes and deletes. The destination of an earlier restore gets a marker too, because it
+ * may have been lost before its first upload. This machine may have run the service before, so the markers that apply
+ * to it are deleted.
  */
 export function markerChanges(
   present: readonly RestoreMarker[],
@@ -64,19 +65,21 @@ export function markerChanges(
   ownSources: readonly string[],
 ): { readonly write: RestoreMarker[]; readonly remove: RestoreMarker[] } {
   const isWhole = isOfWholeFleet(wanted);
-  const same = present.filter((one) => one.target === wanted.target && (!isWhole || isOfWholeFleet(one)));
-  const earlier = same.filter(({ from, to }) => from === wanted.from && !ownSources.includes(to));
+  const serviceMarkers = present.filter(
+    (marker) => marker.target === wanted.target && (!isWhole || isOfWholeFleet(marker)),
+  );
+  const earlier = serviceMarkers.filter(({ from, to }) => from === wanted.from && !ownSources.includes(to));
   const others = earlier.map(({ to }) => ({ ...wanted, from: isWhole ? to : fleetOf(to) }));
-  const written = new Set(same.map(markerObject));
+  const written = new Set(serviceMarkers.map(markerObject));
   return {
-    write: [wanted, ...others].filter((one) => !written.has(markerObject(one))),
-    remove: same.filter((one) => appliesTo(one, ownSources)),
+    write: [wanted, ...others].filter((marker) => !written.has(markerObject(marker))),
+    remove: serviceMarkers.filter((marker) => appliesTo(marker, ownSources)),
   };
 }
 
 /**
- * The machine from whose backups one service is restored. Of the fleets that it has moved between, that with its newest
- * backup counts. Any other fleet with a service of that name may be its staging, so the operator must choose.
+ * Chooses the machine from whose backups one service is restored. If the service has moved between fleets, the fleet
+ * with the newest backup wins. A service of that name in any other fleet may be a staging, so the operator must choose.
  */
 export function chooseServiceSource(
   stored: readonly StoredBackup[],
@@ -85,8 +88,8 @@ export function chooseServiceSource(
 ): ReturnType<typeof chooseSource> {
   if (source !== null) return chooseSource(stored, source);
   const fleets = fleetsWith(stored, markers, service);
-  const theirs = stored.filter((one) => fleets.includes(fleetOf(one.source)));
-  return chooseSource(theirs, null);
+  const candidates = stored.filter((backup) => fleets.includes(fleetOf(backup.source)));
+  return chooseSource(candidates, null);
 }
 
 /**
@@ -94,10 +97,10 @@ export function chooseServiceSource(
  * its servers, or none.
  */
 function fleetsWith(stored: readonly StoredBackup[], markers: readonly RestoreMarker[], service: string): string[] {
-  const own = stored.filter(({ subject }) => subject === service);
-  const ofServers = stored.filter(({ subject }) => subject.startsWith(`${service}-`));
-  const backups = [own, ofServers].find((some) => some.length > 0) ?? stored;
-  const fleets = [...new Set(backups.map((one) => fleetOf(one.source)))];
+  const serviceBackups = stored.filter(({ subject }) => subject === service);
+  const serverBackups = stored.filter(({ subject }) => subject.startsWith(`${service}-`));
+  const backups = [serviceBackups, serverBackups].find((some) => some.length > 0) ?? stored;
+  const fleets = [...new Set(backups.map((backup) => fleetOf(backup.source)))];
   const moves = markers.filter(({ target }) => target === service).map(({ from, to }) => [from, to].map(fleetOf));
   const hasSuccessor = (fleet: string, at: number): boolean =>
     fleets.slice(0, at).some((newer) => moves.some((ends) => ends.includes(fleet) && ends.includes(newer)));

@@ -30,7 +30,7 @@ export interface UploaderDeps {
   ) => Promise<Outcome<unknown>>;
   /** Called after each listing, with the backups that a restore of this machine would choose from. */
   readonly listed?: (backups: readonly StoredBackup[]) => void;
-  /** The last restore of the whole fleet through which this machine has served on. */
+  /** The marker of the last drill: a restore of the whole fleet elsewhere, during which this machine kept serving. */
   readonly lastDrill?: () => StoredMarker | undefined;
   readonly report: (causes: ReadonlyMap<IncidentCode, string>, unsure?: ReadonlySet<IncidentCode>) => void;
   readonly clock: Pick<Clock, 'wallMs'>;
@@ -42,7 +42,7 @@ export interface UploaderDeps {
 const mayStillRun = ({ schedule }: OffsiteSettings, seenMs: number, nowMs: number): boolean =>
   nowMs < (nextTime(schedule, seenMs) ?? 0) + OVERDUE_MS;
 
-/** The fleet's files changed during their copy, which usually ends by itself. */
+/** Whether a backup failed because the fleet's files changed during the copy. That usually passes by itself. */
 const isBusy = ({ detail }: Refusal): boolean => typeof detail === 'object' && detail !== null && 'isBusy' in detail;
 
 /** Decides when the fleet is backed up and when backups are uploaded, and reports failures. */
@@ -51,6 +51,7 @@ export class OffsiteUploader {
   readonly #loop: RoundLoop;
   /** Resolves when all running and queued rounds of uploads have ended. */
   #working: Promise<unknown> | null = null;
+  /** The settings in use, as JSON, to detect a change. */
   #followed: string | undefined;
   /** When the next round is due, by the wall clock. */
   #dueMs = 0;
@@ -105,7 +106,7 @@ export class OffsiteUploader {
     this.#dueMs = 0;
   }
 
-  /** One round, after those under way. `withFleet`: the fleet is backed up even if that is not due. */
+  /** Queues a round of uploads. With `withFleet`, the round backs up the fleet even if that is not due. */
   run(withFleet: boolean): Promise<Outcome<unknown>> {
     const round = (this.#working ?? Promise.resolve())
       .then(() => this.#round(withFleet))
@@ -149,17 +150,19 @@ export class OffsiteUploader {
     const { clock, log } = this.#deps;
     const settings = this.#follow();
     if (settings === undefined) return NOT_CONFIGURED;
+
     this.#dueMs = Number.POSITIVE_INFINITY;
     this.#behindSinceMs ??= clock.wallMs();
     const faults = await this.#work(settings, withFleet).catch((fault: unknown) => [
       refusal('offsite-failed', String(fault)),
     ]);
     this.#hasTried = true;
-    const fault = faults.find((one) => !isBusy(one)) ?? faults[0];
+    const fault = faults.find((candidate) => !isBusy(candidate)) ?? faults[0];
     if (fault === undefined) {
       [this.#failure, this.#behindSinceMs] = [null, null];
       return this.#lacks === null ? ok(null) : refused(this.#lacks);
     }
+
     const waitMs = this.#failure === null ? RETRY_MS.first : Math.min(this.#failure.waitMs * 2, RETRY_MS.longest);
     const remedy = isBusy(fault) ? 'Idunn tries again by itself.' : fault.remedy;
     const isIncident = !isBusy(fault) || waitMs === RETRY_MS.longest;
@@ -175,6 +178,7 @@ export class OffsiteUploader {
     const signal = this.#loop.stopped;
     signal.throwIfAborted();
     const { source } = await prepare();
+
     const faults: Refusal[] = [];
     let listed = await local.list();
     const hasServed = await local.hasServed();
@@ -188,9 +192,11 @@ export class OffsiteUploader {
       this.#isFleetOwed = !taken.ok;
       listed = await local.list();
     }
+
     const followed = this.#followed;
     const nowMs = clock.wallMs();
     const saw = (stored: readonly StoredBackup[]): void => {
+      // Ignore a listing that was made with settings that have changed since.
       if (followed !== this.#followed) return;
       this.#stored = new Set(stored.map(({ name }) => name));
       this.#deps.listed?.(backupsFor(stored, source));
@@ -200,9 +206,10 @@ export class OffsiteUploader {
     };
     const uploaded = await upload(settings, { local: hasServed ? listed.backups : [], nowMs, saw, signal });
     if (!uploaded.ok) faults.push(uploaded.refusal);
-    const ofFleet = newestFirst(upTo(nowMs, listed.backups).filter(isOfFleet));
-    const awaited = this.awaited(ofFleet);
-    await local.remove(ofFleet.slice(1).filter((one) => !awaited.includes(one)));
+
+    const fleetBackups = newestFirst(upTo(nowMs, listed.backups).filter(isOfFleet));
+    const awaited = this.awaited(fleetBackups);
+    await local.remove(fleetBackups.slice(1).filter((backup) => !awaited.includes(backup)));
     if (hasServed && faults.length === 0)
       this.#dueMs = Math.min(this.#dueMs, this.#fleetDueMs(settings, listed.backups));
     return [...faults, ...listed.faults];

@@ -30,7 +30,9 @@ export function wireOffsite(
   const { fleet, machine, directories } = context;
   const local = new LocalBackups(context, keeper, source, hosts.local.backups);
   const imports = new Turns();
-  /** An upload of what was restored elsewhere would pass for newer than the new machine's backups. */
+  /**
+   * Leaves out services that were restored elsewhere. Their uploads would look newer than the new machine's backups.
+   */
   const stillOurs = (backups: readonly LocalBackup[]): LocalBackup[] =>
     watch.markers.some(isOfWholeFleet) ? [] : backups.filter(({ subject }) => !watch.markerOf(subject));
   const uploader = new OffsiteUploader({
@@ -50,12 +52,14 @@ export function wireOffsite(
     timers: machine.timers,
     log: (text) => context.log.warn({ part: 'offsite' }, text),
   });
+
   const list: OffsiteParts['list'] = async () => {
     if ((await fleet.read()).fleet.offsite === undefined) return NOT_CONFIGURED;
     look();
     const checked = await watch.check();
     return checked.ok ? (await actions()).list(context, stillOurs((await local.list()).backups)) : checked;
   };
+
   const parts: OffsiteParts = {
     list,
     isRestoredElsewhere,
@@ -67,32 +71,33 @@ export function wireOffsite(
       if (!written.ok) return written;
       // Retry now, because failed uploads may have been waiting for new bucket credentials.
       uploader.taken();
-      // A read that is under way may have the old settings, and the listing must not join it.
+      // Let a running read of the markers end first. It may use the old settings, so `list` must not share its result.
       await watch.check();
       return list();
     },
     async backUp(by, signal = uploader.stopped) {
-      const now = await fleet.read();
-      if (now.fleet.offsite === undefined) return NOT_CONFIGURED;
+      const reading = await fleet.read();
+      if (reading.fleet.offsite === undefined) return NOT_CONFIGURED;
       const replaced = watch.markers.find(isOfWholeFleet);
       if (replaced !== undefined) return refused(restoredElsewhere(replaced));
-      let taken: Outcome<unknown> = ok(null);
-      const { bindings, offsite } = now.fleet;
+      let outcome: Outcome<unknown> = ok(null);
+      const { bindings, offsite } = reading.fleet;
       // An invalid binding is refused by name, not skipped.
       const isFaulty = (target: string): boolean => !bindings.has(target) && !offsite.exclude.includes(target);
-      for (const target of now.targets.filter((one) => isCovered(now.fleet, one) || isFaulty(one))) {
+      for (const target of reading.targets.filter((name) => isCovered(reading.fleet, name) || isFaulty(name))) {
         if (watch.markerOf(target) !== undefined) continue;
-        if (((await keeper.servedPlan(target))?.state ?? null) === null || snapshotTaker(now.fleet, target)) continue;
+        if (((await keeper.servedPlan(target))?.state ?? null) === null || snapshotTaker(reading.fleet, target))
+          continue;
         const bound = isFaulty(target) ? await fleet.readFor(target) : ok(null);
         // Take it as a scheduled backup, because manual ones are never deleted.
-        const one = bound.ok ? await keeper.take({ target, kind: 'scheduled', by }, signal) : bound;
-        if (one.ok) await prune(target, one.value.file);
-        else if (one.refusal.code !== 'nothing-to-back-up') taken = one;
-        const missed = one.ok ? (one.value.missed ?? []) : [];
-        if (missed.length > 0) taken = refused(refusal('backup-failed', `${target}: ${missed.join(' ')}`));
+        const backup = bound.ok ? await keeper.take({ target, kind: 'scheduled', by }, signal) : bound;
+        if (backup.ok) await prune(target, backup.value.file);
+        else if (backup.refusal.code !== 'nothing-to-back-up') outcome = backup;
+        const missed = backup.ok ? (backup.value.missed ?? []) : [];
+        if (missed.length > 0) outcome = refused(refusal('backup-failed', `${target}: ${missed.join(' ')}`));
       }
       const uploaded = await uploader.run(true);
-      if (!taken.ok) return taken;
+      if (!outcome.ok) return outcome;
       return uploaded.ok ? list() : uploaded;
     },
   };

@@ -7,8 +7,8 @@ import { refusalOfAgent } from '../../hosts/machines/refusals.ts';
 
 type Context = Pick<DaemonContext, 'fleet' | 'secrets'>;
 
-const SET_UP = /^postgresql:\/\/([\w-]+):\w+@127\.0\.0\.1:(\d+)\/\1$/;
-const MYSQL_SET_UP = /^mysql:\/\/idunn_[0-9a-f]{16}:[\w-]+@127\.0\.0\.1:(\d+)$/;
+const POSTGRES_SETUP_URL = /^postgresql:\/\/([\w-]+):\w+@127\.0\.0\.1:(\d+)\/\1$/;
+const MYSQL_SETUP_URL = /^mysql:\/\/idunn_[0-9a-f]{16}:[\w-]+@127\.0\.0\.1:(\d+)$/;
 
 /** Checks the server that a binding names. That needs no plan, so it works before the first deployment. */
 export async function checkBoundServer(
@@ -32,8 +32,8 @@ export async function checkBoundServer(
     'storedFor' in secret && secret.storedFor === target ? await context.secrets.read(target, secret.name) : null;
   const isMissing = stored?.ok === false && stored.refusal.code === 'secret-not-set';
   const url = stored?.ok ? stored.value.toString() : '';
-  const [, role, ofRole] = SET_UP.exec(url) ?? [];
-  const port = role === `idunn_${state.stateId}` ? ofRole : MYSQL_SET_UP.exec(url)?.[1];
+  const [, role, postgresPort] = POSTGRES_SETUP_URL.exec(url) ?? [];
+  const port = role === `idunn_${state.stateId}` ? postgresPort : MYSQL_SETUP_URL.exec(url)?.[1];
   return ok({
     schema: 'idunn.postgres-check/v1',
     target,
@@ -43,7 +43,7 @@ export async function checkBoundServer(
     secret: secret.name,
     url: stored === null ? 'external' : isMissing ? 'missing' : 'stored',
     ...(port !== undefined && { localPort: Number(port) }),
-    checks: await checksOf(hosts, binding.node, target, state),
+    checks: await runServerChecks(hosts, binding.node, target, state),
   });
 }
 
@@ -51,12 +51,17 @@ export async function checkBoundServer(
 export async function postgresChecks({ fleet }: Context, hosts: Hosts): Promise<readonly DoctorCheck[]> {
   const checks = [...fleet.last.fleet.bindings].map(async ([target, { binding }]) => {
     const state = boundServerState(binding);
-    return state === null ? [] : checksOf(hosts, binding.node, target, state);
+    return state === null ? [] : runServerChecks(hosts, binding.node, target, state);
   });
   return (await Promise.all(checks)).flat();
 }
 
-async function checksOf(hosts: Hosts, machine: string, target: string, state: StateContract): Promise<DoctorCheck[]> {
+async function runServerChecks(
+  hosts: Hosts,
+  machine: string,
+  target: string,
+  state: StateContract,
+): Promise<DoctorCheck[]> {
   const kind = serverStoreOf(state)?.kind ?? 'postgres';
   const { title, checkCall } = SERVERS[kind];
   let why = refusal('agent-too-old', `The agent of ${machine} cannot use ${title}.`);
@@ -64,9 +69,9 @@ async function checksOf(hosts: Hosts, machine: string, target: string, state: St
     const checks = await hosts.on(machine).upkeep[checkCall]?.(target, state);
     if (checks !== undefined) return [...checks];
   } catch (fault) {
-    const ofAgent = refusalOfAgent(fault);
-    if (ofAgent === null) throw fault;
-    why = ofAgent;
+    const agentRefusal = refusalOfAgent(fault);
+    if (agentRefusal === null) throw fault;
+    why = agentRefusal;
   }
   return [{ check: `${kind} ${target}`, verdict: 'unknown', detail: why.reason, remedy: why.remedy }];
 }

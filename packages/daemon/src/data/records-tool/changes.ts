@@ -58,7 +58,10 @@ export async function serviceChanges(
   return ok(changes);
 }
 
-/** A release does not keep its recipe. An upgrade must not depend on the network, so nothing is fetched. */
+/**
+ * Finds the live release's recipe on this machine, because the release itself does not contain it. Nothing is fetched,
+ * since an upgrade must not depend on the network.
+ */
 async function liveRecipe(
   { account, clock, user }: MaintenanceContext,
   { directories, source }: Fleet,

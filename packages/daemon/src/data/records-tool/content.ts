@@ -25,10 +25,11 @@ export const OF_PROCESSES = /^(?:adoptions|observer|region-copies|(?:router|atte
  * Work under way, other backups, measurements, reserved room, the side files and copies of the store, and what the
  * Compose driver keeps for this machine, which includes copies of data.
  */
-const OF_NO_WORTH = /^(?:\..*|rehearsals|copies|backups|projects|usage|reserve|.*\.tar\.gz|records\.sqlite[-.].+)$/;
+const NOT_WORTH_KEEPING =
+  /^(?:\..*|rehearsals|copies|backups|projects|usage|reserve|.*\.tar\.gz|records\.sqlite[-.].+)$/;
 
 /** Whether an entry of the state directory is backed up. */
-export const isOwnState = (name: string): boolean => !OF_PROCESSES.test(name) && !OF_NO_WORTH.test(name);
+export const isOwnState = (name: string): boolean => !OF_PROCESSES.test(name) && !NOT_WORTH_KEEPING.test(name);
 
 /** Whether an entry of the fleet's directory is backed up. */
 export const isConfiguration = (name: string): boolean => !/^\.|\.tar\.gz$/.test(name);

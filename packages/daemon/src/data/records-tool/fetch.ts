@@ -27,15 +27,16 @@ export async function fetchBackup(
   return OffsiteBucket.use(bucketSettings({ machine: context }, fleet.offsite), async (bucket) => {
     const stored = await bucket.list(folders.fleet);
     if (!stored.ok) return stored;
-    const own = backupsFor(stored.value, folders.source);
+    const ownBackups = backupsFor(stored.value, folders.source);
     const backup =
-      stored.value.find((one) => one.name === name || `${one.name}.age` === name) ??
-      own.find(({ subject }) => subject === name) ??
-      own.find(({ subject }) => subject === onlyDataIn(fleet, name));
+      stored.value.find((candidate) => candidate.name === name || `${candidate.name}.age` === name) ??
+      ownBackups.find(({ subject }) => subject === name) ??
+      ownBackups.find(({ subject }) => subject === onlyDataIn(fleet, name));
     if (backup === undefined) {
       const remedy = 'Name a service or a backup as idunn offsite list shows it.';
       return refused(refusal('offsite-backup-missing', `The bucket holds no backup ${name}.`, { remedy }));
     }
+
     const file = join(directory, backup.name);
     if (existsSync(file) || !existsSync(directory)) {
       const remedy = 'Name another directory that exists with --to.';
@@ -44,6 +45,7 @@ export async function fetchBackup(
     }
     const fetched = await bucket.download(backup, keys, file);
     if (!fetched.ok) return fetched;
+
     const parts: NonNullable<OffsiteFetched['parts']> = [];
     for (const target of snapshotParts(fleet, backup.subject)) {
       const snapshot = stored.value.find(({ subject, takenAt }) => subject === target && takenAt === backup.takenAt);

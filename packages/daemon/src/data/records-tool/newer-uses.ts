@@ -1,4 +1,5 @@
-// What a fleet uses that 0.2.0 would get wrong. That version's own check finds only the fields that it does not know.
+// Finds the features of a fleet that Idunn 0.2.0 would handle wrongly. That version's own check cannot find them,
+// because it notices only unknown fields.
 import type { TargetRecord } from '@idunn/authority';
 import type { FleetCheck } from '@idunn/client';
 import { type AnyPlan, type Fleet, isStaticPlan, traitsOf } from '@idunn/config';
@@ -26,19 +27,19 @@ export function newerUses(used: FleetInUse): NewerUse[] {
 function useBy(target: string, { fleet, records, plans, agents, moves, markers }: FleetInUse): NewerUse | null {
   const binding = fleet.bindings.get(target)?.binding;
   const app = binding?.part_of ?? target;
-  const remove = `Run idunn remove ${app}, which keeps its data, and delete any binding that it leaves.`;
+  const removalRemedy = `Run idunn remove ${app}, which keeps its data, and delete any binding that it leaves.`;
   if (moves.some((move) => move.service === target && isUnderWay(move)))
     return { what: `${target} is moving`, remedy: `Wait until the move of ${target} has ended.` };
   if (markers.some((marker) => marker.target === target))
-    return { what: `${target} was restored elsewhere, and must not run here`, remedy: remove };
-  if (binding?.staging_of !== undefined) return { what: `${target} is a staging`, remedy: remove };
-  const plan = plans.find((one) => one.target === target);
+    return { what: `${target} was restored elsewhere, and must not run here`, remedy: removalRemedy };
+  if (binding?.staging_of !== undefined) return { what: `${target} is a staging`, remedy: removalRemedy };
+  const plan = plans.find((candidate) => candidate.target === target);
   if (plan === undefined || isStaticPlan(plan)) return null;
   if (agents.includes(plan.machine) && (binding?.source.server !== undefined || plan.tools !== undefined)) {
     const what = `${target} has a language or server that Idunn installed on ${plan.machine}`;
     return { what, remedy: `Run idunn move ${app} ${shownName(MACHINE)}.` };
   }
-  const scale = records.find((one) => one.target === target)?.scale;
+  const scale = records.find((record) => record.target === target)?.scale;
   if (!traitsOf(plan.state).sharesFiles || scale === undefined || Math.max(scale.count, scale.highest) === 1)
     return null;
   const remedy = `Run idunn scale ${target} 1, and take replicas out of its binding.`;

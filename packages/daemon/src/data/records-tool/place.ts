@@ -1,3 +1,5 @@
+// Moves the unpacked files of a fleet backup into place, in an order that survives an interruption.
+
 import { existsSync, lstatSync, readFileSync, statSync } from 'node:fs';
 import { chmod, cp, mkdir, readdir, rename, rmdir } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -17,20 +19,22 @@ export const hasRecordsOrKeys = (state: string): boolean =>
 
 /** Moves the entries that `to` lacks, within one disk. Returns the files that `to` has with other content. */
 export async function addMissing(from: string, to: string): Promise<string[]> {
-  const kept: string[] = [];
+  const differing: string[] = [];
   for (const name of await sortedNamesIn(from)) {
     const [source, place] = [join(from, name), join(to, name)];
-    const [ours, theirs] = [lstatSync(source), statSync(place, { throwIfNoEntry: false })];
-    if (theirs === undefined) {
+    const [sourceStat, existingStat] = [lstatSync(source), statSync(place, { throwIfNoEntry: false })];
+    if (existingStat === undefined) {
       await syncTree(source);
       // Moving a directory to another parent requires write permission on it.
-      if (ours.isDirectory()) await chmod(source, ours.mode | 0o700);
+      if (sourceStat.isDirectory()) await chmod(source, sourceStat.mode | 0o700);
       await rename(source, place);
-    } else if (ours.isDirectory() && theirs.isDirectory()) kept.push(...(await addMissing(source, place)));
-    else if (!ours.isFile() || !theirs.isFile() || !readFileSync(source).equals(readFileSync(place))) kept.push(place);
+    } else if (sourceStat.isDirectory() && existingStat.isDirectory())
+      differing.push(...(await addMissing(source, place)));
+    else if (!sourceStat.isFile() || !existingStat.isFile() || !readFileSync(source).equals(readFileSync(place)))
+      differing.push(place);
   }
   await syncToDisk(to);
-  return kept;
+  return differing;
 }
 
 /** Files that move with the record store: its WAL would corrupt another store, and its secrets need their keys. */
@@ -57,11 +61,11 @@ export async function exchange(
     await cp(join(from, name), join(incoming, name), { recursive: true, verbatimSymlinks: true });
   await syncTree(join(state, RESTORING));
 
-  const goes = (name: string): boolean =>
+  const isReplaced = (name: string): boolean =>
     names.includes(name) ||
     GOES_WITH_RECORDS.test(name) ||
     (!resumes && (OF_PROCESSES.test(name) || name === ROUTED_SITES));
-  for (const name of recordsLast((await sortedNamesIn(state)).filter(goes)).toReversed()) {
+  for (const name of recordsLast((await sortedNamesIn(state)).filter(isReplaced)).toReversed()) {
     // Do not overwrite files that an interrupted restore moved aside.
     await move(join(state, name), join(outgoing, existsSync(join(outgoing, name)) ? `${name}.${nowMs}` : name));
   }

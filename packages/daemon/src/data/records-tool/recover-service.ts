@@ -1,4 +1,5 @@
-// The steps of restoring one service that need the bucket. The daemon may know another bucket, or none.
+// The steps of restoring one service that need the bucket. They run outside the daemon, which may be configured for
+// another bucket, or for none.
 import type { FoundService, MaintenanceOrders, TargetRecovery } from '@idunn/client';
 import type { Fleet } from '@idunn/config';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
@@ -25,7 +26,7 @@ export async function findService(
   if (!opened.ok) return opened;
   const { fleet, targets } = opened.value.last;
   const { service } = ask;
-  const own = await ownFolders(fleet.directories.state, fleet.id);
+  const folders = await ownFolders(fleet.directories.state, fleet.id);
   const isOnAgent = (fleet.bindings.get(service)?.binding.node ?? MACHINE) !== MACHINE;
   const intent = targets.includes(service) && !isOnAgent ? await readIntent(fleet.directories.state, service) : null;
   return withBucket(context, ask.bucket, async (bucket): Promise<Outcome<FoundService>> => {
@@ -35,24 +36,36 @@ export async function findService(
     const stored = without(ask.skip, listed.value);
     const markers = marked.value.filter(({ target }) => target === service);
     const chosen = chooseServiceSource(stored, markers, { service, source: intent?.source ?? ask.source });
+
     if (targets.includes(service) && intent === null) {
-      if (markers.some((one) => appliesTo(one, [own.source]))) return nameTaken(service);
-      const hasArrived = markers.some(({ to }) => to === own.source);
-      const isOurs = chosen.ok && fleetOf(chosen.value.source) === own.fleet;
+      if (markers.some((marker) => appliesTo(marker, [folders.source]))) return nameTaken(service);
+      const hasArrived = markers.some(({ to }) => to === folders.source);
+      const isOurs = chosen.ok && fleetOf(chosen.value.source) === folders.fleet;
       if (!isOnAgent && !hasArrived && !isOurs) return chosen.ok ? nameTaken(service) : chosen;
-      const ours = stored.filter(({ source }) => fleetOf(source) === own.fleet);
-      return ok({ kind: 'own', source: own.source, ...dataOf(fleet, service, backupsFor(ours, own.source)) });
+      const fleetBackups = stored.filter(({ source }) => fleetOf(source) === folders.fleet);
+      return ok({
+        kind: 'own',
+        source: folders.source,
+        ...chooseBackups(fleet, service, backupsFor(fleetBackups, folders.source)),
+      });
     }
+
     if (!chosen.ok) return chosen;
     const { source } = chosen.value;
-    const later = markers.filter((one) => appliesTo(one, [source]) && one.to !== own.source).map(({ to }) => to);
-    return ok({ kind: 'foreign', ...chosen.value, hosts: [source, ...later].map(hostIn) });
+    const laterDestinations = markers
+      .filter((marker) => appliesTo(marker, [source]) && marker.to !== folders.source)
+      .map(({ to }) => to);
+    return ok({ kind: 'foreign', ...chosen.value, hosts: [source, ...laterDestinations].map(hostIn) });
   });
 }
 
-function dataOf(fleet: Fleet, service: string, stored: Backups): { backups: Backups; lacking: readonly string[] } {
-  const own = fleet.bindings.get(service)?.binding.state === undefined ? [] : [service];
-  const holders = [...own, ...partsWithData(fleet, service).map(({ target }) => target)];
+function chooseBackups(
+  fleet: Fleet,
+  service: string,
+  stored: Backups,
+): { backups: Backups; lacking: readonly string[] } {
+  const appIfStateful = fleet.bindings.get(service)?.binding.state === undefined ? [] : [service];
+  const holders = [...appIfStateful, ...partsWithData(fleet, service).map(({ target }) => target)];
   const backups = holders.flatMap((target) => backupToRestore(fleet, target, stored) ?? []);
   return { backups, lacking: holders.filter((target) => backups.every(({ subject }) => subject !== target)) };
 }
@@ -76,15 +89,15 @@ export async function planService(
 
 export async function markRestored(
   context: MaintenanceContext,
-  { bucket: named, source, isWholeFleet, targets }: Ask<'markRestored'>,
+  { bucket: namedBucket, source, isWholeFleet, targets }: Ask<'markRestored'>,
 ): Promise<Outcome<null>> {
   const opened = await openFleet(context.directory, context.account);
   if (!opened.ok) return opened;
   const { id, directories } = opened.value.last.fleet;
-  const own = await ownFolders(directories.state, id);
-  const sources = await allOwnSources(directories.state, own);
-  const move = { from: isWholeFleet ? source : fleetOf(source), to: own.source };
-  return withBucket(context, named, async (bucket) => {
+  const folders = await ownFolders(directories.state, id);
+  const sources = await allOwnSources(directories.state, folders);
+  const move = { from: isWholeFleet ? source : fleetOf(source), to: folders.source };
+  return withBucket(context, namedBucket, async (bucket) => {
     const present = await bucket.markers();
     if (!present.ok) return present;
     const changes = targets.map((target) => markerChanges(present.value, { target, ...move }, sources));

@@ -1,4 +1,4 @@
-// The first step on a new machine: the fleet's own backup, and a plan for each target.
+// The first step of a recovery on a new machine: restores the fleet's own backup, and plans each target's recovery.
 import { existsSync } from 'node:fs';
 import { mkdir, readFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -22,23 +22,23 @@ import { backupToRestore } from '../offsite/possible-loss.ts';
 import { bundleOf, localOrigin } from '../offsite/settings.ts';
 import type { MaintenanceContext } from './context.ts';
 
-/** In the fleet's directory, until every target is back. It holds the plan, and the backup that is being restored. */
+/** A recovery's working directory. It has the plan and the current backup, and stays until every target is back. */
 export const workOf = ({ directory }: MaintenanceContext, service?: string): string =>
   join(directory, service === undefined ? '.offsite-restore' : `.offsite-restore-${service}`);
 
-const decryptedOf = (context: MaintenanceContext): string => join(workOf(context), 'backup.tar.gz');
+const decryptedBackupPath = (context: MaintenanceContext): string => join(workOf(context), 'backup.tar.gz');
 
 type Ask = MaintenanceOrders['recover']['ask'];
 export type Served = Record<string, { readonly commit: string; readonly ref?: string; readonly wasUp: boolean }>;
 
 /** The facts saved by a recovery's first run. Each run rereads the bindings, which an operator may have fixed. */
-interface Begun extends Omit<FleetRecovery, 'targets'> {
+interface SavedRecovery extends Omit<FleetRecovery, 'targets'> {
   readonly served: Served;
   readonly backups: readonly StoredBackup[];
 }
 
 export async function recoverFleet(context: MaintenanceContext, ask: Ask): Promise<Outcome<FleetRecovery>> {
-  const begun = await begin(context, ask);
+  const begun = await beginOrResume(context, ask);
   if (!begun.ok) return begun;
   const opened = await openFleet(context.directory, context.account);
   if (!opened.ok) return opened;
@@ -51,25 +51,27 @@ export async function recoverFleet(context: MaintenanceContext, ask: Ask): Promi
 export const without = (skip: readonly string[], backups: readonly StoredBackup[]): StoredBackup[] =>
   backups.filter(({ name }) => !skip.includes(name));
 
-async function begin(
+async function beginOrResume(
   context: MaintenanceContext,
-  { bucket: named, keys, source, skip, confirm }: Ask,
-): Promise<Outcome<Begun>> {
+  { bucket: namedBucket, keys, source, skip, confirm }: Ask,
+): Promise<Outcome<SavedRecovery>> {
   const planFile = join(workOf(context), 'plan.json');
   if (existsSync(planFile) && (await hasRecords(context))) {
-    const begun = JSON.parse(await readFile(planFile, 'utf8')) as Begun;
+    const begun = JSON.parse(await readFile(planFile, 'utf8')) as SavedRecovery;
     if (source === null || `${begun.source}/`.startsWith(`${source}/`)) return ok(begun);
   }
-  const chosen = await withBucket(context, named, async (bucket) => {
+
+  const chosen = await withBucket(context, namedBucket, async (bucket) => {
     const stored = await bucket.list();
     return stored.ok ? chooseSource(without(skip, stored.value), source) : stored;
   });
   if (!chosen.ok) return chosen;
   const { fleet, backups } = chosen.value;
-  const file = await fetchForRecovery(context, { bucket: named, keys, backup: fleet });
+  const file = await fetchForRecovery(context, { bucket: namedBucket, keys, backup: fleet });
   if (!file.ok) return file;
   await using cleanup = new AsyncDisposableStack();
   cleanup.defer(() => rm(file.value));
+
   const served: Served = {};
   const restored = await restoreFleet(context, { file: file.value, confirm, reason: null }, (store) =>
     readServed(store, served),
@@ -90,14 +92,15 @@ function offeringOlder(why: Refusal, { name }: StoredBackup): Outcome<never> {
 
 export async function fetchForRecovery(
   context: MaintenanceContext,
-  { bucket: named, keys, backup, service }: MaintenanceOrders['fetchForRecovery']['ask'],
+  { bucket: namedBucket, keys, backup, service }: MaintenanceOrders['fetchForRecovery']['ask'],
 ): Promise<Outcome<string>> {
   await mkdir(workOf(context, service), { recursive: true, mode: 0o700 });
-  const file = service === undefined ? decryptedOf(context) : join(workOf(context, service), backup.name);
-  // A file has its name only once it is whole, and the daemon may be reading it for an earlier run.
+  const file = service === undefined ? decryptedBackupPath(context) : join(workOf(context, service), backup.name);
+  // Reuse an existing file. A download gets this name only once it is complete, and the daemon may still be reading it
+  // for an earlier run.
   if (service !== undefined && existsSync(file)) return ok(file);
   await rm(file, { force: true });
-  const fetched = await withBucket(context, named, (bucket) => bucket.download(backup, keys, file));
+  const fetched = await withBucket(context, namedBucket, (bucket) => bucket.download(backup, keys, file));
   return fetched.ok ? ok(file) : offeringOlder(fetched.refusal, backup);
 }
 
@@ -105,7 +108,7 @@ export async function endRecovery(
   context: MaintenanceContext,
   { isDone }: MaintenanceOrders['endRecovery']['ask'],
 ): Promise<Outcome<null>> {
-  await (isDone ? removeTree(workOf(context)) : rm(decryptedOf(context), { force: true }));
+  await (isDone ? removeTree(workOf(context)) : rm(decryptedBackupPath(context), { force: true }));
   return ok(null);
 }
 
@@ -133,13 +136,13 @@ export async function readServed(store: RecordStore, served: Served): Promise<vo
 }
 
 /**
- * Whether the binding admits the version that served. For an image, that digest fits the data: its tag may have moved
- * since, or name a version that was refused or rolled back.
+ * Whether the binding lets a recovery ask for the exact version that served. For an image, only that digest is known to
+ * fit the data: the tag may have moved since, or name a version that was refused or rolled back.
  */
 function mayChoose(source: Binding['source'], servedRef: string): boolean {
   if (source.image === undefined) return source.selection === 'ref-head' && isFromGit(source);
-  const named = parseImageName(source.image);
-  return named?.digest === null && named.repository === parseImageName(servedRef)?.repository;
+  const imageName = parseImageName(source.image);
+  return imageName?.digest === null && imageName.repository === parseImageName(servedRef)?.repository;
 }
 
 export function recoveryOf(
@@ -152,7 +155,8 @@ export function recoveryOf(
   const fault = faults.find(({ file }) => file.endsWith(`/bindings/${target}.toml`));
   const { commit = null, ref = '', wasUp = false } = served[target] ?? {};
   const kind = backupOfServer(binding);
-  // No backup would fill a database server without stores. Started empty, it would let its apps start too (I15).
+  // A database server without stores is not treated as a server here, because no backup would fill it. If it started
+  // empty, its apps would start too (I15).
   const server = kind === 'store' && storesIn(fleet, target).length === 0 ? null : kind;
   const databaseIn = serverOfStore(binding);
   const backup = backupToRestore(fleet, target, backups);

@@ -33,11 +33,11 @@ export async function observeDatabases(
   for (const service of projectOf(plan.launch)?.services ?? []) {
     const { name } = service;
     // Take the last match, because a fork's image also matches the original database, which comes earlier in the table.
-    const kind = DATABASE_KINDS.findLast((one) => runsServer(service, one));
+    const kind = DATABASE_KINDS.findLast((candidate) => runsServer(service, candidate));
     if (kind === undefined || service.isOneOff) continue;
-    const found = await containers.database(target, { service: name, kind }, signal);
-    if (!found.ok) return found;
-    if (found.value !== null) databases.push({ name, kind, host: name, ...found.value });
+    const database = await containers.database(target, { service: name, kind }, signal);
+    if (!database.ok) return database;
+    if (database.value !== null) databases.push({ name, kind, host: name, ...database.value });
   }
   return ok(databases);
 }

@@ -28,13 +28,14 @@ export async function serverMachine(
   const { fleet, machine } = deps.context;
   const isRoot = machine.user.uid === 0;
   const data = await dataDirectoryOf(fleet.directory, isRoot);
-  const own: ServerMachine = {
+  const localMachine: ServerMachine = {
     isRoot,
     rootOf: (target) => stateRootOf(data, target),
     freePort: (from) => freePort(join(fleet.directory, 'bindings'), from),
     hasFilesIn: async (directory) => (await readdir(directory).catch(() => [])).length > 0,
   };
-  if (node === machine.name) return ok(own);
+
+  if (node === machine.name) return ok(localMachine);
   const remote = deps.drivers.hosts.agentOf(node);
   if (remote === null || refusedCell('server', placesOfMachine(deps.context, node)) !== null) {
     const reason = `${app} runs on ${node}, and a server needs the daemon’s machine or an agent on Linux.`;
@@ -43,13 +44,15 @@ export async function serverMachine(
   if (remote.link.standing().kind !== 'attached') return refused(notAttached(node));
   const agent = await remote.setup?.describe();
   if (agent === undefined) return refused(tooOldFor(node, 'a server'));
-  const usualRoot = (target: string): string => (agent.isRoot ? own.rootOf(target) : join(agent.dataDirectory, target));
+
+  const usualRoot = (target: string): string =>
+    agent.isRoot ? localMachine.rootOf(target) : join(agent.dataDirectory, target);
   return ok({
     node,
     isRoot: agent.isRoot,
     rootOf: (target) => (agent.isRoot && state ? join(dirname(state.root), target) : usualRoot(target)),
     // The search begins at a port that no other service of the fleet has, so that the app can move.
-    freePort: async (from) => projectMachine(deps, app, node).freePort(await own.freePort(from)),
+    freePort: async (from) => projectMachine(deps, app, node).freePort(await localMachine.freePort(from)),
     hasFilesIn: async (directory) => (await remote.upkeep.realPaths(app, [directory]))[0] !== null,
   });
 }

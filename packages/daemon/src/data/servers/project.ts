@@ -32,16 +32,17 @@ export async function addToProject(
       notes: [],
       recipe: null,
       changed,
-      isNew: compose?.servers?.some((one) => one.kind === kind) !== true,
+      isNew: compose?.servers?.some((added) => added.kind === kind) !== true,
       startsEmpty: false,
       moved: null,
       project: { lines: [...lines], passwordVariable },
     });
+
   const served = projectOf((await servedLast(context.store, target))?.plan.launch);
   const dockerfile = compose?.dockerfile ?? (compose?.files === undefined ? served?.dockerfile : undefined);
   if (dockerfile === undefined) {
     const existing = served?.services.find(
-      (one) => one.name === kind || runsServer(one, SERVERS[kind].store ?? 'redis'),
+      (service) => service.name === kind || runsServer(service, SERVERS[kind].store ?? 'redis'),
     );
     if (existing !== undefined) {
       const remedy = 'To change its version, edit its image in the compose file.';
@@ -50,6 +51,7 @@ export async function addToProject(
     const built = served?.services.find(({ image, isOneOff }) => image === null && !isOneOff);
     return answer([], composeLines(server, built?.name ?? compose?.website?.split(':')[0] ?? 'app'));
   }
+
   const text = bindingWithServer(bound, server, { dockerfile, replace: operator.replace });
   if (!text.ok) return text;
   if (text.value === bound.document.text) return answer([], []);

@@ -11,7 +11,7 @@ export type Ordering = Pick<
   ApiParts,
   'engine' | 'graph' | 'plan' | 'clock' | 'batchSettings' | 'policyOf' | 'compared'
 >;
-type Asked = BatchPlanRequest['targets'];
+type RequestedTargets = BatchPlanRequest['targets'];
 
 export const parallelOf = (parts: Ordering): number => parts.batchSettings().parallel ?? DEFAULT_PARALLEL;
 const latenessOf = (parts: Ordering): number => parts.batchSettings().latenessMs ?? DEFAULT_LATENESS_MS;
@@ -27,22 +27,24 @@ export async function orderOf(
   if (kind !== 'up') {
     const names = targets.map(({ target }) => target);
     const order = await parts.graph.orderAdmitted(kind === 'restart' ? await withProcess(parts, names) : names);
-    const each: BatchEntry['request'] = kind === 'remove' ? { kind, deleteState: false } : { kind };
+    const entryRequest: BatchEntry['request'] = kind === 'remove' ? { kind, deleteState: false } : { kind };
     const entries = kind === 'restart' ? order.targets : dependentsFirst(order.targets);
-    const bare = entries.map(({ target, after }) => ({ target, after, neededBy: [], request: each }));
+    const bare = entries.map(({ target, after }) => ({ target, after, neededBy: [], request: entryRequest }));
     return ok({ ...common, reused: [], entries: bare });
   }
+
   const dueMs = at === undefined ? ok(null) : resolveTime(at.time, at.timeZone, parts.clock.wallMs());
   if (!dueMs.ok) return dueMs;
   const order: Outcome<Order<{ readonly target: string; readonly commit?: string }>> = await (dueMs.value === null
     ? parts.graph.orderUp(targets, signal)
     : pinnedOrder(parts, targets, signal, dueMs.value));
   if (!order.ok) return order;
-  const named = new Map(targets.map((one) => [one.target, one]));
+
+  const requestedByName = new Map(targets.map((entry) => [entry.target, entry]));
   const entries = order.value.targets.map(
     ({ target, after, neededBy, commit, movesWith }): BatchOrder['entries'][number] => {
-      const { ref = null, artifacts } = named.get(target) ?? {};
-      const choices = { ...(artifacts && { artifacts }), ...(noCache && named.has(target) && { noCache }) };
+      const { ref = null, artifacts } = requestedByName.get(target) ?? {};
+      const choices = { ...(artifacts && { artifacts }), ...(noCache && requestedByName.has(target) && { noCache }) };
       return {
         target,
         after,
@@ -65,9 +67,9 @@ async function withProcess({ engine }: Ordering, targets: readonly string[]): Pr
 }
 
 const dependentsFirst = (order: DeploymentOrder['targets']): DeploymentOrder['targets'] =>
-  order.toReversed().map((one) => ({
-    ...one,
-    after: order.filter(({ after }) => after.includes(one.target)).map(({ target }) => target),
+  order.toReversed().map((entry) => ({
+    ...entry,
+    after: order.filter(({ after }) => after.includes(entry.target)).map(({ target }) => target),
   }));
 
 interface Order<More> extends Pick<DeploymentOrder, 'reused'> {
@@ -77,13 +79,13 @@ interface Order<More> extends Pick<DeploymentOrder, 'reused'> {
 /** Resolves the named targets' refs to commits first, so that the order holds for exactly those commits. */
 export async function pinnedOrder(
   parts: Ordering,
-  asked: Asked,
+  requested: RequestedTargets,
   signal: AbortSignal,
   dueMs = 0,
 ): Promise<Outcome<Order<{ readonly commit: string }>>> {
   const commits = new Map<string, string>();
-  const pin = async (all: Asked): Promise<Outcome<never> | null> => {
-    for (const { target, ref } of all.filter((one) => !commits.has(one.target))) {
+  const pin = async (all: RequestedTargets): Promise<Outcome<never> | null> => {
+    for (const { target, ref } of all.filter((entry) => !commits.has(entry.target))) {
       const plan = await parts.plan(target, ref, signal);
       if (!plan.ok) return refused({ ...plan.refusal, reason: `${target}: ${plan.refusal.reason}` });
       const { authorization } = plan.value.source;
@@ -97,12 +99,12 @@ export async function pinnedOrder(
     }
     return null;
   };
-  const pinned = (): Asked => [...commits].map(([target, ref]) => ({ target, ref }));
-  const order = (await pin(asked)) ?? (await parts.graph.orderUp(pinned(), signal));
+  const pinned = (): RequestedTargets => [...commits].map(([target, ref]) => ({ target, ref }));
+  const order = (await pin(requested)) ?? (await parts.graph.orderUp(pinned(), signal));
   if (!order.ok) return order;
-  const unpinned = await pin(order.value.targets.map(({ target }) => ({ target, ref: null })));
-  const targets = order.value.targets.map((one) => ({ ...one, commit: commits.get(one.target) ?? '' }));
-  return unpinned ?? ok({ targets, reused: order.value.reused });
+  const pinRefusal = await pin(order.value.targets.map(({ target }) => ({ target, ref: null })));
+  const targets = order.value.targets.map((entry) => ({ ...entry, commit: commits.get(entry.target) ?? '' }));
+  return pinRefusal ?? ok({ targets, reused: order.value.reused });
 }
 
 /** Refuses a schedule whose rollout cannot finish in time. Manually advanced stages have no fixed length, and pass. */

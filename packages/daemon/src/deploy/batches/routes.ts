@@ -28,13 +28,13 @@ export function batchRoutes(server: FastifyInstance, parts: ApiParts, knows: Kno
   });
 
   const view = async (id: string): Promise<Outcome<NonNullable<Awaited<ReturnType<typeof batchView>>>>> => {
-    const found = await batchView(batches, id);
-    return found === null ? refused(refusal('batch-unknown', `No batch ${id} is kept.`)) : ok(found);
+    const batch = await batchView(batches, id);
+    return batch === null ? refused(refusal('batch-unknown', `No batch ${id} is kept.`)) : ok(batch);
   };
   const answer = async (taken: Outcome<BatchRecord>) => (taken.ok ? view(taken.value.id) : taken);
   const whyUnknown = async (targets: readonly { readonly target: string }[]): Promise<Outcome<never> | null> => {
     const fleet = await parts.fleet();
-    for (const { target } of targets.filter((one) => fleet.ok && !fleet.value.targets.includes(one.target))) {
+    for (const { target } of targets.filter((entry) => fleet.ok && !fleet.value.targets.includes(entry.target))) {
       const known = await knows(target);
       if (!known.ok) return known;
     }
@@ -45,11 +45,12 @@ export function batchRoutes(server: FastifyInstance, parts: ApiParts, knows: Kno
   serve('submitBatch', BODY_LIMIT, async ({ body, by, signal, request: incoming }) => {
     const { operationId, kind, targets, noCache = false, at = null, expect } = body;
     const conditions = expect && { conditional: { target: targets[0]?.target ?? '', expect } };
-    // A repeat is the same request, whether or not a trial came before it.
-    const request = { kind, targets: targets.map(({ triedCommit: _tried, ...one }) => one), noCache, at };
-    const asking = { ...(await by()), ...conditions, operationId, request };
-    const again = await batches.repeat(asking);
-    if (again !== null) return answer(again);
+    // Leave `triedCommit` out, so that a repeat is recognized whether or not a trial came before it.
+    const request = { kind, targets: targets.map(({ triedCommit: _tried, ...entry }) => entry), noCache, at };
+    const submission = { ...(await by()), ...conditions, operationId, request };
+    const repeated = await batches.repeat(submission);
+    if (repeated !== null) return answer(repeated);
+
     if (parts.ending.isEnding()) return refused(refusal('fleet-ending', 'The daemon is about to exit.'));
     const order = (await whyUnknown(targets)) ?? (await orderOf(parts, body, signal));
     for (const { target, request } of order.ok ? order.value.entries : []) {
@@ -57,14 +58,14 @@ export function batchRoutes(server: FastifyInstance, parts: ApiParts, knows: Kno
         const why = await whyNotFromPage(parts.drafting.context, { target, ref: request.ref });
         if (why !== null) return refused(why);
       }
-      const asked = targets.find((one) => one.target === target);
+      const requested = targets.find((entry) => entry.target === target);
       const untried =
-        request.kind === 'up' ? await parts.whyUntried?.({ ...asked, target, ref: request.ref }, signal) : null;
+        request.kind === 'up' ? await parts.whyUntried?.({ ...requested, target, ref: request.ref }, signal) : null;
       if (untried) return untried;
     }
     // If the client has left, the order may lack the targets whose plans were cut off.
     if (signal.aborted) return refused(refusal('intake-uncertain', 'The request was withdrawn.'));
-    return answer(order.ok ? await batches.submit(asking, order.value) : order);
+    return answer(order.ok ? await batches.submit(submission, order.value) : order);
   });
   serve('planBatch', BODY_LIMIT, async ({ body, signal }) => {
     const order = (await whyUnknown(body.targets)) ?? (await pinnedOrder(parts, body.targets, signal));
@@ -80,7 +81,7 @@ export function batchRoutes(server: FastifyInstance, parts: ApiParts, knows: Kno
   serve('cancelBatch', {}, async ({ params, by }) => answer(await batches.cancel(params.id, await by())));
   serve('getBatch', {}, async ({ params: { id }, query, signal }) => {
     const changed = new AbortController();
-    const unsubscribe = batches.subscribe((one) => void (one === id && changed.abort()));
+    const unsubscribe = batches.subscribe((changedId) => void (changedId === id && changed.abort()));
     try {
       const first = await view(id);
       if (!first.ok || first.value.version !== Number(query.after)) return first;
@@ -105,7 +106,7 @@ export async function whyNotAlone(
   if (holder === 'batch') return refused(refusal('providers-needed', `The operation ${operationId} is a batch.`));
   const order = await parts.graph.orderUp([{ target, ref }], signal);
   if (!order.ok) return order;
-  const lacking = order.value.targets.map((one) => one.target).filter((name) => name !== target);
+  const lacking = order.value.targets.map((entry) => entry.target).filter((name) => name !== target);
   if (lacking.length === 0) return null;
   return refused(refusal('providers-needed', `${target} needs ${lacking.join(', ')} to be deployed first.`));
 }

@@ -26,7 +26,8 @@ export async function correctFirst(
     const remedy = 'Load the page again, which repeats the trial.';
     return refused(refusal('state-changed', `That trial of ${target} is out of date.`, { remedy }));
   }
-  // The variables come first, because a refused name must leave the trial's corrections to be applied again.
+
+  // Store the variables first. If a name is refused, the trial's corrections are then still unapplied for a retry.
   const given = {
     variables: variables.map(({ name, value }) => ({ name, value })),
     secret: true,
@@ -34,11 +35,13 @@ export async function correctFirst(
   };
   const stored = variables.length === 0 ? null : await parts.variables.change(target, given, by, true);
   if (stored?.ok === false) return stored;
+
   const bound = await readCorrectable(deps, target);
   if (!bound.ok) return bound;
   const patched = trial === undefined ? bound : await withTrial(deps, bound.value, trial);
   const edited = patched.ok ? parseEdited(deps, bound.value, withCorrected(patched.value, settings)) : patched;
   if (!edited.ok) return edited;
+
   const [old, { text }] = [before.value.document.text, edited.value.document];
   if (text !== old) {
     const body = { before: digestBytes(old), digest: digestBytes(text) };

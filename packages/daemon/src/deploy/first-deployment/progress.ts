@@ -15,7 +15,7 @@ export type FirstDeps = NonNullable<ApiParts['drafting']> & { readonly parts: Ap
 type Progress = ApiReply<'getFirstDeployment'>;
 
 /** The failure codes that mean the app was built. After these, a trial can tell more than the deployment's log. */
-const OF_A_START = /^(?:candidate-|rehearsal-|migration-|process-|phase-deadline)|cancelled|expired/;
+const START_FAILURE_CODE = /^(?:candidate-|rehearsal-|migration-|process-|phase-deadline)|cancelled|expired/;
 
 async function readStage({ context, parts }: FirstDeps, target: string) {
   const reading = await context.fleet.readFor(target);
@@ -53,7 +53,7 @@ export async function readProgress(deps: FirstDeps, target: string): Promise<Out
   if (!read.ok) return read;
   const { bound, stage, transaction } = read.value;
   const { binding } = bound;
-  const standing: Progress = {
+  const baseProgress: Progress = {
     schema: 'idunn.first-deployment/v1',
     target,
     stage,
@@ -65,23 +65,25 @@ export async function readProgress(deps: FirstDeps, target: string): Promise<Out
     neededGrants: [],
     commit: null,
   };
-  if (stage === 'deployed' && binding.compose === undefined) return ok(standing);
+  if (stage === 'deployed' && binding.compose === undefined) return ok(baseProgress);
   if (stage === 'deploying') {
     const { upkeep } = drivers.hosts.on(binding.node);
     const reading = (await upkeep.attended(target).catch(() => [])).at(-1)?.reading;
-    return ok({ ...standing, ...(reading?.good === false && { notReady: reading.said }) });
+    return ok({ ...baseProgress, ...(reading?.good === false && { notReady: reading.said }) });
   }
+
   const failure = transaction === null ? null : (await parts.engine.transaction(transaction))?.result?.refusal;
-  const named = failure ? missingVariablesIn(outputIn(failure).join('\n')) : [];
-  const asked = named.filter((name) => !Object.hasOwn(binding.environment, name));
+  const namedInOutput = failure ? missingVariablesIn(outputIn(failure).join('\n')) : [];
+  const missingVariables = namedInOutput.filter((name) => !Object.hasOwn(binding.environment, name));
   if (binding.compose === undefined) {
     const isNeeded = Boolean(await parts.whyUntried?.({ target, ref: null }, signal));
-    const isUseful = isFromGit(binding.source) && OF_A_START.test(failure?.code ?? '');
-    return ok({ ...standing, asked, trial: isNeeded ? 'needed' : isUseful ? 'useful' : null });
+    const isUseful = isFromGit(binding.source) && START_FAILURE_CODE.test(failure?.code ?? '');
+    return ok({ ...baseProgress, asked: missingVariables, trial: isNeeded ? 'needed' : isUseful ? 'useful' : null });
   }
+
   const survey = await drivers.hosts.local.release.surveyProject({ target }, signal);
   // If Compose cannot read the file, say nothing here: the deployment reports that.
-  if (!survey.ok) return ok({ ...standing, asked });
+  if (!survey.ok) return ok({ ...baseProgress, asked: missingVariables });
   const {
     commit,
     closedPorts = [],
@@ -90,12 +92,12 @@ export async function readProgress(deps: FirstDeps, target: string): Promise<Out
     neededGrants,
     renamedVariables = {},
   } = survey.value;
-  // The app's error has the container's name for a variable, which the compose file may fill from another.
-  const settable = named
+  // The app's error names the container's variable. If the compose file fills it from another one, ask for that.
+  const settable = namedInOutput
     .flatMap((name) => renamedVariables[name] ?? name)
     .filter((name) => !Object.hasOwn(binding.environment, name));
   return ok({
-    ...standing,
+    ...baseProgress,
     commit,
     unusedVariables,
     asked: [...new Set([...settable, ...unsetVariables.map(({ name }) => name)])],

@@ -16,22 +16,23 @@ export function correctableIn(binding: Binding): Correctable {
   if (route === undefined || machineReach({ binding }).length > 0) return {};
   if (compose !== undefined) return { website: compose.website ?? 'app', health: compose.health ?? '' };
   const recipe = tomlOrEmpty(source.fallback?.recipe ?? '');
-  const at = (...path: string[]): string => String((valueAt(recipe, path) as string | number | undefined) ?? '');
+  const recipeValue = (...path: string[]): string =>
+    String((valueAt(recipe, path) as string | number | undefined) ?? '');
   const isImage = source.image !== undefined;
-  const hasPath = isImage ? route.protocol === 'http' : at('health', 'path') !== '';
+  const hasPath = isImage ? route.protocol === 'http' : recipeValue('health', 'path') !== '';
   return {
-    ...(isImage && { containerPort: at('service', 'port') }),
-    ...(hasPath && { health: at('health', 'path') }),
+    ...(isImage && { containerPort: recipeValue('service', 'port') }),
+    ...(hasPath && { health: recipeValue('health', 'path') }),
   };
 }
 
 /** Writes the wanted settings into the binding's text, where they are correctable and differ. */
 export function withCorrected({ binding, document }: BindingDocument, wanted: Correctable): string {
-  const now = correctableIn(binding);
+  const current = correctableIn(binding);
   let { text } = document;
   for (const key of ['website', 'containerPort', 'health'] as const) {
     const value = wanted[key];
-    if (value === undefined || now[key] === undefined || value === now[key]) continue;
+    if (value === undefined || current[key] === undefined || value === current[key]) continue;
     if (binding.compose !== undefined) text = withSetting(text, 'compose', key, value === '' ? null : quoted(value));
     else if (key === 'health') text = withRecipe(text, (recipe) => withHealthPath(recipe, value || '/'));
     else text = withRecipe(text, (recipe) => withSetting(recipe, 'service', 'port', value || null));

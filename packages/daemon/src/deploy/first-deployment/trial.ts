@@ -50,16 +50,18 @@ export async function tryFirst(deps: FirstDeps, trials: FirstTrials, request: Re
   // A trial invents values for what the binding does not grant. So plan first, to prove that nothing is missing.
   const planned = await parts.plan(target, commit, signal);
   if (!planned.ok) return planned;
+
   const recipe = committed ?? source.fallback?.recipe ?? '';
   const tried = await runTrial(recipe, read.value, starter(deps, request, commit));
-  const about = { schema: 'idunn.first-trial/v1', id: context.machine.ids.fresh('trial') } as const;
+  const header = { schema: 'idunn.first-trial/v1', id: context.machine.ids.fresh('trial') } as const;
   if (!tried.ok) {
     if (!NO_TRIAL_HERE.test(tried.refusal.code)) return refused(tried.refusal as Refusal);
     await confirmTried(deps, target, commit);
     const what = `Idunn could not start the app: ${tried.refusal.reason}`;
     const findings = [{ what, remedy: 'You can deploy without a trial.', output: '' }];
-    return ok({ ...about, id: null, works: false, corrections: [], findings, asked: [], recipe: null });
+    return ok({ ...header, id: null, works: false, corrections: [], findings, asked: [], recipe: null });
   }
+
   const result = tried.value;
   if (result.buildFailure !== undefined) return refused(result.buildFailure as Refusal);
   const faults = result.findings.filter(({ kind }) => kind === 'fault');
@@ -67,11 +69,12 @@ export async function tryFirst(deps: FirstDeps, trials: FirstTrials, request: Re
   // A value from the page reaches the app even if its recipe does not ask for it.
   const needsCommit =
     committed !== null && needed.some(({ edits }) => edits.some(({ kind }) => kind !== 'asked' && kind !== 'grant'));
-  // A mere improvement must not make the deployment wait for a push.
+  // For a committed recipe, drop optional corrections unless a commit is needed anyway, so that they force no push.
   const corrections = committed === null || needsCommit ? result.corrections : needed;
   const confirms = !needsCommit && unsafeIn(result).length === 0;
+
   trials.set(target, {
-    id: about.id,
+    id: header.id,
     bindingText: bound.value.document.text,
     isCommitted: committed !== null,
     result: { ...result, corrections },
@@ -79,7 +82,7 @@ export async function tryFirst(deps: FirstDeps, trials: FirstTrials, request: Re
   });
   const patched = patchedRecipe(recipe, corrections);
   return ok({
-    ...about,
+    ...header,
     works: needed.length + faults.length + result.asked.length === 0,
     corrections: corrections.map(({ what, change }) => ({ what, change })),
     findings: result.findings
@@ -103,8 +106,8 @@ async function readSources({ drivers, signal }: FirstDeps, { binding: { target, 
     return refused(refusal('feature-not-yet-supported', `Idunn cannot run a trial of ${target}.`, { remedy }));
   }
   const prefix = source.recipe.slice(0, -RECIPE.length).replace(/\/$/, '');
-  const asked = { origin: source.origin, ref: source.ref, target };
-  return drivers.source.look(asked, (view) => readCommit(view, prefix), signal);
+  const branch = { origin: source.origin, ref: source.ref, target };
+  return drivers.source.look(branch, (view) => readCommit(view, prefix), signal);
 }
 
 function starter({ parts, signal }: FirstDeps, { target, by, progress }: Request, ref: string): StartOnce {
@@ -120,11 +123,11 @@ function starter({ parts, signal }: FirstDeps, { target, by, progress }: Request
       ]),
     );
     if (trying.length > 0) progress('start', `once more (${trying.join('; ')})`);
-    const seen =
+    const outcome =
       locked ??
       (await parts.try({ ...request, target, ref, by }, signal, ({ step, text }) => {
         if (trying.length === 0 && text !== '') progress(step, text);
       }));
-    return seen as Awaited<ReturnType<StartOnce>>;
+    return outcome as Awaited<ReturnType<StartOnce>>;
   };
 }

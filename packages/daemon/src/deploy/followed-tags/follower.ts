@@ -4,7 +4,7 @@ import { type Refusal, RoundLoop, type Timers } from '@idunn/kernel';
 import { checkTags, type TagCheckDeps } from './check.ts';
 import type { TagsRecord } from './record.ts';
 
-/** Timers are monotonic, so the wall clock is read again after this time. */
+/** The wait between two checks of the wall clock. Timers are monotonic, and would not notice if that clock jumps. */
 const LOOK_AGAIN_MS = 60_000;
 /**
  * The operator chose a quiet hour. If a check cannot begin within this time of that hour, it waits for the next day.

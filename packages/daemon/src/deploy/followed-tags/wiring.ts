@@ -74,15 +74,15 @@ export async function followTags(
 async function idleProject({ store }: DaemonContext, api: ApiParts, target: string): Promise<IdleProject | null> {
   // A frozen project counts as busy. Its update would wait for the freeze, and then run at an hour that nobody chose.
   if ((await api.engine.target(target))?.freezes.length !== 0) return null;
-  const held = await store.get(keyOf('target', target));
-  if (held === null) return null;
-  const record = held.value as unknown as TargetRecord;
+  const stored = await store.get(keyOf('target', target));
+  if (stored === null) return null;
+  const record = stored.value as unknown as TargetRecord;
   const live = onDuty(record);
   if (live === null || record.down !== undefined || record.queue.length > 0) return null;
   const { incarnation, release, revision, imagesMark } = live;
-  const other = record.admissions?.find((one) => one.imagesMark !== imagesMark);
-  const project = other && projectOf((await readServicePlan(store, other.plan))?.launch);
-  const previous = other &&
-    project && { release: other.release, tags: project.services.flatMap(({ image }) => image ?? []) };
-  return { generation: held.generation, incarnation, release, revision, ...(previous && { previous }) };
+  const withOtherImages = record.admissions?.find((admission) => admission.imagesMark !== imagesMark);
+  const project = withOtherImages && projectOf((await readServicePlan(store, withOtherImages.plan))?.launch);
+  const previous = withOtherImages &&
+    project && { release: withOtherImages.release, tags: project.services.flatMap(({ image }) => image ?? []) };
+  return { generation: stored.generation, incarnation, release, revision, ...(previous && { previous }) };
 }

@@ -38,14 +38,14 @@ export class Statuses {
     [this.#context, this.#engine, this.#tried, this.#stopped] = [context, engine, tried, stopped];
   }
 
-  report({ service, commit, state, url, migration, refusal }: CommitReport, of: keyof typeof HEADLINES): void {
+  report({ service, commit, state, url, migration, refusal }: CommitReport, environment: keyof typeof HEADLINES): void {
     if (!COMMIT.test(commit)) return;
-    const headline = HEADLINES[of][state] + (refusal ? ` (${shownCode(refusal.code)})` : '');
+    const headline = HEADLINES[environment][state] + (refusal ? ` (${shownCode(refusal.code)})` : '');
     const description = migration ? `${headline}. ${describeMigration(migration)}` : headline;
     const send = (status: CommitStatus): Promise<SendResult> => this.#send(service, status);
     const queue = this.#outboxes.get(service) ?? outbox(send, this.#context.machine.timers, this.#stopped);
     this.#outboxes.set(service, queue);
-    const context = `idunn/${service}${of === 'preview' ? '/preview' : ''}`;
+    const context = `idunn/${service}${environment === 'preview' ? '/preview' : ''}`;
     queue({ commit, state, context, description, url: LINK.test(url ?? '') ? url : null });
   }
 
@@ -58,9 +58,9 @@ export class Statuses {
       const record = await readRecord(this.#context.store, 'transaction', id);
       // After a restart of the daemon, a phase may follow an outcome that was reported long ago.
       if (record?.request.kind !== 'up' || (end === null && record.result !== null)) return;
-      // A commit whose recipe is refused gets no plan.
+      // A commit whose recipe is refused gets no plan, so fall back to the ref of the request.
       const commit = (await this.#tried.of(id)) ?? record.request.ref ?? '';
-      // A failed change of a variable says nothing about the commit that serves.
+      // Skip a redeployment of the live commit. A failed change of a variable says nothing about that commit.
       if (!COMMIT.test(commit) || commit === (await this.#servedBefore(service, id))) return;
       this.#pendingTransaction.set(service, id);
       const state = end === null ? 'pending' : /^(?:admitted|unchanged)$/.test(end.outcome) ? 'success' : 'failure';
@@ -73,7 +73,7 @@ export class Statuses {
   async #servedBefore(service: string, transaction: string): Promise<string | undefined> {
     const target = await readRecord(this.#context.store, 'target', service);
     const served = target === null ? [] : [...flipsOf(target), ...admissionsOf(target)];
-    return served.find((one) => one.transaction !== transaction)?.revision;
+    return served.find((release) => release.transaction !== transaction)?.revision;
   }
 
   async #send(service: string, status: CommitStatus): Promise<SendResult> {
@@ -97,20 +97,20 @@ export class Statuses {
   async check(service: string): Promise<DoctorCheck> {
     const { fleet, secrets } = this.#context;
     const name = fleet.last.fleet.bindings.get(service)?.binding.forge?.token?.secret;
-    const token = (await secrets.list(service)).find((one) => one.name === name);
+    const token = (await secrets.list(service)).find((secret) => secret.name === name);
     const last = this.#last.get(service);
     const line = (verdict: DoctorCheck['verdict'], detail: string, remedy: string | null = null): DoctorCheck => {
       return { check: 'commit statuses', verdict, detail: `${service}: ${detail}`, remedy };
     };
-    const store = `a token that may write the repository’s commit statuses: idunn secret set ${service} ${name}`;
-    if (token === undefined) return line('bad', `the token ${name} is not set`, `Store ${store}`);
+    const tokenAdvice = `a token that may write the repository’s commit statuses: idunn secret set ${service} ${name}`;
+    if (token === undefined) return line('bad', `the token ${name} is not set`, `Store ${tokenAdvice}`);
     if (last === undefined || last.atMs < token.changedAtMs) return line('good', 'the token is set, and not tried yet');
     if (last.outcome === 'sent') return line('good', 'the forge took the last status');
     if (last.outcome === 'failed') return line('note', `the last status failed: ${last.detail}`, 'Check forge.api.');
     return line(
       'bad',
       `the last status was refused: ${last.detail}`,
-      `Check the origin and [forge], or store ${store}`,
+      `Check the origin and [forge], or store ${tokenAdvice}`,
     );
   }
 }

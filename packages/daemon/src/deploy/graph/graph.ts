@@ -9,14 +9,22 @@ import { running } from './admitted.ts';
 /** Sources that are fetched at once. */
 const FETCHES_AT_ONCE = 4;
 
-type Asked = Parameters<GraphPort['orderUp']>[0];
+type RequestedTargets = Parameters<GraphPort['orderUp']>[0];
 type Declare = (target: string) => Promise<Outcome<Declaration>>;
 
-/** Reads each source at most once, and none whose binding ties it to no other target. */
-export function declarations(fleet: Fleet, release: ReleasePort, asked: Asked, signal: AbortSignal): Declare {
+/**
+ * Returns a function that reads a target's declared dependencies from its source, at most once. It skips the read for a
+ * requested target whose binding ties it to no other target.
+ */
+export function declarations(
+  fleet: Fleet,
+  release: ReleasePort,
+  requested: RequestedTargets,
+  signal: AbortSignal,
+): Declare {
   const used = new Set([...fleet.bindings.values()].flatMap(({ binding }) => binding.uses ?? []));
-  const refs = new Map(asked.map(({ target, ref }) => [target, ref]));
-  const read = new Map<string, ReturnType<Declare>>();
+  const refs = new Map(requested.map(({ target, ref }) => [target, ref]));
+  const cache = new Map<string, ReturnType<Declare>>();
   const declare: Declare = async (target) => {
     const { uses = [], peers = [], capabilities = [], link } = fleet.bindings.get(target)?.binding ?? {};
     const isTied = link !== undefined || uses.length + peers.length > 0 || capabilities.some((name) => used.has(name));
@@ -28,26 +36,26 @@ export function declarations(fleet: Fleet, release: ReleasePort, asked: Asked, s
     return ok({ target, capabilities: [], address: null, dependencies: [], after: [], before: [], conflicts: [] });
   };
   return (target) => {
-    const reading = read.get(target) ?? declare(target);
-    read.set(target, reading);
+    const reading = cache.get(target) ?? declare(target);
+    cache.set(target, reading);
     return reading;
   };
 }
 
 export async function resolveWith(
   declare: Declare,
-  asked: readonly string[],
+  requested: readonly string[],
   admitted: ReadonlyMap<string, GraphNode>,
   isDown: (target: string) => Promise<boolean>,
 ): Promise<Outcome<ResolvedOrder>> {
-  await atOnce(FETCHES_AT_ONCE, asked, async (target) => void (await declare(target)));
-  const resolving = resolveGraph(asked, admitted);
+  await atOnce(FETCHES_AT_ONCE, requested, async (target) => void (await declare(target)));
+  const resolving = resolveGraph(requested, admitted);
   let step = resolving.next();
   while (step.done !== true) {
     const target = step.value;
     // An operator may be working on a stopped target's state, so only a command that names the target starts it.
-    const staysDown = !asked.includes(target) && (await isDown(target));
-    const remedy = `Name it too, as in idunn up ${[target, ...asked].slice(0, 2).join(' ')}.`;
+    const staysDown = !requested.includes(target) && (await isDown(target));
+    const remedy = `Name it too, as in idunn up ${[target, ...requested].slice(0, 2).join(' ')}.`;
     const down = refusal('dependency-not-ready', 'It was taken down, and stays down until it is named.', { remedy });
     step = resolving.next(staysDown ? refused(down) : await declare(target));
   }
@@ -66,9 +74,9 @@ export function createGraph(
       const { uses = [], link } = fleet.last.fleet.bindings.get(target)?.binding ?? {};
       return uses.length > 0 || link !== undefined;
     },
-    async orderUp(asked, signal) {
-      const declare = declarations((await fleet.read()).fleet, release, asked, signal);
-      const targets = asked.map(({ target }) => target);
+    async orderUp(requested, signal) {
+      const declare = declarations((await fleet.read()).fleet, release, requested, signal);
+      const targets = requested.map(({ target }) => target);
       const { nodes, isDown } = await running(context, home, targets);
       return resolveWith(declare, targets, nodes, isDown);
     },

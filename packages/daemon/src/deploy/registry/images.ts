@@ -51,8 +51,10 @@ async function openImages({ socket, ...rest }: ImageAccess, timers: Timers): Pro
   const { openRegistry, throughMirrors } = await import('@idunn/drivers/registry');
   const access = { ...rest, access: 'pull' } as const;
   const registry = await throughMirrors(openRegistry(access, timers), access, socket);
-  const reworded = <T>(got: Outcome<T>): Outcome<T> =>
-    got.ok ? got : refused({ ...got.refusal, remedy: REMEDIES[got.refusal.code] ?? got.refusal.remedy });
+  const reworded = <T>(outcome: Outcome<T>): Outcome<T> =>
+    outcome.ok
+      ? outcome
+      : refused({ ...outcome.refusal, remedy: REMEDIES[outcome.refusal.code] ?? outcome.refusal.remedy });
   return {
     digestOf: async (tag) => reworded(await registry.digestOf(tag)),
     configOf: async (digest) => reworded(await registry.configOf(digest)),
@@ -70,8 +72,8 @@ export async function readImage(
     return refused(refusal('image-unusable', `${image} is no name of an image.`, { remedy: `Name ${IMAGE_FORM}.` }));
   const { repository, tag, digest } = name;
   const images = await openImages({ ...access, repository }, timers);
-  const found = digest === null ? await images.digestOf(tag ?? '') : ok(digest);
-  const config = found.ok ? await images.configOf(found.value) : found;
+  const resolvedDigest = digest === null ? await images.digestOf(tag ?? '') : ok(digest);
+  const config = resolvedDigest.ok ? await images.configOf(resolvedDigest.value) : resolvedDigest;
   if (!config.ok) return config;
   const { User: user } = Object(config.value) as { User?: unknown };
   return ok({ ...imageFactsOf(config.value), user: typeof user === 'string' ? user : '' });

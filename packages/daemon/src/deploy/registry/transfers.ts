@@ -23,7 +23,7 @@ export type PackageTransfers = ReturnType<typeof packageTransfers>;
 
 const invalid = (reason: string): Outcome<never> => refused(refusal('request-invalid', reason));
 
-/** Packs, pushes and pulls. None of them writes a record, so none admits anything. */
+/** Packs, pushes and pulls packages. These actions write no record, so none of them admits a build. */
 export function packageTransfers(context: DaemonContext, { packages, hosts, source }: Drivers, builds: ReleasesApi) {
   const key = context.authority.signingKey;
 
@@ -31,9 +31,9 @@ export function packageTransfers(context: DaemonContext, { packages, hosts, sour
   async function recipeOf({ target, source: facts }: AnyPlan, signal: AbortSignal): Promise<Outcome<Buffer>> {
     const bound = context.fleet.last.fleet.bindings.get(target);
     if (bound === undefined) return refused(refusal('target-unknown', `${target} has no valid binding.`));
-    const asked = sourceRequest(bound.binding, 'pinned-object', facts.commit);
-    const recipePath = facts.recipePath === FALLBACK_RECIPE ? asked.recipePath : facts.recipePath;
-    const resolved = await source.resolve({ ...asked, recipePath }, signal);
+    const request = sourceRequest(bound.binding, 'pinned-object', facts.commit);
+    const recipePath = facts.recipePath === FALLBACK_RECIPE ? request.recipePath : facts.recipePath;
+    const resolved = await source.resolve({ ...request, recipePath }, signal);
     if (!resolved.ok) return resolved;
     const bytes = Buffer.from(resolved.value.recipe, 'base64');
     if (digestBytes(bytes) === facts.recipeDigest) return ok(bytes);
@@ -49,15 +49,17 @@ export function packageTransfers(context: DaemonContext, { packages, hosts, sour
     if (barred !== null) return barred;
     const elsewhere = whyMachineRefuses(context, plan, 'push');
     if (elsewhere !== null) return refused(elsewhere);
+
     if (plan.package !== undefined) {
       const held = await packages.read(plan.package.digest);
-      const isOther = held.ok && tenant !== undefined && tenant !== held.value.held.tenant;
-      if (isOther) return invalid(`${target} runs a package, which is pushed as it is: its tenant cannot change`);
+      const isOtherTenant = held.ok && tenant !== undefined && tenant !== held.value.held.tenant;
+      if (isOtherTenant) return invalid(`${target} runs a package, which is pushed as it is: its tenant cannot change`);
       if (!held.ok || hosts.hasFilesHere(plan.machine)) return held;
       // The agent fetched the layers itself, so the daemon has only the documents.
       const fetched = await packages.layers(plan.package.repository, held.value.held, signal, () => {});
       return fetched.ok ? held : fetched;
     }
+
     const sealed = await hosts.on(plan.machine).release.installed(last.release).catch(asRefused);
     if (!sealed.ok) return sealed;
     const recipe = await recipeOf(plan, signal);
@@ -72,19 +74,20 @@ export function packageTransfers(context: DaemonContext, { packages, hosts, sour
   }
 
   async function act(
-    asked: PackageRequest,
+    request: PackageRequest,
     signal: AbortSignal,
     tell: TransferProgress,
   ): Promise<Outcome<PackageAnswer>> {
-    const name = parsePackageName(asked.name);
-    if (name === null) return invalid(`${asked.name} names no repository, which is ${REPOSITORY_FORM}`);
+    const name = parsePackageName(request.name);
+    if (name === null) return invalid(`${request.name} names no repository, which is ${REPOSITORY_FORM}`);
     const { repository, tag, digest } = name;
     const reference = digest ?? tag;
-    if (asked.action !== 'pull' && digest !== null) return invalid('a push takes a tag, and makes the digest itself');
+    if (request.action !== 'pull' && digest !== null) return invalid('a push takes a tag, and makes the digest itself');
+
     let movedBytes = 0;
-    const progress: TransferProgress = (now) => {
-      movedBytes += now.movedBytes;
-      tell(now);
+    const progress: TransferProgress = (update) => {
+      movedBytes += update.movedBytes;
+      tell(update);
     };
     const answer = ({ held, statement }: OpenedPackage, referrers = held.referrers.length) =>
       ok<PackageAnswer>({
@@ -100,16 +103,18 @@ export function packageTransfers(context: DaemonContext, { packages, hosts, sour
         bytes: held.layout.artifacts.reduce((sum, { size }) => sum + size, 0),
         movedBytes,
       });
+
     // Reload, so that the current [registry] settings apply.
-    const reading = await admitBindings(context, asked.action === 'pack' ? asked.target : undefined);
+    const reading = await admitBindings(context, request.action === 'pack' ? request.target : undefined);
     if (!reading.ok) return reading;
     // Free space before a transfer. A push needs none, because the preceding `pack` already did this.
-    if (asked.action !== 'push') await packages.store.sweep();
-    if (asked.action === 'pack') {
-      const packed = await pack(asked.target, repository, asked.tenant, signal);
+    if (request.action !== 'push') await packages.store.sweep();
+    if (request.action === 'pack') {
+      const packed = await pack(request.target, repository, request.tenant, signal);
       return packed.ok ? answer(packed.value) : packed;
     }
-    if (asked.action === 'pull') {
+
+    if (request.action === 'pull') {
       if (reference === null) return invalid('a pull needs REPOSITORY@DIGEST or REPOSITORY:TAG');
       const opened = await packages.documents(repository, reference, signal, progress);
       if (!opened.ok) return opened;
@@ -117,25 +122,26 @@ export function packageTransfers(context: DaemonContext, { packages, hosts, sour
       const pulled = await packages.layers(repository, opened.value.held, signal, progress);
       return pulled.ok ? answer(opened.value) : pulled;
     }
-    const opened = await packages.read(asked.digest as Digest);
+
+    const opened = await packages.read(request.digest as Digest);
     if (!opened.ok) return opened;
     const { held, statement } = opened.value;
-    // A push signs the build, and other fleets do not hear of this one's revocations.
+    // Refuse a barred build: a push signs it, and other fleets do not learn of this fleet's revocations.
     const barred = whyNotPermitted(builds, statement.build, 'deploy');
     if (barred !== null) return refused(barred);
-    const own = makeReferrers(
+    const ownReferrers = makeReferrers(
       held.digest,
       key,
-      asked.sbom === undefined ? undefined : Buffer.from(asked.sbom, 'base64'),
+      request.sbom === undefined ? undefined : Buffer.from(request.sbom, 'base64'),
     );
-    if (!own.ok) return own;
-    const given = asked.referrers.map((one) => ({ ...one, bytes: Buffer.from(one.bytes, 'base64') }));
-    const all = [...held.referrers, ...own.value, ...given];
-    const referrers = [...new Map(all.map((one) => [digestBytes(one.bytes), one])).values()];
+    if (!ownReferrers.ok) return ownReferrers;
+    const given = request.referrers.map((referrer) => ({ ...referrer, bytes: Buffer.from(referrer.bytes, 'base64') }));
+    const all = [...held.referrers, ...ownReferrers.value, ...given];
+    const referrers = [...new Map(all.map((referrer) => [digestBytes(referrer.bytes), referrer])).values()];
     const deps = { store: packages.store, registry: await packages.open(repository, 'push', signal), progress };
     const pushed = await pushPackage(deps, held, { tag, referrers });
     return pushed.ok ? answer(opened.value, referrers.length) : pushed;
   }
 
-  return (...asked: Parameters<typeof act>) => orDiskRefusal('Keeping the package', () => act(...asked));
+  return (...args: Parameters<typeof act>) => orDiskRefusal('Keeping the package', () => act(...args));
 }

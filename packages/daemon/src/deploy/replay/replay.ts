@@ -16,11 +16,11 @@ import { chooseSample, countVisits, type SampledRequest, type VisitedPages } fro
 import { isSuspect, judgeReplay, notTried } from './verdict.ts';
 
 /** How far back the access log is read for requests to replay. */
-const LATELY = { lines: 50_000, ms: 7 * 86_400_000 } as const;
+const LOG_WINDOW = { lines: 50_000, ms: 7 * 86_400_000 } as const;
 /**
  * The timeout of a replayed request. A copy has cold caches, and gets only the resources that the live version leaves.
  */
-const PATIENCE = { leastMs: 5_000, timesLive: 3 } as const;
+const REQUEST_TIMEOUT = { leastMs: 5_000, timesLive: 3 } as const;
 /** The client address of replayed requests, from the range for documentation (RFC 5737). Some apps trust loopback. */
 const VISITOR = '192.0.2.1';
 
@@ -49,17 +49,21 @@ export async function sampleFor(
   const { skip_paths: skipped = [] } = deps.settings;
   const why = whyNoReplay(deps, { candidate, live });
   if (why !== null) return why;
-  const log = await deps.accessLog(target, { lines: LATELY.lines, since: deps.clock.wallMs() - LATELY.ms }, signal);
+  const log = await deps.accessLog(
+    target,
+    { lines: LOG_WINDOW.lines, since: deps.clock.wallMs() - LOG_WINDOW.ms },
+    signal,
+  );
   if (!log.ok) return clauseOf(log.refusal);
   const pages: VisitedPages = new Map();
   for await (const batch of log.value) if (batch !== 'end') countVisits(batch, pages);
-  // The health check has been tried already, and a monitor's requests are no visits.
-  const checked = health.kind === 'attended' && health.probe.kind === 'http' ? health.probe.path : '/';
-  const sample = chooseSample(pages, checked === '/' ? skipped : [...skipped, checked]);
+  // Leave the health path out: it has been tried already, and a monitor's requests are not visits.
+  const healthPath = health.kind === 'attended' && health.probe.kind === 'http' ? health.probe.path : '/';
+  const sample = chooseSample(pages, healthPath === '/' ? skipped : [...skipped, healthPath]);
   return sample.length === 0 ? 'the access log has none that the live version answered well' : sample;
 }
 
-/** Asks the new version for what visitors got lately, and the old version for whatever fails. */
+/** Replays recent requests against the new version, and repeats those that fail against the live version. */
 export async function replay(
   deps: ReplayDeps,
   ...[builds, signal, progress, rehearsed]: [...Parameters<ReplayPort>, rehearsed?: RehearsalAnswers | undefined]
@@ -68,22 +72,25 @@ export async function replay(
   const { settings } = deps;
   const sample = rehearsed?.sample ?? (await sampleFor(deps, builds, signal));
   if (typeof sample === 'string') return ok(notTried(sample));
+
   const ask = (build: ReplayedBuild, visits: readonly SampledRequest[], repeated: ReplayOrders['repeated']) =>
     askOnCopy(deps, build, visits, repeated, signal);
   const text = `${rehearsed ? 'asked' : 'asking'} the new version for ${sample.length} of the pages that visitors got`;
   progress({ step: 'replay', text });
   const answered = rehearsed === undefined ? await ask(candidate, sample, 'failing') : ok(rehearsed.pages);
   if (!answered.ok) return ok(notTried(clauseOf(answered.refusal, sample)));
+
   const results = sample.flatMap((visit, at) => (answered.value[at] ? [{ visit, candidate: answered.value[at] }] : []));
-  const suspects = results.filter((one) => isSuspect(one.candidate)).map(({ visit }) => visit);
+  const suspects = results.filter((result) => isSuspect(result.candidate)).map(({ visit }) => visit);
   const stakes = { target: candidate.plan.target, stops: settings.replay === 'stop' };
   if (suspects.length === 0) return judgeReplay(results, stakes);
+
   progress({ step: 'replay', text: `asking the live version for the ${suspects.length} that failed` });
   // The old version's copy is not migrated: a migration that breaks a page would break it for both versions.
   const compared = await ask(live, suspects, 'working');
   if (!compared.ok) return judgeReplay(results, { ...stakes, whyNoLive: clauseOf(compared.refusal, sample) });
   return judgeReplay(
-    results.map((one) => ({ ...one, live: compared.value[suspects.indexOf(one.visit)] })),
+    results.map((result) => ({ ...result, live: compared.value[suspects.indexOf(result.visit)] })),
     stakes,
   );
 }
@@ -116,13 +123,15 @@ function whyUnfit({ health, rehearsal, route, machine }: Plan, live: Plan): stri
   return machine === live.machine ? null : 'the live version is on another machine';
 }
 
-/** The request as the router would pass it on. An app that forces HTTPS would answer any other with a redirect. */
+/** Builds the request with the router's forwarding headers. Without them, an app that forces HTTPS would redirect. */
 export function requestOf(
   { method, host, path, durationMs }: SampledRequest,
   { route }: Plan,
 ): ReplayOrders['requests'][number] {
   const prefixes = route?.stripPrefix === true ? (route.prefixes ?? []) : [];
-  const [prefix] = prefixes.filter((one) => `${path}/`.startsWith(`${one}/`)).toSorted((a, b) => b.length - a.length);
+  const [prefix] = prefixes
+    .filter((candidate) => `${path}/`.startsWith(`${candidate}/`))
+    .toSorted((a, b) => b.length - a.length);
   const headers = {
     Host: host || 'localhost',
     'User-Agent': 'Mozilla/5.0 (compatible; idunn-replay)',
@@ -132,7 +141,7 @@ export function requestOf(
     'X-Forwarded-Proto': 'https',
     ...(prefix !== undefined && { 'X-Forwarded-Prefix': prefix }),
   };
-  const timeoutMs = Math.ceil(PATIENCE.leastMs + PATIENCE.timesLive * durationMs);
+  const timeoutMs = Math.ceil(REQUEST_TIMEOUT.leastMs + REQUEST_TIMEOUT.timesLive * durationMs);
   return { method, path: path.slice(prefix?.length) || '/', headers, timeoutMs };
 }
 

@@ -4,7 +4,10 @@ import { type Outcome, ok } from '@idunn/kernel';
 import { type RehearsalAnswers, type ReplayDeps, replay, requestOf, sampleFor } from './replay.ts';
 import { notTried } from './verdict.ts';
 
-/** The time for a first try, from that of the last start. A build that never gets healthy is refused so much later. */
+/**
+ * The time limit of a rehearsal with requests, based on how long the last rehearsal took. A build that never gets
+ * healthy is rehearsed again without requests, so this limit delays its refusal.
+ */
 const FIRST_TRY = { leastMs: 3_000, timesLast: 3, assumedMs: 5_000 } as const;
 
 export interface ReplaysDeps {
@@ -14,10 +17,10 @@ export interface ReplaysDeps {
   readonly hidden: () => readonly string[];
 }
 
-/** The replays of one machine. What it remembers only saves time, so a restart of the daemon may lose it. */
+/** Runs the replays of one machine. Its caches only save time, so it is harmless that a restart loses them. */
 export class Replays {
   readonly #deps: ReplaysDeps;
-  /** By target, from a rehearsal until its replay. */
+  /** The responses from each target's rehearsal, kept until the replay judges them. */
   readonly #rehearsed = new Map<string, RehearsalAnswers & { readonly builds: unknown; readonly tookMs: number }>();
   /** By target, how long the last passed rehearsal took. */
   readonly #startMs = new Map<string, number>();
@@ -28,17 +31,21 @@ export class Replays {
     this.#deps = deps;
   }
 
-  /** The sandbox of a replay hides more than that of a rehearsal. So only a rehearsal without requests may refuse. */
+  /**
+   * Rehearses with the replay's requests first. The replay's sandbox hides more, and may itself make the start fail. So
+   * a failed start is rehearsed again without requests, and that result counts.
+   */
   rehearse: RehearseWithReplay = async (builds, rehearse, signal) => {
     const { target } = builds.candidate.plan;
     this.#rehearsed.delete(target);
-    // A fault of the replay stops no deployment. It recurs in the replay's own start, which reports it.
-    const first = await this.#tryWithRequests(builds, rehearse, signal).catch(() => null);
+    // An exception here must not stop the deployment. It recurs when the replay starts the build, and is reported then.
+    const withRequests = await this.#tryWithRequests(builds, rehearse, signal).catch(() => null);
     const isFinal =
-      first !== null && (first.ok || signal.aborted || first.refusal.code === 'migration-rehearsal-failed');
-    const passed = isFinal ? first : await rehearse();
+      withRequests !== null &&
+      (withRequests.ok || signal.aborted || withRequests.refusal.code === 'migration-rehearsal-failed');
+    const passed = isFinal ? withRequests : await rehearse();
     if (passed.ok) this.#startMs.set(target, passed.value.programMs ?? 0);
-    if (passed.ok && first?.ok === false) this.#unconfined.add(target);
+    if (passed.ok && withRequests?.ok === false) this.#unconfined.add(target);
     return passed;
   };
 
@@ -66,10 +73,10 @@ export class Replays {
 
   replay: ReplayPort = async (builds, ...rest) => {
     const { target } = builds.candidate.plan;
-    const [deps, kept] = [this.#deps.of(target), this.#rehearsed.get(target)];
+    const [deps, cached] = [this.#deps.of(target), this.#rehearsed.get(target)];
     this.#rehearsed.delete(target);
     if (deps === null) return ok(notTried('its binding cannot be read'));
-    const rehearsed = isDeepStrictEqual(kept?.builds, identityOf(builds)) ? kept : undefined;
+    const rehearsed = isDeepStrictEqual(cached?.builds, identityOf(builds)) ? cached : undefined;
     const begunMs = deps.clock.monotonicMs() - (rehearsed?.tookMs ?? 0);
     const verdict = await replay(deps, builds, ...rest, rehearsed);
     if (!verdict.ok) return verdict;
@@ -78,5 +85,8 @@ export class Replays {
   };
 }
 
-/** Without the migrations: a release command that changed nothing in the rehearsal is dropped before the replay. */
+/**
+ * Identifies the builds that cached responses belong to. It leaves out the migrations, because a release command that
+ * changed nothing in the rehearsal is dropped before the replay.
+ */
 const identityOf = ({ candidate, live }: ReplayedBuilds): unknown => [candidate.plan, candidate.release, live.release];

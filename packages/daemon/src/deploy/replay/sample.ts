@@ -21,7 +21,7 @@ const CUT_PATH = 1_024;
 const ID = /^\d+(?:\.\w+)?$|^\d+-|^[\da-f-]{8,}$/i;
 const ASSET = /\.(?:[cm]?js|css|map|png|jpe?g|gif|svg|webp|avif|ico|woff2?|ttf|mp[34]|webm|pdf)$/i;
 
-/** By host and path: the best visit of a page that was answered well, their number, and the time of the last. */
+/** The pages that were answered well, by host and path: the best visit, the number of visits and the latest time. */
 export type VisitedPages = Map<string, { visit: SampledRequest; count: number; lastMs: number }>;
 
 /** Adds the next part of an access log to `pages`. Keeping all records instead would cost more than reading them. */
@@ -29,8 +29,8 @@ export function countVisits(log: readonly AccessRecord[], pages: VisitedPages = 
   for (const visit of log.filter(wentWell)) {
     const key = `${visit.host}${visit.path}`;
     const page = pages.get(key) ?? { visit, count: 0 };
-    // A visitor who got the page says more than one who was sent to a login, or asked only for its head.
-    const best = worthOf(visit) >= worthOf(page.visit) ? visit : page.visit;
+    // Prefer a visit that got the page to a redirect, such as to a login, and a GET to a HEAD.
+    const best = visitScore(visit) >= visitScore(page.visit) ? visit : page.visit;
     pages.set(key, { visit: best, count: page.count + 1, lastMs: visit.atMs });
   }
   return pages;
@@ -40,9 +40,9 @@ export function countVisits(log: readonly AccessRecord[], pages: VisitedPages = 
 export function chooseSample(pages: VisitedPages, skipped: readonly string[]): readonly SampledRequest[] {
   const shaped = [...pages.values()]
     .filter(({ visit }) => !isSkipped(skipped, visit.path))
-    .toSorted((a, b) => worthOf(b.visit) - worthOf(a.visit) || b.count - a.count || b.lastMs - a.lastMs)
+    .toSorted((a, b) => visitScore(b.visit) - visitScore(a.visit) || b.count - a.count || b.lastMs - a.lastMs)
     .map(({ visit }) => ({ visit, shape: shapeOfPath(visit.path) }));
-  return inTurns(shaped, 0).slice(0, SAMPLE_LIMITS.requests);
+  return interleaveBranches(shaped, 0).slice(0, SAMPLE_LIMITS.requests);
 }
 
 /** Whether the log has all that is needed to send the request again. */
@@ -59,7 +59,7 @@ function wentWell(record: AccessRecord): record is SampledRequest {
 
 export const isRedirect = (status: number): boolean => status >= 300 && status < 400 && status !== 304;
 
-const worthOf = ({ status, method }: SampledRequest): number =>
+const visitScore = ({ status, method }: SampledRequest): number =>
   (isRedirect(status) ? 0 : 2) + (method === 'GET' ? 1 : 0);
 
 /** A `*` at the end of a pattern stands for any rest of the path. */
@@ -72,15 +72,15 @@ export const shapeOfPath = (path: string): readonly string[] => path.split('/', 
 const shapeOf = (segment: string): string =>
   ASSET.exec(segment)?.[0] ?? (ID.test(segment) || looksLikeToken(segment) ? '*' : segment);
 
-/** The branches of the tree of paths take turns at each level, so `/about` comes before the second post. */
-function inTurns(
+/** Interleaves the branches of the path tree at each level, so that `/about` comes before a blog's second post. */
+function interleaveBranches(
   pages: readonly { visit: SampledRequest; shape: readonly string[] }[],
   depth: number,
 ): readonly SampledRequest[] {
   const branches = [...Map.groupBy(pages, ({ shape }) => shape[depth])].map(([segment, below]) =>
     segment === undefined
       ? below.slice(0, SAMPLE_LIMITS.ofOneShape).map(({ visit }) => visit)
-      : inTurns(below, depth + 1),
+      : interleaveBranches(below, depth + 1),
   );
   const ranked = branches.flatMap((visits) =>
     visits.slice(0, SAMPLE_LIMITS.requests).map((visit, turn) => ({ visit, turn })),

@@ -37,7 +37,7 @@ export const lacksNetwork = ({ neededNetwork, status, output }: ReplayedPage): b
 /** Whether the old version must be asked for the page. */
 export const isSuspect = ({ fault, tries }: ReplayedPage): boolean => fault !== null && tries >= LEAST_TRIES;
 
-function findingOf({ visit, candidate, live }: PageComparison) {
+function classifyPage({ visit, candidate, live }: PageComparison) {
   const { fault, status, location, tries } = candidate;
   if (fault === null) {
     if (tries > 1) return 'flaky';
@@ -55,22 +55,23 @@ export function judgeReplay(
   comparisons: readonly PageComparison[],
   { target, stops, whyNoLive }: { readonly target: string; readonly stops: boolean; readonly whyNoLive?: string },
 ): Outcome<ReplaySummary> {
-  const found = Object.groupBy(comparisons, findingOf);
-  const { tried = [], flaky = [], turnedAway = [], alike = [], unsure = [], offline = [], broken = [] } = found;
-  const named = (pages: readonly PageComparison[]): string => {
+  const byFinding = Object.groupBy(comparisons, classifyPage);
+  const { tried = [], flaky = [], turnedAway = [], alike = [], unsure = [], offline = [], broken = [] } = byFinding;
+  const listPages = (pages: readonly PageComparison[]): string => {
     const more = pages.length > NAMED_PAGES ? [`and ${pages.length - NAMED_PAGES} more`] : [];
     return [...pages.slice(0, NAMED_PAGES).map(describe), ...more].join(', ');
   };
   const doubt = (pages: readonly PageComparison[], because: string): string[] =>
-    pages.length === 0 ? [] : [`On the copy, ${named(pages)}. ${because}`];
+    pages.length === 0 ? [] : [`On the copy, ${listPages(pages)}. ${because}`];
   const warnings = [
     ...doubt(offline, 'That may be only because a copy has no network. The live version needs none there.'),
     ...doubt(unsure, `The live version was not compared: ${whyNoLive ?? 'a replay is limited in time and pages'}.`),
   ];
+
   const count = tried.length + broken.length;
   const [first] = broken;
   if (first !== undefined) {
-    const reason = `On a copy, the new version fails where the live version works: ${named(broken)}.`;
+    const reason = `On a copy, the new version fails where the live version works: ${listPages(broken)}.`;
     const shown = broken.find(({ candidate }) => candidate.output.length > 0) ?? first;
     const paths = comparisons.map(({ visit }) => visit.path);
     const lastLines = shown.candidate.output.map(outputMask([shown.visit.path], paths));
@@ -78,7 +79,7 @@ export function judgeReplay(
     const hint = whereToFind(shown.visit, target);
     const suggested = new Set(broken.map(({ visit }) => patternFor(visit.path) ?? '/THE-PATH'));
     const skipped = [...suggested].slice(0, NAMED_PAGES);
-    const patterns = skipped.map((one) => JSON.stringify(one)).join(', ');
+    const patterns = skipped.map((pattern) => JSON.stringify(pattern)).join(', ');
     const remedy =
       `Fix the page and deploy again. To deploy anyway, add skip_paths = [${patterns}] ` +
       `under [rehearsal] in the binding of ${target}.${hint}`;
@@ -89,6 +90,7 @@ export function judgeReplay(
     const advice = `To stop such a deployment, set replay = "stop" under [rehearsal] in the binding.${hint}`;
     warnings.unshift([reason, ...lastLines.map((line) => `  | ${line.slice(0, 400)}`), advice].join('\n'));
   }
+
   const counted = (pages: readonly PageComparison[], what: string): string[] =>
     pages[0] ? [`${pages.length} ${what}`] : [];
   const others = [

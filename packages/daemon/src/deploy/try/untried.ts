@@ -11,8 +11,8 @@ export type WhyUntried = (
 ) => Promise<Outcome<never> | null>;
 
 /**
- * Refuses a service's first deployment while it has guesses that no trial has confirmed. The caller judges the
- * trial. It is refused before a transaction begins, so nothing is stored, and a new daemon asks for a new trial.
+ * Refuses a service's first deployment while it has guesses that no trial has confirmed. The caller judges the trial.
+ * The refusal comes before any transaction, so nothing is stored, and a restarted daemon asks for a new trial.
  */
 export function untriedGuard({ fleet, store }: DaemonContext, release: ReleaseService): WhyUntried {
   const tried = new Map<string, string>();
@@ -22,11 +22,12 @@ export function untriedGuard({ fleet, store }: DaemonContext, release: ReleaseSe
     // Skip a hand-written binding with a remote origin, so that its request does not wait for a fetch.
     const isSpared = /:\/\/|@/.test(origin) && !hasMark(bound?.document.text, 'generated');
     if (bound === undefined || isSpared || (await builtLast(store, target)) !== null) return null;
-    // Another environment has run this recipe, or a signer vouches for the commit.
+    // No trial is needed for a staging, whose recipe production has run, or for a commit that a signer vouches for.
     const { staging_of: production, source } = bound.binding;
     if (production !== undefined || source.selection === 'signed-authorization') return null;
     // On a restored server, only the recorded state shows that the service has been live.
     if ((await readRecord(store, 'target', target))?.state !== undefined) return null;
+
     if (triedCommit !== undefined) tried.set(target, triedCommit);
     const declared = await release.declare({ target, ...(ref !== null && { ref }) }, signal);
     const commit = declared.ok ? declared.value.guessedIn : undefined;

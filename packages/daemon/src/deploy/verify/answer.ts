@@ -24,8 +24,8 @@ export async function dossierAnswer(
     if (answer === 'late') return instead(`${plan.machine} has not answered in time`);
     return answer.ok ? answer.value : instead(answer.refusal.reason);
   };
-  const observe: WorkloadPort['observe'] = (...asked) => orElse(workload.observe(...asked), unknown);
-  const [whole, path, process] = await Promise.all([
+  const observe: WorkloadPort['observe'] = (...args) => orElse(workload.observe(...args), unknown);
+  const [fullRelease, path, process] = await Promise.all([
     orElse<Outcome<SealedRelease> | null>(hosts.withLists(plan, release), () => null),
     orElse(upkeep.releaseDirectory(plan.target, release.release), () => '?'),
     body === null ? null : processAnswer(body, { observe }, plan.launch.endpoint?.socket === true),
@@ -37,7 +37,7 @@ export async function dossierAnswer(
     directory: link === undefined || hosts.hasFilesHere(plan.machine) ? path : `${plan.machine}:${path}`,
     receipt: ready?.receipt ?? null,
     plan,
-    release: whole?.ok === true ? whole.value : release,
+    release: fullRelease?.ok === true ? fullRelease.value : release,
     process,
   };
 }
@@ -50,11 +50,11 @@ async function processAnswer(
   const main = mainProcess(handle.identity);
   if (main === null) return null;
   const { pid, startTime, controlGroup } = main;
-  const seen = await workload.observe(handle, release);
-  const runtime = seen.kind === 'seen' ? seen.value : null;
+  const observation = await workload.observe(handle, release);
+  const runtime = observation.kind === 'seen' ? observation.value : null;
   return {
-    observed: seen.kind,
-    because: seen.kind === 'unknown' ? seen.because : null,
+    observed: observation.kind,
+    because: observation.kind === 'unknown' ? observation.because : null,
     pid,
     startTime,
     controlGroup,

@@ -19,14 +19,14 @@ export function companionChecks(
     const sealed = sealedProgram({ ...plan, launch: companionLaunch(plan.launch, companion) }, release.artifacts);
     if (!sealed.ok) return { check, verdict: 'differs', detail: sealed.refusal.reason };
     const { executable, entry, argv, launchedArgv } = observed.value;
-    const others = [
+    const mismatches = [
       ...(executable === sealed.value.executableDigest ? [] : ['executable']),
       ...(entry?.digest === sealed.value.entry?.digest ? [] : ['entry']),
       ...(argv === launchedArgv ? [] : ['argv']),
     ];
     const who = process.pid === null ? companion.name : `pid ${process.pid}`;
-    return others.length === 0
+    return mismatches.length === 0
       ? { check, verdict: 'ok', detail: `${who}: executable, entry and argv are as sealed` }
-      : { check, verdict: 'differs', detail: `${who} has another ${others.join(' and ')}` };
+      : { check, verdict: 'differs', detail: `${who} has another ${mismatches.join(' and ')}` };
   });
 }

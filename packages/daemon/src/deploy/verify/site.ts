@@ -10,20 +10,23 @@ export async function siteChecks(
 ): Promise<AuditCheck[]> {
   const { directory: id, release, carried } = flip;
   const checked = await port.check({ id, plan, release }, signal);
-  const names = (check: string, { state, directory }: StaticView['linked']): AuditCheck => ({
+  const checkLeadsToRelease = (check: string, { state, directory }: StaticView['linked']): AuditCheck => ({
     check,
     verdict: state === 'unknown' ? 'unknown' : directory === id ? 'ok' : 'differs',
     detail: state === 'unknown' ? 'it cannot be read; see idunn status' : `it leads to ${directory ?? 'no release'}`,
   });
-  const seen = [names('link', view.linked), ...(view.served === null ? [] : [names('route', view.served)])];
+  const linkChecks = [
+    checkLeadsToRelease('link', view.linked),
+    ...(view.served === null ? [] : [checkLeadsToRelease('route', view.served)]),
+  ];
   if (!checked.ok) {
     const { code, reason } = checked.refusal;
     return [
       { check: 'directory', verdict: code === 'site-directory-altered' ? 'differs' : 'unknown', detail: reason },
-      ...seen,
+      ...linkChecks,
     ];
   }
   // The carried file is not part of the sealed release, so a change to its source is not a mismatch.
   const changed = checked.value.carry === carried ? '' : '; the site file has changed since, and idunn up carries it';
-  return [{ check: 'directory', verdict: 'ok', detail: `${id} holds the files of the build${changed}` }, ...seen];
+  return [{ check: 'directory', verdict: 'ok', detail: `${id} holds the files of the build${changed}` }, ...linkChecks];
 }

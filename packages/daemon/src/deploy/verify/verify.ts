@@ -38,7 +38,7 @@ export type Verifier = (
 /** Re-checks the admitted release, from the commit to the running process. It changes nothing. */
 export function createVerifier(parts: VerifierParts): Verifier {
   let running = 0;
-  return async (target, options, gone) => {
+  return async (target, options, clientGone) => {
     if (running >= AT_ONCE) {
       return refused(refusal('verify-busy', `${running} verifications are already running.`));
     }
@@ -46,7 +46,7 @@ export function createVerifier(parts: VerifierParts): Verifier {
     const limit = new AbortController();
     const stopLimit = parts.timers.after(LIMIT_MS, () => limit.abort());
     try {
-      return await verify(parts, target, options, AbortSignal.any([gone, limit.signal]));
+      return await verify(parts, target, options, AbortSignal.any([clientGone, limit.signal]));
     } finally {
       stopLimit();
       running -= 1;
@@ -78,8 +78,11 @@ async function verify(
   for (const { target: name } of await furtherRecords(parts.store, target)) {
     const further = await admittedDossier(parts.store, name);
     const replica = viewOfReplica(view, replicaIn(name));
-    const found = further === null ? [] : await hostChecks(parts, further, replica, signal, { skipsFiles: true });
-    checks.push(...found.map((one) => ({ ...one, check: checkOfReplica(replicaIn(name), one.check) })));
+    const replicaChecks =
+      further === null ? [] : await hostChecks(parts, further, replica, signal, { skipsFiles: true });
+    checks.push(
+      ...replicaChecks.map((result) => ({ ...result, check: checkOfReplica(replicaIn(name), result.check) })),
+    );
   }
   return ok({
     schema: 'idunn.verify/v1',
@@ -103,17 +106,17 @@ async function hostChecks(
   const { plan, record, body } = dossier;
   if (body === null) return [];
   const { upkeep, workload } = parts.drivers.hosts.on(plan.machine);
-  const asked = { plan, release: body.release, activation: body.document.activation, ...scope };
-  const [found, observed, observer] = await Promise.all([
-    upkeep.audit(plan.target, { ...asked, sealedAtMs: record.sealedAt.wallMs }, signal),
+  const auditRequest = { plan, release: body.release, activation: body.document.activation, ...scope };
+  const [audit, observed, observer] = await Promise.all([
+    upkeep.audit(plan.target, { ...auditRequest, sealedAtMs: record.sealedAt.wallMs }, signal),
     workload.observe(body.handle, body.release),
     parts.observerPublicKey(),
   ]);
   return [
-    ...found.checks,
-    ...runtimeChecks(dossier, observed, found.entryPlace),
-    ...companionChecks(dossier, found.companions),
-    ...authorityChecks(dossier, view, found),
+    ...audit.checks,
+    ...runtimeChecks(dossier, observed, audit.entryPlace),
+    ...companionChecks(dossier, audit.companions),
+    ...authorityChecks(dossier, view, audit),
     ...readyCheck(dossier, observer),
   ];
 }
@@ -145,15 +148,15 @@ async function verifySite(
   const plan = flip === null ? null : await readStaticPlan(store, flip.plan);
   if (flip === null || plan === null) return nothingToVerify(target);
   const { release, revision } = flip;
-  const made = await readRecord(store, 'transaction', flip.directory);
-  const sealedAtMs = (made?.since ?? flip.flippedAt).wallMs;
+  const deployment = await readRecord(store, 'transaction', flip.directory);
+  const sealedAtMs = (deployment?.since ?? flip.flippedAt).wallMs;
   const { upkeep, site } = drivers.hosts.on(plan.machine);
-  const found = await Promise.all([
+  const checkGroups = await Promise.all([
     source ? sourceChecks(plan, drivers.source, signal) : [],
     upkeep.audit(target, { plan, release, sealedAtMs }, signal).then(({ checks }) => checks),
     site === undefined ? [] : siteChecks(site, { flip, plan, view }, signal),
   ]);
-  const checks = found.flat();
+  const checks = checkGroups.flat();
   const about = { target, incarnation: `${target}@${release}`, release, revision };
   return ok({ schema: 'idunn.verify/v1', ...about, verdict: verdictOf(checks), checks });
 }

@@ -39,26 +39,33 @@ export async function blameVersion(
   { says, isOneClient }: Rise,
   signal: AbortSignal,
 ): Promise<Watch> {
-  const stays = (why: string): Watch => inState(watch, 'errors', `${says}. Idunn did not roll back, because ${why}`);
+  const withoutRollback = (why: string): Watch =>
+    inState(watch, 'errors', `${says}. Idunn did not roll back, because ${why}`);
   const good = lastGoodOf(watch, log);
-  if (good === null) return { ...stays('no earlier version is known to be good'), advice: { text: readAndFix(watch) } };
+  if (good === null)
+    return { ...withoutRollback('no earlier version is known to be good'), advice: { text: readAndFix(watch) } };
+
   const risen = log.comparison.risenGroups();
   const broken = log.comparison.failures().filter((request) => log.normal.get(pageOf(request)) !== undefined);
-  const before = await world.wayBack(good, signal);
-  // The advice depends on the trial too, so it runs even if automatic rollback is off.
-  const trial = needsTrial(before) ? await world.tryOldVersion(good, broken, signal) : PASSED;
-  // A trial takes a while, so everything else is read again after it.
+  const wayBeforeTrial = await world.wayBack(good, signal);
+  // The advice depends on how the old version does on a copy, so try it even if automatic rollback is off.
+  const trial = needsTrial(wayBeforeTrial) ? await world.tryOldVersion(good, broken, signal) : PASSED;
+  // Trying the old version takes a while, so read the way back again afterwards.
   const way = await world.wayBack(good, signal);
+
   const { revision } = watch.shown;
   const lastGood = { release: good.release, revision: good.revision };
   const blame: Blame = { revision, lastGood, risen, data: dataChangeOf(way), backup: backupBefore(way) };
   const why = whyNoRollback(way, trial, { isOneClient, isRollback: watch.isRollback === true });
-  if (why !== null) return { ...stays(why), blame, advice: adviceFor(watch, good, way, trial) };
+  if (why !== null) return { ...withoutRollback(why), blame, advice: adviceFor(watch, good, way, trial) };
   const previous = { ...lastGood, sinceMs: good.sinceMs, untilMs: good.untilMs ?? good.sinceMs };
   return { ...inState(watch, 'rolling-back', says), previous, blame, operationId: world.freshId() };
 }
 
-/** The last good version, live again since `sinceMs`, fails alike. Withdraws the blame, unless a migration ran. */
+/**
+ * Updates the watch when the last good version, live again since `sinceMs`, shows the same errors. That withdraws the
+ * blame from the newer version, unless a migration ran.
+ */
 export function afterSameErrors(watch: Watch, blame: Blame, sinceMs: number): Watch {
   const { lastGood, data, backup } = blame;
   const blamed = { ...watch, shown: { ...watch.shown, revision: blame.revision } };
@@ -71,7 +78,7 @@ export function afterSameErrors(watch: Watch, blame: Blame, sinceMs: number): Wa
   // Even without a migration, the commit may have written rows that break both versions.
   const unless = data === 'none' ? '' : ', unless it has damaged the data';
   const because = `${alike}. So the deployment of ${commit} did not cause the errors${unless}`;
-  // These errors are normal from now on, so the earlier versions are no longer a measure.
+  // These errors count as normal from now on, so drop the earlier versions from the comparison.
   const versions = [{ ...lastGood, transaction: watch.shown.transaction, sinceMs, verdict: 'good' } as const];
   return { ...inState(watch, 'not-judged', because), versions, blame: { ...blame, isWithdrawn: true } };
 }

@@ -21,11 +21,14 @@ export interface FailuresDeps {
   onFault(fault: unknown, target: string): void;
 }
 
-/** Remembers each target's failed deployment that no client followed, until one follows it or a deployment succeeds. */
+/**
+ * Remembers a target's failed deployment if no client was following it. The failure is forgotten once a client follows
+ * that transaction, or a later deployment succeeds.
+ */
 export class UnseenFailures {
   readonly #deps: FailuresDeps;
   readonly #records = new Map<string, FailureRecord>();
-  /** Cancels the grace of a target's failure. */
+  /** For each target whose failure is still within `FOLLOW_GRACE_MS`, the function that cancels that timer. */
   readonly #graces = new Map<string, () => void>();
   readonly #followers = new Set<{ readonly transaction: string }>();
   readonly #turns = new Turns();
@@ -52,8 +55,8 @@ export class UnseenFailures {
     this.#followers.add(follower);
     // Queue this, because the failure may still be on its way to the store.
     this.#inTurn(transaction, async () => {
-      const seen = [...this.#records.values()].find((one) => one.transaction === transaction);
-      if (seen !== undefined) await this.#keep(seen.target, null);
+      const failure = [...this.#records.values()].find((record) => record.transaction === transaction);
+      if (failure !== undefined) await this.#keep(failure.target, null);
     });
     return () => this.#followers.delete(follower);
   }
@@ -61,8 +64,9 @@ export class UnseenFailures {
   hear(event: EngineEvent): void {
     if (event.event !== 'outcome' || event.replica !== undefined) return;
     const { target, transaction, outcome, refusal } = event;
-    const isFollowed = [...this.#followers].some((one) => one.transaction === transaction);
+    const isFollowed = [...this.#followers].some((follower) => follower.transaction === transaction);
     const isUnseen = FAILED.has(outcome) && !isFollowed;
+    // Only two cases matter: a failure that nobody followed, and another outcome that may clear a stored failure.
     if (!isUnseen && (FAILED.has(outcome) || !this.#records.has(target))) return;
     this.#inTurn(target, async () => {
       const tx = await this.#deps.transaction(transaction);
@@ -71,15 +75,17 @@ export class UnseenFailures {
         if (isSettled && outcome !== 'cancelled') await this.#keep(target, null);
         return;
       }
+
       // The watch reports its own rollback.
       if (tx === null || !['deploy', 'rollback'].includes(tx.kind) || tx.actor === 'watch') return;
       const revision = await this.#deps.triedCommit?.(transaction);
       const commit = revision === undefined ? '' : ` of ${MARKS.commit}${revision.slice(0, 12)}`;
       const reason = withoutOutput(refusal?.reason ?? outcome).slice(0, REASON_CHARACTERS);
-      const last = refusal && errorLineOf(refusal)?.slice(0, REASON_CHARACTERS);
-      const printed = last ? MARKS.printed + last : '';
+      const errorLine = refusal && errorLineOf(refusal)?.slice(0, REASON_CHARACTERS);
+      const printed = errorLine ? MARKS.printed + errorLine : '';
       const what = tx.actor === TAGS_ACTOR ? `update to ${tx.reason}` : `deployment${commit} by ${tx.actor}`;
       const detail = `The ${what} failed (${transaction}): ${reason}${printed}`;
+
       // During the grace the incident of an earlier failure closes, so this failure gets its own notice.
       this.#graces.get(target)?.();
       const endGrace = (): void => {

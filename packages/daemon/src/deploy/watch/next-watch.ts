@@ -9,7 +9,11 @@ import { withNextVersion } from './versions.ts';
 type Store = Parameters<typeof readPlans>[0];
 
 /** Whether a deployment changed only domains or the password. A rollback keeps those, so this is not a new version. */
-const isOfDomains = async (store: Store, admission: Admission, before: Admission | undefined): Promise<boolean> =>
+const changesOnlyDomains = async (
+  store: Store,
+  admission: Admission,
+  before: Admission | undefined,
+): Promise<boolean> =>
   before !== undefined && differsOnlyInDomains(...Object.values(await readPlans(store, [admission, before])));
 
 /** Adds the versions that went live after the known ones. Some had no watch, such as that of an automatic rollback. */
@@ -19,6 +23,7 @@ export async function versionsNow(
   known: readonly ServedVersion[],
 ): Promise<readonly ServedVersion[]> {
   const admissions = admissionsOf(record);
+  // Admissions are newest first. If no version is known yet, take the live one and its predecessor.
   const isNew = ({ admittedAt, transaction }: Admission, at: number): boolean =>
     known[0] === undefined
       ? at < 2
@@ -28,13 +33,15 @@ export async function versionsNow(
     if (!isNew(admission, at) || admission.beforeMove) continue;
     const before = admissions[at + 1];
     if (before?.beforeMove) versions = [];
-    if (versions.length > 0 && (await isOfDomains(store, admission, before))) continue;
+    if (versions.length > 0 && (await changesOnlyDomains(store, admission, before))) continue;
+
     const { transaction, release, revision, imagesMark, admittedAt } = admission;
     const code = { revision, ...(imagesMark && { imagesMark }) };
     const tx = await readRecord(store, 'transaction', transaction);
     // The new version gets its first requests during the handover, a moment before its admission.
     const switchMs = (tx?.log.find(({ phase }) => phase === 'incumbent-fenced')?.at ?? admittedAt).wallMs;
     const next = { transaction, release, ...code, sinceMs: admittedAt.wallMs, verdict: 'unproven' } as const;
+
     // A restore with its code ends with an ordinary deployment. The versions that it skips no longer fit the data.
     const restoredMs = record.restoredAt?.wallMs ?? 0;
     const followsRestore = restoredMs > (versions[0]?.sinceMs ?? 0) && restoredMs <= admittedAt.wallMs;
@@ -48,14 +55,14 @@ export async function versionsNow(
 /** The watch of the first of these versions. `before` is the watch that it replaces. */
 export function nextWatch(
   target: string,
-  [own, ...earlier]: readonly [ServedVersion, ...ServedVersion[]],
+  [watched, ...earlier]: readonly [ServedVersion, ...ServedVersion[]],
   {
     before,
     watchMs,
     isRollback,
   }: { readonly before: Watch | null; readonly watchMs: number; readonly isRollback: boolean },
 ): Watch {
-  const { transaction, revision, sinceMs } = own;
+  const { transaction, revision, sinceMs } = watched;
   const [since = '', until = ''] = [0, watchMs].map((ms) => new Date(sinceMs + ms).toISOString());
   const [last] = earlier;
   const previous = last && {
@@ -73,7 +80,7 @@ export function nextWatch(
     ...(isRollback && { isRollback }),
     operationId: null,
     ...NO_FINDINGS,
-    versions: [own, ...earlier],
+    versions: [watched, ...earlier],
     earlierBlame: isRetry || (isRollback && before?.shown.state === 'errors') ? before.blame : null,
   };
 }

@@ -16,13 +16,13 @@ export type PageCounts = ReadonlyMap<string, ErrorCount>;
 
 /** The fewest requests from which a page is judged. */
 export const LEAST_OF_PAGE = 3;
-/** The log's status for a client that left. After this wait the page counts as hung. */
-const LEFT = { status: 499, afterMs: 10_000 } as const;
+/** The status that the log gives a request whose client left. If the client waited `afterMs`, the page hung. */
+const CLIENT_LEFT = { status: 499, afterMs: 10_000 } as const;
 
 export const pageOf = ({ method, path }: LoggedRequest): string => `${method} ${shapeOfPath(path).join('/')}`;
 
 export const isBad = ({ status, durationMs }: LoggedRequest): boolean =>
-  status >= 500 || (status === LEFT.status && durationMs >= LEFT.afterMs);
+  status >= 500 || (status === CLIENT_LEFT.status && durationMs >= CLIENT_LEFT.afterMs);
 
 /** Whether a request counts in the comparison. As in a rollout, a 4xx says nothing about the build. */
 export const isJudged = (request: LoggedRequest): boolean => request.status < 400 || isBad(request);
@@ -36,7 +36,7 @@ export function countPages(requests: readonly LoggedRequest[]): PageCounts {
   return new Map(pages.map(([page, all]) => [page, { bad: all.filter(isBad).length, of: all.length }]));
 }
 
-/** Adds an older version's counts where they agree with the newer ones, or where those are too few. */
+/** Adds an older version's counts for each page that has too few newer requests, or no errors in either version. */
 export function withOlderCounts(newer: PageCounts, older: PageCounts): PageCounts {
   const all = new Map(newer);
   for (const [page, count] of older) {

@@ -4,7 +4,10 @@ import { pause, type Timers, within } from '@idunn/kernel';
 import type { Headroom } from '@idunn/system';
 
 export const LOOK_MS = 10_000;
-/** When a disk is low. For a large disk only the share `always` counts, because a tenth of it is still plenty. */
+/**
+ * A disk is low below the smaller of `share` and `bytes`, because a tenth of a large disk is still plenty. Below the
+ * share `always`, any disk is low.
+ */
 const DISK = { share: 0.1, bytes: 5 * 1_024 ** 3, always: 0.05 } as const;
 const MEMORY_SHARE = 0.07;
 /** A shortage ends only with this much more room, so that an incident does not flap. */
@@ -38,37 +41,40 @@ export function shortagesOf({ disks, memory }: Headroom, code: Code, isLow: bool
 
 export interface ShortagesDeps {
   readonly timers: Timers;
-  /** Measures each machine, by the words that name it in an incident. */
+  /** A function that measures each machine, keyed by the machine's name in incidents. */
   machines(): ReadonlyMap<string, () => Promise<Headroom | null>>;
   report(causes: ReadonlyMap<IncidentCode, string>, unsure: ReadonlySet<IncidentCode>): void;
 }
 
 /** Reports disks and memory that are running out, until the signal aborts. */
 export async function watchShortages(deps: ShortagesDeps, signal: AbortSignal): Promise<void> {
-  const looks = { 'disk-low': 0, 'memory-low': 0 };
-  /** A hung disk must block one thread of the pool, not one more at each look. */
+  const lowLooksInRow = { 'disk-low': 0, 'memory-low': 0 };
+  /** Unfinished measurements are reused, so that a hung disk blocks one pool thread, and not one more at each look. */
   const pending = new Map<string, Promise<Headroom | null>>();
-  const last = new Map<string, Headroom>();
+  const lastHeadroom = new Map<string, Headroom>();
   for (; !signal.aborted; await pause(deps.timers, LOOK_MS, signal)) {
     const machines = deps.machines();
     const measuring = [...machines].map(async ([name, measure]) => {
-      const asked = pending.get(name) ?? measure().catch(() => null);
-      pending.set(name, asked);
-      const headroom = await within(deps.timers, LOOK_MS, asked);
+      const measurement = pending.get(name) ?? measure().catch(() => null);
+      pending.set(name, measurement);
+      const headroom = await within(deps.timers, LOOK_MS, measurement);
       if (headroom !== 'late') pending.delete(name);
-      // Silence does not end a shortage (I10).
-      if (headroom !== 'late' && headroom !== null) last.set(name, headroom);
+      // Keep the last measurement of a silent machine, because silence does not end a shortage (I10).
+      if (headroom !== 'late' && headroom !== null) lastHeadroom.set(name, headroom);
     });
     await Promise.all(measuring);
+
     const [causes, unsure] = [new Map<IncidentCode, string>(), new Set<IncidentCode>()];
     for (const code of CODES) {
-      const found = [...last].flatMap(([name, headroom]) =>
-        machines.has(name) ? shortagesOf(headroom, code, looks[code] > 0).map((text) => `On ${name}, ${text}`) : [],
+      const shortages = [...lastHeadroom].flatMap(([name, headroom]) =>
+        machines.has(name)
+          ? shortagesOf(headroom, code, lowLooksInRow[code] > 0).map((text) => `On ${name}, ${text}`)
+          : [],
       );
-      looks[code] = found.length === 0 ? 0 : looks[code] + 1;
-      if (looks[code] >= LOOKS[code]) causes.set(code, found.join('. '));
-      // The incident of an earlier daemon stays open meanwhile.
-      else if (looks[code] > 0) unsure.add(code);
+      lowLooksInRow[code] = shortages.length === 0 ? 0 : lowLooksInRow[code] + 1;
+      if (lowLooksInRow[code] >= LOOKS[code]) causes.set(code, shortages.join('. '));
+      // Until the shortage is confirmed, an incident that an earlier daemon opened stays open.
+      else if (lowLooksInRow[code] > 0) unsure.add(code);
     }
     if (!signal.aborted) deps.report(causes, unsure);
   }

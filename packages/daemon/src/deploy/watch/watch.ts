@@ -10,7 +10,7 @@ import type { Watch } from './record.ts';
 import { reviewRollback, rollBack } from './rollback.ts';
 import { CONFIRM_MS, inState, LOOK_MS, type Watched, withOwnVersion } from './watched.ts';
 
-/** Until there are this many errors, other clients may simply not have come yet. */
+/** With fewer errors than this from a single client, the watch waits: other clients may not have come yet. */
 const ONE_CLIENT_ERRORS = 10;
 /** If a daemon resumes a watch this long after its planned end, the deployment is no longer judged. */
 const LATE_MS = 60_000;
@@ -54,27 +54,30 @@ async function* observe(world: Watched, begun: Watch, signal: AbortSignal): Asyn
   if (clock.wallMs() > untilMs + LATE_MS && watch.shown.state === 'watching') {
     return yield* unjudged('no daemon ran at the end of the watch');
   }
+
   const log = await readLog(world, begun, sinceMs, signal);
   if (typeof log === 'string') return yield* unjudged(log);
   watch = { ...watch, versions: [...watch.versions.slice(0, 1), ...log.earlier] };
   if (!isDeepStrictEqual(watch, begun)) yield watch;
+
   const { comparison } = log;
   let suspected: { readonly says: string; readonly group: string; readonly atMs: number } | null = null;
   let endsMs = watch.shown.state === 'errors' ? clock.wallMs() + untilMs - sinceMs : untilMs;
   for (; !signal.aborted; await pause(timers, LOOK_MS, signal)) {
     if (log.lost !== null) return yield* unjudged(log.lost);
-    const [found, nowMs] = [comparison.judge(), clock.wallMs()];
+    const [verdict, nowMs] = [comparison.judge(), clock.wallMs()];
     const isWatching = watch.shown.state === 'watching';
-    if (found.kind === 'rise' && (isWatching || nowMs < untilMs) && watch.operationId === null) {
+    if (verdict.kind === 'rise' && (isWatching || nowMs < untilMs) && watch.operationId === null) {
       const cause = otherCause(await world.circumstances());
       if (cause !== null && isWatching) return yield* unjudged(`requests failed while ${cause}`);
-      const mayBeOthers = found.isOneClient && found.errors < ONE_CLIENT_ERRORS && nowMs < untilMs;
+      const awaitsOtherClients = verdict.isOneClient && verdict.errors < ONE_CLIENT_ERRORS && nowMs < untilMs;
+      // A first rise is only a suspicion. Count afresh, and act if there is still a rise after `CONFIRM_MS`.
       if (suspected === null && isWatching) {
-        suspected = { ...found, atMs: nowMs };
+        suspected = { ...verdict, atMs: nowMs };
         comparison.reset();
         world.suspect();
-      } else if (cause === null && nowMs >= (suspected?.atMs ?? 0) + CONFIRM_MS && !mayBeOthers) {
-        const next = await confirmed(world, watch, log, found, signal);
+      } else if (cause === null && nowMs >= (suspected?.atMs ?? 0) + CONFIRM_MS && !awaitsOtherClients) {
+        const next = await afterConfirmedRise(world, watch, log, verdict, signal);
         const { state } = next.shown;
         if (isWatching || state !== 'errors' || !isDeepStrictEqual(next.advice, watch.advice)) yield next;
         watch = next;
@@ -85,20 +88,22 @@ async function* observe(world: Watched, begun: Watch, signal: AbortSignal): Asyn
         if (state !== 'errors') return;
       }
     }
+
+    // The rest runs only at the end of a period. A watch in `errors` goes on for another period, until it recovers.
     if (nowMs < Math.max(endsMs, (suspected?.atMs ?? 0) + CONFIRM_MS)) continue;
     if (watch.shown.state === 'watching') {
-      const isGood = found.kind === 'no-rise' && (suspected === null || comparison.hasRecovered(suspected.group));
-      const doubt = suspected === null ? found.says : `${suspected.says}, but too few requests followed`;
-      return yield inState(watch, isGood ? 'passed' : 'not-judged', isGood ? found.says : doubt);
+      const isGood = verdict.kind === 'no-rise' && (suspected === null || comparison.hasRecovered(suspected.group));
+      const doubt = suspected === null ? verdict.says : `${suspected.says}, but too few requests followed`;
+      return yield inState(watch, isGood ? 'passed' : 'not-judged', isGood ? verdict.says : doubt);
     }
-    if (found.kind === 'no-rise' && endsMs > untilMs) return yield inState(watch, 'recovered', found.says);
-    if (found.kind !== 'too-few') comparison.reset();
+    if (verdict.kind === 'no-rise' && endsMs > untilMs) return yield inState(watch, 'recovered', verdict.says);
+    if (verdict.kind !== 'too-few') comparison.reset();
     endsMs = nowMs + untilMs - sinceMs;
   }
 }
 
 /** The watch after a confirmed rise. It is still `watching` if the old version fails those pages too. */
-async function confirmed(
+async function afterConfirmedRise(
   world: Watched,
   watch: Watch,
   log: FollowedLog,
@@ -107,7 +112,7 @@ async function confirmed(
 ): Promise<Watch> {
   const { shown, versions, earlierBlame } = watch;
   const { release = '', excused = [] } = versions[0] ?? {};
-  // A person has followed the advice to roll back.
+  // A person has rolled back as advised, and the same errors are back.
   if (earlierBlame?.lastGood.release === release && log.comparison.failsLike(earlierBlame.risen)) {
     return afterSameErrors(watch, earlierBlame, Date.parse(shown.since));
   }

@@ -18,7 +18,10 @@ import { isStillLive } from './still-live.ts';
 import { versionToRetain } from './versions.ts';
 import type { Watched } from './watched.ts';
 
-/** How long the watch alone reports a target's errors: after a first rise, and until the last of them are sampled. */
+/**
+ * How long a target's errors open no incident besides the watch's: after a first rise, and after a rollback, until the
+ * last errors have been sampled.
+ */
 const ACTS_MS = { suspected: 90_000, rolledBack: 15_000 } as const;
 
 export interface WatchesDeps {
@@ -36,7 +39,7 @@ export interface WatchesDeps {
 export class DeploymentWatches {
   readonly #deps: WatchesDeps;
   readonly #records = new Map<string, Watch>();
-  /** These two outlast a watch, which ends with the next `down` or deployment. */
+  /** The versions and the corrections outlast a watch, which ends with the next `down` or deployment. */
   readonly #versions = new Map<string, readonly ServedVersion[]>();
   readonly #corrections = new Map<string, string>();
   readonly #running = new Map<string, AbortController>();
@@ -51,9 +54,11 @@ export class DeploymentWatches {
   /** Call before the engine starts, because a deployment that it resumes must retain the last good release. */
   async load(): Promise<void> {
     const { store } = this.#deps;
-    const found = (await recordsOf(store, FINDINGS_KIND, null)).map(({ value }) => value as unknown as FindingsRecord);
-    for (const { target, findings } of found) this.#versions.set(target, findings.versions);
-    const byTransaction = new Map(found.map(({ transaction, findings }) => [transaction, findings]));
+    const findingsRecords = (await recordsOf(store, FINDINGS_KIND, null)).map(
+      ({ value }) => value as unknown as FindingsRecord,
+    );
+    for (const { target, findings } of findingsRecords) this.#versions.set(target, findings.versions);
+    const byTransaction = new Map(findingsRecords.map(({ transaction, findings }) => [transaction, findings]));
     for (const { value } of await recordsOf(store, WATCH_KIND, null)) {
       const record = value as unknown as WatchRecord;
       this.#remember({
@@ -112,13 +117,14 @@ export class DeploymentWatches {
 
   async #look(target: string): Promise<void> {
     if (this.#isStopped) return;
-    const known = this.#records.get(target) ?? null;
-    const due = await this.#due(target, known);
-    if (due !== known) {
+    const current = this.#records.get(target) ?? null;
+    const due = await this.#due(target, current);
+    if (due !== current) {
       this.#running.get(target)?.abort();
       this.#running.delete(target);
       await this.#keep(target, due);
     }
+
     if (due === null || this.#running.has(target) || this.#isStopped) return;
     const running = new AbortController();
     this.#running.set(target, running);
@@ -136,22 +142,23 @@ export class DeploymentWatches {
   }
 
   /** The record that the target should have now. */
-  async #due(target: string, known: Watch | null): Promise<Watch | null> {
+  async #due(target: string, current: Watch | null): Promise<Watch | null> {
     const { store } = this.#deps;
     const record = await readRecord(store, 'target', target);
-    // A new service may get the name of a removed one.
+    // Forget the versions of a removed service, because a new service may get its name.
     if (record === null || admissionsOf(record).length === 0) this.#versions.delete(target);
     const [latest] = record?.admitted ? admissionsOf(record) : [];
     if (record === null || latest === undefined) return null;
-    if (known !== null && (await isStillLive(store, record, known.shown.transaction))) return known;
+    if (current !== null && (await isStillLive(store, record, current.shown.transaction))) return current;
     const tx = await readRecord(store, 'transaction', latest.transaction);
-    if (tx !== null && tx.operation === known?.operationId) return known;
+    // The watch's own rollback starts no new watch.
+    if (tx !== null && tx.operation === current?.operationId) return current;
     const kind = tx?.request.kind;
     if (tx === null || (kind !== 'up' && kind !== 'rollback') || !this.#isRecent(record)) return null;
-    const [own, ...earlier] = await versionsNow(store, record, this.#versions.get(target) ?? []);
-    if (own?.transaction !== latest.transaction) return null;
+    const [newest, ...earlier] = await versionsNow(store, record, this.#versions.get(target) ?? []);
+    if (newest?.transaction !== latest.transaction) return null;
     const watchMs = this.#deps.durationMs(target);
-    return nextWatch(target, [own, ...earlier], { before: known, watchMs, isRollback: kind === 'rollback' });
+    return nextWatch(target, [newest, ...earlier], { before: current, watchMs, isRollback: kind === 'rollback' });
   }
 
   #isRecent(record: TargetRecord): boolean {

@@ -57,10 +57,10 @@ export function worldOf(
         .filter(({ subject, calmSince }) => !calmSince && [target, WHOLE_FLEET].includes(subject));
       const down = await storeDown().catch(messageOf);
       // The status comes first, so that a restore which ends in between shows in the record.
-      const now = await status();
+      const targetStatus = await status();
       const restoredMs = (await readRecord(store, 'target', target))?.restoredAt?.wallMs ?? 0;
-      const hadRestore = now?.transaction?.kind === 'restore' || restoredMs > Date.parse(shown.since);
-      return { ...now, incidents: open.map(({ code }) => code), storeDown: down, hadRestore };
+      const hadRestore = targetStatus?.transaction?.kind === 'restore' || restoredMs > Date.parse(shown.since);
+      return { ...targetStatus, incidents: open.map(({ code }) => code), storeDown: down, hadRestore };
     },
     wayBack: wayBackReader(context, api, watch),
     tryOldVersion(good, broken, signal) {
@@ -72,7 +72,7 @@ export function worldOf(
       trials.set(good.release, trial);
       return trial;
     },
-    // A machine that does not answer excuses no page.
+    // If the machine does not answer, no page counts as failing in the old version, so none is excused.
     askOldVersion: async (good, requests, signal) =>
       failingInOldVersion(await oldVersion(good), requests, signal).catch(() => []),
     async variableAdvice() {
@@ -80,16 +80,16 @@ export function worldOf(
       return undone && keepBackAdvice(target, undone);
     },
     async submit(command) {
-      const held = await store.get(keyOf('target', target));
-      const record = held?.value as unknown as TargetRecord | undefined;
+      const stored = await store.get(keyOf('target', target));
+      const record = stored?.value as unknown as TargetRecord | undefined;
       const isRepeat = (await readRecord(store, 'operation', command.operationId)) !== null;
       // An operator's command comes first. If it deploys or stops the service, this watch is withdrawn.
       const isFree = record?.queue.length === 0 && (await isStillLive(store, record, shown.transaction));
       if (!isRepeat && (!isFree || record.admitted === null)) return 'later';
       const checked = await checkCommand(api, command, ok('known'));
       if (!checked.ok) return checked.refusal.code === 'fleet-ending' ? 'later' : checked;
-      const taken = await engine.submit({ ...command, ifGeneration: held?.generation ?? 0 });
-      return !taken.ok && taken.refusal.code === 'intake-uncertain' ? 'later' : taken;
+      const receipt = await engine.submit({ ...command, ifGeneration: stored?.generation ?? 0 });
+      return !receipt.ok && receipt.refusal.code === 'intake-uncertain' ? 'later' : receipt;
     },
     transaction: (id) => engine.transaction(id),
     freshId: () => risingId(machine.ids, machine.clock, 'op'),

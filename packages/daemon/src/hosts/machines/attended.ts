@@ -16,22 +16,22 @@ export async function attendedElsewhere(
   engine: Pick<EngineApi, 'machineOf'>,
   only?: readonly string[],
 ): Promise<Record<string, TargetStatus['attended']>> {
-  const found: Record<string, TargetStatus['attended']> = {};
+  const readings: Record<string, TargetStatus['attended']> = {};
   const all = new Set(machines.entries().flatMap(({ signers }) => signers.map(({ target }) => target)));
   if (hosts.clusters.names().length > 0) for (const target of only ?? fleet.last.targets) all.add(target);
-  const asked = [...all].map(async (target) => {
+  const requests = [...all].map(async (target) => {
     const remote = only?.includes(target) === false ? null : hosts.on(engine.machineOf(target));
     if (remote?.link?.standing().kind !== 'attached') return;
     const programs = await within(machine.timers, PATIENCE_MS, remote.upkeep.attended(target)).catch(() => []);
-    if (programs !== 'late') found[target] = programs.map((one) => shownOf(one, machine.clock));
+    if (programs !== 'late') readings[target] = programs.map((program) => shownOf(program, machine.clock));
   });
-  await Promise.all(asked);
-  return found;
+  await Promise.all(requests);
+  return readings;
 }
 
 /**
- * Derived from the plan, so that it stays the same while the machine is silent. `null` if the plan has two users,
- * because only the agent knows which one is in use.
+ * The user that a service runs as. It comes from the plan, so that it stays the same while the machine is silent.
+ * `null` if the plan has two users, because only the agent knows which one is in use.
  */
 export function plannedUser(plan: Plan | undefined): NonNullable<TargetStatus['runsAs']> | null {
   const [user, second] = plan?.launch.identity?.users ?? [];

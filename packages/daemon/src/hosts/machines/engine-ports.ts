@@ -17,7 +17,7 @@ export function machinePorts(
   const { machine, machines, fleet, log } = context;
   const { hosts } = drivers;
   const keeper = new BackupKeeper(context, drivers);
-  const made = new Map<Host, MachinePorts>();
+  const portsByHost = new Map<Host, MachinePorts>();
   async function replaysOn(host: Host): Promise<Replays> {
     const { Replays } = await import('../../deploy/replay/replays.ts');
     return new Replays({
@@ -52,8 +52,8 @@ export function machinePorts(
   return {
     on(name) {
       const host = hosts.on(name);
-      const ports = made.get(host) ?? portsOf(host);
-      made.set(host, ports);
+      const ports = portsByHost.get(host) ?? portsOf(host);
+      portsByHost.set(host, ports);
       return ports;
     },
     machineOf(target) {

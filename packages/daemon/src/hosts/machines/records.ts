@@ -85,7 +85,7 @@ export class MachineRecords implements MachineRegistry {
 
   /** The signers of a target on all other machines, newest first. */
   signersOf(target: string): readonly Signer[] {
-    const all = this.entries().flatMap(({ signers }) => signers.filter((one) => one.target === target));
+    const all = this.entries().flatMap(({ signers }) => signers.filter((signer) => signer.target === target));
     return all.toSorted((a, b) => b.sinceMs - a.sinceMs);
   }
 
@@ -95,9 +95,10 @@ export class MachineRecords implements MachineRegistry {
    */
   async noteSigner(name: string, target: string, { keyId, publicKey }: Pick<Signer, 'keyId' | 'publicKey'>) {
     await this.change(name, (record) => {
-      const own = record?.signers.filter((one) => one.target === target) ?? [];
-      if (record === null || own.some((one) => one.keyId === keyId)) return null;
-      const kept = record.signers.filter((one) => own.indexOf(one) < SIGNERS_KEPT - 1);
+      const targetSigners = record?.signers.filter((signer) => signer.target === target) ?? [];
+      if (record === null || targetSigners.some((signer) => signer.keyId === keyId)) return null;
+      // The signers of other targets have the index -1, so they all stay.
+      const kept = record.signers.filter((signer) => targetSigners.indexOf(signer) < SIGNERS_KEPT - 1);
       return { ...record, signers: [{ target, keyId, publicKey, sinceMs: this.#wallMs() }, ...kept] };
     });
   }
@@ -105,20 +106,25 @@ export class MachineRecords implements MachineRegistry {
   /** Stops trusting the target's other signers on that machine. It keeps at least one, so `visitedBy` stays true. */
   async keepSigners(name: string, target: string, keyIds: readonly string[]): Promise<void> {
     await this.change(name, (record) => {
-      const kept = record?.signers.filter((one) => one.target !== target || keyIds.includes(one.keyId)) ?? [];
-      const isChange = kept.length !== record?.signers.length && kept.some((one) => one.target === target);
+      const kept = record?.signers.filter((signer) => signer.target !== target || keyIds.includes(signer.keyId)) ?? [];
+      const isChange = kept.length !== record?.signers.length && kept.some((signer) => signer.target === target);
       return record !== null && isChange ? { ...record, signers: kept } : null;
     });
   }
 
   /** The machines that a target has been planned for since it was last removed. */
   visitedBy(target: string): readonly string[] {
-    return this.entries().flatMap(({ name, signers }) => (signers.some((one) => one.target === target) ? [name] : []));
+    return this.entries().flatMap(({ name, signers }) =>
+      signers.some((signer) => signer.target === target) ? [name] : [],
+    );
   }
 
   async forget(target: string): Promise<void> {
     for (const name of this.visitedBy(target)) {
-      await this.change(name, (was) => was && { ...was, signers: was.signers.filter((one) => one.target !== target) });
+      await this.change(
+        name,
+        (record) => record && { ...record, signers: record.signers.filter((signer) => signer.target !== target) },
+      );
     }
   }
 }

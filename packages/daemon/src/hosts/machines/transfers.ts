@@ -36,27 +36,28 @@ export function transfersTo(context: DaemonContext, { source, builds }: UploadSo
   async function upload(plan: AnyPlan, signal: AbortSignal, progress: ReleaseProgress): Promise<Outcome<unknown>> {
     const { target, machine, source: facts } = plan;
     const { transfers } = remote;
-    // This fleet has exported a promoted build itself.
+    // This fleet exported a promoted build itself, so its own key is the builder's.
     const builders = plan.promoted
       ? [context.authority.record.publicKey]
       : (context.fleet.last.fleet.bindings.get(target)?.binding.source.builders ?? []);
     const build = builders.length === 0 ? null : namedBuild(plan);
-    const taken = build === null ? null : await builds.directoryOf(build);
+    const buildDirectory = build === null ? null : await builds.directoryOf(build);
     const [packCommit, files] = [await packerOf(context, source, plan), uploadsOf(plan)];
     // A project's build takes unchanged images from the last release, so the agent must learn which that is.
     const isProject = projectOf(plan.launch) !== null;
-    if (!isProject && packCommit === null && files.length === 0 && taken === null) return ok(null);
+    if (!isProject && packCommit === null && files.length === 0 && buildDirectory === null) return ok(null);
     if (transfers === undefined) return refused(tooOldFor(plan.machine, 'uploads'));
 
     const last = await builtLast(context.store, target);
     const served = last?.plan.machine === machine ? { plan: last.plan, release: last.release } : null;
-    const held = await transfers.prepare(plan, served);
-    if (!held.ok) return held;
-    const { commits, artifacts, hasBuild } = held.value;
+    const onAgent = await transfers.prepare(plan, served);
+    if (!onAgent.ok) return onAgent;
+    const { commits, artifacts, hasBuild } = onAgent.value;
     const send = (name: string, what: UploadKind, bytes: AsyncIterable<Uint8Array>) => {
       progress({ step: 'upload', text: `sending ${name} to ${machine}` });
       return transfers.upload(plan, what, bytes, signal);
     };
+
     if (packCommit !== null && commits[0] !== facts.commit) {
       const wanted = { target, commit: facts.commit, known: commits };
       const sent = await packCommit(
@@ -66,14 +67,16 @@ export function transfersTo(context: DaemonContext, { source, builds }: UploadSo
       );
       if (!sent.ok) return sent;
     }
+
     // If neither machine has a file, the agent takes it from the last release, or refuses.
     for (const { id, sha256, file } of files) {
       if (artifacts.includes(sha256) || !existsSync(file)) continue;
       const sent = await send(`the artifact ${id}`, { kind: 'artifact' }, fileChunks(file));
       if (!sent.ok) return sent;
     }
-    if (taken === null || hasBuild) return ok(null);
-    const packed = await packExport(taken);
+
+    if (buildDirectory === null || hasBuild) return ok(null);
+    const packed = await packExport(buildDirectory);
     if (!packed.ok) return packed;
     const { archive, ...documents } = packed.value;
     return send(`the build ${build}`, { kind: 'build', ...documents, builders }, archive);
@@ -81,8 +84,8 @@ export function transfersTo(context: DaemonContext, { source, builds }: UploadSo
 
   return {
     /** Sends what the plan needs, the agent lacks, and only the daemon has. It is safe to repeat. */
-    upload: (...asked: Parameters<typeof upload>) =>
-      orDiskRefusal(`Reading the uploads of ${asked[0].target}`, () => upload(...asked)),
+    upload: (...args: Parameters<typeof upload>) =>
+      orDiskRefusal(`Reading the uploads of ${args[0].target}`, () => upload(...args)),
     /** Deletes the daemon's copies of the uploaded files, once a release holds them. */
     async forget(plan: AnyPlan): Promise<void> {
       await forgetUploads(cache, plan);

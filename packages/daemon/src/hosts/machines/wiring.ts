@@ -26,7 +26,7 @@ const FRESH = {
 
 const hubCode = () => import('./hub.ts');
 const instant = (ms: number | null): string | null => (ms === null ? null : new Date(ms).toISOString());
-const not = (code: Code, reason: string, remedy?: string) =>
+const refuse = (code: Code, reason: string, remedy?: string) =>
   refused(refusal(code, reason, remedy === undefined ? {} : { remedy }));
 
 /** Implements `idunn machine` and the machine fields of a status. Never waits for a machine. */
@@ -38,58 +38,66 @@ export function machineParts(
 ): MachineParts {
   const { fleet, machines, store } = context;
   const { clock, ids } = context.machine;
-  const asked = (by: Requester, verb: string, body: { name: string; destroyed?: boolean }) => [
+  const historyEntries = (by: Requester, verb: string, body: { name: string; destroyed?: boolean }) => [
     askedEntry(by, { kind: `machine.${verb}`, subject: body.name, atMs: clock.wallMs(), body }),
   ];
 
   const isOn = (name: string, target: string): boolean => engine.machineOf(target) === name;
 
   function stateOf({ name, publicKey }: MachineRecord): TargetMachine {
-    const standing = agents.at(name)?.link.standing() ?? { kind: 'removed' };
-    if (standing.kind !== 'silent') return { name, state: standing.kind, silentSince: null };
+    const linkState = agents.at(name)?.link.standing() ?? { kind: 'removed' };
+    if (linkState.kind !== 'silent') return { name, state: linkState.kind, silentSince: null };
     if (publicKey === null) return { name, state: 'invited', silentSince: null };
-    return { name, state: 'silent', silentSince: instant(agents.running?.wallMsOf(standing.sinceMs) ?? null) };
+    return { name, state: 'silent', silentSince: instant(agents.running?.wallMsOf(linkState.sinceMs) ?? null) };
   }
 
   return {
     async add(name, by, publicKey) {
       const named = machineName.safeParse(name);
-      if (!named.success) return not('machine-name-invalid', `The name of ${named.error.issues[0]?.message}.`);
-      if (name === context.machine.name) return not('machine-name-invalid', `"${name}" is the daemon’s own machine.`);
-      const { fleet: now, faults } = await fleet.read();
+      if (!named.success) return refuse('machine-name-invalid', `The name of ${named.error.issues[0]?.message}.`);
+      if (name === context.machine.name)
+        return refuse('machine-name-invalid', `"${name}" is the daemon’s own machine.`);
+      const { fleet: currentFleet, faults } = await fleet.read();
       const fault = faults.find(({ file }) => file.endsWith('/fleet.toml'));
-      if (fault !== undefined) return not(fault.code, `${fault.file}:${fault.line}:${fault.column}: ${fault.message}.`);
-      if (clusters?.at(name)) return not('machine-name-invalid', `${name} is a cluster.`, 'Choose another name.');
-      if (now.machines === undefined)
-        return not('machines-not-configured', `${now.root}/fleet.toml has no [machines].`);
+      if (fault !== undefined)
+        return refuse(fault.code, `${fault.file}:${fault.line}:${fault.column}: ${fault.message}.`);
+      if (clusters?.at(name)) return refuse('machine-name-invalid', `${name} is a cluster.`, 'Choose another name.');
+      if (currentFleet.machines === undefined)
+        return refuse('machines-not-configured', `${currentFleet.root}/fleet.toml has no [machines].`);
+
       await agents.follow();
       const problem = agents.running?.listener.problem ?? null;
       if (problem !== null) return refused(problem);
       if (machines.entry(name) === null && machines.entries().length >= MACHINES_LIMIT) {
         const remedy = 'Give it the name of a machine that was removed with --destroyed.';
-        return not('machine-name-invalid', `The fleet has used ${MACHINES_LIMIT} names of machines.`, remedy);
+        return refuse('machine-name-invalid', `The fleet has used ${MACHINES_LIMIT} names of machines.`, remedy);
       }
+
       const { makeJoinCode, JOIN_CODE_MS, urlOf } = await hubCode();
       const { code, invitation } = makeJoinCode(ids, clock);
-      const invited = (was: MachineRecord | null): MachineRecord | null => {
-        if (was?.removed === null && was.publicKey !== null) {
-          // A code that counts as used by a member lets only that agent repeat its join.
-          return was.publicKey === publicKey ? { ...was, invitation: { ...invitation, usedBy: publicKey } } : null;
+      const invited = (existing: MachineRecord | null): MachineRecord | null => {
+        if (existing?.removed === null && existing.publicKey !== null) {
+          // The machine has joined already. Mark the new code as used by its key, so only that agent can join again.
+          return existing.publicKey === publicKey
+            ? { ...existing, invitation: { ...invitation, usedBy: publicKey } }
+            : null;
         }
         // I1: while the machine still has a target, it stays removed until the same agent joins again.
-        const isHeld = was?.removed?.destroyed === false && was.signers.some((one) => isOn(name, one.target));
-        if (isHeld) return { ...was, actor: by.actor, invitation };
-        const signers = was === null || was.removed?.destroyed === true ? [] : was.signers;
+        const stillHasTarget =
+          existing?.removed?.destroyed === false && existing.signers.some((signer) => isOn(name, signer.target));
+        if (stillHasTarget) return { ...existing, actor: by.actor, invitation };
+        const signers = existing === null || existing.removed?.destroyed === true ? [] : existing.signers;
         return { ...FRESH, name, actor: by.actor, invitation, signers };
       };
-      if (!(await machines.change(name, invited, asked(by, 'added', { name })))) {
+      if (!(await machines.change(name, invited, historyEntries(by, 'added', { name })))) {
         const remedy = `Choose another name. To let that machine join anew, first run idunn machine remove ${name}.`;
-        return not('machine-exists', `An agent has already joined as ${name}.`, remedy);
+        return refuse('machine-exists', `An agent has already joined as ${name}.`, remedy);
       }
+
       agents.at(name);
       agents.running?.hub.changed(name);
       const expiresAt = new Date(invitation.made.wallMs + JOIN_CODE_MS).toISOString();
-      return ok({ schema: 'idunn.machine-invitation/v1', name, url: urlOf(now.machines), code, expiresAt });
+      return ok({ schema: 'idunn.machine-invitation/v1', name, url: urlOf(currentFleet.machines), code, expiresAt });
     },
 
     async list() {
@@ -102,7 +110,7 @@ export function machineParts(
         ...machines.entries().flatMap(({ signers }) => signers.map((s) => s.target)),
       ];
       const targets = Map.groupBy([...new Set(known)].toSorted(), (target) => engine.machineOf(target));
-      const answerOf = (record: MachineRecord): MachineAnswer => {
+      const describeMachine = (record: MachineRecord): MachineAnswer => {
         const { name, greeting, invitation, removed } = record;
         const isOpen = invitation !== null && isOpenInvitation(invitation, clock);
         return {
@@ -126,7 +134,7 @@ export function machineParts(
         machines: machines
           .entries()
           .toSorted((a, b) => a.name.localeCompare(b.name))
-          .map(answerOf),
+          .map(describeMachine),
       };
     },
 
@@ -135,15 +143,16 @@ export function machineParts(
       const isCluster = Boolean(clusters?.at(name));
       if (isCluster && (clusters?.names().includes(name) || !wish.destroyed)) {
         const remedy = `Take [cluster.${name}] out of fleet.toml. If it is gone for good, repeat with --destroyed.`;
-        return not('machine-name-unknown', `${name} is a cluster, and has no agent.`, remedy);
+        return refuse('machine-name-unknown', `${name} is a cluster, and has no agent.`, remedy);
       }
       // A cluster gets a machine record only to remember that an operator has declared it destroyed.
       const record = machines.entry(name) ?? (isCluster ? { ...FRESH, name, actor: by.actor } : null);
       if (record === null)
-        return not('machine-name-unknown', `No machine with an agent is called ${name.slice(0, 63)}.`);
+        return refuse('machine-name-unknown', `No machine with an agent is called ${name.slice(0, 63)}.`);
       if (wish.destroyed && stateOf(record).state === 'attached') {
-        return not('machine-attached', `The agent of ${name} answers, so ${name} is not destroyed.`);
+        return refuse('machine-attached', `The agent of ${name} answers, so ${name} is not destroyed.`);
       }
+
       const targets = (await listRecords(store, 'target', null))
         .filter(
           ({ admitted, stranded, restart, draining, takenBy }) =>
@@ -151,11 +160,11 @@ export function machineParts(
         )
         .flatMap(({ target }) => (isOn(name, target) ? [target] : []));
       const destroyed = wish.destroyed || record.removed?.destroyed === true;
-      const removed = (was: MachineRecord | null): MachineRecord | null =>
-        was?.removed?.destroyed === destroyed && was.invitation === null
+      const removed = (existing: MachineRecord | null): MachineRecord | null =>
+        existing?.removed?.destroyed === destroyed && existing.invitation === null
           ? null
-          : { ...(was ?? record), actor: by.actor, invitation: null, removed: { destroyed } };
-      await machines.change(name, removed, asked(by, 'removed', { name, destroyed }));
+          : { ...(existing ?? record), actor: by.actor, invitation: null, removed: { destroyed } };
+      await machines.change(name, removed, historyEntries(by, 'removed', { name, destroyed }));
       agents.running?.hub.changed(name);
       clusters?.changed(name);
       return ok({ schema: 'idunn.machine-removal/v1', name, destroyed, targets });

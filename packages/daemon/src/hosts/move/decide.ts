@@ -23,12 +23,12 @@ export interface MoveStepFailure {
 
 export type MoveStepResult = ({ readonly ok: true } & MoveStepSuccess) | ({ readonly ok: false } & MoveStepFailure);
 
-const each = (kind: MoveStep['kind'], members: Members, machine: string): MoveStep[] =>
+const stepForEach = (kind: MoveStep['kind'], members: Members, machine: string): MoveStep[] =>
   members.map(({ target }) => ({ kind, target, machine }));
 const withData = (members: Members): Members => members.filter(({ hasData }) => hasData);
 const servers = (members: Members): Members => members.filter(({ isServer }) => isServer);
 const clients = (members: Members): Members => members.filter(({ isServer }) => !isServer);
-const stop = (members: Members, machine: string): MoveStep[] => each('stop', members.toReversed(), machine);
+const stop = (members: Members, machine: string): MoveStep[] => stepForEach('stop', members.toReversed(), machine);
 
 const send = (members: Members, source: string, machine: string): MoveStep[] =>
   source === machine ? [] : members.map(({ target }) => ({ kind: 'send', target, machine, source }));
@@ -40,7 +40,7 @@ const send = (members: Members, source: string, machine: string): MoveStep[] =>
 const leave = (members: Members, from: string, to: string): MoveStep[] => [
   ...[clients(members), servers(members)].flatMap((group) => [
     ...stop(group, from),
-    ...each('back-up', withData(group), from),
+    ...stepForEach('back-up', withData(group), from),
   ]),
   ...send(withData(members), from, to),
 ];
@@ -48,8 +48,8 @@ const leave = (members: Members, from: string, to: string): MoveStep[] => [
 /** The steps that restore and start on a machine. All data is in place before the first client starts. */
 const arrive = (members: Members, restored: Members, machine: string): MoveStep[] =>
   [servers, clients].flatMap((group) => [
-    ...each('restore', group(restored), machine),
-    ...each('start', group(members), machine),
+    ...stepForEach('restore', group(restored), machine),
+    ...stepForEach('start', group(members), machine),
   ]);
 
 /**
@@ -61,7 +61,7 @@ export function partsLeftDown(
   records: readonly Pick<TargetRecord, 'target' | 'down'>[],
   earlier: ServiceMoveRecord | undefined,
 ): string[] {
-  // An attempt that failed has itself stopped every member in the operator's name.
+  // A failed recovery has stopped every member in the operator's name. So a retry uses that recovery's list instead.
   const isRetry = earlier?.isRecovery === true && earlier.state === 'stuck';
   const stopped = isRetry
     ? earlier.members.flatMap(({ target, staysDown }) => (staysDown ? target : []))
@@ -74,7 +74,7 @@ export function stepsOf(
   move: Pick<ServiceMoveRecord, 'service' | 'members' | 'from' | 'to' | 'isRecovery'>,
 ): MoveStep[] {
   const { service: target, members, from, to } = move;
-  const prepare: MoveStep[] = [...each('build', members, to), { kind: 'check', target, machine: to }];
+  const prepare: MoveStep[] = [...stepForEach('build', members, to), { kind: 'check', target, machine: to }];
   const bind: MoveStep = { kind: 'bind', target, machine: to };
   if (!move.isRecovery) {
     const tidy: MoveStep = { kind: 'tidy', target, machine: from };
@@ -82,21 +82,22 @@ export function stepsOf(
   }
   const restored = members.filter(({ backups }) => MACHINE in backups);
   // A database server has no backup of its own. Its clients' backups fill it.
-  const empty = servers(members).filter((one) => !restored.includes(one));
-  const others = members.filter((one) => !empty.includes(one) && !one.staysDown);
-  const start = [...each('start-empty', empty, to), ...arrive(others, restored, to)];
+  const empty = servers(members).filter((member) => !restored.includes(member));
+  const others = members.filter((member) => !empty.includes(member) && !member.staysDown);
+  const start = [...stepForEach('start-empty', empty, to), ...arrive(others, restored, to)];
   return [...prepare, ...send(restored, MACHINE, to), ...stop(members, from), bind, ...start];
 }
 
 function stepsBack(move: ServiceMoveRecord, failure: MoveStepFailure): MoveStep[] {
   const { service: target, members, from, to, steps, position } = move;
   const begun = steps.slice(0, position + 1);
-  const having = (kind: MoveStep['kind'], among: readonly MoveStep[]): Members =>
-    members.filter((one) => among.some((step) => step.kind === kind && step.target === one.target));
-  if (having('bind', begun).length === 0) return arrive(having('stop', begun), [], from);
+  const membersWithStep = (kind: MoveStep['kind'], among: readonly MoveStep[]): Members =>
+    members.filter((member) => among.some((step) => step.kind === kind && step.target === member.target));
+  // Before `bind`, the app still belongs to the old machine, so it is enough to start what was stopped.
+  if (membersWithStep('bind', begun).length === 0) return arrive(membersWithStep('stop', begun), [], from);
 
-  const started = clients(having('start', failure.mayHaveWritten ? begun : begun.slice(0, -1)));
-  const arrived = members.filter((one) => failure.arrived.includes(one.target));
+  const started = clients(membersWithStep('start', failure.mayHaveWritten ? begun : begun.slice(0, -1)));
+  const arrived = members.filter((member) => failure.arrived.includes(member.target));
   // A client may have acknowledged writes on the new machine, so the data comes back from there (P6).
   const bringsData = started.length > 0 && !failure.isDestinationDestroyed;
   return [
@@ -117,10 +118,10 @@ export function withIntent(move: ServiceMoveRecord, operationId: string, now: st
 export function withResult(move: ServiceMoveRecord, step: MoveStep, result: MoveStepResult): ServiceMoveRecord {
   if (result.ok) {
     const { file, notes = [] } = result;
-    const members = move.members.map((one) =>
-      file !== undefined && one.target === step.target
-        ? { ...one, backups: { ...one.backups, [step.machine]: file }, departure: one.departure ?? file }
-        : one,
+    const members = move.members.map((member) =>
+      file !== undefined && member.target === step.target
+        ? { ...member, backups: { ...member.backups, [step.machine]: file }, departure: member.departure ?? file }
+        : member,
     );
     return advanced({ ...move, members, notes: [...move.notes, ...notes] });
   }
@@ -134,9 +135,10 @@ export function withResult(move: ServiceMoveRecord, step: MoveStep, result: Move
 }
 
 function turnedBack(move: ServiceMoveRecord, result: MoveStepFailure): ServiceMoveRecord {
-  // An interrupted way back may have brought the newer data of only some members.
-  const members = move.members.map((one) =>
-    one.departure === null ? one : { ...one, backups: { ...one.backups, [move.from]: one.departure } },
+  // An interrupted return may have brought back newer data for only some members. So reset every member to the backup
+  // with which it left.
+  const members = move.members.map((member) =>
+    member.departure === null ? member : { ...member, backups: { ...member.backups, [move.from]: member.departure } },
   );
   const hasStarted = move.steps.slice(0, move.position + 1).some(({ kind }) => kind === 'start');
   const lost = `${move.to} was destroyed. If ${move.service} took any write there, that write is LOST.`;

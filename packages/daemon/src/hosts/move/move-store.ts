@@ -46,7 +46,9 @@ export class MoveStore {
 
   /** The move that is under way for this app or part. */
   of(target: string): ServiceMoveRecord | undefined {
-    return this.records.all().find((move) => isUnderWay(move) && move.members.some((one) => one.target === target));
+    return this.records
+      .all()
+      .find((move) => isUnderWay(move) && move.members.some((member) => member.target === target));
   }
 
   /**
@@ -70,8 +72,8 @@ export class MoveStore {
   }
 
   /**
-   * The data version of a moving service. The move does not change it, but a restore that keeps a database cannot tell
-   * it.
+   * The data version of a moving service, from the records. A move does not change the version, but a restore that
+   * keeps the database cannot determine it.
    */
   async dataVersion(target: string): Promise<ReturnType<typeof backupVersionOf>> {
     const records = this.of(target)?.isRecovery === false && (await readDataRecords(this.#context.store, target));
@@ -82,11 +84,13 @@ export class MoveStore {
   async callOff(target: string, actor: string): Promise<void> {
     const service = this.of(target)?.service;
     if (service === undefined) return;
-    const move = await this.records.update(service, (now) => (now && isPreparing(now) ? calledOff(now, actor) : now));
+    const move = await this.records.update(service, (current) =>
+      current && isPreparing(current) ? calledOff(current, actor) : current,
+    );
     if (move?.state === 'returned') this.runs.get(service)?.abort();
   }
 
-  /** An engine that refuses commands for a moving app. A start after its backup would lose writes. */
+  /** Wraps the engine to refuse other commands for a moving app. A start after the move's backup would lose writes. */
   guard(engine: EngineApi): EngineApi {
     const submit: EngineApi['submit'] = (command) => {
       if (!('target' in command)) return engine.submit(command);

@@ -4,7 +4,7 @@ import { recordFor } from '../../apps/domains/dns.ts';
 import type { MoveMember, ServiceMoveRecord } from './record.ts';
 import { shownName } from './view.ts';
 
-/** `addresses` are those of the new machine. */
+/** Tells the operator how to send visitors to the new machine, whose addresses are `addresses`. */
 export function visitorNotes(
   move: Pick<ServiceMoveRecord, 'service' | 'to' | 'isRecovery'>,
   plans: readonly AnyPlan[],

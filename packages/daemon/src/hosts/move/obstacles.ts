@@ -21,8 +21,8 @@ export async function whyNotMovable(deps: ServiceMoveDeps, move: ServiceMoveReco
   }
   if (move.from === move.to && !move.isRecovery) return null;
   for (const machine of move.isRecovery ? [move.to] : [move.from, move.to]) {
-    const standing = deps.drivers.hosts.on(machine).link?.standing();
-    if (standing !== undefined && standing.kind !== 'attached') return refused(notAttached(machine));
+    const linkState = deps.drivers.hosts.on(machine).link?.standing();
+    if (linkState !== undefined && linkState.kind !== 'attached') return refused(notAttached(machine));
   }
   return (await whyFrozen(deps, move.members)) ?? (move.isRecovery ? null : whyNeeded(deps, move));
 }
@@ -43,13 +43,14 @@ async function whyMemberStays(
     if (member.hasData && !member.isServer && !(MACHINE in member.backups))
       return notMovable(`${target} keeps data, and no backup of it was given.`, `Name one, or remove ${target}.`);
     const isOff = context.machines.entry(record?.machine ?? '')?.removed?.destroyed === true;
-    // An earlier attempt may have started the servers. Only their clients write to them.
+    // A running server is no obstacle: an earlier attempt may have started it, and only its clients write to it.
     if (record === null || onDuty(record) === null || isOff || member.isServer || !member.hasData) return null;
     return notMovable(
       `${target} may still run, and have newer data than its backup.`,
       `Run idunn down ${target} first.`,
     );
   }
+
   if (record !== null && record.queue.length > 0)
     return notMovable(
       `Another command is at work on ${target}.`,
@@ -76,10 +77,10 @@ async function whyNeeded(
   { context, engine }: ServiceMoveDeps,
   { service, members }: ServiceMoveRecord,
 ): Promise<Obstacle> {
-  const moves = (target: string | null): boolean => members.some((one) => one.target === target);
-  for (const { target, plan } of engine.serving().filter((one) => !moves(one.target))) {
+  const isMoving = (target: string | null): boolean => members.some((member) => member.target === target);
+  for (const { target, plan } of engine.serving().filter((serving) => !isMoving(serving.target))) {
     const needs = (await readServicePlan(context.store, plan))?.graph?.dependencies ?? [];
-    const used = needs.find(({ provider, address }) => moves(provider) && address !== undefined);
+    const used = needs.find(({ provider, address }) => isMoving(provider) && address !== undefined);
     if (used === undefined) continue;
     const remedy = `To move it too, write part_of = "${service}" in its binding. Or take it down first.`;
     return notMovable(`${target} uses ${used.provider}, and would lose it.`, remedy);

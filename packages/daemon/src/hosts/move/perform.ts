@@ -28,12 +28,12 @@ export function performStep(work: MoveWork, operationId: string): Promise<MoveSt
   const { move, step } = work;
   const common = { ...move.by, target: step.target, operationId };
   const { ref, keepsDatabase } = memberOf(move, step.target);
-  const kept = keepsDatabase && { keepsDatabase };
+  const databaseOption = keepsDatabase && { keepsDatabase };
   switch (step.kind) {
     case 'stop':
       return runCommand(work, { ...common, kind: 'down' });
     case 'restore':
-      return runCommand(work, { ...common, ...kept, kind: 'restore', file: backupOn(work, step.machine) });
+      return runCommand(work, { ...common, ...databaseOption, kind: 'restore', file: backupOn(work, step.machine) });
     case 'start':
       return runCommand(work, { ...common, kind: 'up', ref });
     case 'start-empty':
@@ -60,8 +60,9 @@ async function runCommand(work: MoveWork, command: Command): Promise<MoveStepRes
       progress(isSilent ? notAttached(step.machine).reason : (stage ?? null));
     }),
   );
+
   const receipt = await engine.submit(command);
-  // The command may be stored, so the step must be repeated.
+  // The command may have been stored. Throw, so that the step is repeated instead of counted as failed.
   if (!receipt.ok && receipt.refusal.code === 'intake-uncertain') throw new Error(receipt.refusal.reason);
   if (!receipt.ok) return failure(work, receipt.refusal, receipt.refusal.code === 'operation-unknown');
   const result = await resultOf(engine, receipt.value.transaction);
@@ -82,15 +83,15 @@ async function runEffect(
   let silentSinceMs: number | undefined;
   for (;;) {
     signal.throwIfAborted();
-    const done = await effect(work).catch((fault: unknown) =>
+    const outcome = await effect(work).catch((fault: unknown) =>
       refused(refusalOfAgent(fault) ?? refusal('daemon-failed', messageOf(fault))),
     );
-    if (done.ok) return { ok: true, ...done.value };
+    if (outcome.ok) return { ok: true, ...outcome.value };
     silentSinceMs ??= clock.monotonicMs();
     const isGone = isDestroyed(work, move.to) || (!move.isRecovery && isDestroyed(work, move.from));
-    const waits = done.refusal.code === 'agent-silent' && !isGone && clock.monotonicMs() - silentSinceMs < limitMs;
-    if (!waits) return failure(work, done.refusal, false);
-    progress(done.refusal.reason);
+    const waits = outcome.refusal.code === 'agent-silent' && !isGone && clock.monotonicMs() - silentSinceMs < limitMs;
+    if (!waits) return failure(work, outcome.refusal, false);
+    progress(outcome.refusal.reason);
     await pause(timers, RETRY_MS, signal);
   }
 }
@@ -101,7 +102,7 @@ const isDestroyed = ({ context }: MoveWork, machine: string): boolean =>
 async function failure(work: MoveWork, why: Refusal, mayHaveWritten: boolean): Promise<MoveStepResult> {
   const { context, move } = work;
   const records = await Promise.all(move.members.map(({ target }) => readRecord(context.store, 'target', target)));
-  const arrived = records.flatMap((one) => (one?.machine === move.to ? one.target : []));
+  const arrived = records.flatMap((record) => (record?.machine === move.to ? record.target : []));
   const isDestinationDestroyed = isDestroyed(work, move.to);
   return { ok: false, refusal: why as RefusalAnswer, mayHaveWritten, arrived, isDestinationDestroyed };
 }

@@ -24,6 +24,7 @@ export async function build(work: MoveWork): Promise<Outcome<MoveStepSuccess>> {
   const binding = fleet.value.bindings.get(target)?.binding;
   const prepared = binding && machine === MACHINE ? await prepareOwnMachine(work, binding) : ok(null);
   if (!prepared.ok) return prepared;
+
   const choices = binding?.compose ? await imagesOfProject(work) : ok({});
   if (!choices.ok) return choices;
   const onInstall = (): void => work.progress('installing its programs');
@@ -35,6 +36,7 @@ export async function build(work: MoveWork): Promise<Outcome<MoveStepSuccess>> {
   const { plan } = planned.value;
   const incomplete = awaitsCarriedBuild(plan) ? null : whyIncomplete(plan);
   if (incomplete !== null) return refused(incomplete);
+
   work.progress(null);
   // Every reader of the status sees a move's progress, so the build's output is left out. A failure quotes it.
   const sealed = await drivers.hosts.on(machine).release.seal(plan, signal, () => {});
@@ -70,15 +72,16 @@ async function imagesOfProject({
   };
   const given = memberOf(move, target).backups[MACHINE];
   if (given !== undefined) return choicesOf(await manifestAt(given));
+
   const keeper = new BackupKeeper(context, drivers, engine);
   const live = await keeper.servedPlan(target);
   if (!live?.state) return ok({});
   const listed = await keeper.listTaken(target, keeper.settingsOf(target));
   if (!listed.ok) return listed;
-  const known = listed.value.backups.find(
+  const matching = listed.value.backups.find(
     ({ manifest }) => manifest.revision === codeVersionOfPlan(live) && pulledImages(manifest).images !== undefined,
   );
-  const backup = known ? ok(known) : await keeper.take({ target, kind: 'manual', by: move.by }, signal);
+  const backup = matching ? ok(matching) : await keeper.take({ target, kind: 'manual', by: move.by }, signal);
   return backup.ok ? choicesOf(backup.value.manifest) : backup;
 }
 

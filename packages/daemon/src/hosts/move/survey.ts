@@ -30,24 +30,27 @@ export async function surveyMove(
   const app = bindings.get(service)?.binding.part_of;
   if (app !== undefined && parts?.has(app) === true)
     return notMovable(`${service} is a part of ${app}, and moves with it.`, `Run idunn move ${app} ${shownName(to)}.`);
+
   const surveyed: Surveyed[] = [];
   for (const target of [...(parts?.get(service) ?? []).map((part) => part.target), service]) {
     const bound = bindings.get(target);
     if (bound === undefined) return refused(refusal('target-not-bound', `No valid binding names ${target}.`));
-    const one = await surveyMember(deps, bound, backups);
-    if (!one.ok) return one;
-    surveyed.push(one.value);
+    const survey = await surveyMember(deps, bound, backups);
+    if (!survey.ok) return survey;
+    surveyed.push(survey.value);
   }
+
   const ordered = providersFirst(surveyed);
   const records = await listRecords(context.store, 'target', null);
   const down = backups ? partsLeftDown({ service, members: ordered }, records, drivers.moves.records.get(service)) : [];
   const members = ordered.map(
-    (one): MoveMember => ({
-      ...one,
-      ...scheduleToKeep(reading.value.fleet, one.target),
-      ...(down.includes(one.target) && { staysDown: true as const }),
+    (member): MoveMember => ({
+      ...member,
+      ...scheduleToKeep(reading.value.fleet, member.target),
+      ...(down.includes(member.target) && { staysDown: true as const }),
     }),
   );
+
   const desired = await Promise.all(members.map(({ target }) => readRecord(context.store, 'desired', target)));
   const course = { service, from: engine.machineOf(service), to, members, isRecovery: backups !== undefined };
   const plans = surveyed.flatMap(({ plan }) => plan ?? []);
@@ -65,7 +68,7 @@ export async function surveyMove(
     steps: stepsOf(course),
     position: 0,
     operationId: null,
-    operations: desired.flatMap((one) => one?.operation ?? []),
+    operations: desired.flatMap((record) => record?.operation ?? []),
     takenAt: null,
     visitors: visitorNotes(course, plans, addresses),
     notes: course.isRecovery ? [] : [...leftBehind(course.from, plans), ...scheduleNotes(members)],
@@ -82,8 +85,10 @@ async function surveyMember(
   const backup = backups?.[target];
   const keepsDatabase = await findsItsDatabase(context, binding, backups !== undefined);
   if (!keepsDatabase.ok) return keepsDatabase;
-  // The engine has forgotten the live release if an earlier attempt got as far as the restore.
-  const earlier = drivers.moves.records.get(binding.part_of ?? target)?.members.find((one) => one.target === target);
+  // Fall back to an earlier attempt's record: if that got as far as the restore, the engine forgot the live release.
+  const earlier = drivers.moves.records
+    .get(binding.part_of ?? target)
+    ?.members.find((candidate) => candidate.target === target);
   const record = await readRecord(store, 'target', target);
   const served = record && (lastServed(record) ?? flipsOf(record)[0] ?? earlier?.live);
   const plan = (served && (await readRecord(store, 'plan', served.plan))?.plan) ?? null;
@@ -109,12 +114,12 @@ async function surveyMember(
 
 function providersFirst(surveyed: readonly Surveyed[]): MoveMember[] {
   const seen = new Set<Surveyed>();
-  function withProviders(one: Surveyed): MoveMember[] {
-    if (seen.has(one)) return [];
-    seen.add(one);
-    const needs = one.plan === null || isStaticPlan(one.plan) ? [] : (one.plan.graph?.dependencies ?? []);
+  function withProviders(entry: Surveyed): MoveMember[] {
+    if (seen.has(entry)) return [];
+    seen.add(entry);
+    const needs = entry.plan === null || isStaticPlan(entry.plan) ? [] : (entry.plan.graph?.dependencies ?? []);
     const providers = needs.flatMap(({ kind, provider }) => (kind === 'optional' ? [] : [provider]));
-    return [...surveyed.filter(({ member }) => providers.includes(member.target)).flatMap(withProviders), one.member];
+    return [...surveyed.filter(({ member }) => providers.includes(member.target)).flatMap(withProviders), entry.member];
   }
   return [...surveyed.filter(({ member }) => member.isServer), ...surveyed].flatMap(withProviders);
 }

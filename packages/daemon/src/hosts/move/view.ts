@@ -27,7 +27,7 @@ function stepText({ kind, target, machine }: MoveStep): string {
 
 /** What an operator would do in place of a step. */
 function byHand({ members }: ServiceMoveRecord, { kind, target, machine, source = '' }: MoveStep): string[] {
-  const { ref, backups } = members.find((one) => one.target === target) ?? {};
+  const { ref, backups } = members.find((member) => member.target === target) ?? {};
   switch (kind) {
     case 'stop':
       return [`idunn down ${target}`];
@@ -36,7 +36,7 @@ function byHand({ members }: ServiceMoveRecord, { kind, target, machine, source 
     case 'send':
       return [`copy the newest backup of ${target} from ${shownName(source)} to ${shownName(machine)}`];
     case 'bind':
-      return [`write node = "${machine}" in the binding of ${members.map((one) => one.target).join(', ')}`];
+      return [`write node = "${machine}" in the binding of ${members.map((member) => member.target).join(', ')}`];
     case 'restore':
       return [`idunn restore ${target} --from ${backups?.[machine] ?? 'THAT-BACKUP'}`];
     case 'start':
@@ -49,14 +49,16 @@ function byHand({ members }: ServiceMoveRecord, { kind, target, machine, source 
 function refusalOf(move: ServiceMoveRecord): RefusalAnswer | null {
   const [first = null, second] = move.failures;
   if (first === null || second === undefined || second.code === 'service-not-movable') return second ?? first;
-  const left = move.steps.slice(move.position);
+  const remainingSteps = move.steps.slice(move.position);
   // A backup that is still to be sent replaces the one that the record names.
-  const members = move.members.map((one) =>
-    left.some(({ kind, target }) => kind === 'send' && target === one.target) ? { ...one, backups: {} } : one,
+  const members = move.members.map((member) =>
+    remainingSteps.some(({ kind, target }) => kind === 'send' && target === member.target)
+      ? { ...member, backups: {} }
+      : member,
   );
-  const steps = left.flatMap((step) => byHand({ ...move, members }, step));
+  const steps = remainingSteps.flatMap((step) => byHand({ ...move, members }, step));
   const departures = move.members.flatMap(({ departure }) => departure ?? []);
-  if (left.some(({ kind }) => kind === 'send'))
+  if (remainingSteps.some(({ kind }) => kind === 'send'))
     steps.push(`To give up any write on ${shownName(move.to)}, copy nothing, and restore ${departures.join(', ')}.`);
   return {
     ...second,

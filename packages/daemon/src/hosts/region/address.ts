@@ -2,7 +2,7 @@ import { BlockList } from 'node:net';
 import type { NetworkInterfaceInfo } from 'node:os';
 import { isPrivateAddress, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 
-/** The bridges of containers and virtual machines have the same addresses on every server, and lead to no other. */
+/** Matches bridges of containers and virtual machines. Their addresses repeat on every server, and reach no other. */
 const LOCAL_BRIDGE = /^(?:docker|br-[0-9a-f]{12}$|podman|cni|virbr|lx[cd]br|incusbr|flannel|nomad)/;
 const LINK_LOCAL = /^(?:fe80:|169\.254\.)/;
 
@@ -16,8 +16,9 @@ export function findAddress(interfaces: NodeJS.Dict<readonly Assigned[]>, peer?:
   const usable = Object.entries(interfaces)
     .flatMap(([name, assigned = []]) => (LOCAL_BRIDGE.test(name) ? [] : assigned))
     .filter(({ internal, address }) => !internal && isPrivateAddress(address) && !LINK_LOCAL.test(address));
-  const near = usable.filter((one) => peer !== undefined && isInNetwork(one, peer));
-  const best = [near, usable.filter(({ family }) => family === 'IPv4'), usable].find((some) => some.length > 0) ?? [];
+  const inPeerNetwork = usable.filter((assigned) => peer !== undefined && isInNetwork(assigned, peer));
+  const best =
+    [inPeerNetwork, usable.filter(({ family }) => family === 'IPv4'), usable].find((some) => some.length > 0) ?? [];
   const addresses = [...new Set(best.map(({ address }) => address))];
   if (addresses[0] === undefined) {
     const remedy = 'Put the servers into a private network at your provider, or into one of WireGuard or Tailscale.';

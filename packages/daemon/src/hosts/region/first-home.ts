@@ -35,7 +35,7 @@ export class FirstHomes {
     const announced = await region.home.announce(service, ...release);
     if (!announced.ok || (await this.#begun.get(service)) !== true) return announced;
     this.#begun.set(service, Promise.resolve(false));
-    const claim = region.claims().find((one) => one.service === service);
+    const claim = region.claims().find((candidate) => candidate.service === service);
     const machine = claim === undefined ? null : betterFirstHome(claim, region.peers(), region.claims());
     if (machine !== null && (await region.move(service, machine)).ok) {
       await tell(this.#deps, { kind: 'region.move-asked', subject: service, body: { machine } });

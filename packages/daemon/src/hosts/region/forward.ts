@@ -19,8 +19,8 @@ const NAMES = new Map<string, CallName>(Object.entries(CALLS).map(([name, { rout
 /** The calls that this machine answers from its own view if the service's home does not answer. */
 const VIEWS: ReadonlySet<CallName> = new Set(['getStatus', 'listIncidents', 'getHistory', 'getGraph', 'followEvents']);
 /** The path of these calls names a machine, which may be another member. */
-const OF_MACHINE: ReadonlySet<CallName> = new Set(['getMachineUsage', 'getMachineDisks']);
-/** How long such a call waits for the home. A status must come quickly, most of all when a machine has died. */
+const MACHINE_CALLS: ReadonlySet<CallName> = new Set(['getMachineUsage', 'getMachineDisks']);
+/** How long a call of `VIEWS` waits for the home. A status must come quickly, above all when a machine has died. */
 const VIEW_WITHIN_MS = 5_000;
 
 interface Destination {
@@ -44,7 +44,7 @@ export class Forwarder {
     this.#membership = membership;
     this.#homes = new Homes(deps, membership.region, membership.peers);
     membership.region.watch(() => {
-      for (const [over, isCurrent] of this.#open) if (!isCurrent()) over.abort();
+      for (const [controller, isCurrent] of this.#open) if (!isCurrent()) controller.abort();
     });
   }
 
@@ -56,48 +56,52 @@ export class Forwarder {
 
   /** Breaks off every forwarded request, so that none keeps the daemon from stopping. */
   cut(): void {
-    for (const over of this.#open.keys()) over.abort();
+    for (const controller of this.#open.keys()) controller.abort();
   }
 
-  /** Answers a routed request from another member. Returns false if it is for this machine to answer. */
+  /** Forwards a request to another member, and relays the answer. Returns false if this machine must answer it. */
   async answer(request: FastifyRequest, reply: FastifyReply): Promise<boolean> {
     const name = NAMES.get(patternOf(request));
     if (name === undefined || reply.raw.destroyed) return false;
-    const over = new AbortController();
-    this.#open.set(over, () => true);
+    const controller = new AbortController();
+    this.#open.set(controller, () => true);
     reply.raw.once('close', () => {
-      this.#open.delete(over);
-      over.abort();
+      this.#open.delete(controller);
+      controller.abort();
     });
-    const to = await this.#destination(name, request, over.signal);
-    if (to === null) return false;
-    const { member, services } = to;
+
+    const destination = await this.#destination(name, request, controller.signal);
+    if (destination === null) return false;
+    const { member, services } = destination;
     const isView = VIEWS.has(name) && services.length > 0;
-    const withdraw = isView ? this.#deps.context.machine.timers.after(VIEW_WITHIN_MS, () => over.abort()) : null;
+    const cancelTimeout = isView
+      ? this.#deps.context.machine.timers.after(VIEW_WITHIN_MS, () => controller.abort())
+      : null;
     const opened =
-      (await this.#editedHere(name, request, to)) ??
+      (await this.#editedHere(name, request, destination)) ??
       (await this.#membership.peers.open(
         member,
-        await this.#callerOf(request, to),
-        onward(name, request, over.signal),
+        await this.#callerOf(request, destination),
+        toPeerRequest(name, request, controller.signal),
       ));
-    withdraw?.();
+    cancelTimeout?.();
     if (!opened.ok) {
-      // Maintenance reaches the next home through the bucket.
+      // This machine can answer a view itself. It can also set maintenance, which the next home reads from the bucket.
       if (isView || name === 'setMaintenance') return false;
       // A tenant must not learn of another's service. This machine's own checks refuse such a request.
-      if (services.some((one) => visitors.get(request.raw)?.sees?.(one) === false)) return false;
+      if (services.some((service) => visitors.get(request.raw)?.sees?.(service) === false)) return false;
       void send(reply, opened);
       return true;
     }
+
     if (isOperator(request)) reply.raw.setHeader(MEMBER_HEADER, opened.value.headers[MEMBER_HEADER] ?? member);
     if (isView && name === 'getStatus') {
       void send(reply, this.#withOwnRegion(await readFrom<Status>(member, request.url, opened.value)));
       return true;
     }
-    // A log that is followed on a former home would stay silent for ever.
-    if (request.method === 'GET' && this.#open.has(over)) {
-      this.#open.set(over, () => services.every((one) => this.#homes.ofService(one) === member));
+    // Abort the stream when the service moves, because a log followed on its former home would stay silent for ever.
+    if (request.method === 'GET' && this.#open.has(controller)) {
+      this.#open.set(controller, () => services.every((service) => this.#homes.ofService(service) === member));
     }
     this.#homes.learn(name, member, opened.value);
     relay(opened.value, request, reply);
@@ -105,38 +109,46 @@ export class Forwarder {
   }
 
   /**
-   * Notes a permitted command that this machine is about to take. Refuses it if another member was given it, and has
-   * not come forward with its receipt.
+   * Notes the id of a permitted command that this machine is about to accept. Refuses the command if another member got
+   * it earlier, and has not answered with its receipt.
    */
   async noteCommand(name: CallName, request: FastifyRequest): Promise<Outcome<unknown>> {
     const { operationId } = fieldsOf(request.body);
     if (typeof operationId !== 'string') return ok(null);
-    const own = subjectsOf(name, request).filter((one) => this.#homes.mayRunHere(one));
-    const noted = await Promise.all(own.map((one) => this.#membership.region.noteOperation(one, operationId)));
-    return noted.find((one) => !one.ok) ?? ok(null);
+    const localServices = subjectsOf(name, request).filter((subject) => this.#homes.mayRunHere(subject));
+    const noted = await Promise.all(
+      localServices.map((service) => this.#membership.region.noteOperation(service, operationId)),
+    );
+    return noted.find((outcome) => !outcome.ok) ?? ok(null);
   }
 
   async #destination(name: CallName, request: FastifyRequest, signal: AbortSignal): Promise<Destination | null> {
-    const named = isOperator(request) ? request.headers[MEMBER_HEADER] : undefined;
-    if (named === THIS_MEMBER || named === this.#membership.settings.machine) return null;
-    if (typeof named === 'string') return { member: named, services: [] };
-    if (OF_MACHINE.has(name)) return this.#memberInPath(request);
+    const namedMember = isOperator(request) ? request.headers[MEMBER_HEADER] : undefined;
+    if (namedMember === THIS_MEMBER || namedMember === this.#membership.settings.machine) return null;
+    if (typeof namedMember === 'string') return { member: namedMember, services: [] };
+    if (MACHINE_CALLS.has(name)) return this.#memberInPath(request);
     // A path refers to the home's disk. If the file exists here, do not forward: the home might restore a different
     // file.
     const { file, operationId } = fieldsOf(request.body);
     if (isOperator(request) && typeof file === 'string' && (await stat(file).catch(() => null))) return null;
+
     const subjects = subjectsOf(name, request);
     if (typeof operationId === 'string' && subjects.length === 1 && name !== 'submitBatch') {
       const [service = ''] = subjects;
       if ((await serviceOfOperation(this.#deps, operationId)) === service) return null;
-      const first = forwarded.has(request.raw) ? null : await this.#homes.ofRepeat(service, operationId, signal);
-      if (first !== null) return { member: first, services: [] };
+      const firstRecipient = forwarded.has(request.raw)
+        ? null
+        : await this.#homes.ofRepeat(service, operationId, signal);
+      if (firstRecipient !== null) return { member: firstRecipient, services: [] };
     }
+
     if (request.method === 'POST') await this.#homes.afterMove(subjects, signal);
     if (forwarded.get(request.raw)?.mayForward === false) return null;
-    const [member = null, ...others] = new Set(await Promise.all(subjects.map((one) => this.#homes.of(one, signal))));
+    const [member = null, ...others] = new Set(
+      await Promise.all(subjects.map((subject) => this.#homes.of(subject, signal))),
+    );
     if (member === null || others.length > 0) return null;
-    return { member, services: subjects.filter((one) => this.#homes.ofService(one) !== null) };
+    return { member, services: subjects.filter((subject) => this.#homes.ofService(subject) !== null) };
   }
 
   #memberInPath({ params, raw }: FastifyRequest): Destination | null {
@@ -147,8 +159,8 @@ export class Forwarder {
   }
 
   async #callerOf(request: FastifyRequest, { services }: Destination): Promise<ForwardedCaller> {
-    const first = forwarded.get(request.raw);
-    if (first !== undefined) return { ...first, mayForward: false };
+    const originalCaller = forwarded.get(request.raw);
+    if (originalCaller !== undefined) return { ...originalCaller, mayForward: false };
     const { actor, tenant } = await whoAsks(this.#deps, request);
     const rights = visitors.get(request.raw)?.rights ?? 'operator';
     return { actor: `${actor}@${this.#membership.settings.machine}`, tenant, rights, mayForward: services.length > 0 };
@@ -176,7 +188,7 @@ export class Forwarder {
     return null;
   }
 
-  /** The region's view says which machine is "this machine". A tenant's status has none. */
+  /** Replaces the home's view of the region with ours, because it marks "this machine". A tenant's status has none. */
   #withOwnRegion(status: Outcome<Status>): Outcome<unknown> {
     return status.ok && status.value.region ? ok({ ...status.value, region: this.#membership.view() }) : status;
   }
@@ -187,7 +199,11 @@ const isOperator = ({ raw, headers }: FastifyRequest): boolean => !visitors.has(
 /** The only headers that are forwarded. A session's cookie therefore stays on its machine. */
 const PASSED_HEADERS: ReadonlySet<string> = new Set(['last-event-id', KEY_HEADER]);
 
-function onward(name: CallName, { method, url, headers, body, raw }: FastifyRequest, signal: AbortSignal): PeerRequest {
+function toPeerRequest(
+  name: CallName,
+  { method, url, headers, body, raw }: FastifyRequest,
+  signal: AbortSignal,
+): PeerRequest {
   const passed = Object.entries(headers).filter(([header]) => PASSED_HEADERS.has(header));
   const head = { path: url, headers: Object.fromEntries(passed) as Record<string, string>, signal };
   if (method === 'GET') return { ...head, method };

@@ -26,8 +26,8 @@ export function awsOf(context: DaemonContext): AwsOptions & Ec2IdentityOptions {
 }
 
 export function groupOf(context: DaemonContext, name: string | undefined, self: Applicant): MachineGroup | undefined {
-  const own = instanceOf(self.identity);
-  return name === undefined || own === null ? undefined : new AutoScalingGroup(name, own, awsOf(context));
+  const instance = instanceOf(self.identity);
+  return name === undefined || instance === null ? undefined : new AutoScalingGroup(name, instance, awsOf(context));
 }
 
 export async function applicantOf(context: DaemonContext, settings: RegionSettings): Promise<Outcome<Applicant>> {

@@ -1,3 +1,5 @@
+// Tells the region what this machine can offer to a service, and whether its fleet is frozen.
+
 import { totalmem } from 'node:os';
 import { createStops, WHOLE_FLEET } from '@idunn/authority';
 import { type Claim, FORMAT_2, type ThisMachine } from '@idunn/region';
@@ -12,7 +14,7 @@ export function thisMachine({ context }: RegionDeps, claims: () => readonly Clai
   const stops = createStops({ state: directories.state, uid: machine.user.uid, uidOf });
   const measure = roomMeter(context);
   return {
-    async offer(asked) {
+    async offer(needs) {
       let [reservedBytes, ownServices] = [0, 0];
       for (const target of fleet.last.targets) {
         const isRegional = fleet.last.fleet.bindings.get(target)?.binding.region !== undefined;
@@ -30,7 +32,7 @@ export function thisMachine({ context }: RegionDeps, claims: () => readonly Clai
         ownServices,
         // A member of format 1 cannot read a beat with this field.
         ...(floor() >= FORMAT_2 && { measured: measure() }),
-        lacks: lacking(asked),
+        lacks: lacking(needs),
       };
     },
     isFrozen: async () => (await stops.read(WHOLE_FLEET, null)).kind !== 'absent',

@@ -11,8 +11,8 @@ import { CALLER_HEADER, readCaller } from './caller.ts';
 const TENANT_GATES_KEPT = 256;
 
 /**
- * The server behind the member socket. The router lets in only who has the region's key. Each request then meets the
- * same checks as if its caller had made it on this machine.
+ * The server behind the member socket. The router admits only callers that have the region's key. Each request then
+ * passes the same checks as if its caller had made it on this machine.
  */
 export function memberGate(context: TenantContext, serving: Promise<void>): FastifyInstance {
   const { api, parts } = context;
@@ -22,10 +22,10 @@ export function memberGate(context: TenantContext, serving: Promise<void>): Fast
   const tenantGates = new Map<string, FastifyInstance>();
 
   function gateOf(tenant: string): FastifyInstance {
-    const found = tenantGates.get(tenant) ?? tenantGate(context, { tenant });
+    const tenantServer = tenantGates.get(tenant) ?? tenantGate(context, { tenant });
     if (tenantGates.size >= TENANT_GATES_KEPT) tenantGates.clear();
-    tenantGates.set(tenant, found);
-    return found;
+    tenantGates.set(tenant, tenantServer);
+    return tenantServer;
   }
 
   gate.addHook('onRequest', async ({ raw }, reply) => {

@@ -1,3 +1,5 @@
+// Gives the region's code access to this daemon's records, bindings and ACME settings.
+
 import { admissionsSinceMove, flipsOf, servedSite } from '@idunn/authority';
 import type { MemberRecords } from '@idunn/replication/packages';
 import type { DaemonContext } from '../../core/context.ts';

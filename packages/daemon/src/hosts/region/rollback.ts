@@ -21,8 +21,8 @@ export async function fetchPrevious(
   const isOtherCommit = previous.ref !== live.ref;
   if (to !== null && !(isOtherCommit && previous.ref.startsWith(to))) return ok(null);
   const plans = await readPlans(store, admissionsSinceMove(record));
-  const own = chooseRelease(record, to, undefined, plans);
-  if (own.ok && plans[own.value.plan]?.region !== undefined) return ok(null);
+  const localChoice = chooseRelease(record, to, undefined, plans);
+  if (localChoice.ok && plans[localChoice.value.plan]?.region !== undefined) return ok(null);
 
   const unusable = (reason: string): Outcome<never> => {
     const advice = isOtherCommit

@@ -25,21 +25,21 @@ export function subjectsOf(
   request: Readonly<Record<'params' | 'query' | 'body', unknown>>,
 ): readonly string[] {
   const params = fieldsOf(request.params);
-  const query = declared(CALLS[name].query, request.query);
-  const body = declared(CALLS[name].body, request.body);
-  // A freeze reaches every member through the bucket.
+  const query = declaredFields(CALLS[name].query, request.query);
+  const body = declaredFields(CALLS[name].body, request.body);
+  // A freeze is not forwarded, because it reaches every member through the bucket.
   if (LOCAL.has(name) || (name === 'setStop' && body['kind'] === 'freeze')) return [];
-  if (name === 'askRegion') return words(body['action'] === 'back-up' ? [body['service']] : []);
-  if (Array.isArray(body['targets'])) return words(body['targets'].map((one) => fieldsOf(one)['target']));
+  if (name === 'askRegion') return toSubjects(body['action'] === 'back-up' ? [body['service']] : []);
+  if (Array.isArray(body['targets'])) return toSubjects(body['targets'].map((entry) => fieldsOf(entry)['target']));
   const inPath = params['target'] ?? params['id'] ?? params['run'];
   const inBody = body['target'] ?? body['transaction'] ?? body['digest'];
-  return words([inPath ?? inBody ?? query['transaction'] ?? query['target'] ?? query['subject']]);
+  return toSubjects([inPath ?? inBody ?? query['transaction'] ?? query['target'] ?? query['subject']]);
 }
 
 /** Only the fields that the call's handler reads. A stray `?target=` must not send a call to another machine. */
-const declared = (shape: ShapeName | 'bytes' | null, given: unknown): Record<string, unknown> =>
+const declaredFields = (shape: ShapeName | 'bytes' | null, given: unknown): Record<string, unknown> =>
   shape === null || shape === 'bytes' ? {} : fieldsOf(shapeOf(shape).safeParse(given).data);
 
-/** An incarnation is SERVICE@sha256:…. */
-const words = (values: readonly unknown[]): string[] =>
+/** Keeps the strings, and shortens an incarnation (SERVICE@sha256:…) to its service. */
+const toSubjects = (values: readonly unknown[]): string[] =>
   values.flatMap((value) => (typeof value === 'string' ? value.replace(/@sha256:.*/, '') : []));

@@ -28,7 +28,7 @@ export function healthChecksOf(
   signal: AbortSignal,
 ): IsHealthCheck | null {
   const probe = plan.health.kind === 'attended' ? plan.health.probe : null;
-  // A check that wants a text in the body can fail with a good status.
+  // If the check expects a text in the body, a good status in the log does not prove that it passed.
   if (probe?.kind !== 'http' || probe.body !== null) return null;
   const probed = projectOf(plan.launch)?.website?.service ?? 'main';
   const earliestOf = bufferedSince();
@@ -47,10 +47,12 @@ export function healthChecksOf(
     if (method !== probe.method || path !== probe.path) return false;
     if (!probe.statuses.includes(status)) return false;
     const hasOwnAgent = line.line.includes(OWN_AGENT);
-    // A website may pass a check on to another container, with its user agent.
+    // A line with our user agent may come from any container, because a website may pass the check on. Any other line
+    // must be from the probed process and name no user agent, and visitors must be unable to bypass the router.
     if (!hasOwnAgent && (line.process !== probed || NAMES_AGENT.test(line.line) || hasOtherEntrance(plan)))
       return false;
-    // Many formats have no user agent, and a visitor can send ours. So the access log has the last word.
+
+    // Many formats have no user agent, and a visitor can send ours. So check the access log for a visit at that time.
     const visits = await (reading ??= readVisits().catch(() => null));
     if (visits === null) return hasOwnAgent;
     const [fromMs, toMs] = [(hasOwnAgent ? line.fromMs : earliestOf(line)) - SLACK_MS, line.toMs + SLACK_MS];

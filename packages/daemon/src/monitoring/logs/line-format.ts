@@ -65,12 +65,14 @@ export function parseLine(line: string): ParsedLine {
   const text = stripVTControlCharacters(line.slice(0, TEXT_CHARACTERS)).trimEnd();
   const json = text.startsWith('{') ? jsonFields(line) : null;
   if (json !== null) return { text, level: levelOf(field(json, 'level')), request: requestInFields(json) };
+
   const isLogfmt = /^[\w.@]+=/.test(text);
   const request = isLogfmt ? null : REQUEST.exec(text);
   // Look for the level only before the method. A visitor chooses what follows: the path, referrer and user agent.
-  const own = text.slice(0, request?.index);
-  const pairs = logfmtFields(own);
-  const level = levelOf(field(pairs, 'level')) ?? (isLogfmt ? null : levelInText(own.slice(0, HEAD_CHARACTERS)));
+  const beforeRequest = text.slice(0, request?.index);
+  const pairs = logfmtFields(beforeRequest);
+  const level =
+    levelOf(field(pairs, 'level')) ?? (isLogfmt ? null : levelInText(beforeRequest.slice(0, HEAD_CHARACTERS)));
   return { text, level, request: request === null ? requestInFields(pairs) : withStatus(request) };
 }
 
@@ -83,13 +85,14 @@ function levelOf(word: string | undefined): ParsedLine['level'] {
 /** The first level counts, because a message may quote another. */
 function levelInText(head: string): ParsedLine['level'] {
   if (EXCEPTIONS.some((pattern) => pattern.test(head))) return 'error';
-  const found = LEVEL_PLACES.map((pattern) => pattern.exec(head)).filter((match) => match !== null);
-  return levelOf(found.toSorted((a, b) => a.index - b.index)[0]?.[1]);
+  const matches = LEVEL_PLACES.map((pattern) => pattern.exec(head)).filter((match) => match !== null);
+  return levelOf(matches.toSorted((a, b) => a.index - b.index)[0]?.[1]);
 }
 
 function withStatus({ 0: matched, index, input, groups: { method = '', path = '' } = {} }: RegExpExecArray) {
-  const found = STATUS_AFTER.exec(input.slice(index + matched.length)) ?? STATUS_BEFORE.exec(input.slice(0, index));
-  return found === null ? null : { method, path, status: Number(found[1]) };
+  const statusMatch =
+    STATUS_AFTER.exec(input.slice(index + matched.length)) ?? STATUS_BEFORE.exec(input.slice(0, index));
+  return statusMatch === null ? null : { method, path, status: Number(statusMatch[1]) };
 }
 
 function requestInFields(fields: Fields): RequestInLine | null {

@@ -18,8 +18,8 @@ export const isSearch = ({ text, until, status, errors }: Search): boolean =>
   errors === true || (text ?? until ?? status) !== undefined;
 
 /**
- * Yields the last matches of a log, then its end, then new matches. The text is no pattern, so it cannot stall the
- * daemon. The lines are already redacted, so a search confirms no guess of a secret (F30).
+ * Yields the last matches of a log, then its end, then new matches. The search text is matched literally, so it cannot
+ * stall the daemon. The lines are already redacted, so a search cannot confirm a guessed secret (F30).
  */
 export async function* searchLog<Entry extends object>(
   log: AsyncIterable<Entry | readonly Entry[] | 'end'>,
@@ -32,27 +32,29 @@ export async function* searchLog<Entry extends object>(
     atMs <= until &&
     (isError || search.errors !== true) &&
     (text === undefined || (text.toLowerCase().includes(wanted) && `${status}`.startsWith(digits)));
-  let kept: Entry[] | null = isSearch(search) || search.hideChecks ? [] : null;
+
+  // A search collects its matches until the log's end. While this is `null`, entries are passed on as they come.
+  let lastMatches: Entry[] | null = isSearch(search) || search.hideChecks ? [] : null;
   let count = 0;
   const end: { hiddenChecks?: number } = {};
   for await (const read of log) {
     if (read === 'end') {
-      yield* [kept ?? [], end];
-      kept = null;
+      yield* [lastMatches ?? [], end];
+      lastMatches = null;
       continue;
     }
     const entries = (Array.isArray(read) ? read : [read]) as readonly Entry[];
-    if (kept === null) {
-      yield entries.filter((one) => matches(describe(one)));
+    if (lastMatches === null) {
+      yield entries.filter((entry) => matches(describe(entry)));
       continue;
     }
     for (const entry of entries) {
       const facts = describe(entry);
       const isMatch = matches(facts);
       if (isMatch && facts.isCheck) end.hiddenChecks = (end.hiddenChecks ?? 0) + 1;
-      else if (isMatch && kept.push(entry) > lines) kept.shift();
+      else if (isMatch && lastMatches.push(entry) > lines) lastMatches.shift();
       if (++count < SEARCHED_LINES_LIMIT) continue;
-      return yield* [kept, facts.atMs > until ? end : { ...end, stoppedAt: new Date(facts.atMs).toISOString() }];
+      return yield* [lastMatches, facts.atMs > until ? end : { ...end, stoppedAt: new Date(facts.atMs).toISOString() }];
     }
   }
 }

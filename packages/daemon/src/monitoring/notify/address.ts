@@ -1,4 +1,4 @@
-// What a user pastes into `idunn notify add`. It is a secret, so no refusal quotes it (F30).
+// Parses the address that a user gives to `idunn notify add`. The address is a secret, so no refusal quotes it (F30).
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { AddChannelRequest } from '@idunn/schemas';
 
@@ -41,6 +41,7 @@ export function destinationOf(request: AddChannelRequest): Outcome<ChannelAddres
   if (url === null || !/^(?:http|smtp)s?:$/.test(url.protocol) || url.hostname === '' || loginOf(url) === null) {
     return invalid('This is not an https, http, smtp or smtps URL.', `Paste the whole URL, in quotes. ${ENCODE}`);
   }
+
   const isSmtp = url.protocol.startsWith('smtp');
   const kind = request.kind ?? (isSmtp ? 'mail' : KINDS.find(([form]) => form.test(url.hostname + url.pathname))?.[1]);
   if (kind === undefined) {
@@ -50,6 +51,7 @@ export function destinationOf(request: AddChannelRequest): Outcome<ChannelAddres
   }
   if (isSmtp !== (kind === 'mail')) return invalid('Mail, and only mail, takes an smtp:// URL.', 'Leave --kind out.');
   if (kind === 'mail') return mail(url, request);
+
   if (url.protocol === 'http:' && !isLoopback(url) && (url.password !== '' || url.searchParams.has('auth'))) {
     const remedy = 'Use the service’s https URL.';
     return refused(refusal('notifier-token-exposed', 'The password would cross a network unencrypted.', { remedy }));
@@ -82,8 +84,8 @@ function mail(url: URL, { to = [], from }: AddChannelRequest): Outcome<ChannelAd
   if (`${url.pathname}${url.search}${url.hash}`.length > 1) {
     return invalid('A mail server’s URL is smtp://USER:PASSWORD@HOST:PORT, and ends there.', ENCODE);
   }
-  const sender = from ?? [loginOf(url)?.user, to[0]].find((one) => MAILBOX.test(one ?? ''));
-  return to.length > 0 && [...to, sender].every((one) => MAILBOX.test(one ?? ''))
+  const sender = from ?? [loginOf(url)?.user, to[0]].find((address) => MAILBOX.test(address ?? ''));
+  return to.length > 0 && [...to, sender].every((address) => MAILBOX.test(address ?? ''))
     ? ok({ kind: 'mail', url: url.href, to, from: sender })
     : invalid('Mail needs a recipient, and only plain addresses.', 'Add --to you@example.org, once for each.');
 }

@@ -34,20 +34,25 @@ export function announcer(parts: AnnouncerParts): (event: EngineEvent) => void {
   const opened: IncidentEvent[] = [];
   let turn: Promise<void> = Promise.resolve();
 
-  async function ended({ target, transaction, ...result }: EngineEvent & { event: 'outcome' }): Promise<void> {
+  async function announceOutcome({
+    target,
+    transaction,
+    ...result
+  }: EngineEvent & { event: 'outcome' }): Promise<void> {
     const view = await engine.transaction(transaction);
     if (view?.kind !== 'deploy' && view?.kind !== 'rollback') return;
     const isLive = result.outcome === 'admitted';
     if (!isLive || view.kind === 'rollback') {
       await pause(timers, INCIDENT_WAIT_MS);
       const begunMs = Date.parse(result.at) - result.durationMs;
-      const report = opened.findIndex(({ code, detail, ...one }) =>
+      const incidentIndex = opened.findIndex(({ code, detail, ...incident }) =>
         code === 'deployment-failed'
           ? detail.includes(transaction)
-          : one.target === target && Date.parse(one.at) >= begunMs,
+          : incident.target === target && Date.parse(incident.at) >= begunMs,
       );
-      if (report !== -1) return void opened.splice(report, 1);
+      if (incidentIndex !== -1) return void opened.splice(incidentIndex, 1);
     }
+
     const { actor, reason } = view;
     const revision = isLive ? result.revision : ((await triedCommit(transaction)) ?? null);
     const [failed, done] =
@@ -75,6 +80,8 @@ export function announcer(parts: AnnouncerParts): (event: EngineEvent) => void {
       if (opened.push(event) > RECENT_LIMIT) opened.shift();
     }
     if (event.event !== 'outcome' || event.replica !== undefined || !ANNOUNCED.test(event.outcome)) return;
-    turn = turn.then(() => ended(event)).catch((error: unknown) => log(`nothing was announced: ${String(error)}`));
+    turn = turn
+      .then(() => announceOutcome(event))
+      .catch((error: unknown) => log(`nothing was announced: ${String(error)}`));
   };
 }

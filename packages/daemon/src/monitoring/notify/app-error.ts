@@ -1,4 +1,4 @@
-// Finds what the app itself said about an incident.
+// Finds the app's own error message for an incident, in its logs or in a failed deployment's output.
 import { stripVTControlCharacters } from 'node:util';
 import type { EngineApi, IncidentCode, IncidentEvent } from '@idunn/authority';
 import { errorLineOf } from '@idunn/client/words';
@@ -44,15 +44,20 @@ export type AppError = Pick<IncidentNotice, 'error' | 'transaction'>;
 export async function appErrorOf(deps: AppErrorDeps, event: IncidentEvent): Promise<AppError> {
   const service = serviceOfTarget(event.target);
   if (service === null || event.state === 'closed') return {};
-  const over = new AbortController();
+  const searchAbort = new AbortController();
   const search =
-    event.code === 'deployment-failed' ? ofDeployment(deps, event) : inLogs(deps, service, event, over.signal);
-  const found = await within(deps.timers, SEARCH_MS, search).catch((): AppError => ({}));
-  over.abort();
-  return found === 'late' ? {} : found;
+    event.code === 'deployment-failed'
+      ? errorFromDeployment(deps, event)
+      : errorFromLogs(deps, service, event, searchAbort.signal);
+  const result = await within(deps.timers, SEARCH_MS, search).catch((): AppError => ({}));
+  searchAbort.abort();
+  return result === 'late' ? {} : result;
 }
 
-async function ofDeployment({ store, engine }: AppErrorDeps, { target, detail }: IncidentEvent): Promise<AppError> {
+async function errorFromDeployment(
+  { store, engine }: AppErrorDeps,
+  { target, detail }: IncidentEvent,
+): Promise<AppError> {
   const failure = (await store.get(keyIn(FAILURE_KIND, target)))?.value as FailureRecord | undefined;
   // When a notice is sent late, the record may be about a later deployment.
   if (failure === undefined || !detail.includes(failure.transaction)) return {};
@@ -62,7 +67,7 @@ async function ofDeployment({ store, engine }: AppErrorDeps, { target, detail }:
   return error === undefined ? { transaction } : { transaction, error };
 }
 
-async function inLogs(
+async function errorFromLogs(
   { engine, logsOf }: AppErrorDeps,
   service: string,
   { code, at }: IncidentEvent,
@@ -73,29 +78,30 @@ async function inLogs(
   const jobs = await engine.jobs(service);
   const isRelevant = (log: LogName): boolean => {
     if (isFailureLog(log) || isBuildOutput(log)) return false;
-    const job = jobs.find((one) => one.job === log.process);
+    const job = jobs.find((candidate) => candidate.job === log.process);
     if (code === 'job-failed') return job !== undefined && job.recent[0]?.outcome !== 'succeeded';
     return job === undefined && (code !== 'process-down' || log.process !== 'main');
   };
+
   const logs = (await reader.list(service)).filter(isRelevant);
   const request = { logs, lines: LINES_PER_LOG, sinceMs: Date.parse(at) - RECENT_MS, follows: null };
-  const found = await lastError(markLines(reader.read(service, request, signal), null));
-  if (found === undefined) return {};
-  const line = stripVTControlCharacters(found.line);
-  return { error: found.process === 'main' ? line : `${found.process} | ${line}` };
+  const errorLine = await lastError(markLines(reader.read(service, request, signal), null));
+  if (errorLine === undefined) return {};
+  const line = stripVTControlCharacters(errorLine.line);
+  return { error: errorLine.process === 'main' ? line : `${errorLine.process} | ${line}` };
 }
 
 /** The last line that the tab Logs marks as an error, or else the last complaint that states no level. */
 async function lastError(lines: AsyncIterable<MarkedLine | 'end'>): Promise<MarkedLine | undefined> {
   let error: MarkedLine | undefined;
   let complaint: MarkedLine | undefined;
-  for await (const one of lines) {
-    if (one === 'end') continue;
-    const { text, level, request } = parseLine(one.line);
+  for await (const line of lines) {
+    if (line === 'end') continue;
+    const { text, level, request } = parseLine(line.line);
     // Skip request lines. They only follow the real error, and a visitor chooses their path.
     if (request !== null) continue;
-    if (one.mark === 'error') error = one;
-    else if (level === null && COMPLAINT.test(text)) complaint = one;
+    if (line.mark === 'error') error = line;
+    else if (level === null && COMPLAINT.test(text)) complaint = line;
   }
   return error ?? complaint;
 }

@@ -28,9 +28,9 @@ export async function readChannels(file: string, uid: number): Promise<Outcome<r
       return { not: 'a list of channels' };
     }
   };
-  const found = await readSecretFile(file, uid, { name: 'channel', limitBytes: 1_048_576, read });
+  const channels = await readSecretFile(file, uid, { name: 'channel', limitBytes: 1_048_576, read });
   const remedy = 'Give the file to the daemon’s user with mode 0600, or delete it. Then run idunn notify list.';
-  return found.ok ? found : refused({ ...found.refusal, remedy });
+  return channels.ok ? channels : refused({ ...channels.refusal, remedy });
 }
 
 export async function writeChannels(file: string, channels: readonly StoredChannel[]): Promise<Outcome<null>> {

@@ -22,10 +22,10 @@ export const HEARTBEAT_MS = 60_000;
 const GAP_MS = 1_000;
 const ANSWER_LIMIT_BYTES = 300;
 
-type Listed = NotifyChannels['channels'][number];
-type NotifyAttempt = NonNullable<Listed['last']>;
+type ListedChannel = NotifyChannels['channels'][number];
+type NotifyAttempt = NonNullable<ListedChannel['last']>;
 
-interface Channel extends Pick<Listed, 'name' | 'kind' | 'address' | 'deployments' | 'last'> {
+interface Channel extends Pick<ListedChannel, 'name' | 'kind' | 'address' | 'deployments' | 'last'> {
   readonly url: string | undefined;
   /** Absent for a channel of fleet.toml. */
   readonly stored?: StoredChannel;
@@ -44,7 +44,7 @@ export interface ChannelParts extends WayDeps {
   readonly pageOrigin: () => Promise<string | null>;
 }
 
-/** Every place that the daemon writes to: those of fleet.toml, and those that `idunn notify` adds and removes. */
+/** Manages the notification channels: those of fleet.toml, and those that `idunn notify` adds and removes. */
 export class Channels {
   readonly #parts: ChannelParts;
   readonly #all = new Map<string, Channel>();
@@ -73,17 +73,21 @@ export class Channels {
       return refused(refusal('notify-test-failed', reason));
     }
     return this.#inTurn(async () => {
-      const same = this.#stored().find((one) => one.url === url && one.to.join() === to.join());
-      const name = request.name ?? same?.name ?? this.#freeName(kind);
-      if (this.#all.has(name) && this.#all.get(name)?.stored === undefined) return inFleetFile(name);
-      const others = this.#stored().filter((one) => one.name !== name && one.name !== same?.name);
+      const sameDestination = this.#stored().find((channel) => channel.url === url && channel.to.join() === to.join());
+      const name = request.name ?? sameDestination?.name ?? this.#freeName(kind);
+      if (this.#all.has(name) && this.#all.get(name)?.stored === undefined) return refuseFleetFileChannel(name);
+      const others = this.#stored().filter(
+        (channel) => channel.name !== name && channel.name !== sameDestination?.name,
+      );
       if (others.length >= CHANNELS_LIMIT) {
         const remedy = 'Remove one with idunn notify remove NAME.';
         return refused(refusal('request-invalid', `There are ${CHANNELS_LIMIT} channels already.`, { remedy }));
       }
+
       const written = await writeChannels(this.#parts.file, [...others, { ...draft, name }]);
       if (!written.ok) return written;
-      for (const old of [name, same?.name ?? name]) this.#close(old);
+      for (const old of [name, sameDestination?.name ?? name]) this.#close(old);
+
       return this.#listed([this.#open({ ...this.#ofStored({ ...draft, name }), last })]);
     });
   }
@@ -91,17 +95,17 @@ export class Channels {
   async test(name: string | undefined): Promise<Outcome<NotifyChannels>> {
     const unreadable = await this.#load();
     if (unreadable !== null) return unreadable;
-    const chosen = [...this.#all.values()].filter((one) => name === undefined || one.name === name);
+    const chosen = [...this.#all.values()].filter((channel) => name === undefined || channel.name === name);
     if (chosen.length === 0) return this.#unknown();
-    await Promise.all(chosen.map((one) => this.#test(one)));
+    await Promise.all(chosen.map((channel) => this.#test(channel)));
     return this.#listed(chosen);
   }
 
   remove(name: string): Promise<Outcome<NotifyChannels>> {
     return this.#inTurn(async () => {
       const channel = this.#all.get(name);
-      if (channel?.stored === undefined) return channel === undefined ? this.#unknown() : inFleetFile(name);
-      const others = this.#stored().filter((one) => one.name !== name);
+      if (channel?.stored === undefined) return channel === undefined ? this.#unknown() : refuseFleetFileChannel(name);
+      const others = this.#stored().filter((other) => other.name !== name);
       const written = await writeChannels(this.#parts.file, others);
       if (written.ok) this.#close(name);
       return written.ok ? this.#listed([channel]) : written;
@@ -114,13 +118,16 @@ export class Channels {
     await this.#turn;
   }
 
-  /** Reads the file, unless that has succeeded before. While it fails, nothing overwrites the file. */
+  /**
+   * Reads the file of stored channels once. Returns `null` on success. Otherwise it returns the refusal, so that the
+   * caller does not overwrite a file that could not be read.
+   */
   #load(): Promise<Outcome<never> | null> {
     return this.#inTurn(async () => {
       const read = this.#isLoaded ? ok([]) : await readChannels(this.#parts.file, this.#parts.uid);
       if (!read.ok) return read;
-      // A name that fleet.toml has taken since must not hide either channel.
-      for (const one of read.value) this.#open(this.#ofStored({ ...one, name: this.#freeName(one.name) }));
+      // fleet.toml may have taken a stored channel's name. The stored channel then gets a free name, so both work.
+      for (const stored of read.value) this.#open(this.#ofStored({ ...stored, name: this.#freeName(stored.name) }));
       this.#isLoaded = true;
       return null;
     });
@@ -136,14 +143,14 @@ export class Channels {
 
   async #messageOf(notice: ChannelNotice): Promise<LinkedMessage> {
     const message = 'title' in notice ? notice : incidentMessage(notice, this.#parts.subjectOf);
-    // A notice about the record store must arrive although the domain cannot be read.
+    // Ignore a failure to read the dashboard's domain, because a notice about a broken record store must still arrive.
     const origin = await this.#parts.pageOrigin().catch(() => null);
     return { ...message, link: linkTo(message.place, origin) };
   }
 
   #ofStored(stored: StoredChannel): Channel {
     const { name, kind, url, to, deployments, rejected: last = null } = stored;
-    // A receiver gets the same requests as from a `[[notify]]`.
+    // A stored webhook gets the same requests as a webhook of `[[notify]]` in fleet.toml.
     if (kind === 'webhook') return { ...this.#ofFleetFile({ id: name, webhook: url }), last, stored };
     const send: Channel['send'] = async (notice, signal) => {
       const message = await this.#messageOf(notice);
@@ -158,7 +165,7 @@ export class Channels {
     const send: Channel['send'] = async (notice, signal) => {
       const { title: summary, link } = await this.#messageOf(notice);
       if (!('title' in notice)) return way.deliver({ ...notice, summary, ...link }, signal);
-      // Such a receiver knows only incidents, so a test is an incident that opens and closes.
+      // A webhook or command knows only incidents, so a test is sent as an incident that opens and closes.
       const about = { schema: 'idunn.notice/v1', fleet, target: '_fleet', code: 'test', remedy: 'Nothing.' } as const;
       const at = new Date(wallMs()).toISOString();
       const test = { ...about, at, incident: freshId(), detail: summary, summary, ...link };
@@ -181,7 +188,7 @@ export class Channels {
   #open(channel: Channel, codes?: readonly string[]): Channel {
     const { name: id, kind, deployments, stored } = channel;
     this.#all.set(id, channel);
-    const deliver = (notice: ChannelNotice, over: AbortSignal) => this.#deliver(channel, notice, over);
+    const deliver = (notice: ChannelNotice, stopSignal: AbortSignal) => this.#deliver(channel, notice, stopSignal);
     const way = { id, deliver, gapMs: stored === undefined ? 0 : GAP_MS };
     const isForPeople = kind !== 'webhook' && kind !== 'command';
     if (kind === 'heartbeat') this.#beat(channel);
@@ -200,8 +207,8 @@ export class Channels {
       const fault = await this.#deliver(channel, testMessage(this.#parts.fleet), this.#over.signal).catch(
         (error: unknown) => error,
       );
-      const isKept = this.#all.get(channel.name) === channel && !this.#over.signal.aborted;
-      return isKept ? waitAfter(fault, HEARTBEAT_MS) : null;
+      const isStillOpen = this.#all.get(channel.name) === channel && !this.#over.signal.aborted;
+      return isStillOpen ? waitAfter(fault, HEARTBEAT_MS) : null;
     });
     loop.runIn(HEARTBEAT_MS);
     channel.stop = () => void loop.stop();
@@ -213,23 +220,25 @@ export class Channels {
   }
 
   /** Every attempt passes here, so that its result is kept, and no error leaves with a part of the URL (F30). */
-  async #deliver(channel: Channel, notice: ChannelNotice, over: AbortSignal): Promise<void> {
+  async #deliver(channel: Channel, notice: ChannelNotice, stopSignal: AbortSignal): Promise<void> {
     const timeout = AbortSignal.timeout(PATIENCE_MS);
-    const note = async (outcome: NotifyAttempt['outcome'], text: string): Promise<string> => {
+    const recordAttempt = async (outcome: NotifyAttempt['outcome'], text: string): Promise<string> => {
       const answer = oneLine(channel.url === undefined ? text : masked(text, channel.url), ANSWER_LIMIT_BYTES);
-      const changes = (channel.last?.outcome === 'rejected') !== (outcome === 'rejected');
+      const hasRejectionChanged = (channel.last?.outcome === 'rejected') !== (outcome === 'rejected');
       channel.last = { at: new Date(this.#parts.wallMs()).toISOString(), outcome, answer };
-      const isKept = this.#all.get(channel.name) === channel;
-      if (changes && isKept) await this.#inTurn(() => writeChannels(this.#parts.file, this.#stored()));
+      const isStillOpen = this.#all.get(channel.name) === channel;
+      // The file records only rejections, so it is rewritten only when a rejection begins or ends.
+      if (hasRejectionChanged && isStillOpen) await this.#inTurn(() => writeChannels(this.#parts.file, this.#stored()));
       return answer;
     };
+
     try {
-      await note('delivered', await channel.send(notice, AbortSignal.any([over, timeout])));
+      await recordAttempt('delivered', await channel.send(notice, AbortSignal.any([stopSignal, timeout])));
     } catch (error) {
       const { message, code = 'it failed' } = error as NodeJS.ErrnoException;
       const retry = error instanceof DeliveryError ? error.retry : 0;
       const text = timeout.aborted ? `no answer within ${PATIENCE_MS / 1_000} s` : message || code;
-      throw new DeliveryError(await note(retry === 'never' ? 'rejected' : 'failed', text), retry);
+      throw new DeliveryError(await recordAttempt(retry === 'never' ? 'rejected' : 'failed', text), retry);
     }
   }
 
@@ -251,6 +260,7 @@ export class Channels {
     return refused(refusal('notify-channel-unknown', reason));
   }
 
+  /** Runs `work` after all earlier work has ended, so that accesses to the file never overlap. */
   #inTurn<T>(work: () => Promise<T>): Promise<T> {
     const done = this.#turn.then(work);
     this.#turn = done.catch(() => undefined);
@@ -258,7 +268,7 @@ export class Channels {
   }
 }
 
-function inFleetFile(name: string): Outcome<never> {
+function refuseFleetFileChannel(name: string): Outcome<never> {
   const remedy = 'Change its [[notify]] in fleet.toml, and restart the daemon.';
   return refused(refusal('request-invalid', `The channel ${name} belongs to fleet.toml.`, { remedy }));
 }

@@ -76,22 +76,25 @@ export function incidentMessage(notice: IncidentNotice, subjectOf: SubjectOf): M
   const isReplaced = code.includes('deployment');
   // Lost writes do not come back when their incident ends, so it is "Closed" and not "Resolved".
   const ending = isReplaced || code === 'writes-lost' ? 'Closed' : 'Resolved';
-  const afterwards = isReplaced ? 'Check the live version with idunn status SERVICE.' : 'Nothing.';
+  const remedyWhenClosed = isReplaced ? 'Check the live version with idunn status SERVICE.' : 'Nothing.';
+
   // An incident about a deployment names a commit that is not live.
-  const mentioned = commitIn(detail);
-  const named = mentioned !== undefined && commit?.startsWith(mentioned) ? undefined : mentioned;
+  const mentionedCommit = commitIn(detail);
+  const otherCommit =
+    mentionedCommit !== undefined && commit?.startsWith(mentionedCommit) ? undefined : mentionedCommit;
+
   // An error from the log may have another cause than the incident, so the notice says where it is from.
-  const own = error === undefined ? [] : [transaction === undefined ? `Last error in its log: ${error}` : error];
-  const account = withoutIds(error === undefined ? detail : withoutPrinted(detail));
+  const errorLines = error === undefined ? [] : [transaction === undefined ? `Last error in its log: ${error}` : error];
+  const description = withoutIds(error === undefined ? detail : withoutPrinted(detail));
   return {
     title: isOpen ? title : `${ending}: ${title}`,
-    detail: isOpen ? [...own, account].join('\n') : `It was: ${account}`,
+    detail: isOpen ? [...errorLines, description].join('\n') : `It was: ${description}`,
     place: incidentPlace(notice),
     footer: [
-      ...(named === undefined ? [] : [`Commit: ${commitText(named, subjectOf(target, named))}`]),
+      ...(otherCommit === undefined ? [] : [`Commit: ${commitText(otherCommit, subjectOf(target, otherCommit))}`]),
       ...(commit === undefined ? [] : [`Live commit: ${commitText(commit, commitSubject)}`]),
       `${isOpen ? 'Reported' : 'Ended'}: ${at.slice(0, 16).replace('T', ' ')} UTC`,
-      `What to do: ${remedyFor(serviceOfTarget(target) ?? target, isOpen ? remedy : afterwards)}`,
+      `What to do: ${remedyFor(serviceOfTarget(target) ?? target, isOpen ? remedy : remedyWhenClosed)}`,
     ],
     isUrgent: isOpen,
   };
@@ -133,7 +136,7 @@ function cut(text: string, limitBytes: number): string {
 
 export const paragraphs = (...texts: readonly string[]): string => texts.filter(Boolean).join('\n\n');
 
-/** The parts of a message in their order. As paragraphs they have at most `limitBytes`. The link is never cut. */
+/** Cuts a message's parts so that, joined as paragraphs, they fit in `limitBytes`. The link is never cut. */
 export function fitted(
   message: LinkedMessage,
   limitBytes: number,

@@ -8,7 +8,7 @@ import { Notifier, type NotifyChannel } from './notifier.ts';
 import { readToken } from './secret-file.ts';
 import { readSigningKey } from './signing.ts';
 
-interface Wishes {
+interface Subscription {
   readonly codes?: readonly string[] | undefined;
   readonly deployments?: boolean;
   /** Whether people read this channel. Any other channel leads to a program that knows only incidents. */
@@ -17,13 +17,13 @@ interface Wishes {
 
 export interface Notifiers {
   /** Returns the function that removes the channel again, and drops its queue. */
-  add(way: NotifyChannel<ChannelNotice>, wishes: Wishes): () => void;
+  add(way: NotifyChannel<ChannelNotice>, wishes: Subscription): () => void;
   hasListeners(): boolean;
   announces(): boolean;
   waitingFor(id: string): number;
   hear(event: EngineEvent): void;
   announce(message: Message): void;
-  /** Also reaches the channels that have not asked for deployments. */
+  /** Sends to every channel that people read, even if the channel has not asked for deployments. */
   tellPeople(message: Message): void;
   /** Sends the notices that nobody has yet: those of the previous daemon, or from before a channel was added. */
   start(): void;
@@ -52,13 +52,13 @@ function isExposed(url: URL, tokenFile: string | undefined): boolean {
 }
 
 /** A crash loop has one incident for all its exits, so a channel that asks for exits gets that one too. */
-const wants = (codes: Wishes['codes'], code: string): boolean =>
+const wants = (codes: Subscription['codes'], code: string): boolean =>
   codes === undefined ||
   codes.includes(code) ||
   (code === 'restarted-too-often' && codes.includes('admitted-process-lost'));
 
 /** Identifies one opening or closing of an incident. Retries keep the id. */
-const idOf = ({ incident, state }: Pick<IncidentNotice, 'incident' | 'state'>): string => `${incident}-${state}`;
+const noticeId = ({ incident, state }: Pick<IncidentNotice, 'incident' | 'state'>): string => `${incident}-${state}`;
 
 /**
  * Hands each notice to the channels that want it. An incident's notice counts as told once every channel has taken or
@@ -78,49 +78,52 @@ export function createNotifiers(parts: {
   readonly log: (text: string) => void;
 }): Notifiers {
   const { fleet, engine, timers, redact, commitOf, subjectOf, log } = parts;
-  const channels = new Map<string, Wishes & { readonly notifier: Notifier<ChannelNotice> }>();
-  /** By notice: the channels that still have it in their queue, and whether any has taken it. */
+  const channels = new Map<string, Subscription & { readonly notifier: Notifier<ChannelNotice> }>();
+  /** The notices under way, by id. `rest` names the channels that still have the notice in their queue. */
   const waiting = new Map<string, { readonly rest: Set<string>; hasArrived: boolean }>();
 
-  function done(id: string, notice: ChannelNotice, arrived: boolean): void {
-    const under = 'title' in notice ? undefined : waiting.get(idOf(notice));
-    if ('title' in notice || under === undefined) return;
-    under.rest.delete(id);
-    under.hasArrived ||= arrived;
-    if (under.rest.size > 0) return;
-    waiting.delete(idOf(notice));
-    // An opening that reached nobody is kept for a channel that works.
-    if (under.hasArrived || notice.state === 'closed') engine.noteTold(notice.incident, notice.state);
+  function onChannelDone(id: string, notice: ChannelNotice, arrived: boolean): void {
+    // A notice with a title is a plain message. Only the delivery of incidents is tracked.
+    const delivery = 'title' in notice ? undefined : waiting.get(noticeId(notice));
+    if ('title' in notice || delivery === undefined) return;
+    delivery.rest.delete(id);
+    delivery.hasArrived ||= arrived;
+    if (delivery.rest.size > 0) return;
+    waiting.delete(noticeId(notice));
+    // If an opening reached nobody, it is not marked as told, so a working channel can still get it later.
+    if (delivery.hasArrived || notice.state === 'closed') engine.noteTold(notice.incident, notice.state);
   }
 
   function queue(notifier: Notifier<ChannelNotice>, notice: ChannelNotice): void {
-    const gone = notifier.tell(notice);
+    const dropped = notifier.tell(notice);
     // The dropped notice stays undelivered, so the next daemon sends it.
-    if (gone !== null && !('title' in gone)) waiting.delete(idOf(gone));
+    if (dropped !== null && !('title' in dropped)) waiting.delete(noticeId(dropped));
   }
 
   async function redactedError(event: IncidentEvent): Promise<AppError> {
     const { error, ...rest }: AppError = (await parts.appErrorOf?.(event)) ?? {};
-    const clean = error === undefined ? '' : await redact(event.target, error).catch(() => '');
-    return clean === '' ? rest : { ...rest, error: errorText(clean) };
+    const redacted = error === undefined ? '' : await redact(event.target, error).catch(() => '');
+    return redacted === '' ? rest : { ...rest, error: errorText(redacted) };
   }
 
   async function tell(event: IncidentEvent): Promise<void> {
     const { at, target, state, incident, code, detail, remedy } = event;
-    if (waiting.has(idOf({ incident, state }))) return;
+    if (waiting.has(noticeId({ incident, state }))) return;
     if (parts.isMuted?.(target)) return engine.noteTold(incident, state);
     // Without notifiers, keep an opening for a notifier that is added later, but drop a closing.
     if (channels.size === 0) return state === 'closed' ? engine.noteTold(incident, state) : undefined;
-    const clean = await redact(target, detail).catch(() => 'the notification failed');
+
+    const redacted = await redact(target, detail).catch(() => 'the notification failed');
     const commit = await commitOf?.(target).catch(() => undefined);
     const commitSubject = commit && subjectOf?.(target, commit);
-    const live = { ...(commit && { commit }), ...(commitSubject && { commitSubject }) };
-    const own = await redactedError(event);
-    const about = { fleet, at, target, state, incident, code, detail: clean, remedy, ...live, ...own };
-    const wanted = [...channels].filter(([, { codes }]) => wants(codes, code));
-    if (wanted.length === 0) return engine.noteTold(incident, state);
-    waiting.set(idOf(about), { rest: new Set(wanted.map(([id]) => id)), hasArrived: false });
-    for (const [, { notifier }] of wanted) queue(notifier, { schema: 'idunn.notice/v1', ...about });
+    const liveCommit = { ...(commit && { commit }), ...(commitSubject && { commitSubject }) };
+    const appError = await redactedError(event);
+    const fields = { fleet, at, target, state, incident, code, detail: redacted, remedy, ...liveCommit, ...appError };
+
+    const recipients = [...channels].filter(([, { codes }]) => wants(codes, code));
+    if (recipients.length === 0) return engine.noteTold(incident, state);
+    waiting.set(noticeId(fields), { rest: new Set(recipients.map(([id]) => id)), hasArrived: false });
+    for (const [, { notifier }] of recipients) queue(notifier, { schema: 'idunn.notice/v1', ...fields });
   }
 
   /** Send in order, so that an incident's closing never precedes its opening. */
@@ -131,12 +134,12 @@ export function createNotifiers(parts: {
 
   return {
     add(way, wishes) {
-      const notifier = new Notifier(way, timers, (...result) => done(way.id, ...result), log);
+      const notifier = new Notifier(way, timers, (...result) => onChannelDone(way.id, ...result), log);
       channels.set(way.id, { ...wishes, notifier });
       return () => {
         channels.delete(way.id);
         notifier.stop();
-        for (const notice of notifier.waiting) done(way.id, notice, false);
+        for (const notice of notifier.waiting) onChannelDone(way.id, notice, false);
       };
     },
     hasListeners: () => channels.size > 0,
@@ -152,7 +155,7 @@ export function createNotifiers(parts: {
       for (const { isForPeople, notifier } of channels.values()) if (isForPeople) queue(notifier, message);
     },
     start() {
-      for (const event of engine.untold()) if (!waiting.has(idOf(event))) tellNext(event);
+      for (const event of engine.untold()) if (!waiting.has(noticeId(event))) tellNext(event);
     },
     stop() {
       for (const { notifier } of channels.values()) notifier.stop();

@@ -26,6 +26,7 @@ export async function send(
       .on('error', (error) => reject(explained(error)))
       .end(body);
   });
+
   let text = '';
   for await (const chunk of answer.setEncoding('utf8')) {
     text += chunk;
@@ -39,18 +40,20 @@ async function sendMail({ url: address, to, from }: ChannelAddress, message: Lin
   const url = new URL(address);
   const login = url.username === '' ? null : loginOf(url);
   const secure = url.protocol === 'smtps:' || url.port === '465';
-  // Nodemailer takes no signal, so the socket is ours to destroy.
+
+  // Nodemailer takes no abort signal. It gets a socket from here, so that an abort can destroy the connection.
   const socket = new Socket();
   const transport = createTransport({
     socket,
     host: url.hostname.replaceAll(/[[\]]/g, ''),
     port: Number(url.port) || (secure ? 465 : login === null ? 25 : 587),
     secure,
-    // A password never crosses a network in the clear. A local relay rarely has a valid certificate.
+    // Require TLS if a password crosses a network. Skip TLS on loopback, where a relay rarely has a valid certificate.
     requireTLS: login !== null && !isLoopback(url),
     ignoreTLS: isLoopback(url),
     ...(login !== null && { auth: login }),
   });
+
   const { title: subject, detail, link, footer } = fitted(message, MAIL_LIMIT_BYTES);
   const text = paragraphs(detail, link, footer);
   const mail = { from: { name: 'Idunn', address: from ?? '' }, to: [...to], subject, text };

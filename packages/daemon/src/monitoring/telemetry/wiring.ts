@@ -21,7 +21,7 @@ const REMEDIES = {
     'Check the receiver, and telemetry.otlp_endpoint in fleet.toml. It must speak OTLP over HTTP, usually on port 4318.',
 };
 
-/** Metrics and traces, by the `[telemetry]` that fleet.toml had at the daemon's start. */
+/** Sets up metrics and traces from the `[telemetry]` that fleet.toml had at the daemon's start. */
 export function wireTelemetry(
   { fleet, machine, log }: DaemonContext,
   sources: MetricSources & { readonly engine: Pick<EngineApi, 'transaction'> },
@@ -31,10 +31,10 @@ export function wireTelemetry(
   const server = listen === undefined ? null : metricsServer(metrics.text);
   const checks = new Map<string, DoctorCheck>();
 
-  function note(check: keyof typeof REMEDIES, failure: string | null, well: string): void {
+  function recordCheck(check: keyof typeof REMEDIES, failure: string | null, successDetail: string): void {
     const remedy = failure === null ? null : REMEDIES[check];
     if (failure !== null && checks.get(check)?.detail !== failure) log.warn({ part: check, remedy }, failure);
-    checks.set(check, { check, verdict: failure === null ? 'good' : 'bad', detail: failure ?? well, remedy });
+    checks.set(check, { check, verdict: failure === null ? 'good' : 'bad', detail: failure ?? successDetail, remedy });
   }
 
   async function token(): Promise<string | null> {
@@ -47,7 +47,7 @@ export function wireTelemetry(
     checks.set('traces', { check: 'traces', verdict: 'note', detail: `none was sent to ${to} yet`, remedy: null });
     const { createTraces, otlpExporter } = await import('./traces.ts');
     const onResult = (failure: string | null): void =>
-      note('traces', failure && `the last traces did not reach ${to}: ${failure}`, `${to} took the last traces`);
+      recordCheck('traces', failure && `the last traces did not reach ${to}: ${failure}`, `${to} took the last traces`);
     return createTraces(otlpExporter(to, token, onResult), {
       'service.name': 'idunn',
       'service.version': ownInstallation().version,
@@ -71,9 +71,9 @@ export function wireTelemetry(
     },
     async start() {
       if (server === null || listen === undefined) return;
-      server.on('error', ({ message }) => note('metrics listener', message, ''));
+      server.on('error', ({ message }) => recordCheck('metrics listener', message, ''));
       await once(server.listen(listen), 'listening').then(
-        () => note('metrics listener', null, `listens on ${listen.host}, port ${listen.port}`),
+        () => recordCheck('metrics listener', null, `listens on ${listen.host}, port ${listen.port}`),
         () => undefined,
       );
     },

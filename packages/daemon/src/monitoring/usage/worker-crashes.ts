@@ -1,5 +1,5 @@
-// Finds the workers that crash after runs of a minute or more. For one that ends sooner, the engine opens
-// `process-down`. Pure.
+// Finds the workers that keep crashing after runs of a minute or more. For a worker that ends sooner, the engine opens
+// the incident `process-down`. These functions are pure.
 import { CRASH_LOOP, calmNeededMs, pausesBetween, type ServingReplica } from '@idunn/authority';
 import { isCleanExit } from '@idunn/kernel/messages';
 
@@ -27,13 +27,15 @@ export function crashesAfter(
 ): WorkerCrashes {
   const after = new Map(before);
   for (const { replica, activation, ends } of replicas) {
-    for (const { name, run: number, how, streak, at } of ends) {
-      const [key, run] = [`${replica} ${name}`, `${activation} ${number}`];
-      const known = after.get(key);
+    for (const { name, run: runNumber, how, streak, at } of ends) {
+      const [key, run] = [`${replica} ${name}`, `${activation} ${runNumber}`];
+      const earlier = after.get(key);
       const crashMs = Math.min(atMs, at?.monotonicMs ?? atMs);
-      const wasLooping = known ? crashMs < known.loopUntilMs : mayBeLooping && number >= CRASH_LOOP.crashes;
-      if (known?.run === run || (streak > 1 && !wasLooping) || isCleanExit(how)) continue;
-      const timesMs = [...(known?.timesMs ?? []), crashMs].slice(-REMEMBERED_CRASHES);
+      const wasLooping = earlier ? crashMs < earlier.loopUntilMs : mayBeLooping && runNumber >= CRASH_LOOP.crashes;
+      // Skip a run that is already counted, a streak of quick exits outside a known loop, and a clean exit.
+      if (earlier?.run === run || (streak > 1 && !wasLooping) || isCleanExit(how)) continue;
+
+      const timesMs = [...(earlier?.timesMs ?? []), crashMs].slice(-REMEMBERED_CRASHES);
       const pausesMs = pausesBetween(timesMs);
       const calmMs = pausesMs.length === 0 ? CRASH_LOOP.apartMs : calmNeededMs(pausesMs);
       const loopUntilMs = wasLooping || pausesMs.length >= CRASH_LOOP.crashes - 1 ? crashMs + calmMs : crashMs;

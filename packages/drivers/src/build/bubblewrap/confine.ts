@@ -1,3 +1,4 @@
+// Runs a build step in a bubblewrap sandbox, with its limits and its network proxy, and cleans up afterwards.
 import type { ChildProcess } from 'node:child_process';
 import { relative } from 'node:path';
 import type { BubblewrapGrant, StepLimits } from '@idunn/config';
@@ -33,15 +34,15 @@ const OWN_PROCESSES = 2;
 export const sandboxed = (deps: SandboxDeps): Confinement<BubblewrapGrant> => ({
   async start(context) {
     const group = new StepGroup(deps.groups, context.request.stage);
-    const held = hold(group, limitsBeside(OWN_PROCESSES, context.grant), deps.privilege);
-    if (!held.ok) return held;
+    const limited = createGroups(group, limitsBeside(OWN_PROCESSES, context.grant), deps.privilege);
+    if (!limited.ok) return limited;
     const { grant, paths } = context;
     const egress =
       grant.network === null ? null : await openEgress(paths.root, grant.network, context.line, grant.environment);
     try {
       if (deps.privilege === 'root') await giveStage(context);
-      const view = await whatIsShown(context, egress, deps.hidden());
-      return ok(begin(deps, context, { group, egress, ...view, counted: held.value }));
+      const view = await sandboxView(context, egress, deps.hidden());
+      return ok(launchStep(deps, context, { group, egress, ...view, counted: limited.value }));
     } catch (error) {
       await egress?.close();
       group.remove();
@@ -52,15 +53,15 @@ export const sandboxed = (deps: SandboxDeps): Confinement<BubblewrapGrant> => ({
 });
 
 /**
- * Creates the control groups with their limits. Returns the process limit if only the user namespace's process count
- * can enforce it.
+ * Creates the control groups with their limits, and returns `null` if they enforce all of them. Without root, the
+ * process limit may be left out. That limit is then returned, for the user namespace's process count to enforce.
  */
-function hold(group: StepGroup, limits: StepLimits, privilege: Privilege): Outcome<number | null> {
-  const held = group.make(limits);
-  if (held.ok) return ok(null);
-  if (privilege === 'root' || limits.processes === null) return held;
-  const others = group.make({ ...limits, processes: null });
-  return others.ok ? ok(limits.processes) : others;
+function createGroups(group: StepGroup, limits: StepLimits, privilege: Privilege): Outcome<number | null> {
+  const limited = group.make(limits);
+  if (limited.ok) return ok(null);
+  if (privilege === 'root' || limits.processes === null) return limited;
+  const withoutProcessLimit = group.make({ ...limits, processes: null });
+  return withoutProcessLimit.ok ? ok(limits.processes) : withoutProcessLimit;
 }
 
 /** What a step can see in its sandbox, and the path of its program there. */
@@ -70,7 +71,7 @@ interface View {
   readonly program: string;
 }
 
-async function whatIsShown(
+async function sandboxView(
   { grant, program, request: { step, previewOf } }: RunContext,
   egress: Egress | null,
   hidden: readonly string[],
@@ -104,7 +105,7 @@ interface Prepared extends View {
   readonly counted: number | null;
 }
 
-function begin(deps: SandboxDeps, context: RunContext, prepared: Prepared): StartedStep {
+function launchStep(deps: SandboxDeps, context: RunContext, prepared: Prepared): StartedStep {
   const { request, paths } = context;
   const { group, egress, shown, devices, program, counted } = prepared;
   const run = stepRun(request.stage, request.requestId);
@@ -121,6 +122,7 @@ function begin(deps: SandboxDeps, context: RunContext, prepared: Prepared): Star
     program,
     ...request.step.argv.slice(1),
   ];
+
   const { child, status } = launchSandbox(deps, place, command, { group, mark: { IDUNN_STEP: run } });
   const init = status.init.then((pid) => (pid === null ? null : InitProcess.of(pid, paths.root, deps.clock)));
   return {
@@ -129,7 +131,7 @@ function begin(deps: SandboxDeps, context: RunContext, prepared: Prepared): Star
     kill() {
       killLauncher(child);
       group.kill();
-      void init.then((found) => found?.kill());
+      void init.then((initProcess) => initProcess?.kill());
     },
     cleared: () => clear(deps, context, prepared, status, init),
   };
@@ -148,17 +150,18 @@ async function clear(
   { request, grant, paths }: RunContext,
   { group, egress }: Prepared,
   status: SandboxStatus,
-  found: Promise<InitProcess | null>,
+  pendingInit: Promise<InitProcess | null>,
 ): Promise<Aftermath> {
-  const init = await found;
+  const init = await pendingInit;
   group.kill();
   init?.kill();
   await endLeftovers(stepMark(request.stage, request.requestId));
-  const seen = [await group.empty(deps.timers), await (init?.gone(deps.timers) ?? null)];
+  const goneChecks = [await group.empty(deps.timers), await (init?.gone(deps.timers) ?? null)];
   const memoryKills = group.memoryKills();
   group.remove();
   await InitProcess.forget(paths.root);
   await egress?.close();
+
   const began = await status.began;
   if (memoryKills > 0) noteKill('explained');
   const note =
@@ -168,13 +171,13 @@ async function clear(
   return {
     contacted: egress?.contacted() ?? [],
     note,
-    stuck: seen.includes(false),
-    ended: (exit) => meaningOf(exit, began),
+    stuck: goneChecks.includes(false),
+    ended: (exit) => interpretExit(exit, began),
   };
 }
 
 /** The launcher passes on the program's exit status. If the program never started, the status is the launcher's own. */
-function meaningOf(exit: Ended, began: boolean): Ended {
+function interpretExit(exit: Ended, began: boolean): Ended {
   if (began || exit.error !== null || exit.by !== null) return exit;
   return { ...exit, error: 'bubblewrap could not make its sandbox; the last lines show its error' };
 }

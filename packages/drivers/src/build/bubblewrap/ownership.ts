@@ -20,7 +20,7 @@ export async function giveToSteps(
   user: StepUser = STEP_USER,
   change: ChangeOwner = changeOwner,
 ): Promise<void> {
-  await give(Buffer.from(path), user, change);
+  await changeOwners(Buffer.from(path), user, change);
 }
 
 /**
@@ -28,18 +28,18 @@ export async function giveToSteps(
  * directories. Steps created everything else, so their user already owns it.
  */
 export const giveHome = (path: string, user: StepUser = STEP_USER): Promise<void> =>
-  give(Buffer.from(path), user, changeOwner, CACHE_DEPTH);
+  changeOwners(Buffer.from(path), user, changeOwner, CACHE_DEPTH);
 
 /** Changes owners recursively. Below `depth`, it skips the content of directories that the user already owns. */
-async function give(path: Buffer, user: StepUser, change: ChangeOwner, depth = Infinity): Promise<void> {
+async function changeOwners(path: Buffer, user: StepUser, change: ChangeOwner, depth = Infinity): Promise<void> {
   await giveWay();
-  const found = lstatSync(path);
-  if (found.isDirectory() && (depth > 0 || found.uid !== user.uid)) {
+  const stats = lstatSync(path);
+  if (stats.isDirectory() && (depth > 0 || stats.uid !== user.uid)) {
     for (const name of readdirSync(path, 'buffer'))
-      await give(Buffer.concat([path, SLASH, name]), user, change, depth - 1);
+      await changeOwners(Buffer.concat([path, SLASH, name]), user, change, depth - 1);
   }
   // Skip hard links, which would also change the owner of a file elsewhere on the disk. A checkout creates none.
-  if (found.uid !== user.uid && (found.isDirectory() || found.nlink === 1)) {
+  if (stats.uid !== user.uid && (stats.isDirectory() || stats.nlink === 1)) {
     change(path, user);
   }
 }

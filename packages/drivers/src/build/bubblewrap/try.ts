@@ -27,12 +27,12 @@ export interface SandboxTrial {
 }
 
 /** If no control group can enforce this limit, the kernel's process count per user namespace does. */
-const COUNTED: keyof StepLimits = 'processes';
-const ASKED: StepLimits = { memoryBytes: 1_073_741_824, processes: 64, cpuMillis: 1_000 };
-const NONE: StepLimits = { memoryBytes: null, processes: null, cpuMillis: null };
+const NAMESPACE_LIMIT: keyof StepLimits = 'processes';
+const TEST_LIMITS: StepLimits = { memoryBytes: 1_073_741_824, processes: 64, cpuMillis: 1_000 };
+const NO_LIMITS: StepLimits = { memoryBytes: null, processes: null, cpuMillis: null };
 const TRIAL_MS = 10_000;
 /** The stage name for the test sandbox. No real stage has this name. */
-const NAME = 'trial';
+const STAGE_NAME = 'trial';
 
 /** Starts a real sandbox with a no-op program, and finds out which limits can be enforced. */
 export async function trySandbox(trial: SandboxTrial): Promise<Outcome<SandboxAbilities>> {
@@ -43,15 +43,17 @@ export async function trySandbox(trial: SandboxTrial): Promise<Outcome<SandboxAb
   const privilege: Privilege = trial.uid === 0 ? 'root' : 'user-namespace';
   const seccomp = seccompFilter(process.arch);
   const deps = findGroupDeps(trial.fleet, trial.delegated);
-  const group = new StepGroup(deps, NAME);
-  const limits = (Object.keys(ASKED) as (keyof StepLimits)[]).filter((limit) => {
-    const held = group.make({ ...NONE, [limit]: ASKED[limit] }).ok;
+  const group = new StepGroup(deps, STAGE_NAME);
+
+  const limits = (Object.keys(TEST_LIMITS) as (keyof StepLimits)[]).filter((limit) => {
+    const isEnforced = group.make({ ...NO_LIMITS, [limit]: TEST_LIMITS[limit] }).ok;
     group.remove();
-    return held || (limit === COUNTED && privilege === 'user-namespace');
+    return isEnforced || (limit === NAMESPACE_LIMIT && privilege === 'user-namespace');
   });
-  const made = group.make(NONE);
+
+  const made = group.make(NO_LIMITS);
   if (!made.ok) return made;
-  const context = { shown: await systemView(), stage: NOWHERE, directory: '', environment: {} };
+  const context = { shown: await systemView(), stage: PLACEHOLDER_STAGE, directory: '', environment: {} };
   const { child } = launchSandbox({ bubblewrap, privilege, seccomp }, context, ['/usr/bin/true'], {
     group,
     mark: {},
@@ -59,14 +61,15 @@ export async function trySandbox(trial: SandboxTrial): Promise<Outcome<SandboxAb
   const exit = exitOf(child);
   const cancel = timers.after(TRIAL_MS, () => child.kill('SIGKILL'));
   child.stdout?.resume();
-  const said = child.stderr === null ? '' : await text(child.stderr).catch(() => '');
+  const stderr = child.stderr === null ? '' : await text(child.stderr).catch(() => '');
   const { code } = await exit;
   cancel();
   await group.empty(timers);
   group.remove();
+
   if (code === 0) return ok({ limits, filtered: seccomp !== null });
-  return refused(await whyUnable(bubblewrap, trial.uid, said));
+  return refused(await whyUnable(bubblewrap, trial.uid, stderr));
 }
 
 /** The test sandbox has no stage. Mounting these placeholders is harmless, because its program does nothing. */
-const NOWHERE = { tree: '/usr', inputs: '/usr', home: '/usr', temporary: '/usr' };
+const PLACEHOLDER_STAGE = { tree: '/usr', inputs: '/usr', home: '/usr', temporary: '/usr' };

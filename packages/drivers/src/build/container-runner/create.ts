@@ -6,7 +6,8 @@ import type { ContainerEngine, ContainerSpec } from '../../runtime/containers/in
 const LIMITS = { Memory: 'memoryBytes', PidsLimit: 'processes', CpuQuota: 'cpuMillis' } as const;
 
 /**
- * Creates a container and verifies its limits. An engine drops a limit that it cannot enforce, with at most a warning.
+ * Creates a container and verifies its limits, because a container engine drops a limit that it cannot enforce, with at
+ * most a warning.
  */
 export async function createLimited(
   engine: ContainerEngine,
@@ -14,12 +15,12 @@ export async function createLimited(
   spec: ContainerSpec,
 ): Promise<Outcome<unknown>> {
   const created = await engine.create(name, spec);
-  const made = created.ok ? await engine.inspect(name) : created;
-  if (!made.ok) return made;
+  const inspected = created.ok ? await engine.inspect(name) : created;
+  if (!inspected.ok) return inspected;
   const isDropped = (field: string): boolean =>
-    field in spec.HostConfig && spec.HostConfig[field] !== made.value?.HostConfig[field];
+    field in spec.HostConfig && spec.HostConfig[field] !== inspected.value?.HostConfig[field];
   const [, limit] = Object.entries(LIMITS).find(([field]) => isDropped(field)) ?? [];
-  if (limit === undefined) return made;
+  if (limit === undefined) return inspected;
   return refused(refusal('limit-not-enforceable', `The container engine cannot enforce the limit ${limit}.`));
 }
 
@@ -28,10 +29,10 @@ export async function createLimited(
  * its first process, or 0 if the container has ended.
  */
 export async function addToBackground(engine: ContainerEngine, name: string): Promise<Outcome<number>> {
-  const found = await engine.inspect(name);
-  if (!found.ok) return found;
-  if (found.value === null) return ok(0);
-  const { Id, State } = found.value;
+  const inspected = await engine.inspect(name);
+  if (!inspected.ok) return inspected;
+  if (inspected.value === null) return ok(0);
+  const { Id, State } = inspected.value;
   backgroundWork.getStore()?.addProcesses(async () => processesOfContainer(Id, State.Pid));
   return ok(State.Pid);
 }

@@ -9,11 +9,11 @@ import { type Built, engineBuild } from './engine-build.ts';
 
 export interface Anchoring extends Pick<DockerfileGrant, 'network' | 'limits'> {
   readonly isPodman: boolean;
-  /** The container of `startAnchor`. */
+  /** The helper container that `startAnchor` started. The build's commands can join its namespaces. */
   readonly anchor: { readonly name: string; readonly pid: number };
 }
 
-const secretFile = (at: number): string => `.idunn-secret-${at}`;
+const secretFile = (index: number): string => `.idunn-secret-${index}`;
 
 export function buildAnchored(
   socket: string,
@@ -26,13 +26,14 @@ export function buildAnchored(
     await addContext(add, order, (name) => name === BUILD_FILE || IGNORE_FILES.includes(name));
     // Secrets travel as files, which Podman moves out of the context before it builds. The classic builder has no
     // secret mounts.
-    for (const [at, value] of [...secrets.values()].entries()) await add({ name: secretFile(at), mode: 0o600 }, value);
+    for (const [index, value] of [...secrets.values()].entries())
+      await add({ name: secretFile(index), mode: 0o600 }, value);
     await addDockerfile(add, dockerfile);
   });
-  const files = [...secrets.keys()].map((id, at) => `id=${id},src=${secretFile(at)}`);
+  const secretOptions = [...secrets.keys()].map((id, index) => `id=${id},src=${secretFile(index)}`);
   const query = {
     ...confiningOptions(anchoring, order.network),
-    ...(files.length > 0 && { secrets: JSON.stringify(files) }),
+    ...(secretOptions.length > 0 && { secrets: JSON.stringify(secretOptions) }),
     buildargs: JSON.stringify(args),
   };
   return engineBuild(socket, context, query, signal, write);
@@ -43,14 +44,17 @@ export function confiningOptions(
   { network, limits: { memoryBytes, cpuMillis }, isPodman, anchor }: Anchoring,
   plainNetwork: BuildOrder['network'],
 ): Readonly<Record<string, string>> {
-  const held = {
+  const limitOptions = {
     ...(memoryBytes === null ? {} : { memory: String(memoryBytes), memswap: String(memoryBytes) }),
     ...(cpuMillis === null ? {} : { cpuperiod: '100000', cpuquota: String(cpuMillis * 100) }),
   };
   if (isPodman) {
-    const joined = (Name: string, file: string) => ({ Name, Path: `/proc/${anchor.pid}/ns/${file}` });
-    const reach = network === 'host' ? { Name: 'network', Host: true } : joined('network', 'net');
-    return { ...held, nsoptions: JSON.stringify([reach, joined('pid', 'pid')]) };
+    const anchorNamespace = (Name: string, file: string) => ({ Name, Path: `/proc/${anchor.pid}/ns/${file}` });
+    const networkNamespace = network === 'host' ? { Name: 'network', Host: true } : anchorNamespace('network', 'net');
+    return { ...limitOptions, nsoptions: JSON.stringify([networkNamespace, anchorNamespace('pid', 'pid')]) };
   }
-  return { ...held, networkmode: network === null || network === 'host' ? plainNetwork : `container:${anchor.name}` };
+  return {
+    ...limitOptions,
+    networkmode: network === null || network === 'host' ? plainNetwork : `container:${anchor.name}`,
+  };
 }

@@ -26,21 +26,22 @@ export function grantedImages(
   file: string,
   registries: readonly string[],
 ): Outcome<readonly ImageName[]> {
-  const named = originsOf(dockerfile).filter((origin) => origin.kind === 'image');
-  const release = named.find(({ image }) => isOfRegistries(image, RELEASES));
+  const imageOrigins = originsOf(dockerfile).filter((origin) => origin.kind === 'image');
+  const release = imageOrigins.find(({ image }) => isOfRegistries(image, RELEASES));
   if (release !== undefined) {
     return refused(refusal('dockerfile-unusable', `${file}:${release.line}: a release is no base image.`));
   }
-  const barred = named.filter(({ image }) => !isOfRegistries(image, registries));
-  if (barred.length === 0) return ok([...new Map(named.map(({ image }) => [image.reference, image])).values()]);
-  const uses = barred.map(({ image, line }) => `${file}:${line} uses ${image.reference}`).join(', and ');
-  const wanted = [...new Set([...registries, ...barred.map(({ image }) => image.registry)])];
-  const remedy = `Write registries = ["${wanted.join('", "')}"] under [runner.dockerfile] in the binding.`;
+  const ungranted = imageOrigins.filter(({ image }) => !isOfRegistries(image, registries));
+  if (ungranted.length === 0)
+    return ok([...new Map(imageOrigins.map(({ image }) => [image.reference, image])).values()]);
+  const uses = ungranted.map(({ image, line }) => `${file}:${line} uses ${image.reference}`).join(', and ');
+  const neededRegistries = [...new Set([...registries, ...ungranted.map(({ image }) => image.registry)])];
+  const remedy = `Write registries = ["${neededRegistries.join('", "')}"] under [runner.dockerfile] in the binding.`;
   return refused(refusal('dockerfile-not-granted', `${uses}. The binding grants no such registry.`, { remedy }));
 }
 
 export interface Pulling {
-  /** Pulls a tag even if the engine has it. */
+  /** Whether to pull a tag even if the container engine already has it. */
   readonly looksForNewer: boolean;
   /** `USER:PASSWORD` for a repository, or `null`. */
   readonly login: (repository: string) => Promise<string | null>;
@@ -57,24 +58,26 @@ export async function obtainBase(
   { repository, reference }: ImageName,
   { looksForNewer, login, signal, line }: Pulling,
 ): Promise<Outcome<BaseImage>> {
-  const find = async () => {
-    const had = await engine.image(reference);
-    const digests = (had.ok && had.value?.RepoDigests) || [];
+  const findPulled = async () => {
+    const inspected = await engine.image(reference);
+    const digests = (inspected.ok && inspected.value?.RepoDigests) || [];
     const pulled = digests.map(imageName).find((name) => name?.repository === repository);
-    return had.ok && had.value && pulled ? { image: had.value, pinned: pulled.reference } : null;
+    return inspected.ok && inspected.value && pulled ? { image: inspected.value, pinned: pulled.reference } : null;
   };
+
   const isPinned = reference.includes('@');
-  let found = await find();
+  let localImage = await findPulled();
   let failure: string | null = null;
-  if (found === null || (looksForNewer && !isPinned)) {
+  if (localImage === null || (looksForNewer && !isPinned)) {
     line(`pulling ${reference}`);
-    const pair = await login(repository);
-    failure = await engine.pull(reference, signal, pair);
+    const credentials = await login(repository);
+    failure = await engine.pull(reference, signal, credentials);
     // Retry without the login, because a registry refuses an expired login even for a public image.
-    if (failure !== null && pair !== null && (await engine.pull(reference, signal)) === null) failure = null;
-    found = await find();
+    if (failure !== null && credentials !== null && (await engine.pull(reference, signal)) === null) failure = null;
+    localImage = await findPulled();
   }
-  if (found === null) {
+
+  if (localImage === null) {
     const remedy =
       'Check the name. For a private image, run docker login on the server as the daemon’s user. ' +
       `For a preview or a tenant, also pull ${reference} there.`;
@@ -82,13 +85,14 @@ export async function obtainBase(
     return refused(refusal('image-unavailable', reason, { remedy }));
   }
   if (failure !== null) line(`${reference} cannot be pulled now, so the copy from an earlier pull is used: ${failure}`);
-  const { Config } = found.image;
+
+  const { Config } = localImage.image;
   const trigger = Config.OnBuild?.find((text) => !isPlainTrigger(text));
   if (trigger !== undefined) {
     return refused(refusal('dockerfile-unusable', `${reference} has ONBUILD ${trigger}, which is not supported.`));
   }
-  const environment = new Map(Object.entries(variablesOf(found.image)));
-  return ok({ pinned: isPinned ? reference : found.pinned, environment, shell: Config.Shell ?? undefined });
+  const environment = new Map(Object.entries(variablesOf(localImage.image)));
+  return ok({ pinned: isPinned ? reference : localImage.pinned, environment, shell: Config.Shell ?? undefined });
 }
 
 /**
@@ -103,9 +107,9 @@ export async function obtainFrontend(
 ): Promise<string | null> {
   const name = syntax === null ? null : imageName(syntax);
   if (name === null || !isOfRegistries(name, FRONTENDS)) return null;
-  const had = isOfRegistries(name, registries) ? await obtainBase(engine, name, pulling) : null;
-  if (had?.ok) return had.value.pinned;
-  const why = had?.refusal.reason ?? `The binding’s registries lack "${name.repository}".`;
+  const obtained = isOfRegistries(name, registries) ? await obtainBase(engine, name, pulling) : null;
+  if (obtained?.ok) return obtained.value.pinned;
+  const why = obtained?.refusal.reason ?? `The binding’s registries lack "${name.repository}".`;
   pulling.line(`Docker’s built-in syntax is used in place of ${syntax}. ${why}`);
   return null;
 }

@@ -7,7 +7,7 @@ import type { Built } from './engine-build.ts';
 
 export type Builder = 'buildkit' | 'classic' | 'podman';
 
-/** A build that has passed the binding's grants, and whose base images the engine has. */
+/** A build that the binding's grants allow, and whose base images are already in the container engine. */
 export interface BuildOrder extends BuildContext {
   readonly target: string;
   /** The name that BuildKit gives the image. */
@@ -58,9 +58,9 @@ export function preferredBuilder(grant: Granted, { isPodman, isPreview }: Builde
 export function builderFor(dockerfile: string, preferred: Builder, grant: Granted): Outcome<Builder> {
   const flag = /^\w+(?: --\S+)*? (--(?:mount|network|chmod|parents|exclude|checksum))/m.exec(dockerfile)?.[1];
   if (preferred !== 'classic' || flag === undefined) return ok(preferred);
-  const beyond = beyondBuildKit(grant);
-  if (beyond === null) return ok('buildkit');
-  const reason = `The Dockerfile’s ${flag} needs BuildKit, which cannot enforce ${beyond}.`;
+  const unenforceable = beyondBuildKit(grant);
+  if (unenforceable === null) return ok('buildkit');
+  const reason = `The Dockerfile’s ${flag} needs BuildKit, which cannot enforce ${unenforceable}.`;
   return refused(refusal('limit-not-enforceable', reason, { remedy: wayToBuildKit(grant) }));
 }
 

@@ -20,7 +20,10 @@ const messageSchema = z.object({
   aux: z.union([z.string(), z.object({ ID: z.string().optional() })]).nullish(),
 });
 
-/** One call of the engine's builder, with the context as an archive or in a session. Its output goes to `write`. */
+/**
+ * Runs one build in the container engine, and passes its output to `write`. `context` is a tar archive, or `null` if a
+ * BuildKit session supplies the files.
+ */
 export async function engineBuild(
   socket: string,
   context: Readable | null,
@@ -29,7 +32,7 @@ export async function engineBuild(
   write: (text: string) => void,
 ): Promise<Outcome<Built>> {
   const query = { dockerfile: BUILD_FILE, rm: '1', forcerm: '1', ...options };
-  const read = async (answer: IncomingMessage): Promise<Outcome<Built>> => {
+  const readOutput = async (answer: IncomingMessage): Promise<Outcome<Built>> => {
     const [layers, trace] = [[] as string[], traceReader()];
     let [id, failure] = ['', ''];
     for await (const line of createInterface({ input: answer })) {
@@ -46,7 +49,8 @@ export async function engineBuild(
   const built = await call(
     socket,
     { method: 'POST', path: '/build', query, ...(context && { body: context }), signal },
-    read,
+    readOutput,
   );
+  // The outer outcome is that of the HTTP call, and the inner one is that of the build.
   return built.ok ? built.value : built;
 }

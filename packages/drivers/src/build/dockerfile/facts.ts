@@ -11,9 +11,9 @@ import {
 } from '@idunn/kernel/dockerfile';
 
 export interface DockerfileFacts {
-  /** The full references of the images that it builds on or copies from. */
+  /** The full references of the images that the Dockerfile builds on or copies from. */
   readonly images: readonly string[];
-  /** The patterns of what it reads from its context. `null` if that may be anything. */
+  /** The path patterns that the Dockerfile reads from its context. `null` means that it may read anything. */
   readonly reads: readonly string[] | null;
 }
 
@@ -28,20 +28,21 @@ export function factsOf(text: string, stage: string | undefined, args: ReadonlyM
     throw error;
   }
   const images = originsOf(dockerfile).flatMap((origin) => (origin.kind === 'image' ? origin.image.reference : []));
-  const instructions = dockerfile.stages.flatMap((one) => one.instructions);
-  const reads = instructions.flatMap(readsOf);
+  const instructions = dockerfile.stages.flatMap((buildStage) => buildStage.instructions);
+  const reads = instructions.flatMap(contextPathsRead);
   // A Dockerfile that reads nothing itself may rely on its base image's ONBUILD, which could read anything.
-  const isOpen = reads.length === 0 || instructions.some(({ keyword }) => keyword === 'ONBUILD');
-  return { images, reads: isOpen || reads.some((one) => /[$"'\\]/.test(one)) ? null : reads };
+  const mayReadAnything = reads.length === 0 || instructions.some(({ keyword }) => keyword === 'ONBUILD');
+  // A path with a variable, a quote or an escape is not resolved here, so it could name any file.
+  return { images, reads: mayReadAnything || reads.some((path) => /[$"'\\]/.test(path)) ? null : reads };
 }
 
 /** The context paths that the Dockerfile reads and that explicitly name a `.git` directory. */
 export const gitPathsOf = ({ stages }: Dockerfile): readonly string[] =>
   stages
-    .flatMap(({ instructions }) => instructions.flatMap(readsOf))
+    .flatMap(({ instructions }) => instructions.flatMap(contextPathsRead))
     .filter((path) => path.split('/').includes('.git'));
 
-function readsOf({ keyword, flags, text }: Instruction): readonly string[] {
+function contextPathsRead({ keyword, flags, text }: Instruction): readonly string[] {
   if (keyword === 'COPY' || keyword === 'ADD') {
     return flags.some(({ name }) => name === 'from') ? [] : (jsonWords(text) ?? text.trim().split(/\s+/)).slice(0, -1);
   }
@@ -67,6 +68,7 @@ export function mayRead({ reads }: DockerfileFacts, directory: string): boolean 
       .split('/')
       .slice(0, depth + 1)
       .join('/');
+    // A pattern with `**` or brackets is assumed to match.
     return pattern === '/' || /\*\*|\[/.test(pattern) || ignoring(pattern).ignores(directory);
   };
   return reads === null || reads.some(matches);

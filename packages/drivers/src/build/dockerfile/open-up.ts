@@ -6,12 +6,12 @@ import { IMAGE_GROUP } from '../../runtime/containers/model.ts';
 /** Raise this whenever the rules for permission layers change. Builds reuse the layers made under the same version. */
 export const RULES_VERSION = 1;
 
-const OF_THE_ENGINE = /^\/(?:$|(?:proc|sys|dev|tmp)(?:\/|$)|etc\/(?:g?shadow-?|hosts|hostname|resolv\.conf)$)/;
-const OF_THE_SYSTEM = /^\/(?:usr|s?bin|lib\w*|var\/lib\/(?:apt|dpkg|rpm))(?:\/|$)/;
+const UNTOUCHED_PATHS = /^\/(?:$|(?:proc|sys|dev|tmp)(?:\/|$)|etc\/(?:g?shadow-?|hosts|hostname|resolv\.conf)$)/;
+const SYSTEM_PATHS = /^\/(?:usr|s?bin|lib\w*|var\/lib\/(?:apt|dpkg|rpm))(?:\/|$)/;
 /** Where web servers keep files that their entrypoints change. */
-const OF_A_SERVER = /^\/usr\/(?:share\/nginx|local\/(?:apache2|tomcat|openresty))(?:\/|$)/;
+const WEB_SERVER_PATHS = /^\/usr\/(?:share\/nginx|local\/(?:apache2|tomcat|openresty))(?:\/|$)/;
 /** Tens of thousands of directories that no program writes to. */
-const OF_PACKAGES = /\/(?:node_modules|site-packages|gems|\.cache|\.npm|vendor)\/[^.]/;
+const PACKAGE_PATHS = /\/(?:node_modules|site-packages|gems|\.cache|\.npm|vendor)\/[^.]/;
 /** A file above this size is copied into the permission layer only if the program could not read it otherwise. */
 const SMALL_BYTES = 16_384;
 
@@ -22,20 +22,22 @@ const SMALL_BYTES = 16_384;
 export function openedEntry(header: TarHeader, workingDirectory: string): TarHeader | null {
   const { type, uid = 0, mode = 0, size = 0 } = header;
   const path = posix.resolve('/', header.name);
-  if (OF_THE_ENGINE.test(path) || (type !== 'file' && type !== 'directory')) return null;
-  const owner = (mode >> 6) & 0o7;
-  const isClosed = (owner & 0o5 & ~mode) !== 0;
-  const isOfApp = uid !== 0 || `${path}/`.startsWith(`${workingDirectory}/`) || OF_A_SERVER.test(path);
-  const isWritten =
+  if (UNTOUCHED_PATHS.test(path) || (type !== 'file' && type !== 'directory')) return null;
+
+  const ownerBits = (mode >> 6) & 0o7;
+  // The owner may read or execute the file, and other users may not.
+  const isClosedToOthers = (ownerBits & 0o5 & ~mode) !== 0;
+  const isOfApp = uid !== 0 || `${path}/`.startsWith(`${workingDirectory}/`) || WEB_SERVER_PATHS.test(path);
+  const mayBeWritten =
     type === 'directory'
-      ? isOfApp || !OF_THE_SYSTEM.test(path)
+      ? isOfApp || !SYSTEM_PATHS.test(path)
       : size <= SMALL_BYTES && (uid !== 0 || /^\/(?:etc\/nginx|var\/log)\//.test(path));
-  if (!isClosed && (!isWritten || OF_PACKAGES.test(path))) return null;
+  if (!isClosedToOthers && (!mayBeWritten || PACKAGE_PATHS.test(path))) return null;
   const { mtime = new Date(0) } = header;
-  return { name: path.slice(1), type, size, mtime, uid, gid: IMAGE_GROUP, mode: (mode & 0o1707) | (owner << 3) };
+  return { name: path.slice(1), type, size, mtime, uid, gid: IMAGE_GROUP, mode: (mode & 0o1707) | (ownerBits << 3) };
 }
 
-/** The home directory that an engine would give `USER`; `null` if the image's `/etc/passwd` names no real one. */
+/** Returns the home of the image's `USER`, or `null` if `accounts`, the image's `/etc/passwd`, names no real one. */
 export function homeOf(user: string, accounts: string): string | null {
   const [name = ''] = (user || '0').split(':');
   const rows = accounts.split('\n').map((line) => line.split(':'));

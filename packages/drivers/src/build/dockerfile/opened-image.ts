@@ -16,7 +16,7 @@ const CACHES = ['UV_CACHE_DIR=/tmp/uv-cache', 'npm_config_cache=/tmp/npm-cache']
  * This file records the permission layer that was computed after each image layer. The next build can then resume at
  * the first layer that changed.
  */
-const NOTE = 'permissions.json';
+const NOTE_FILE = 'permissions.json';
 /**
  * The size limit of the top permission layer, which the container engine unpacks for every build. A larger permission
  * layer is inserted directly above the image layer that filled it, and is reused while that layer is unchanged.
@@ -50,25 +50,30 @@ export async function openedImage(
   image: StagedImage,
 ): Promise<StagedImage & { readonly spare: readonly ImageBlob[] }> {
   const document = documentSchema.parse(JSON.parse(image.config.toString()));
-  const earlier = noteSchema.safeParse(parseJsonOrNull(await staged.earlierNote(NOTE))).data ?? {};
-  const made: Record<string, Permissions> = {};
+  const earlier = noteSchema.safeParse(parseJsonOrNull(await staged.earlierNote(NOTE_FILE))).data ?? {};
+  const permissionsByKey: Record<string, Permissions> = {};
   const layers: Layer[] = [];
   let key: Digest = digestJson([RULES_VERSION, document.config.User ?? '', document.config.WorkingDir ?? '']);
   let permissions: Permissions | undefined;
-  for (const [at, blob] of image.layers.entries()) {
-    const layer = { ...blob, diffId: document.rootfs.diff_ids[at] };
+
+  for (const [index, blob] of image.layers.entries()) {
+    const layer = { ...blob, diffId: document.rootfs.diff_ids[index] };
+    // The key covers this layer and all below it, so an earlier result is reused only if none of them has changed.
     key = digestJson([key, layer.digest]);
     const noted = earlier[key];
-    const held = noted && staged.find(noted.digest);
-    permissions = held ? { ...noted, ...held } : await permissionsAfter(staged, layer, permissions, document);
-    made[key] = permissions;
+    const storedBlob = noted && staged.find(noted.digest);
+    permissions = storedBlob
+      ? { ...noted, ...storedBlob }
+      : await permissionsAfter(staged, layer, permissions, document);
+    permissionsByKey[key] = permissions;
     layers.push(layer);
-    const isTop = at === image.layers.length - 1 && permissions.unpackedBytes > 0;
+    const isTop = index === image.layers.length - 1 && permissions.unpackedBytes > 0;
     if (isTop || isFull(permissions)) layers.push({ ...permissions, diffId: permissions.digest });
   }
-  await staged.writeNote(NOTE, JSON.stringify(noteSchema.parse(made)));
+
+  await staged.writeNote(NOTE_FILE, JSON.stringify(noteSchema.parse(permissionsByKey)));
   const config = Buffer.from(JSON.stringify(withLayers(document, layers, permissions?.home ?? null)));
-  return { config, layers, spare: Object.values(made) };
+  return { config, layers, spare: Object.values(permissionsByKey) };
 }
 
 const isFull = ({ unpackedBytes }: Permissions): boolean => unpackedBytes > CARRIED_LIMIT_BYTES;
@@ -80,15 +85,20 @@ async function permissionsAfter(
   { config }: ImageDocument,
 ): Promise<Permissions> {
   const workingDirectory = (config.WorkingDir ?? '').replace(/\/$/, '') || '/app';
+  // A full permission layer is already part of the image, so the next one starts empty.
   const below = before === undefined || isFull(before) ? null : readBlob(before.file);
   let unpackedBytes = 0;
   let home = before?.home ?? null;
   const fill = async (add: AddEntry): Promise<void> => {
-    const counted: AddEntry = (header, content) => {
+    const addAndCount: AddEntry = (header, content) => {
       unpackedBytes += ENTRY_BYTES + (header.size ?? 0);
       return add(header, content);
     };
-    const accounts = await addPermissions(counted, { below, layer: plainTar(layer, staged.signal) }, workingDirectory);
+    const accounts = await addPermissions(
+      addAndCount,
+      { below, layer: plainTar(layer, staged.signal) },
+      workingDirectory,
+    );
     if (accounts !== null) home = homeOf(config.User ?? '', accounts);
   };
   const blob = await staged.put({ name: 'a permission layer', digest: null, content: () => tarOf(fill) });
@@ -115,8 +125,9 @@ async function isGzip(file: string): Promise<boolean> {
 
 function withLayers(document: ImageDocument, layers: readonly Layer[], home: string | null): object {
   const { created, config, rootfs, history } = document;
-  const own = config.Env ?? [];
-  const isUnset = (line: string): boolean => own.every((one) => one.split('=')[0] !== line.split('=')[0]);
+  const imageVariables = config.Env ?? [];
+  const isUnset = (line: string): boolean =>
+    imageVariables.every((variable) => variable.split('=')[0] !== line.split('=')[0]);
   // The binding's user has no home in the image, so use the home of the image's user. The build may have installed
   // packages there.
   const variables = (home === null ? [] : [`HOME=${home}`, ...CACHES]).filter(isUnset);
@@ -124,7 +135,7 @@ function withLayers(document: ImageDocument, layers: readonly Layer[], home: str
   const steps = layers.slice(rootfs.diff_ids.length).map(() => ({ created, created_by: 'idunn: permissions' }));
   return {
     ...document,
-    config: { ...config, Env: [...own, ...variables] },
+    config: { ...config, Env: [...imageVariables, ...variables] },
     rootfs: { ...rootfs, diff_ids: layers.map(({ diffId }) => diffId) },
     history: history?.length ? [...history, ...steps] : undefined,
   };

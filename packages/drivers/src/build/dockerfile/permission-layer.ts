@@ -10,21 +10,21 @@ const OPAQUE = '.wh..wh..opq';
 const ACCOUNTS_LIMIT_BYTES = 2 ** 20;
 
 type Tar = AsyncIterable<Uint8Array>;
-interface HeldEntry {
+interface BufferedEntry {
   readonly header: TarHeader;
   readonly content: Buffer;
 }
 
 /**
- * Writes the permission layer that belongs on top of `layer`. `below` is the one for the layers under it, and must fit
- * in memory. Returns the layer's `/etc/passwd`, if it has one.
+ * Writes the permission layer that belongs on top of `layer`. `below` is the permission layer of the lower layers, and
+ * must fit in memory. Returns the text of `/etc/passwd` if `layer` has that file.
  */
 export async function addPermissions(
   add: AddEntry,
   { below, layer }: { readonly below: Tar | null; readonly layer: Tar },
   workingDirectory: string,
 ): Promise<string | null> {
-  const earlier = await entriesOf(below);
+  const entriesBelow = await readEntries(below);
   const directories = new Map<string, TarHeader>();
   const added = new Set(['/']);
   const deleted = new Set<string>();
@@ -35,9 +35,9 @@ export async function addPermissions(
   async function addWithParents(path: string, ...entry: Parameters<AddEntry>): Promise<void> {
     const parent = posix.dirname(path);
     if (!added.has(parent)) {
-      const implied = directoryOf({ name: parent });
-      const known = directories.get(parent) ?? earlier.get(parent)?.header;
-      await addWithParents(parent, directoryOf(known ?? openedEntry(implied, workingDirectory) ?? implied));
+      const implied = directoryHeader({ name: parent });
+      const knownHeader = directories.get(parent) ?? entriesBelow.get(parent)?.header;
+      await addWithParents(parent, directoryHeader(knownHeader ?? openedEntry(implied, workingDirectory) ?? implied));
     }
     added.add(path);
     await add(...entry);
@@ -52,27 +52,28 @@ export async function addPermissions(
     if (name === OPAQUE) emptied.add(parent);
     else if (name.startsWith(WHITEOUT)) deleted.add(posix.join(parent, name.slice(WHITEOUT.length)));
     else if (header.type === 'directory') {
-      const directory = opened ?? directoryOf(header);
-      if (opened !== null || earlier.has(path) || added.has(path)) await addWithParents(path, directory);
+      const directory = opened ?? directoryHeader(header);
+      if (opened !== null || entriesBelow.has(path) || added.has(path)) await addWithParents(path, directory);
       else directories.set(path, directory);
     } else {
-      if (earlier.has(path)) deleted.add(path);
+      if (entriesBelow.has(path)) deleted.add(path);
       const text = path === '/etc/passwd' && header.size <= ACCOUNTS_LIMIT_BYTES ? await buffer(entry) : null;
       accounts = text?.toString() ?? accounts;
       if (opened !== null) await addWithParents(path, opened, text ?? entry);
     }
   }
 
+  // Carry over each entry of `below` that this layer has neither replaced nor deleted.
   const isGone = (path: string): boolean =>
     path !== '/' && (deleted.has(path) || emptied.has(posix.dirname(path)) || isGone(posix.dirname(path)));
-  for (const [path, { header, content }] of earlier) {
+  for (const [path, { header, content }] of entriesBelow) {
     if (!added.has(path) && !isGone(path)) await add(header, content);
   }
   return accounts;
 }
 
-async function entriesOf(tar: Tar | null): Promise<ReadonlyMap<string, HeldEntry>> {
-  const entries = new Map<string, HeldEntry>();
+async function readEntries(tar: Tar | null): Promise<ReadonlyMap<string, BufferedEntry>> {
+  const entries = new Map<string, BufferedEntry>();
   if (tar === null) return entries;
   for await (const entry of tarEntries(tar)) {
     const { name, type, size, mode, uid, gid, mtime } = entry.header;
@@ -82,6 +83,6 @@ async function entriesOf(tar: Tar | null): Promise<ReadonlyMap<string, HeldEntry
   return entries;
 }
 
-function directoryOf({ name, mode = 0o755, uid = 0, gid = 0, mtime = new Date(0) }: TarHeader): TarHeader {
+function directoryHeader({ name, mode = 0o755, uid = 0, gid = 0, mtime = new Date(0) }: TarHeader): TarHeader {
   return { name: posix.resolve('/', name).slice(1), type: 'directory', mode, uid, gid, mtime };
 }

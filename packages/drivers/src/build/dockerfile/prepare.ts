@@ -27,7 +27,7 @@ export interface PreparedBuild {
   readonly isOldDocker: boolean;
   /** The value of `BUILD_LABEL` on every layer of the target. */
   readonly owner: string;
-  /** Each `REPOSITORY@sha256:…`. */
+  /** The images that the build uses, each as `REPOSITORY@sha256:…`. */
   readonly images: readonly string[];
 }
 
@@ -45,16 +45,16 @@ const OLD_DOCKER = /^Docker (?:1\d|20)\./;
 const OLD_PODMAN = /^Podman (?:[0-4]\.|5\.[0-2]\.|5\.3\.[01]\b)/;
 
 export async function prepareBuild(
-  site: StepContext<DockerfileGrant>,
+  context: StepContext<DockerfileGrant>,
   machine: BuildMachine,
 ): Promise<Outcome<PreparedBuild>> {
   try {
-    return await prepare(site, machine);
+    return await prepare(context, machine);
   } catch (error) {
     if (!(error instanceof DockerfileFault)) throw error;
-    const reason = `${site.request.step.dockerfile?.file}:${error.line}: ${error.message}.`;
+    const reason = `${context.request.step.dockerfile?.file}:${error.line}: ${error.message}.`;
     if (!(error instanceof NeedsNetwork)) return refused(refusal('dockerfile-unusable', reason));
-    const remedy = site.request.previewOf
+    const remedy = context.request.previewOf
       ? 'A preview never has that network. Download in a plain RUN.'
       : `To allow it, ${GRANT_NETWORK}.`;
     return refused(refusal('dockerfile-not-granted', reason, { remedy }));
@@ -67,16 +67,18 @@ async function prepare(
 ): Promise<Outcome<PreparedBuild>> {
   const build = request.step.dockerfile;
   if (build === undefined) throw new TypeError('a step without a Dockerfile');
-  const [source, top] = [await textInTree(tree, build.file), await inTree(tree, build.context)];
-  if (source === null || top === null) {
+  const [source, contextDirectory] = [await textInTree(tree, build.file), await inTree(tree, build.context)];
+  if (source === null || contextDirectory === null) {
     const missing = source === null ? `file ${build.file}` : `directory ${build.context}`;
     const remedy = 'Commit it, or correct service.image in the recipe. Its paths begin at the top of the repository.';
     return refused(refusal('dockerfile-unusable', `The commit has no ${missing}.`, { remedy }));
   }
+
   const args = new Map(Object.entries({ ...build.args, ...grant.environment }));
   const dockerfile = readDockerfile(source, { stage: build.stage, args, architecture: process.arch });
   const granted = grantedImages(dockerfile, build.file, grant.registries);
   if (!granted.ok) return granted;
+
   const described = await engine.describe();
   if (!described.ok) return described;
   const [engineName, target, isPreview] = [described.value, targetOf(request.stage), request.previewOf !== undefined];
@@ -84,14 +86,15 @@ async function prepare(
   const preferred = preferredBuilder(grant, { isPodman, isPreview });
   const owner = layerOwner(stages, target);
   const cacheScope = shortHash(`${owner}/${request.cacheClearedBy ?? ''}`);
-  const history = shortHash(`${await layerKey(stages, target)}/${cacheScope}`);
-  const labels = { [BUILD_LABEL]: owner, 'idunn.cache': history, ...(isPreview && NO_PROJECT) };
+  const cacheLabel = shortHash(`${await layerKey(stages, target)}/${cacheScope}`);
+  const labels = { [BUILD_LABEL]: owner, 'idunn.cache': cacheLabel, ...(isPreview && NO_PROJECT) };
+
   // `cacheClearedBy` stays in every plan after a `--no-cache`. Only the first such build should pull newer images.
   const [clearedBy] = request.cacheClearedBy?.split('+') ?? [];
-  const isCleared = Boolean(clearedBy) && !(await wasBuiltWith(engine, owner, history));
+  const isCleared = Boolean(clearedBy) && !(await wasBuiltWith(engine, owner, cacheLabel));
   const pulling: Pulling = {
     looksForNewer: preferred !== 'buildkit' || !build.followsDocker || isCleared,
-    // I11: the operator's logins are not for a branch or a tenant.
+    // I11: a preview or a tenant must not pull with the operator's logins.
     login: (!isPreview && request.tenant === undefined && login) || (async () => null),
     signal: AbortSignal.any([signal, AbortSignal.timeout(request.step.timeoutMs)]),
     line,
@@ -105,6 +108,7 @@ async function prepare(
   }
   const frontend =
     preferred === 'buildkit' ? await obtainFrontend(engine, dockerfile, grant.registries, pulling) : null;
+
   const isOldDocker = OLD_DOCKER.test(engineName);
   const hasHostNetwork = grant.network === 'host';
   const given = new Map(Object.entries(grant.environment));
@@ -114,7 +118,9 @@ async function prepare(
   const preview = isPreview && {
     preview: {
       variables: Object.keys(egress).filter((name) => !/^[a-z]+_proxy$/i.test(name)),
-      ...(OLD_PODMAN.test(engineName) && { isSafeSource: (path: string) => hasNoLink(resolve(top, `./${path}`)) }),
+      ...(OLD_PODMAN.test(engineName) && {
+        isSafeSource: (path: string) => hasNoLink(resolve(contextDirectory, `./${path}`)),
+      }),
     },
   };
   const rewritten = rewrite(dockerfile, {
@@ -130,12 +136,14 @@ async function prepare(
     hasHeredocs: preferred === 'buildkit' && (frontend !== null || !isOldDocker),
     ...preview,
   });
+
   const builder = builderFor(rewritten.text, preferred, grant);
   if (!builder.ok) return builder;
   const security = isPodman ? null : await engine.knownSecurity();
   if (security?.ok === false) return security;
   const rules = await ignoringOf(tree, build.file, build.context);
   if (!rules.ok) return rules;
+
   // Always pass the proxy variables. Docker and Podman give them to every command, even without an ARG.
   const proxies = Object.entries(grant.environment).filter(([name]) => /_proxy$/i.test(name));
   const facts = factsOf(source, build.stage, args);
@@ -144,7 +152,7 @@ async function prepare(
     order: {
       target,
       name: builtName(owner),
-      directory: top,
+      directory: contextDirectory,
       rules: rules.value,
       files: rewritten.files,
       dockerfile: rewritten.text,

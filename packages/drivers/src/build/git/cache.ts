@@ -37,28 +37,31 @@ export async function cacheFor(root: string, account: ReaderAccount | null): Pro
 }
 
 /**
- * Returns a git whose reader can reach the object caches. If only root-owned directories block the path, a sandbox
- * opens it.
+ * Returns a `Git` whose reader account can reach the object caches. If only root-owned directories block the path, Git
+ * runs in a sandbox that exposes the caches.
  */
 export async function gitThatReaches(
   directory: string,
   program: Omit<GitProgram, 'opening'>,
   signal: AbortSignal,
 ): Promise<Outcome<Git>> {
-  const plain = new Git({ ...program, opening: null });
-  const { account } = plain.reader;
-  if (account === null) return ok(plain);
-  const closed = await firstClosed(plain, directory, account, signal);
-  const opens = closed !== null && plain.opens && (await isRootsOwn(directory));
-  const git = opens ? new Git({ ...program, opening: { closed, shown: directory, writable: true } }) : plain;
+  const plainGit = new Git({ ...program, opening: null });
+  const { account } = plainGit.reader;
+  if (account === null) return ok(plainGit);
+  const closed = await firstClosed(plainGit, directory, account, signal);
+  const usesSandbox = closed !== null && plainGit.opens && (await isRootsOwn(directory));
+  const git = usesSandbox ? new Git({ ...program, opening: { closed, shown: directory, writable: true } }) : plainGit;
+
+  // Test the access by letting Git read a file in the caches' directory.
   const words = ['config', '--file', program.trusting, '--get', 'safe.directory'];
   const { exit, stderr } = await git.run({ directory: null, words, signal }, 1_024);
   // If git could not start or was aborted, the real call reports that later.
   if (exit === 0 || exit === null) return ok(git);
-  const at = closed ?? directory;
-  const reason = `${account.name} cannot enter ${at} on the way to the object caches in ${directory}.`;
-  const instead = 'name another directories.cache in fleet.toml, or install bubblewrap where it may mount';
-  const remedy = `Run setfacl -m u:${account.name}:x ${at}, ${instead}.`;
+
+  const blockingPath = closed ?? directory;
+  const reason = `${account.name} cannot enter ${blockingPath} on the way to the object caches in ${directory}.`;
+  const alternatives = 'name another directories.cache in fleet.toml, or install bubblewrap where it may mount';
+  const remedy = `Run setfacl -m u:${account.name}:x ${blockingPath}, ${alternatives}.`;
   return refused(refusal('reader-unusable', reason, { remedy, detail: { stderr } }));
 }
 

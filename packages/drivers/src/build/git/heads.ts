@@ -6,7 +6,7 @@ import type { Git } from './process.ts';
 import type { Visit } from './remote.ts';
 import { wayTo } from './way.ts';
 
-/** About 10,000 branches. */
+/** This size is enough to list about 10,000 branches. */
 const HEADS_LIMIT_BYTES = 1_048_576;
 
 export interface HeadsRequest {

@@ -28,12 +28,12 @@ export interface LookRequest {
   readonly login?: Omit<PrivateOrigins, 'ssh'> | undefined;
 }
 
-/** Reads the head of an origin, which no binding needs to name. */
+/** Fetches the head of an origin, and lets `use` read its files. The origin need not be in any binding. */
 export async function lookAt<T>(
   git: Git,
   {
     origin,
-    ref: wanted,
+    ref: requestedRef,
     login,
     minimumRevision,
     target = 'SERVICE',
@@ -45,20 +45,23 @@ export async function lookAt<T>(
 ): Promise<Outcome<T>> {
   let ref = '';
   const fetch: Visit['fetch'] = async (connected, url) => {
-    const found = wanted === null ? await defaultBranch(connected, origin, signal, url) : ok(wanted);
-    if (!found.ok) return found;
-    ref = found.value;
+    const resolvedRef = requestedRef === null ? await defaultBranch(connected, origin, signal, url) : ok(requestedRef);
+    if (!resolvedRef.ok) return resolvedRef;
+    ref = resolvedRef.value;
     return fetchHead(connected, directory, { origin, ref }, signal, url);
   };
   const fetched = await visitOrigin({ git, target, origin, fetch, signal }, login && ssh && { ...login, ssh });
   if (!fetched.ok) return fetched;
+
   const repository = { git, directory, signal };
   if (minimumRevision !== undefined && !(await isAncestor(repository, minimumRevision, HEAD)))
     return refused(refusal('minimum-revision-unproven', `${ref} of ${origin} lacks ${minimumRevision.slice(0, 7)}.`));
-  const asked = { head: HEAD, commit: null, minimumRevision: null, recipePath: null };
-  const { further } = await inspectCommit(repository, asked, async ({ tip }, tree, contents) => {
+
+  const inspection = { head: HEAD, commit: null, minimumRevision: null, recipePath: null };
+  const { further: result } = await inspectCommit(repository, inspection, async ({ tip }, tree, contents) => {
     const listed = await listTree(repository, { id: tree, format: formatOf(tree), base: '' }, 'refuse', contents);
     if (!listed.ok) return listed;
+    // Mode 120000 is a symlink.
     const files = listed.value.entries.filter(({ mode }) => mode !== '120000');
     const ids = new Map(files.map(({ path, id }) => [path, id]));
     const read: CommitView['read'] = async (path, limitBytes) => {
@@ -70,5 +73,5 @@ export async function lookAt<T>(
     return ok(await use({ ref, commit: tip ?? '', files, read }));
   });
   if (signal.aborted) return withdrawn(origin);
-  return further ?? refused(refusal('source-commit-missing', `${ref} of ${origin} leads to no proper commit.`));
+  return result ?? refused(refusal('source-commit-missing', `${ref} of ${origin} leads to no proper commit.`));
 }

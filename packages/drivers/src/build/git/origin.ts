@@ -42,26 +42,28 @@ export async function fetchHead(
     url,
     `+${ref}:${HEAD}`,
   ];
-  const found = await wayTo(git, origin, signal);
-  if (!found.ok) return found;
-  const way = found.value;
+
+  const access = await wayTo(git, origin, signal);
+  if (!access.ok) return access;
+  const way = access.value;
   const fetch = () => git.run({ directory, transport: transportOf(origin), way, words, signal }, REFS_LIMIT_BYTES);
   // For an origin that was fetched before, skip the separate ref check: a fetch asks for the ref first anyway (F1).
   if (existsSync(join(directory, 'HEAD'))) {
-    const again = await fetch();
-    if (isShallow(again.stderr)) return shallow(origin);
-    if (again.exit === 0) return ok('fetched');
+    const refetched = await fetch();
+    if (isShallow(refetched.stderr)) return refuseShallow(origin);
+    if (refetched.exit === 0) return ok('fetched');
   }
+
   // Before the first fetch, and after a failed one, ask the origin for the ref.
   const head = await remoteHead(git, { origin, ref, url }, way, signal);
   if (!head.ok) return head;
   await makeCache(directory, git.reader.account);
   const format = formatOf(head.value);
   const init = ['init', '--bare', '--quiet', '--template=', `--object-format=${format}`, '--end-of-options', directory];
-  const made = await git.run({ directory: null, words: init, signal }, 256);
-  if (made.exit !== 0) return unreachable(origin, made.stderr, signal);
+  const initialized = await git.run({ directory: null, words: init, signal }, 256);
+  if (initialized.exit !== 0) return unreachable(origin, initialized.stderr, signal);
   const fetched = await fetch();
-  if (isShallow(fetched.stderr)) return shallow(origin);
+  if (isShallow(fetched.stderr)) return refuseShallow(origin);
   return fetched.exit === 0 ? ok('fetched') : unread(git, origin, way, fetched.stderr, signal);
 }
 
@@ -119,7 +121,7 @@ async function remoteHead(
 /** For a shallow origin, git leaves the ref unchanged, prints a warning and exits with 0. */
 const isShallow = (stderr: string): boolean => /because shallow roots are not allowed to be updated/.test(stderr);
 
-const shallow = (origin: string): Outcome<never> =>
+const refuseShallow = (origin: string): Outcome<never> =>
   refused(refusal('source-shallow', `${origin} is a shallow repository: it does not hold the history of its commits.`));
 
 export const withdrawn = (origin: string): Outcome<never> =>
@@ -138,16 +140,17 @@ export async function unread(
     const remedy = `Clone it again without --filter, or run there: ${MAKE_WHOLE}`;
     return refused(refusal('source-shallow', reason, { remedy, detail: { stderr } }));
   }
+
   const { account } = git.reader;
   if (account !== null && !signal.aborted) {
     if (opening !== null && stderr.startsWith('bwrap:')) return closedTo(account, opening.closed, origin, true, stderr);
     if (repository === null) return unreachable(origin, stderr, signal, account.name);
-    const barred = await unreadableIn(repository, origin, account, stderr);
-    if (barred !== null) return barred;
-    const mayBeShut = opening === null && !isForeign(stderr);
-    const shut = mayBeShut ? await firstShut(git, repository, signal) : null;
-    if (shut?.kind === 'directory') return closedTo(account, shut.path, origin, false, stderr);
-    if (shut?.kind === 'part') return unreadable(account, shut.path, { repository, origin }, stderr);
+    const permissionRefusal = await unreadableIn(repository, origin, account, stderr);
+    if (permissionRefusal !== null) return permissionRefusal;
+    const mayBeDeniedByAcl = opening === null && !isForeign(stderr);
+    const aclDenial = mayBeDeniedByAcl ? await firstShut(git, repository, signal) : null;
+    if (aclDenial?.kind === 'directory') return closedTo(account, aclDenial.path, origin, false, stderr);
+    if (aclDenial?.kind === 'part') return unreadable(account, aclDenial.path, { repository, origin }, stderr);
   }
   return unreachable(origin, stderr, signal, account?.name);
 }
@@ -158,7 +161,9 @@ const isForeign = (stderr: string): boolean => /detected dubious ownership/.test
 export function unreachable(origin: string, stderr: string, signal: AbortSignal, reader?: string): Outcome<never> {
   if (signal.aborted) return withdrawn(origin);
   if (isForeign(stderr)) return foreign(origin, stderr);
-  const [first = 'git gave no reason'] = stderr.split(/\r?\n/);
+  const [firstLine = 'git gave no reason'] = stderr.split(/\r?\n/);
   const by = reader === undefined ? '' : ` as ${reader}`;
-  return refused(refusal('source-unreachable', `${origin} could not be read${by}: ${first}`, { detail: { stderr } }));
+  return refused(
+    refusal('source-unreachable', `${origin} could not be read${by}: ${firstLine}`, { detail: { stderr } }),
+  );
 }

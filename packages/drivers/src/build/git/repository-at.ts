@@ -1,7 +1,7 @@
 import { lstat, readFile, stat } from 'node:fs/promises';
 import { dirname, join, resolve } from 'node:path';
 
-/** Where git looks for the data of an origin, in its order. */
+/** The suffixes that Git appends to an origin's path to find its data, in the order in which it tries them. */
 const PLACES = ['/.git', '', '.git/.git', '.git'] as const;
 /** The entries that git requires in a repository directory. */
 const PARTS = ['HEAD', 'objects', 'refs'] as const;
@@ -23,40 +23,42 @@ export async function repositoryAt(origin: string, owners: ReadonlySet<number>):
     const path = `${resolve(origin)}${place}`;
     const kind = await kindOf(path);
     if (kind === null) continue;
-    const trusted = (await belong(path, owners)) && (!path.endsWith('/.git') || (await belong(dirname(path), owners)));
+    const trusted =
+      (await isOwnedBy(path, owners)) && (!path.endsWith('/.git') || (await isOwnedBy(dirname(path), owners)));
     if (kind === 'repository') return { repository: path, entered: [path], trusted };
     // Do not follow a pointer file of an untrusted owner.
     if (!trusted) return { repository: path, entered: [dirname(path)], trusted };
-    return linkedBy(path, owners).catch(() => null);
+    return followPointer(path, owners).catch(() => null);
   }
   return null;
 }
 
 async function kindOf(path: string): Promise<'repository' | 'pointer' | null> {
-  const about = await stat(path).catch(() => null);
-  if (about?.isFile() === true) return 'pointer';
+  const stats = await stat(path).catch(() => null);
+  if (stats?.isFile() === true) return 'pointer';
   const parts = await Promise.all(PARTS.map((part) => lstat(join(path, part)).catch(() => null)));
-  return about?.isDirectory() === true && parts.every((part) => part !== null) ? 'repository' : null;
+  return stats?.isDirectory() === true && parts.every((part) => part !== null) ? 'repository' : null;
 }
 
 /** Follows a `.git` file: `gitdir:` gives a directory, whose `commondir` may lead to the data that worktrees share. */
-async function linkedBy(pointer: string, owners: ReadonlySet<number>): Promise<FoundRepository | null> {
-  const [, directory] = /^gitdir: (.+)$/.exec((await pathIn(pointer)) ?? '') ?? [];
+async function followPointer(pointer: string, owners: ReadonlySet<number>): Promise<FoundRepository | null> {
+  const [, directory] = /^gitdir: (.+)$/.exec((await readPointer(pointer)) ?? '') ?? [];
   if (directory === undefined) return null;
-  const own = resolve(dirname(pointer), directory);
-  if (!(await belong(own, owners))) return { repository: own, entered: [dirname(pointer), own], trusted: false };
-  const shared = resolve(own, (await pathIn(join(own, 'commondir'))) ?? '.');
-  const trusted = await belong(shared, owners);
-  return { repository: shared, entered: [dirname(pointer), own, shared], trusted };
+  const gitDirectory = resolve(dirname(pointer), directory);
+  if (!(await isOwnedBy(gitDirectory, owners)))
+    return { repository: gitDirectory, entered: [dirname(pointer), gitDirectory], trusted: false };
+  const commonDirectory = resolve(gitDirectory, (await readPointer(join(gitDirectory, 'commondir'))) ?? '.');
+  const trusted = await isOwnedBy(commonDirectory, owners);
+  return { repository: commonDirectory, entered: [dirname(pointer), gitDirectory, commonDirectory], trusted };
 }
 
-async function pathIn(file: string): Promise<string | null> {
-  const about = await stat(file).catch(() => null);
-  if (about?.isFile() !== true || about.size > POINTER_LIMIT_BYTES) return null;
+async function readPointer(file: string): Promise<string | null> {
+  const stats = await stat(file).catch(() => null);
+  if (stats?.isFile() !== true || stats.size > POINTER_LIMIT_BYTES) return null;
   return (await readFile(file, 'utf8')).replace(/[\r\n]+$/, '');
 }
 
 /** For a symlink, both the link and its target must belong to one of the owners. */
-async function belong(path: string, owners: ReadonlySet<number>): Promise<boolean> {
+async function isOwnedBy(path: string, owners: ReadonlySet<number>): Promise<boolean> {
   return (await Promise.all([lstat(path), stat(path)])).every(({ uid }) => owners.has(uid));
 }

@@ -2,7 +2,8 @@ import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 /**
- * Subjects kept per target. They cover its retained releases, unless this many commits have only been planned since.
+ * How many subjects are kept per target. A retained release loses its subject only after this many newer commits have
+ * been planned.
  */
 const COMMITS_LIMIT = 100;
 const SUBJECT_LIMIT = 200;
@@ -29,8 +30,8 @@ export class CommitSubjects {
 
   /** `commit` may be the first seven or more digits of an id. */
   of(target: string, commit: string): string | undefined {
-    const asked = this.#asked.get(target);
-    if (asked?.commit === commit) return asked.subject;
+    const lastLookup = this.#asked.get(target);
+    if (lastLookup?.commit === commit) return lastLookup.subject;
     const subject = commit.length < 7 ? this.#read(target).get(commit) : this.find(target, commit)?.[1];
     this.#asked.set(target, { commit, subject });
     return subject;
@@ -42,10 +43,10 @@ export class CommitSubjects {
   }
 
   keep(target: string, commit: string, subject: string): void {
-    const kept = this.#read(target);
-    if (subject === '' || kept.has(commit)) return;
+    const subjects = this.#read(target);
+    if (subject === '' || subjects.has(commit)) return;
     this.#asked.delete(target);
-    const newest = [...kept.set(commit, subject)].slice(-COMMITS_LIMIT);
+    const newest = [...subjects.set(commit, subject)].slice(-COMMITS_LIMIT);
     try {
       mkdirSync(this.#directory, { recursive: true, mode: 0o700 });
       writeFileSync(this.#fileOf(target), JSON.stringify(newest), { mode: 0o600 });

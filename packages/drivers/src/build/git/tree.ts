@@ -27,24 +27,26 @@ export function parseTree(
   const where = base === '' ? 'The root directory' : `The directory ${JSON.stringify(base)}`;
   const malformed = (why: string): Outcome<never> =>
     refused(refusal('source-tree-malformed', `${where} of the tree ${why}.`));
+
   const lines: TreeLine[] = [];
   const folded = new Map<string, string>();
   const names = new Set<string>();
-  let before: Buffer | null = null;
-  for (let at = 0; at < bytes.length; ) {
-    const space = bytes.indexOf(0x20, at);
+  let previousSortKey: Buffer | null = null;
+  for (let offset = 0; offset < bytes.length; ) {
+    const space = bytes.indexOf(0x20, offset);
     const end = bytes.indexOf(0, space);
     if (space === -1 || end === -1 || end + 1 + idBytes > bytes.length)
       return malformed('ends in the middle of an entry');
-    const mode = modeOf(bytes.toString('latin1', at, space));
-    const raw = bytes.subarray(space + 1, end);
-    const shown = JSON.stringify(raw.toString('utf8'));
+    const mode = parseMode(bytes.toString('latin1', offset, space));
+    const nameBytes = bytes.subarray(space + 1, end);
+    const shown = JSON.stringify(nameBytes.toString('utf8'));
     if (mode === null)
-      return malformed(`gives ${shown} the mode ${bytes.toString('latin1', at, space)}, which is invalid`);
-    if (raw.length === 0) return malformed('holds an entry without a name');
-    if (raw.includes(0x2f)) return malformed(`holds the name ${shown}, which has a slash in it`);
-    const name = raw.toString('utf8');
-    const why = isUtf8(raw) ? unsafePath(base + name) : 'it is not valid UTF-8';
+      return malformed(`gives ${shown} the mode ${bytes.toString('latin1', offset, space)}, which is invalid`);
+    if (nameBytes.length === 0) return malformed('holds an entry without a name');
+    if (nameBytes.includes(0x2f)) return malformed(`holds the name ${shown}, which has a slash in it`);
+
+    const name = nameBytes.toString('utf8');
+    const why = isUtf8(nameBytes) ? unsafePath(base + name) : 'it is not valid UTF-8';
     if (why !== null) {
       return refused(
         refusal('source-path-unsafe', `The path ${JSON.stringify(base + name)} cannot be copied: ${why}.`),
@@ -52,25 +54,28 @@ export function parseTree(
     }
     if (names.has(name)) return malformed(`holds the name ${shown} twice`);
     names.add(name);
-    // Git's own order: a directory as if its name ended in a slash.
-    const order = mode === '40000' ? Buffer.concat([raw, Buffer.from('/')]) : raw;
-    if (before !== null && Buffer.compare(before, order) >= 0) return malformed(`holds the name ${shown} out of order`);
-    before = order;
+
+    // Git sorts a directory as if its name ended in a slash.
+    const sortKey = mode === '40000' ? Buffer.concat([nameBytes, Buffer.from('/')]) : nameBytes;
+    if (previousSortKey !== null && Buffer.compare(previousSortKey, sortKey) >= 0)
+      return malformed(`holds the name ${shown} out of order`);
+    previousSortKey = sortKey;
     if (collidingNames === 'refuse') {
       const other = folded.get(foldedName(name));
-      if (other !== undefined) return collide(base, other, name);
+      if (other !== undefined) return refuseCollision(base, other, name);
       folded.set(foldedName(name), name);
     }
+
     lines.push({ mode, id: bytes.toString('hex', end + 1, end + 1 + idBytes), path: base + name });
-    at = end + 1 + idBytes;
+    offset = end + 1 + idBytes;
   }
   return ok(lines);
 }
 
-const modeOf = (text: string): Mode | null => MODES.find((mode) => mode === text) ?? null;
+const parseMode = (text: string): Mode | null => MODES.find((mode) => mode === text) ?? null;
 
 /** Non-ASCII characters are shown as code points, because the names may look identical. */
-function collide(base: string, first: string, second: string): Outcome<never> {
+function refuseCollision(base: string, first: string, second: string): Outcome<never> {
   const shown = (name: string): string => JSON.stringify(base + name).replace(/[^\x20-\x7e]/gu, escaped);
   const reason = `${shown(first)} and ${shown(second)} collide on file systems that fold case or normalize names.`;
   return refused(refusal('source-names-collide', reason));

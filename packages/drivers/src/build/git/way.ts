@@ -1,3 +1,4 @@
+// Finds out whether Git's reader account can reach a local repository, and which directory blocks it if not.
 import { lstat, realpath } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { ON_WINDOWS, type Outcome, ok } from '@idunn/kernel';
@@ -22,10 +23,10 @@ const STICKY = 0o1000;
 export async function wayTo(git: Git, origin: string, signal: AbortSignal): Promise<Outcome<Way>> {
   const { account, owners } = git.reader;
   // Node reports no file owners on Windows, so leave that check to git.
-  const found = transportOf(origin) === 'file' && !ON_WINDOWS ? await repositoryAt(origin, owners) : null;
+  const located = transportOf(origin) === 'file' && !ON_WINDOWS ? await repositoryAt(origin, owners) : null;
   // If the repository is missing or cannot be inspected, let git report the error.
-  if (found === null) return ok(PLAIN);
-  const { repository, entered, trusted } = found;
+  if (located === null) return ok(PLAIN);
+  const { repository, entered, trusted } = located;
   const closed = account === null ? null : await firstClosedOf(git, entered, account, signal);
   if (account === null || closed === null) return ok({ trusted, repository, opening: null });
   if (!trusted) return foreign(origin);
@@ -51,7 +52,7 @@ async function firstClosedOf(
   return null;
 }
 
-/** The first directory on the way, its end included, that the reader cannot enter. */
+/** Returns the first directory that the reader cannot enter, from the root down to `directory` itself. */
 export async function firstClosed(
   git: Git,
   directory: string,
@@ -59,10 +60,10 @@ export async function firstClosed(
   signal: AbortSignal,
 ): Promise<string | null> {
   const real = await realpath(directory);
-  for (const at of new Set([...wayDown(directory), ...wayDown(real)])) {
-    if (!(await isClosed(at, { ...account, stateGid: null }))) continue;
+  for (const ancestor of new Set([...pathsFromRoot(directory), ...pathsFromRoot(real)])) {
+    if (!(await isClosed(ancestor, { ...account, stateGid: null }))) continue;
     // An ACL can grant more than the modes do, so test as the reader.
-    if (!(await enters(git, at, signal))) return at;
+    if (!(await canEnter(git, ancestor, signal))) return ancestor;
   }
   return null;
 }
@@ -77,24 +78,24 @@ export async function firstShut(
   signal: AbortSignal,
 ): Promise<{ readonly kind: 'directory' | 'part'; readonly path: string } | null> {
   const real = await realpath(repository);
-  for (const path of new Set([...wayDown(repository), ...wayDown(real)])) {
-    if (!(await enters(git, path, signal))) return { kind: 'directory', path };
+  for (const path of new Set([...pathsFromRoot(repository), ...pathsFromRoot(real)])) {
+    if (!(await canEnter(git, path, signal))) return { kind: 'directory', path };
   }
   for (const path of READ_PARTS.map((part) => join(repository, part))) {
-    const about = await lstat(path).catch(() => null);
-    if (about === null || about.isSymbolicLink()) continue;
-    const reads = about.isDirectory() ? await enters(git, path, signal) : await opens(git, path, signal);
-    if (!reads) return { kind: 'part', path };
+    const stats = await lstat(path).catch(() => null);
+    if (stats === null || stats.isSymbolicLink()) continue;
+    const isReadable = stats.isDirectory() ? await canEnter(git, path, signal) : await canRead(git, path, signal);
+    if (!isReadable) return { kind: 'part', path };
   }
   return null;
 }
 
-async function enters(git: Git, directory: string, signal: AbortSignal): Promise<boolean> {
+async function canEnter(git: Git, directory: string, signal: AbortSignal): Promise<boolean> {
   const { exit } = await git.alone.run({ directory: null, words: ['-C', directory, '--version'], signal }, 1_024);
   return exit === 0;
 }
 
-async function opens(git: Git, file: string, signal: AbortSignal): Promise<boolean> {
+async function canRead(git: Git, file: string, signal: AbortSignal): Promise<boolean> {
   const words = ['hash-object', '--no-filters', '--end-of-options', file];
   const { exit } = await git.alone.run({ directory: null, words, signal }, 1_024);
   return exit === 0;
@@ -103,15 +104,15 @@ async function opens(git: Git, file: string, signal: AbortSignal): Promise<boole
 /** Whether only root controls what this path resolves to. */
 export async function isRootsOwn(path: string): Promise<boolean> {
   if ((await realpath(path)) !== path) return false;
-  for (const at of wayDown(dirname(path))) {
-    const { uid, mode } = await lstat(at);
+  for (const ancestor of pathsFromRoot(dirname(path))) {
+    const { uid, mode } = await lstat(ancestor);
     if (uid !== 0 || ((mode & WRITABLE_BY_OTHERS) !== 0 && (mode & STICKY) === 0)) return false;
   }
   return true;
 }
 
 /** A directory and those above it, the highest first. */
-function wayDown(directory: string): readonly string[] {
+function pathsFromRoot(directory: string): readonly string[] {
   const above = dirname(directory);
-  return above === directory ? [directory] : [...wayDown(above), directory];
+  return above === directory ? [directory] : [...pathsFromRoot(above), directory];
 }

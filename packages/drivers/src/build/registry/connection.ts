@@ -17,8 +17,10 @@ const LOOPBACK = /^(?:localhost|127(?:\.\d+){3}|\[::1\])$/;
 
 const tokenAnswer = z.object({ token: z.string().optional(), access_token: z.string().optional() });
 /** `detail` may be any JSON. GitLab names the cause of a refusal only there, as a text. */
-const words = z.string().optional().catch(undefined);
-const errorAnswer = z.object({ errors: z.array(z.object({ code: z.string(), message: words, detail: words })) });
+const optionalText = z.string().optional().catch(undefined);
+const errorAnswer = z.object({
+  errors: z.array(z.object({ code: z.string(), message: optionalText, detail: optionalText })),
+});
 
 export interface RegistryRequest {
   readonly method: 'GET' | 'HEAD' | 'POST' | 'PATCH' | 'PUT' | 'DELETE';
@@ -65,7 +67,7 @@ export function connect({
     LOOPBACK.test(url.hostname) ||
     !!settings.plain_http?.includes(url.host);
   let authorization: string | null = null;
-  let described = 'without a login';
+  let loginDescription = 'without a login';
 
   async function exchange(url: URL, { method, headers, body }: RegistryRequest, login: string | null) {
     // A registry that is reached over TLS must not redirect to plain HTTP, not even on loopback.
@@ -73,11 +75,11 @@ export function connect({
       throw new RegistryFault('registry-insecure', `${host} leads to ${url.protocol}//${url.host}, which lacks TLS.`);
     }
     const ca = settings.ca_file && [...getCACertificates(), await readFile(settings.ca_file, 'utf8').catch(unreadable)];
-    const all = { 'user-agent': 'idunn', ...headers, ...(login !== null && { authorization: login }) };
+    const allHeaders = { 'user-agent': 'idunn', ...headers, ...(login !== null && { authorization: login }) };
     // Some registries discard an upload when a chunk is interrupted, so finish the chunk even after an abort.
     const options = {
       method,
-      headers: all,
+      headers: allHeaders,
       timeout: IDLE_MS,
       ...(method !== 'PATCH' && { signal }),
       ...(ca && { ca }),
@@ -97,8 +99,9 @@ export function connect({
       pair !== undefined
         ? { basic: `Basic ${Buffer.from(pair).toString('base64')}`, described: 'with the binding’s login' }
         : await loginFor(`${host}/${name}`, settings.auth_file ?? dockerConfig, settings.auth_file !== undefined);
-    described = login.described;
+    loginDescription = login.described;
     if (!/^bearer /i.test(challenge)) return login.basic;
+
     const parameter = (key: string) =>
       new RegExp(`[ ,]${key}=(?:"([^"]*)"|([^\\s,]*))`, 'i').exec(challenge)?.slice(1).join('');
     const [realm, service] = [URL.parse(parameter('realm') ?? ''), parameter('service')];
@@ -107,27 +110,28 @@ export function connect({
     realm.searchParams.set('scope', `repository:${name}:${access === 'push' ? 'pull,push' : 'pull'}`);
     if (mountFrom !== null) realm.searchParams.append('scope', `repository:${mountFrom}:pull`);
     const answer = await expect(await exchange(realm, { method: 'GET' }, login.basic), 'a token', 200);
-    const { token, access_token: other } = tokenAnswer.safeParse(jsonOf(await bodyOf(answer))).data ?? {};
-    if (/^[!-~]+$/.test(token ?? other ?? '')) return `Bearer ${token ?? other}`;
-    throw new RegistryFault('registry-denied', `${realm.host} gave no token for ${repository} ${described}.`);
+    const { token, access_token: accessToken } = tokenAnswer.safeParse(jsonOf(await bodyOf(answer))).data ?? {};
+    if (/^[!-~]+$/.test(token ?? accessToken ?? '')) return `Bearer ${token ?? accessToken}`;
+    throw new RegistryFault('registry-denied', `${realm.host} gave no token for ${repository} ${loginDescription}.`);
   }
 
   /** `path` is relative to the repository, or a Location from the registry. The response's `url` is the final URL. */
   async function ask(path: string, request: RegistryRequest): Promise<IncomingMessage> {
     let url = new URL(path, base);
     for (let redirects = 0, isLoggedIn = false; redirects <= REDIRECTS; ) {
-      const isOwn = url.origin === base.origin;
-      const answer = await exchange(url, request, isOwn ? authorization : null).catch((error: unknown) => {
-        if (!isOwn || base.protocol === 'http:' || !isErrno(error, 'EPROTO')) throw error;
+      const isRegistryOrigin = url.origin === base.origin;
+      const answer = await exchange(url, request, isRegistryOrigin ? authorization : null).catch((error: unknown) => {
+        if (!isRegistryOrigin || base.protocol === 'http:' || !isErrno(error, 'EPROTO')) throw error;
         if (mayBePlain(base)) return null;
         throw new RegistryFault('registry-insecure', `${host} speaks no TLS.`);
       });
+      // `null` means that the registry speaks no TLS and that plain HTTP is allowed, so retry without TLS.
       if (answer === null) {
         base.protocol = url.protocol = 'http:';
         continue;
       }
       const { statusCode: status = 0, headers } = answer;
-      if (status === 401 && isOwn && !isLoggedIn) {
+      if (status === 401 && isRegistryOrigin && !isLoggedIn) {
         answer.resume();
         authorization = await logIn(headers['www-authenticate'] ?? '', url.searchParams.get('from'));
         isLoggedIn = true;
@@ -140,15 +144,21 @@ export function connect({
     throw new RegistryFault('registry-unusable', `${host} redirects more than ${REDIRECTS} times.`);
   }
 
-  /** Errors include no URL, because a redirect's URL may itself be a credential. */
-  async function expect(answer: IncomingMessage, what: string, ...wanted: number[]): Promise<IncomingMessage> {
+  /** Throws unless the response has an expected status. The error has no URL, as a redirect's may be a credential. */
+  async function expect(
+    answer: IncomingMessage,
+    what: string,
+    ...expectedStatuses: number[]
+  ): Promise<IncomingMessage> {
     const { statusCode: status = 0 } = answer;
-    if (wanted.includes(status)) return answer;
-    const [said] = errorAnswer.safeParse(jsonOf(await bodyOf(answer).catch(() => Buffer.alloc(0)))).data?.errors ?? [];
-    const cause = [said?.code, said?.message, said?.detail].filter(Boolean).join(': ');
+    if (expectedStatuses.includes(status)) return answer;
+    const [firstError] =
+      errorAnswer.safeParse(jsonOf(await bodyOf(answer).catch(() => Buffer.alloc(0)))).data?.errors ?? [];
+    const cause = [firstError?.code, firstError?.message, firstError?.detail].filter(Boolean).join(': ');
     const suffix = cause === '' ? '' : ` (${cause.replace(/\p{C}/gu, ' ').slice(0, 200)})`;
     const reason = `${repository} answered ${status}${suffix} for ${what}`;
-    if (status === 401 || status === 403) throw new RegistryFault('registry-denied', `${reason}, asked ${described}.`);
+    if (status === 401 || status === 403)
+      throw new RegistryFault('registry-denied', `${reason}, asked ${loginDescription}.`);
     if (/unknown media type/.test(cause)) throw new RegistryFault('registry-media-type', `${reason}.`);
     const code = isPassing(answer) ? 'registry-unreachable' : status === 404 ? 'package-unknown' : 'registry-unusable';
     throw new RegistryFault(code, `${reason}.`);
@@ -157,6 +167,7 @@ export function connect({
   return { repository, signal, ask, expect };
 }
 
+/** Whether the response is a transient error, which a retry may overcome. */
 export const isPassing = ({ statusCode = 0 }: IncomingMessage): boolean =>
   statusCode === 408 || statusCode === 429 || statusCode >= 500;
 

@@ -7,7 +7,7 @@ import { call, textOf } from '../../runtime/containers/http.ts';
 import { connect, type RegistryAccess, type RegistryConnection } from './connection.ts';
 import { configOfImage, digestOfTag } from './read-image.ts';
 
-/** How long the engine, and then each mirror, may delay a look-up. */
+/** The timeout for the container engine's answer, and for each mirror's. */
 const ANSWER_MS = 20_000;
 const HUB = 'docker.io';
 
@@ -24,6 +24,7 @@ type RegistryMirror = Pick<RegistryAccess, 'repository' | 'plain' | 'apiPath'>;
 
 /** The mirrors of a repository in Docker's `/info` or Podman's `/libpod/info`, in the engine's order. */
 export function mirrorsIn(info: unknown, repository: string): readonly RegistryMirror[] {
+  // For Podman, the entry with the longest matching prefix applies.
   const [prefix, registry] =
     Object.entries(podmanInfo.safeParse(info).data?.registries ?? {})
       .filter(([key]) => `${repository}/`.startsWith(`${key}/`))
@@ -37,8 +38,11 @@ export function mirrorsIn(info: unknown, repository: string): readonly RegistryM
         plain: Insecure ? 'allowed' : 'never',
       }));
   }
-  const ofHub = (repository.startsWith(`${HUB}/`) && dockerInfo.safeParse(info).data?.RegistryConfig.Mirrors) || [];
-  return ofHub
+
+  // Docker's mirrors apply only to Docker Hub.
+  const hubMirrors =
+    (repository.startsWith(`${HUB}/`) && dockerInfo.safeParse(info).data?.RegistryConfig.Mirrors) || [];
+  return hubMirrors
     .flatMap((text) => URL.parse(text) ?? [])
     .map(({ host, protocol, pathname }) => ({
       repository: host + repository.slice(HUB.length),
@@ -47,7 +51,7 @@ export function mirrorsIn(info: unknown, repository: string): readonly RegistryM
     }));
 }
 
-/** `null` if no engine answers. */
+/** Returns Podman's or Docker's description of itself, or `null` if neither answers. */
 async function engineInfo(socket: string, signal: AbortSignal): Promise<unknown> {
   for (const path of ['/libpod/info', '/info']) {
     const info = await call<unknown>(socket, { method: 'GET', path, signal }, async (answer) =>
@@ -64,31 +68,33 @@ export async function throughMirrors(
   { pair: _pair, ...access }: RegistryAccess,
   socket: string,
 ): Promise<ImageRepository> {
-  const soon = (): AbortSignal => AbortSignal.any([access.signal, AbortSignal.timeout(ANSWER_MS)]);
-  const mirrors = mirrorsIn(await engineInfo(socket, soon()), access.repository);
-  async function first<T>(
-    ofMirror: (connection: RegistryConnection) => Promise<T>,
-    ofOrigin: () => Promise<Outcome<T>>,
+  const timeoutSignal = (): AbortSignal => AbortSignal.any([access.signal, AbortSignal.timeout(ANSWER_MS)]);
+  const mirrors = mirrorsIn(await engineInfo(socket, timeoutSignal()), access.repository);
+  async function firstAnswer<T>(
+    askMirror: (connection: RegistryConnection) => Promise<T>,
+    askOrigin: () => Promise<Outcome<T>>,
   ): Promise<Outcome<T>> {
     let failures = '';
     for (const mirror of mirrors) {
       try {
-        return ok(await ofMirror(connect({ ...access, ...mirror, signal: soon() })));
+        return ok(await askMirror(connect({ ...access, ...mirror, signal: timeoutSignal() })));
       } catch (error) {
         failures += ` The mirror ${mirror.repository} failed too: ${messageOf(error)}`;
       }
     }
-    const found = await ofOrigin();
-    return found.ok ? found : refused({ ...found.refusal, reason: found.refusal.reason + failures });
+    const originAnswer = await askOrigin();
+    return originAnswer.ok
+      ? originAnswer
+      : refused({ ...originAnswer.refusal, reason: originAnswer.refusal.reason + failures });
   }
   return {
     digestOf: (tag) =>
-      first(
+      firstAnswer(
         (mirror) => digestOfTag(mirror, tag),
         () => origin.digestOf(tag),
       ),
     configOf: (digest) =>
-      first(
+      firstAnswer(
         (mirror) => configOfImage(mirror, digest),
         () => origin.configOf(digest),
       ),

@@ -27,20 +27,23 @@ export function stepEnvironment(
 
 /** Tells the tools that would not do so by themselves to keep their caches in the home, where Idunn finds them. */
 function withCachesIn(home: string, { environment, allowedPrograms }: RunnerGrant, argv: readonly string[]) {
-  const named = [...Object.keys(allowedPrograms), ...argv].join(' ');
+  const commandWords = [...Object.keys(allowedPrograms), ...argv].join(' ');
   const { MAVEN_OPTS: options = '' } = environment;
   const variables = {
     // Java takes its home from the user's account, not from HOME.
-    ...(/java|mvn|gradle/.test(named) && { GRADLE_USER_HOME: `${home}/.gradle`, MAVEN_USER_HOME: `${home}/.m2` }),
+    ...(/java|mvn|gradle/.test(commandWords) && {
+      GRADLE_USER_HOME: `${home}/.gradle`,
+      MAVEN_USER_HOME: `${home}/.m2`,
+    }),
     // If the home is another mount than the tree, pnpm would make its store among the sources.
-    ...(named.includes('pnpm') && {
+    ...(commandWords.includes('pnpm') && {
       npm_config_store_dir: `${home}/.local/share/pnpm/store`,
       pnpm_config_store_dir: `${home}/.local/share/pnpm/store`,
     }),
-    ...(named.includes('bundle') && { BUNDLE_GLOBAL_GEM_CACHE: 'true' }),
+    ...(commandWords.includes('bundle') && { BUNDLE_GLOBAL_GEM_CACHE: 'true' }),
     ...environment,
   };
   // Maven splits its options at spaces, so skip a home with a space. The binding's options go last, so that they win.
-  if (!/java|mvn/.test(named) || /\s/.test(home)) return variables;
+  if (!/java|mvn/.test(commandWords) || /\s/.test(home)) return variables;
   return { ...variables, MAVEN_OPTS: `-Dmaven.repo.local=${home}/.m2/repository ${options}`.trim() };
 }

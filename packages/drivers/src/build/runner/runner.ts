@@ -13,9 +13,7 @@ import { runStep, type StepSurroundings } from './step.ts';
 import { stepUser } from './step-user.ts';
 
 export interface HostRunnerOptions extends StepSurroundings {
-  /**
-   * Gives steps access through directories that only root can enter. By default it is searched for in the usual places.
-   */
+  /** The bubblewrap that takes steps past directories that only root can enter. By default, Idunn searches for it. */
   readonly bubblewrap?: Bubblewrap;
   /**
    * `null` runs steps as Idunn's own user, even as root. A proof uses that to show what the protection prevents. By
@@ -38,7 +36,7 @@ export interface RunnerOf<Grant> extends Pick<RunnerPort, 'endAll' | 'forget'> {
  * with a clean environment and limits on time and output. This runner does not confine a hostile build.
  */
 export function createHostRunner(options: HostRunnerOptions): RunnerOf<HostNativeGrant> {
-  const onHost = hosted(
+  const onHost = hostConfinement(
     options.bubblewrap === undefined ? findBubblewrap : options.bubblewrap,
     options.user === null ? async () => null : stepUser,
   );
@@ -48,25 +46,26 @@ export function createHostRunner(options: HostRunnerOptions): RunnerOf<HostNativ
   };
 }
 
-const hosted = (bubblewrap: Bubblewrap, userOf: typeof stepUser): Confinement<HostNativeGrant> => ({
+const hostConfinement = (bubblewrap: Bubblewrap, userOf: typeof stepUser): Confinement<HostNativeGrant> => ({
   async start(context) {
     const { request, grant, paths, program, directory } = context;
     const [name, ...words] = request.step.argv;
     const user = await userOf();
     const way = user === null ? ok([]) : await letIn(context, user, pathOf(bubblewrap));
     if (!way.ok) return way;
-    const [opener, ...opening] = way.value;
+    const [wrapper, ...wrapperArguments] = way.value;
     // Setting a user and a group also makes Node drop root's supplementary groups.
-    const as = opener === undefined ? { argv0: name, ...user } : {};
+    const identity = wrapper === undefined ? { argv0: name, ...user } : {};
     const child = withNothing((nothing) =>
-      spawn(opener ?? program, opener === undefined ? words : [...opening, program, ...words], {
+      spawn(wrapper ?? program, wrapper === undefined ? words : [...wrapperArguments, program, ...words], {
         cwd: directory,
         env: stepEnvironment(grant, paths, request),
-        ...as,
+        ...identity,
         detached: true,
         stdio: onlyThese(['ignore', 'pipe', 'pipe'], nothing),
       }),
     );
+
     backgroundWork.getStore()?.addChild(child);
     const stat = readStat(child.pid ?? 0);
     const sinceTicks = stat.kind === 'seen' ? BigInt(stat.value.startTime) : 0n;
@@ -79,10 +78,10 @@ const hosted = (bubblewrap: Bubblewrap, userOf: typeof stepUser): Confinement<Ho
       },
       async cleared() {
         await endLeftovers(stepMark(request.stage, request.requestId), sinceTicks);
-        return NOTHING_MORE;
+        return EMPTY_AFTERMATH;
       },
     });
   },
 });
 
-const NOTHING_MORE: Aftermath = { contacted: [], note: null, stuck: false, ended: (exit) => exit };
+const EMPTY_AFTERMATH: Aftermath = { contacted: [], note: null, stuck: false, ended: (exit) => exit };

@@ -69,8 +69,8 @@ export class ActivationOwner {
   /** Reads the containers now, and ends the activation if they have ended. */
   async check(): Promise<Outcome<unknown>> {
     if (this.#restarts === null) return ok('starting');
-    const found = await containersOf(this.#context.compose, this.#placement.name);
-    return found.ok ? ok(await this.#endIfGone(this.#restarts, found.value)) : found;
+    const listed = await containersOf(this.#context.compose, this.#placement.name);
+    return listed.ok ? ok(await this.#endIfGone(this.#restarts, listed.value)) : listed;
   }
 
   async #run(running: RunningProject | undefined): Promise<void> {
@@ -83,7 +83,7 @@ export class ActivationOwner {
     if (this.#note.phase === 'leaving') return this.#follow(restarts, async () => LEAVING_LOOK_MS);
     await notes.change(this.#note.activation, ['starting'], { phase: 'running', running: started.value });
     const opening = Promise.all(this.#portsOf(started.value).map((port) => this.#open(port)));
-    await this.#follow(restarts, (found) => restarts.tend(found));
+    await this.#follow(restarts, (containers) => restarts.tend(containers));
     await opening;
   }
 
@@ -92,9 +92,9 @@ export class ActivationOwner {
     const { signal } = this.#ended;
     await this.#feed.opened;
     while (!signal.aborted) {
-      const found = await this.#feed.containers(0);
-      if (signal.aborted || (found.ok && (await this.#endIfGone(restarts, found.value)))) break;
-      await this.#feed.changeWithin(found.ok ? await tend(found.value) : UNREACHABLE_MS, signal);
+      const listed = await this.#feed.containers(0);
+      if (signal.aborted || (listed.ok && (await this.#endIfGone(restarts, listed.value)))) break;
+      await this.#feed.changeWithin(listed.ok ? await tend(listed.value) : UNREACHABLE_MS, signal);
     }
   }
 
@@ -107,6 +107,7 @@ export class ActivationOwner {
     if (!project.ok) return project;
     const outdated = projectOf(launch)?.takeOver ? await whyOutdated(compose, this.#placement) : null;
     if (outdated !== null) return refused(outdated);
+
     const { hasFrontPageFailed: hasFailed } = await readLedger(this.#placement);
     const page = new FrontPage({ probe, clock: compose.clock }, health, { hasFailed, isDeployment });
     const orders: StartOrders = {
@@ -119,27 +120,30 @@ export class ActivationOwner {
     };
     const overlap: WebsiteOverlap = {
       own: websiteContainerOf(this.#note),
-      other: websiteContainerOf(notes.all().find((one) => one.target === target && one.phase === 'leaving')),
+      other: websiteContainerOf(notes.all().find((note) => note.target === target && note.phase === 'leaving')),
       isShared: this.#note.state.project?.sharedWriters === true,
     };
+
     const started = await startFollowing(compose, { project: project.value, orders, feed, signal, overlap });
     if (!started.ok) return started;
     // Ignore a failure to renew the log, because a full disk must not prevent the return to the old version.
     if (overlap.own !== undefined) await renewLog(compose, target, overlap.own).catch(() => null);
+
     const { services, containers, website, warnings } = started.value;
     await updateLedger(this.#placement, (ledger) => ({ ...ledger, hasFrontPageFailed: page.failure !== null }));
-    const ofPage = page.failure === null ? [] : [frontPageWarning(target, project.value.redact(page.failure))];
+    const pageWarnings = page.failure === null ? [] : [frontPageWarning(target, project.value.redact(page.failure))];
     const hosts = (projectOf(launch)?.ports ?? []).flatMap(({ service }) => {
       const host = hostOf(project.value, containers, service);
       // A container in the machine's network listens on the port itself, so it needs no route.
       return host === null || host === '127.0.0.1' ? [] : [[service, host] as const];
     });
+
     const running: RunningProject = {
       services,
       containers: containers.map(({ id, service }) => ({ id, service })),
       website: website && { host: website.host, port: website.port },
       hosts: Object.fromEntries(hosts),
-      warnings: [...warnings, ...ofPage],
+      warnings: [...warnings, ...pageWarnings],
     };
     const routed = await ports.prepare(target, this.#portsOf(running));
     return routed.ok ? ok(running) : refused(routed.refusal);
@@ -152,21 +156,25 @@ export class ActivationOwner {
     });
   }
 
+  /** Opens a published port once its container listens on it, or once the wait has run out. */
   async #open(port: Parameters<ActivationContext['ports']['open']>[1]): Promise<void> {
     const [{ compose, ports }, { signal }, { target }] = [this.#context, this.#ended, this.#note];
-    const found = await containersOf(compose, this.#placement.name);
-    const container = found.ok ? found.value.find(({ service }) => service === port.service) : undefined;
+    const listed = await containersOf(compose, this.#placement.name);
+    const container = listed.ok ? listed.value.find(({ service }) => service === port.service) : undefined;
     const untilMs = container?.isRunning ? container.startedAtMs + PORT_WAIT.limitMs : 0;
     while (!signal.aborted && compose.clock.wallMs() < untilMs) {
-      if ((await listenersOf(container?.pid ?? 0)).some((one) => one.port === port.port && !one.isLoopback)) break;
+      if (
+        (await listenersOf(container?.pid ?? 0)).some((listener) => listener.port === port.port && !listener.isLoopback)
+      )
+        break;
       await pause(compose.timers, PORT_WAIT.lookMs, signal);
     }
     const opened = signal.aborted ? null : await ports.open(target, port);
     if (opened?.ok === false) compose.warn(`Port ${port.listen.port} is not served: ${opened.refusal.reason}`, target);
   }
 
-  async #endIfGone(restarts: Restarts, found: readonly ProjectContainer[]): Promise<boolean> {
-    const ending = await restarts.judge(found);
+  async #endIfGone(restarts: Restarts, containers: readonly ProjectContainer[]): Promise<boolean> {
+    const ending = await restarts.judge(containers);
     if (ending === null || this.#ended.signal.aborted) return false;
     this.#ended.abort();
     const { service, container } = ending;
@@ -183,8 +191,8 @@ export class ActivationOwner {
     const failure = code === 'compose-container-failed' ? reason : `${reason} ${remedy}`;
     // Leave out the quoted output, because the containers' own lines are already in the log.
     await this.#log(failure.replace(/ Its last lines:\n.*/s, ''));
-    const more = { phase: 'failed', failure, ...(end && { end }) } as const;
-    await this.#context.notes.change(this.#note.activation, ['starting', 'running'], more);
+    const changes = { phase: 'failed', failure, ...(end && { end }) } as const;
+    await this.#context.notes.change(this.#note.activation, ['starting', 'running'], changes);
   }
 
   async #log(text: string): Promise<void> {

@@ -32,16 +32,16 @@ export interface ProjectSupervisor extends Supervisor<ProjectHandle> {
 }
 
 const GONE: StopAnswer = { kind: 'gone', proof: 'tree-empty', forced: false };
-const OWNING = ['starting', 'running', 'failed', 'stopping'] as const;
+const OWNING_PHASES = ['starting', 'running', 'failed', 'stopping'] as const;
 /** An activation that gets its lease back starts its other containers again, as a restart would. */
 const RESUMED = { phase: 'starting', runsOneOffs: false, isBehindData: false } as const;
 
-const argvOf = ({ release, launch }: ActivationNote) => digestJson([release, launch.manager ?? null]);
+const launchDigest = ({ release, launch }: ActivationNote) => digestJson([release, launch.manager ?? null]);
 
 function handleOf(note: ActivationNote): ProjectHandle {
   const { target, activation } = note;
   const identity = { kind: 'opaque', instance: activation } as const;
-  return { version: 1, driver: 'opaque', target, activation, identity, argv: argvOf(note) };
+  return { version: 1, driver: 'opaque', target, activation, identity, argv: launchDigest(note) };
 }
 
 /** Runs each activation as one model of a Compose project. No container starts before the grant (I1). */
@@ -54,11 +54,11 @@ export function createProjectSupervisor(context: ActivationContext): ProjectSupe
   const turns = new Turns();
   let isClosed = false;
 
-  function tellIfEnded({ target, activation, phase }: Pick<ActivationNote, 'target' | 'activation' | 'phase'>): void {
+  function notifyIfEnded({ target, activation, phase }: Pick<ActivationNote, 'target' | 'activation' | 'phase'>): void {
     if (phase !== 'ended' || !watched.delete(activation)) return;
     for (const listener of listeners) listener({ kind: 'died', target, activation });
   }
-  notes.onChange(tellIfEnded);
+  notes.onChange(notifyIfEnded);
 
   /** Returns an activation's owner, and creates it if needed. That also resumes the work of an earlier daemon. */
   function ownerOf(note: ActivationNote | null): ActivationOwner | undefined {
@@ -68,7 +68,7 @@ export function createProjectSupervisor(context: ActivationContext): ProjectSupe
   }
 
   /** Finds out whether an activation is alive. If it has no note, a reboot or its retirement has ended it. */
-  async function living(target: string, activation: string): Promise<Evidence<ActivationNote>> {
+  async function findAlive(target: string, activation: string): Promise<Evidence<ActivationNote>> {
     const checked = await ownerOf(notes.of(activation))?.check();
     const note = notes.of(activation);
     if (note !== null && note.target !== target) return unknown(`${activation} belongs to ${note.target}`);
@@ -77,7 +77,7 @@ export function createProjectSupervisor(context: ActivationContext): ProjectSupe
   }
 
   async function stop(activation: string, graceMs: number, next?: NextLaunch): Promise<StopAnswer> {
-    await notes.change(activation, OWNING, { phase: 'stopping' });
+    await notes.change(activation, OWNING_PHASES, { phase: 'stopping' });
     await owners.get(activation)?.letGo();
     const note = notes.of(activation);
     let answer = GONE;
@@ -88,10 +88,10 @@ export function createProjectSupervisor(context: ActivationContext): ProjectSupe
     return answer;
   }
 
-  const ofTarget = (target: string) => notes.all().filter((note) => note.target === target);
+  const notesOfTarget = (target: string) => notes.all().filter((note) => note.target === target);
 
   /** Moves an activation to another phase: stops its owner, changes its note, and creates a new owner. */
-  async function move(note: ActivationNote, next: Partial<ActivationNote>): Promise<void> {
+  async function changePhase(note: ActivationNote, next: Partial<ActivationNote>): Promise<void> {
     const { activation, phase } = note;
     // Keep the stopped owner until the note has changed. Otherwise a concurrent call would create one for the old
     // phase.
@@ -103,23 +103,26 @@ export function createProjectSupervisor(context: ActivationContext): ProjectSupe
 
   /** Stops an activation from restarting containers, because another activation now has the lease (C1). */
   async function displace(note: ActivationNote, overlaps: boolean): Promise<void> {
-    if (overlaps && note.phase === 'running') return move(note, { phase: 'leaving' });
+    if (overlaps && note.phase === 'running') return changePhase(note, { phase: 'leaving' });
     if (overlaps && note.phase === 'leaving') return;
-    await notes.change(note.activation, [...OWNING, 'leaving'], { phase: 'ended' });
+    await notes.change(note.activation, [...OWNING_PHASES, 'leaving'], { phase: 'ended' });
     await owners.get(note.activation)?.letGo();
   }
 
   async function grant(activation: string, epoch: number, overlaps: boolean): Promise<Outcome<'open'>> {
     const note = notes.of(activation);
     if (note === null || !isAlive(note)) return refused(refusal('channel-closed', `${activation} has ended.`));
+
     const isRepeated = note.epoch === epoch && note.phase !== 'leaving';
+    // An open gate accepts only a repeat of its grant, or a higher epoch in an overlapping handover.
     if (note.epoch !== undefined && !isRepeated && !(overlaps && epoch > note.epoch)) {
       return refused(refusal('gate-opened-otherwise', `The gate of ${activation} was opened for lease ${note.epoch}.`));
     }
-    for (const other of ofTarget(note.target)) if (other !== note) await displace(other, overlaps);
-    if (note.phase === 'gated') await move(note, { phase: 'starting', epoch });
-    else if (note.phase === 'leaving') await move(note, { ...RESUMED, epoch });
-    else if (!isRepeated) await notes.change(activation, OWNING, { epoch });
+
+    for (const other of notesOfTarget(note.target)) if (other !== note) await displace(other, overlaps);
+    if (note.phase === 'gated') await changePhase(note, { phase: 'starting', epoch });
+    else if (note.phase === 'leaving') await changePhase(note, { ...RESUMED, epoch });
+    else if (!isRepeated) await notes.change(activation, OWNING_PHASES, { epoch });
     ownerOf(notes.of(activation));
     return ok('open');
   }
@@ -146,25 +149,25 @@ export function createProjectSupervisor(context: ActivationContext): ProjectSupe
       }),
     stopKept: (target, graceMs, next) =>
       turns.take(target, async () => {
-        if (ofTarget(target).some(ownsContainers)) return GONE;
-        for (const { activation } of ofTarget(target)) await owners.get(activation)?.letGo();
+        if (notesOfTarget(target).some(ownsContainers)) return GONE;
+        for (const { activation } of notesOfTarget(target)) await owners.get(activation)?.letGo();
         return clearContainers(context, { target, graceMs }, next);
       }),
     async find(target, activation) {
-      const note = await living(target, activation);
+      const note = await findAlive(target, activation);
       return note.kind === 'seen' ? seen(handleOf(note.value)) : note;
     },
     running: async (target) =>
-      seen(ofTarget(target).flatMap((note) => (isAlive(note) ? { activation: note.activation, pid: null } : []))),
+      seen(notesOfTarget(target).flatMap((note) => (isAlive(note) ? { activation: note.activation, pid: null } : []))),
     launched: async () =>
       seen(notes.all().flatMap((note) => (isAlive(note) ? { target: note.target, activation: note.activation } : []))),
     async observe({ target, activation, identity }, release) {
-      const found = await living(target, activation);
-      if (found.kind !== 'seen') return found;
-      const note = found.value;
+      const evidence = await findAlive(target, activation);
+      if (evidence.kind !== 'seen') return evidence;
+      const note = evidence.value;
       if (note.release !== release) return unknown(`it was started from release ${note.release}`);
       const gate = note.phase === 'gated' && { gate: 'waiting' as const };
-      return seen({ identity, executable: note.executable, argv: argvOf(note), entry: null, ...gate });
+      return seen({ identity, executable: note.executable, argv: launchDigest(note), entry: null, ...gate });
     },
     async lastExit(activation) {
       const code = notes.of(activation)?.end?.exitCode ?? null;
@@ -185,7 +188,7 @@ export function createProjectSupervisor(context: ActivationContext): ProjectSupe
     watch({ target, activation }) {
       watched.add(activation);
       ownerOf(notes.of(activation));
-      queueMicrotask(() => tellIfEnded(notes.of(activation) ?? { target, activation, phase: 'ended' }));
+      queueMicrotask(() => notifyIfEnded(notes.of(activation) ?? { target, activation, phase: 'ended' }));
     },
     subscribe: (listener) => void listeners.push(listener),
     awaited: (activation) => owners.get(activation)?.awaited ?? null,

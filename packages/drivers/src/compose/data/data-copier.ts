@@ -27,54 +27,65 @@ import { SPARE_BYTES, whyNoRoom } from './room.ts';
 
 /** After this many entries or chunks, the copier checks that the daemon still lives and that the disk has room. */
 const CHECK_EVERY = 64;
-const SERVER_FILES = ['PG_VERSION', 'postmaster.pid', 'global'];
+const POSTGRES_FILES = ['PG_VERSION', 'postmaster.pid', 'global'];
 
 const orders = JSON.parse(await text(process.stdin)) as CopierOrders;
 const { from, to, index, socket, containers } = orders;
 const clock = systemClock();
-const counted = { calls: 0, readBytes: 0, grownBytes: 0 };
+const counters = { calls: 0, readBytes: 0, grownBytes: 0 };
 const flaws = new Set(systemCalls() === null ? ['this Node.js cannot copy extended attributes'] : []);
-const found = index === null ? undefined : readIndex(index, to);
-let known = found?.top;
+const savedIndex = index === null ? undefined : readIndex(index, to);
+let copiedTree = savedIndex?.top;
 const written = new Set<RawPath>();
 const onWritten = (path: RawPath): void => void (written.size <= SYNCED_SINGLY && written.add(path));
 
 function onChunk(readBytes: number, growsBytes: number): void {
-  counted.readBytes += readBytes;
-  counted.grownBytes += growsBytes;
-  if (++counted.calls % CHECK_EVERY !== 0) return;
+  counters.readBytes += readBytes;
+  counters.grownBytes += growsBytes;
+  if (++counters.calls % CHECK_EVERY !== 0) return;
   // Exit if the daemon has died, because the next one may write to the same copy. This also ends a freeze (C3).
   if (process.ppid !== orders.daemon) process.exit(1);
-  if (counted.grownBytes > 0 && freeBytesAtSync(dirname(to)) < SPARE_BYTES)
+  if (counters.grownBytes > 0 && freeBytesAtSync(dirname(to)) < SPARE_BYTES)
     throw Object.assign(new Error('the disk is nearly full'), { code: 'ENOSPC' });
-  counted.grownBytes = 0;
+  counters.grownBytes = 0;
 }
 
-async function pass(checksCopy: boolean): Promise<CopiedPass> {
+async function copyPass(checksCopy: boolean): Promise<CopiedPass> {
   const [beganMs, startMs] = [clock.wallMs(), clock.monotonicMs()];
   const servers: ServerCost[] = [];
   const onDirectory: PassOrders['onDirectory'] = (path, names) => {
-    if (!SERVER_FILES.every((name) => names.includes(name))) return undefined;
-    const [sinceMs, sinceBytes] = [clock.monotonicMs(), counted.readBytes];
+    if (!POSTGRES_FILES.every((name) => names.includes(name))) return undefined;
+    const [sinceMs, sinceBytes] = [clock.monotonicMs(), counters.readBytes];
     return () => {
-      const cost = { tookMs: clock.monotonicMs() - sinceMs, readBytes: counted.readBytes - sinceBytes };
+      const cost = { tookMs: clock.monotonicMs() - sinceMs, readBytes: counters.readBytes - sinceBytes };
       servers.push({ path: readable(path.slice(1)), ...cost });
     };
   };
+
   const skipped = new Set(orders.skipped?.map((path) => rawPath(`/${path}`)));
-  const how = { beganMs, mapped: mappedInodes(containers), checksCopy, skipped, onChunk, onWritten, onDirectory };
-  const { top, changes, entries, bytes, roomBytes, ...rest } = await mirror({ from, to, ...how }, known);
-  known = top;
+  const passOptions = {
+    beganMs,
+    mapped: mappedInodes(containers),
+    checksCopy,
+    skipped,
+    onChunk,
+    onWritten,
+    onDirectory,
+  };
+  const { top, changes, entries, bytes, roomBytes, ...rest } = await mirror({ from, to, ...passOptions }, copiedTree);
+  copiedTree = top;
   for (const flaw of rest.flaws) flaws.add(flaw);
+
   const tookMs = clock.monotonicMs() - startMs;
   const cost = { tookMs, nextMs: tookMs, servers, roomBytes };
   return { kind: 'copied', isWhole: changes === 0, frozenMs: 0, entries, bytes, flaws: [...flaws], ...cost };
 }
 
+/** Repeats passes while the containers run, so that little is left to copy during the freeze. */
 async function approach(): Promise<CopiedPass> {
   const durationsMs: number[] = [];
   for (;;) {
-    const copied = await pass(durationsMs.length === 0);
+    const copied = await copyPass(durationsMs.length === 0);
     durationsMs.push(copied.tookMs);
     // Without a container nothing writes, so another pass would read next to nothing.
     if (containers.length === 0) return { ...copied, nextMs: 0 };
@@ -82,45 +93,50 @@ async function approach(): Promise<CopiedPass> {
   }
 }
 
+/** Completes the copy. It freezes the containers for a last pass, unless a pass without a freeze is enough. */
 async function finish({ limitMs, checksCopy, isNear }: CopierStep & { kind: 'finish' }): Promise<CopiedPass> {
-  if (!isNear || known === undefined || containers.length === 0) {
-    const copied = await pass(checksCopy);
+  if (!isNear || copiedTree === undefined || containers.length === 0) {
+    const copied = await copyPass(checksCopy);
     if (copied.isWhole || containers.length === 0) return { ...copied, isWhole: true };
   }
+
   try {
     // Return to normal priority, because the frozen containers wait for this pass.
     setPriority(0);
   } catch {
     // Without the right to raise the priority, the freeze only takes longer on a busy machine.
   }
-  const { result, ...end } = await whileFrozen({ socket, containers, limitMs }, () => pass(false));
+  const { result, ...end } = await whileFrozen({ socket, containers, limitMs }, () => copyPass(false));
   return { ...result, ...end };
 }
 
-async function follow(): Promise<CopierAnswer> {
+async function runOrders(): Promise<CopierAnswer> {
   if (orders.kind === 'compare')
-    return { kind: known !== undefined && isAsCopied(orders, known, mappedInodes(containers)) ? 'same' : 'different' };
+    return {
+      kind: copiedTree !== undefined && isAsCopied(orders, copiedTree, mappedInodes(containers)) ? 'same' : 'different',
+    };
   if (orders.kind === 'base-backup') {
     // Mark the directory as stale first. After an interruption, a snapshot must not trust the half-written copy.
-    if (index !== null && known !== undefined) {
-      distrust(known, rawPath(orders.path));
+    if (index !== null && copiedTree !== undefined) {
+      distrust(copiedTree, rawPath(orders.path));
       await dropIndex(index);
-      writeIndex(index, to, { top: known, isDurable: false });
+      writeIndex(index, to, { top: copiedTree, isDurable: false });
     }
     const { takeBaseBackup } = await import('./base-backup.ts');
     return takeBaseBackup({ ...orders, onChunk }).then(() => ({ kind: 'done' }));
   }
-  const cramped = known === undefined ? whyNoRoom(orders) : null;
-  if (cramped !== null) return cramped;
+
+  const noRoom = copiedTree === undefined ? whyNoRoom(orders) : null;
+  if (noRoom !== null) return noRoom;
   if (index !== null) await dropIndex(index);
   const copied = orders.kind === 'approach' ? await approach() : await finish(orders);
   const { isDurable = false } = orders;
-  if (isDurable) syncCopy(to, found?.isDurable === true ? written : null);
-  if (index !== null && known !== undefined) writeIndex(index, to, { top: known, isDurable });
+  if (isDurable) syncCopy(to, savedIndex?.isDurable === true ? written : null);
+  if (index !== null && copiedTree !== undefined) writeIndex(index, to, { top: copiedTree, isDurable });
   return copied;
 }
 
-const answer = await follow().catch(
+const answer = await runOrders().catch(
   (error: unknown): CopierAnswer =>
     isErrno(error, 'ENOSPC', 'EDQUOT')
       ? { kind: 'no-space', neededBytes: null, freeBytes: freeBytesAtSync(dirname(to)) }

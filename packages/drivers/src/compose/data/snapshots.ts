@@ -56,31 +56,34 @@ export class ProjectSnapshots {
     if (!isThere(dataDirectory(state))) return ok(rehearsed);
     const directory = await directoryOf(plan.target, backupRoot);
     if (!isThere(directory)) return refused(refusal('backup-unwritable', `The directory ${directory} does not exist.`));
+
     progress?.({ step: 'snapshot', text: 'preparing the snapshot' });
     const approach = (stop: AbortSignal) =>
       backup.inTurn(state.root, async () => {
         const copy = await this.#store.openSnapshot(plan.target, state, stop, { isDurable: true });
         return copy.ok ? copy.value.approach() : copy;
       });
-    const near = await context.inBackground('backup', signal, approach, { directories: [state.root], progress });
-    if (!near.ok) return near;
-    const { nextMs, roomBytes } = near.value;
+    const approached = await context.inBackground('backup', signal, approach, { directories: [state.root], progress });
+    if (!approached.ok) return approached;
+
+    const { nextMs, roomBytes } = approached.value;
     const text = `${plan.target} may stand still for about ${seconds(nextMs)} during the snapshot`;
-    const long = nextMs > FREEZE_BUDGET_MS && { warnings: [...(rehearsed.warnings ?? []), `${text}.`] };
-    if (long) progress?.({ step: 'snapshot', text });
+    const pauseWarning = nextMs > FREEZE_BUDGET_MS && { warnings: [...(rehearsed.warnings ?? []), `${text}.`] };
+    if (pauseWarning) progress?.({ step: 'snapshot', text });
+
     const obstacle = whyImmovable(state) ?? whyNoRoomForUndo([state.root, context.directories.releases], roomBytes);
     // An upgrade deletes the old files, so it must be possible to undo it.
     if (obstacle !== null && rehearsed.database?.containers?.upgrades) return refused(obstacle);
     // The data is restored only if the old version fails on the new data. Without findings, assume that it does.
-    const isUndone = (rehearsed.database?.breaksOld.length ?? 1) > 0;
-    const undo = isUndone && obstacle !== null && { undo: { obstacles: [obstacle], losses: [] } };
-    return ok({ ...rehearsed, expectedGapMs: rehearsed.expectedGapMs + Math.round(nextMs), ...undo, ...long });
+    const mayNeedUndo = (rehearsed.database?.breaksOld.length ?? 1) > 0;
+    const undo = mayNeedUndo && obstacle !== null && { undo: { obstacles: [obstacle], losses: [] } };
+    return ok({ ...rehearsed, expectedGapMs: rehearsed.expectedGapMs + Math.round(nextMs), ...undo, ...pauseWarning });
   }
 
-  backUp(grant: MigrationGrant, outer: AbortSignal): Promise<Outcome<MigrationBackup>> {
-    return this.#inTurn(grant, outer, async (signal) => {
-      const { backup: known } = this.#grants.read(grant);
-      if (known !== null) return ok(known);
+  backUp(grant: MigrationGrant, callerSignal: AbortSignal): Promise<Outcome<MigrationBackup>> {
+    return this.#inTurn(grant, callerSignal, async (signal) => {
+      const { backup: recordedBackup } = this.#grants.read(grant);
+      if (recordedBackup !== null) return ok(recordedBackup);
       const why = await this.#whyVoid(grant);
       if (why !== null) return why;
       const taken = await this.#store.deps.backup.inTurn(stateOf(grant.plan).root, () => this.#take(grant, signal));
@@ -92,12 +95,14 @@ export class ProjectSnapshots {
     });
   }
 
-  run(grant: MigrationGrant, outer: AbortSignal): Promise<Outcome<MigrationEnd>> {
-    return this.#inTurn(grant, outer, async (signal) => {
-      const use = this.#grants.read(grant);
-      if (use.status === 'spent') return ok(use.end ?? INTERRUPTED);
+  run(grant: MigrationGrant, callerSignal: AbortSignal): Promise<Outcome<MigrationEnd>> {
+    return this.#inTurn(grant, callerSignal, async (signal) => {
+      const grantRecord = this.#grants.read(grant);
+      if (grantRecord.status === 'spent') return ok(grantRecord.end ?? INTERRUPTED);
       const why =
-        use.backup === null && !grant.withoutBackup ? isVoid('no backup was taken for it') : await this.#whyVoid(grant);
+        grantRecord.backup === null && !grant.withoutBackup
+          ? refuseVoidGrant('no backup was taken for it')
+          : await this.#whyVoid(grant);
       if (why !== null) return why;
       await this.#grants.write(grant, { status: 'spent' });
       const end = grant.upgrades ? await upgradeLive(this.#store.deps.context, grant, signal) : NOTHING_RAN;
@@ -138,16 +143,19 @@ export class ProjectSnapshots {
     const [{ fleet, target, source }, state] = [plan, stateOf(plan)];
     try {
       // Reuse a backup that an earlier daemon took, if that daemon died before it could record the backup in the grant.
-      const begun = (await packingJobs(context, target)).find(({ takenBy, file }) => takenBy === id && isThere(file));
-      if (begun !== undefined) return ok(await backupAt(begun.file));
+      const earlierJob = (await packingJobs(context, target)).find(
+        ({ takenBy, file }) => takenBy === id && isThere(file),
+      );
+      if (earlierJob !== undefined) return ok(await backupAt(earlierJob.file));
+
       const copy = await this.#store.openSnapshot(target, state, signal, { isDurable: true });
       if (!copy.ok) return copy;
       // Take the time first. The old version may keep writing, so only earlier writes are certain to be in the copy.
       const takenAt = new Date(context.clock.wallMs()).toISOString();
-      // With overlap, the old version still serves and only the freeze delays visitors. `complete` keeps that freeze
-      // short.
+      // With overlap, the old version still serves, so only the freeze delays visitors. `complete` keeps it short.
       const copied = await (grant.overlap ? copy.value.complete() : copy.value.catchUp());
       if (!copied.ok) return copied;
+
       const directory = await directoryOf(target, grant.backupRoot);
       const order = { takenBy: id, directory, stateRoot: state.root, copy: snapshotRoot(state) };
       const listed = await listUnpacked(context, order, {
@@ -178,19 +186,21 @@ export class ProjectSnapshots {
 
   async #whyVoid(grant: MigrationGrant): Promise<Outcome<never> | null> {
     const { status } = this.#grants.read(grant);
-    if (status !== 'open') return isVoid(status === 'void' ? 'it was revoked' : 'it is spent');
+    if (status !== 'open') return refuseVoidGrant(status === 'void' ? 'it was revoked' : 'it is spent');
     const why = await whyNotFenced(this.#store.deps.lease, stateOf(grant.plan), grant);
-    return why === null ? null : isVoid(why);
+    return why === null ? null : refuseVoidGrant(why);
   }
 
-  #inTurn<T>({ id, plan }: MigrationGrant, outer: AbortSignal | null, act: (signal: AbortSignal) => Promise<T>) {
+  #inTurn<T>({ id, plan }: MigrationGrant, callerSignal: AbortSignal | null, act: (signal: AbortSignal) => Promise<T>) {
     return this.#turns.take(plan.target, () => {
-      const own = new AbortController();
-      this.#busy.set(id, own);
-      return act(AbortSignal.any([own.signal, outer ?? own.signal])).finally(() => this.#busy.delete(id));
+      const revocation = new AbortController();
+      this.#busy.set(id, revocation);
+      return act(AbortSignal.any([revocation.signal, callerSignal ?? revocation.signal])).finally(() =>
+        this.#busy.delete(id),
+      );
     });
   }
 }
 
-const isVoid = (because: string): Outcome<never> =>
+const refuseVoidGrant = (because: string): Outcome<never> =>
   refused(refusal('migration-grant-void', `The snapshot was not taken: ${because}.`));

@@ -24,14 +24,14 @@ const sectionSchema = z.looseObject({
 export type BuildSection = z.infer<typeof sectionSchema>;
 
 export interface ProjectImageBuild {
-  /** The services that run its image. The first gives the build its name. */
+  /** The services that run the built image. The build is named after the first. */
   readonly services: readonly [string, ...string[]];
   readonly section: BuildSection;
   readonly platform: string | undefined;
 }
 
 export interface OrderedBuild extends ProjectImageBuild {
-  /** The named contexts that are another service's image, each with that service. */
+  /** Maps each named build context that is another service's image to that service. */
   readonly bases: Readonly<Record<string, string>>;
 }
 
@@ -47,18 +47,22 @@ function builderOf(
   user: string,
 ): string | undefined {
   if (reference === undefined) return undefined;
-  const awaited = Object.keys(services[user]?.depends_on ?? {});
-  const builds = ([name, service]: [string, ModelService]): boolean => {
+  const dependencies = Object.keys(services[user]?.depends_on ?? {});
+  const buildsTheImage = ([name, service]: [string, ModelService]): boolean => {
     if (service.build === undefined || name === user) return false;
     const tags = z.array(z.string()).catch([]).parse(service.build['tags']);
-    const own = service.image === undefined ? [`${project}-${name}`, `${project}_${name}`] : [service.image];
-    if ([...own, ...tags].some((one) => referenceOf(unescaped(one)) === reference)) return true;
+    const imageNames = service.image === undefined ? [`${project}-${name}`, `${project}_${name}`] : [service.image];
+    if ([...imageNames, ...tags].some((image) => referenceOf(unescaped(image)) === reference)) return true;
     // Without `name` and `image`, Compose names an image after the clone's directory. Idunn does not know that
     // directory, so it matches the name's suffix against the services that `user` depends on.
     const isLocal = service.image === undefined && reference.startsWith('docker.io/library/');
-    return isLocal && awaited.includes(name) && ['-', '_'].some((sign) => reference.endsWith(`${sign}${name}:latest`));
+    return (
+      isLocal &&
+      dependencies.includes(name) &&
+      ['-', '_'].some((separator) => reference.endsWith(`${separator}${name}:latest`))
+    );
   };
-  return Object.entries(services).find(builds)?.[0];
+  return Object.entries(services).find(buildsTheImage)?.[0];
 }
 
 /** Lists a project's builds. Services share a build if they have the same `build` section, or name its image. */
@@ -71,12 +75,14 @@ export function buildsOf(model: ComposeModel): readonly ProjectImageBuild[] {
     const { tags: _tags, platforms: _platforms, provenance: _provenance, sbom: _sbom, ...rest } = service.build;
     const [section, platform] = [sectionSchema.parse(rest), textAt(service, 'platform')];
     const key = digestBytes(JSON.stringify([section, platform]));
+    // Add the service to an identical build if there is one. Otherwise it gets a new build.
     if (byKey.get(key)?.services.push(name) === undefined) byKey.set(key, { services: [name], section, platform });
   }
+
   const builds = [...byKey.values()];
   for (const [name, service] of services) {
     const builder = service.build === undefined && builderOf(model, referenceOf(textAt(service, 'image')), name);
-    if (builder) builds.find((one) => one.services.includes(builder))?.services.push(name);
+    if (builder) builds.find((build) => build.services.includes(builder))?.services.push(name);
   }
   return builds;
 }
@@ -88,21 +94,21 @@ export function buildsOf(model: ComposeModel): readonly ProjectImageBuild[] {
 export function withBases(model: ComposeModel, build: ProjectImageBuild, { images }: DockerfileFacts): OrderedBuild {
   const contexts = Object.entries(build.section.additional_contexts ?? {});
   const builder = (reference: string | undefined): string | undefined =>
-    build.services.map((user) => builderOf(model, reference, user)).find((one) => one !== undefined);
-  const named = contexts.map(([name, value]) => {
+    build.services.map((user) => builderOf(model, reference, user)).find((service) => service !== undefined);
+  const declaredBases = contexts.map(([name, value]) => {
     if (value.startsWith(SERVICE_CONTEXT)) return [name, value.slice(SERVICE_CONTEXT.length)];
     return [
       name,
       value.startsWith(IMAGE_CONTEXT) ? builder(referenceOf(value.slice(IMAGE_CONTEXT.length))) : undefined,
     ];
   });
-  const implied = images
+  const impliedBases = images
     .filter((reference) => contexts.every(([name]) => referenceOf(name) !== reference))
     .map((reference) => [
       reference.replace(/^docker\.io\/(?:library\/)?/, '').replace(/:latest$/, ''),
       builder(reference),
     ]);
-  const bases = [...named, ...implied].filter(
+  const bases = [...declaredBases, ...impliedBases].filter(
     ([, service]) => service !== undefined && !build.services.includes(service),
   );
   return { ...build, bases: Object.fromEntries(bases) };
@@ -117,16 +123,18 @@ export function inOrder(
   atOnce: number,
 ): Outcome<readonly (readonly OrderedBuild[])[]> {
   const groups: OrderedBuild[][] = [];
-  let left = builds;
-  while (left.length > 0) {
-    const unbuilt = new Set(left.flatMap(({ services }) => services));
-    const group = left.filter(({ bases }) => !Object.values(bases).some((one) => unbuilt.has(one))).slice(0, atOnce);
+  let remaining = builds;
+  while (remaining.length > 0) {
+    const unbuilt = new Set(remaining.flatMap(({ services }) => services));
+    const group = remaining
+      .filter(({ bases }) => !Object.values(bases).some((base) => unbuilt.has(base)))
+      .slice(0, atOnce);
     if (group.length === 0) {
-      const names = left.map(({ services }) => services[0]).join(', ');
+      const names = remaining.map(({ services }) => services[0]).join(', ');
       return refused(refusal('compose-invalid', `The builds of ${names} need each other’s images.`));
     }
     groups.push(group);
-    left = left.filter((one) => !group.includes(one));
+    remaining = remaining.filter((build) => !group.includes(build));
   }
   return ok(groups);
 }
@@ -144,13 +152,15 @@ export function serviceFor(
   { section, platform, bases }: OrderedBuild,
   { image, imageOf, clearsCache }: BuildOrders,
 ): object {
-  const own = Object.entries(bases).map(([name, service]) => [name, IMAGE_CONTEXT + imageOf(service)]);
+  const baseContexts = Object.entries(bases).map(([name, service]) => [name, IMAGE_CONTEXT + imageOf(service)]);
   const build = {
     ...section,
-    ...(own.length > 0 && { additional_contexts: { ...section.additional_contexts, ...Object.fromEntries(own) } }),
+    ...(baseContexts.length > 0 && {
+      additional_contexts: { ...section.additional_contexts, ...Object.fromEntries(baseContexts) },
+    }),
     ...(clearsCache && { no_cache: true }),
     // Do not pull, because no registry has the image that another service builds.
-    ...(own.length > 0 && { pull: false }),
+    ...(baseContexts.length > 0 && { pull: false }),
     ...(platform !== undefined && { platforms: [platform] }),
   };
   return { image, platform, build };

@@ -18,7 +18,7 @@ const VARIABLES = {
   DOCKER_BUILDKIT: '1',
   // Use the default builder, because no other can see Docker's images.
   BUILDX_BUILDER: 'default',
-  // An attestation holds the time of its build, so it would change the image's id.
+  // Turn attestations off. They contain the time of the build, so they would change the image's id.
   BUILDX_NO_DEFAULT_ATTESTATIONS: '1',
   BUILDX_GIT_INFO: '0',
 } as const;
@@ -61,19 +61,22 @@ export async function callCompose(
 ): Promise<Outcome<'done'>> {
   const file = join(directory, 'compose.json');
   await placePrivate(file, JSON.stringify(model));
-  let held = '';
-  const pass = (text: string): void => {
-    for (const one of redact(text).split(/\r?\n/)) if (one.trim() !== '' && !LAYER_PROGRESS.test(one)) line(one);
+
+  let buffered = '';
+  const emitLines = (text: string): void => {
+    for (const outputLine of redact(text).split(/\r?\n/))
+      if (outputLine.trim() !== '' && !LAYER_PROGRESS.test(outputLine)) line(outputLine);
   };
   const onOutput = (text: string): void => {
-    held += text;
-    const ready = held.length > LINE_LIMIT ? held.length : held.lastIndexOf('\n') + 1;
-    pass(held.slice(0, ready));
-    held = held.slice(ready);
+    buffered += text;
+    const completeLength = buffered.length > LINE_LIMIT ? buffered.length : buffered.lastIndexOf('\n') + 1;
+    emitLines(buffered.slice(0, completeLength));
+    buffered = buffered.slice(completeLength);
   };
+
   const args = ['--progress', 'plain', '--project-name', projectName(context, target), '--file', file, command];
   const ended = await context.compose.run({ args, variables: VARIABLES, signal, onOutput });
-  pass(held);
+  emitLines(buffered);
   if (!ended.ok) return ended;
   if (ended.value.code === 0) return ok('done');
   if (signal.aborted) return refused(refusal('work-aborted', `The ${command} for ${target} was withdrawn.`));
@@ -85,14 +88,17 @@ export async function callCompose(
  * which BuildKit repeats, says why.
  */
 export function errorOf(output: string): string {
-  const lines = output.split(/\r?\n/).filter((one) => one.trim() !== '');
-  const last = lines.findLast((one) => /failed to solve|^\s*error\b/i.test(one)) ?? lines.at(-1);
-  const begin = lines.findLastIndex((one) => /^ > \[.*:$/.test(one));
-  const own = begin === -1 ? [] : lines.slice(begin + 1, lines.indexOf('------', begin));
-  const repeated = own.map((one) => one.replace(/^(?:#\d+ )?\d+\.\d+ /, ''));
+  const lines = output.split(/\r?\n/).filter((line) => line.trim() !== '');
+  const errorLine = lines.findLast((line) => /failed to solve|^\s*error\b/i.test(line)) ?? lines.at(-1);
+  const begin = lines.findLastIndex((line) => /^ > \[.*:$/.test(line));
+  const failedStepLines = begin === -1 ? [] : lines.slice(begin + 1, lines.indexOf('------', begin));
+  const repeated = failedStepLines.map((line) => line.replace(/^(?:#\d+ )?\d+\.\d+ /, ''));
   // Search the whole output first, because BuildKit repeats only the last ten lines.
-  const cause = own.length === 0 ? undefined : (buildErrorIn(lines) ?? buildErrorIn(repeated) ?? repeated.at(-1));
+  const cause =
+    failedStepLines.length === 0 ? undefined : (buildErrorIn(lines) ?? buildErrorIn(repeated) ?? repeated.at(-1));
   const quote = (text: string): string => text.trim().slice(0, QUOTE_LIMIT);
-  if (last === undefined) return 'Compose gave no reason';
-  return cause === undefined ? quote(last) : `${quote(cause)} (${quote(last.replace(/^.*failed to solve: /, ''))})`;
+  if (errorLine === undefined) return 'Compose gave no reason';
+  return cause === undefined
+    ? quote(errorLine)
+    : `${quote(cause)} (${quote(errorLine.replace(/^.*failed to solve: /, ''))})`;
 }

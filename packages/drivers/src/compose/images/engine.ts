@@ -7,26 +7,26 @@ import { type Call, call, textOf } from '../../runtime/containers/http.ts';
 
 type Engine = Pick<ContainerEngine, 'socket'>;
 
-const id = z.string().refine(isDigest);
-const names = z
+const idSchema = z.string().refine(isDigest);
+const namesSchema = z
   .array(z.string())
   .nullish()
   .transform((list) => (list ?? []).filter((name) => !name.startsWith('<none>')));
-const keys = z.record(z.string(), z.unknown()).nullish();
+const keysSchema = z.record(z.string(), z.unknown()).nullish();
 
-const listed = z.object({ Id: id, RepoTags: names });
-const image = z.object({
-  ...listed.shape,
-  RepoDigests: names,
+const listedSchema = z.object({ Id: idSchema, RepoTags: namesSchema });
+const imageSchema = z.object({
+  ...listedSchema.shape,
+  RepoDigests: namesSchema,
   Os: z.string().default('linux'),
   Architecture: z.string().default(''),
-  Config: z.looseObject({ Volumes: keys, ExposedPorts: keys }).nullish(),
+  Config: z.looseObject({ Volumes: keysSchema, ExposedPorts: keysSchema }).nullish(),
   RootFS: z.object({ Layers: z.array(z.string()).nullish() }),
   Metadata: z.object({ LastTagTime: z.string().optional() }).nullish(),
 });
 
-export type ListedImage = z.infer<typeof listed>;
-export type EngineImage = z.infer<typeof image>;
+export type ListedImage = z.infer<typeof listedSchema>;
+export type EngineImage = z.infer<typeof imageSchema>;
 
 const read = <T>({ socket }: Engine, request: Call, schema: z.ZodType<T>): Promise<Outcome<T>> =>
   call(socket, request, async (answer) => {
@@ -37,12 +37,12 @@ const read = <T>({ socket }: Engine, request: Call, schema: z.ZodType<T>): Promi
 /** With `repository`, lists only the images that have a name there. */
 export function listImages(engine: Engine, repository?: string): Promise<Outcome<readonly ListedImage[]>> {
   const query = repository === undefined ? { all: 'true' } : { filters: JSON.stringify({ reference: [repository] }) };
-  return read(engine, { method: 'GET', path: '/images/json', query }, z.array(listed));
+  return read(engine, { method: 'GET', path: '/images/json', query }, z.array(listedSchema));
 }
 
 /** `null` if Docker has no image of this name or id. */
 export const inspectImage = (engine: Engine, name: string): Promise<Outcome<EngineImage | null>> =>
-  read(engine, { method: 'GET', path: `/images/${encodeURI(name)}/json`, allow: [404] }, image.nullable());
+  read(engine, { method: 'GET', path: `/images/${encodeURI(name)}/json`, allow: [404] }, imageSchema.nullable());
 
 export function tagImage({ socket }: Engine, imageId: Digest, name: string): Promise<Outcome<unknown>> {
   const colon = name.lastIndexOf(':');
@@ -57,8 +57,8 @@ export const removeImage = ({ socket }: Engine, name: string): Promise<Outcome<u
 /** Whether any Docker container, running or not, was made from this image or from one built on it. */
 export async function hasContainers(engine: Engine, imageId: Digest): Promise<Outcome<boolean>> {
   const query = { all: 'true', filters: JSON.stringify({ ancestor: [imageId] }) };
-  const found = await read(engine, { method: 'GET', path: '/containers/json', query }, z.array(z.unknown()));
-  return found.ok ? ok(found.value.length > 0) : found;
+  const containers = await read(engine, { method: 'GET', path: '/containers/json', query }, z.array(z.unknown()));
+  return containers.ok ? ok(containers.value.length > 0) : containers;
 }
 
 /**
@@ -69,7 +69,7 @@ export const loadImage = ({ socket }: Engine, archive: Readable, signal: AbortSi
 
 /** Whether two images give identical containers. Their ids cannot tell: containerd's ids also cover attestations. */
 export function runsAlike(one: EngineImage, other: EngineImage): boolean {
-  const contentOf = ({ Os, Architecture, Config, RootFS }: EngineImage) =>
+  const contentDigest = ({ Os, Architecture, Config, RootFS }: EngineImage) =>
     digestJson([Os, Architecture, JSON.stringify(Config ?? null), RootFS.Layers ?? []]);
-  return contentOf(one) === contentOf(other);
+  return contentDigest(one) === contentDigest(other);
 }

@@ -7,19 +7,19 @@ import { z } from 'zod';
 import type { ComposeContext } from '../context.ts';
 import type { EngineImage } from './engine.ts';
 
-const entry = z.object({
+const entrySchema = z.object({
   id: z.string().refine(isDigest),
   name: z.string().nullable(),
   pulledAs: z.string().nullable(),
   /** The service's `platform`. It is needed because one digest may cover the images of several platforms. */
   platform: z.exactOptional(z.string()),
-  /** For a built image that got arguments: a digest of them. */
+  /** A digest of the build arguments. It is set only for an image that was built with arguments. */
   args: z.exactOptional(z.string()),
   volumes: z.array(z.string()),
   ports: z.array(z.int()),
 });
 
-export type ImageEntry = z.infer<typeof entry>;
+export type ImageEntry = z.infer<typeof entrySchema>;
 export type ImageList = Readonly<Record<string, ImageEntry>>;
 
 /** `null` if the release has no readable list. */
@@ -28,7 +28,7 @@ export async function readImageList(
   release: Digest,
 ): Promise<ImageList | null> {
   const text = await readFile(artifactPath(release, PROJECT_ARTIFACTS.images), 'utf8').catch(() => '');
-  return z.record(z.string(), entry).safeParse(parseJsonOrNull(text)).data ?? null;
+  return z.record(z.string(), entrySchema).safeParse(parseJsonOrNull(text)).data ?? null;
 }
 
 /** Describes an image. Without `pulledAs`, no registry is known to have it, so Idunn keeps its layers. */
@@ -43,7 +43,13 @@ export function entryOf(
 
 /** The digest by which this image can be pulled again from the repository of `name`, or `null` if none is known. */
 export function registryDigest(name: string, { RepoDigests }: Pick<EngineImage, 'RepoDigests'>): string | null {
-  const wanted = imageName(name);
-  const own = RepoDigests.filter((one) => wanted !== null && imageName(one)?.repository === wanted.repository);
-  return own.find((one) => imageName(one)?.reference === wanted?.reference) ?? own.toSorted()[0] ?? null;
+  const parsedName = imageName(name);
+  const inRepository = RepoDigests.filter(
+    (digest) => parsedName !== null && imageName(digest)?.repository === parsedName.repository,
+  );
+  return (
+    inRepository.find((digest) => imageName(digest)?.reference === parsedName?.reference) ??
+    inRepository.toSorted()[0] ??
+    null
+  );
 }

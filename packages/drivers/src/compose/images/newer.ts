@@ -6,7 +6,7 @@ import { type EngineImage, inspectImage, tagImage } from './engine.ts';
 import { readImageList, registryDigest } from './list.ts';
 import { pullImage, type WantedImage } from './pull.ts';
 
-/** For each tag of a release that now names another image, the `REPOSITORY@DIGEST` of that image. */
+/** Finds a release's tags that now name another image, and maps each to that image's `REPOSITORY@DIGEST`. */
 export async function newerImages(
   context: ComposeContext,
   target: string,
@@ -23,7 +23,7 @@ export async function newerImages(
     const newer = new Map<string, string>();
     for (const { id, name, pulledAs, platform } of byName.values()) {
       if (name === null || pulledAs === null || name.includes('@')) continue;
-      const newest = await pullAside(work, { name, platform }, id);
+      const newest = await pullWithoutMovingTag(work, { name, platform }, id);
       if (!newest.ok) return newest;
       const digest = newest.value.Id === id ? null : registryDigest(name, newest.value);
       if (digest !== null) newer.set(name, digest);
@@ -36,14 +36,18 @@ export async function newerImages(
  * Pulls an image, and then moves Docker's tag back. Otherwise the next deployment of any project would take an image
  * that may just have failed its rehearsal.
  */
-async function pullAside(work: ImageWork, wanted: WantedImage, liveId: Digest): Promise<Outcome<EngineImage>> {
+async function pullWithoutMovingTag(
+  work: ImageWork,
+  wanted: WantedImage,
+  liveId: Digest,
+): Promise<Outcome<EngineImage>> {
   const { engine } = work.context;
   const before = await inspectImage(engine, wanted.name);
   const pulled = before.ok ? await pullImage(work, wanted) : before;
   if (!pulled.ok) return pulled;
   const earlierId = (before.ok && before.value?.Id) || liveId;
   const reference = imageName(wanted.name)?.reference;
-  const tag = pulled.value.RepoTags.find((one) => imageName(one)?.reference === reference);
+  const tag = pulled.value.RepoTags.find((name) => imageName(name)?.reference === reference);
   if (tag === undefined || pulled.value.Id === earlierId) return pulled;
   const moved = await tagImage(engine, earlierId, tag);
   return moved.ok ? pulled : moved;

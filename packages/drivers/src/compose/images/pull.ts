@@ -32,20 +32,25 @@ export interface WantedImage {
   readonly policy?: string | undefined;
 }
 
-type Present = Pick<EngineImage, 'Architecture' | 'Metadata'>;
+type LocalImage = Pick<EngineImage, 'Architecture' | 'Metadata'>;
 
 /** Whether `docker compose up` would pull the image. */
-export function needsPull({ platform, policy = 'missing' }: WantedImage, had: Present | null, nowMs: number): boolean {
+export function needsPull(
+  { platform, policy = 'missing' }: WantedImage,
+  localImage: LocalImage | null,
+  nowMs: number,
+): boolean {
   if (policy === 'never') return false;
-  if (had === null || policy === 'always') return true;
+  if (localImage === null || policy === 'always') return true;
   const architecture = platform?.split('/')[1];
-  if (architecture !== undefined && (ARCHITECTURES[architecture] ?? architecture) !== had.Architecture) return true;
+  if (architecture !== undefined && (ARCHITECTURES[architecture] ?? architecture) !== localImage.Architecture)
+    return true;
   const period = PERIODS[policy] ?? policy;
   if (!period.startsWith('every_')) return false;
   const parts = [...period.matchAll(/(\d+)([smhdw])/g)].map(
     ([, count, unit = '']) => Number(count) * (UNIT_MS[unit] ?? 0),
   );
-  const taggedMs = Date.parse(had.Metadata?.LastTagTime ?? '') || 0;
+  const taggedMs = Date.parse(localImage.Metadata?.LastTagTime ?? '') || 0;
   return nowMs - taggedMs >= parts.reduce((sum, ms) => sum + ms, 0);
 }
 
@@ -59,49 +64,56 @@ export async function obtainImage(
   looksForNewer: boolean,
 ): Promise<Outcome<EngineImage>> {
   const { engine, clock } = work.context;
-  const had = await inspectImage(engine, wanted.name);
-  if (!had.ok) return had;
-  if (needsPull(wanted, had.value, clock.wallMs())) return pullImage(work, wanted);
-  if (had.value === null) {
+  const localImage = await inspectImage(engine, wanted.name);
+  if (!localImage.ok) return localImage;
+  if (needsPull(wanted, localImage.value, clock.wallMs())) return pullImage(work, wanted);
+  if (localImage.value === null) {
     const reason = `The engine does not have the image ${wanted.name}, and its pull_policy is never.`;
     return refused(refusal('image-unavailable', reason, { remedy: 'Load the image, or remove pull_policy.' }));
   }
-  if (!looksForNewer || wanted.policy === 'never' || wanted.name.includes('@')) return ok(had.value);
+  if (!looksForNewer || wanted.policy === 'never' || wanted.name.includes('@')) return ok(localImage.value);
   const pulled = await pullImage(work, wanted);
   if (pulled.ok || work.signal.aborted) return pulled;
   work.line(`${pulled.refusal.reason} The image that the engine has is used.`);
-  return ok(had.value);
+  return ok(localImage.value);
 }
 
 /** Pulls an image through Compose, which knows the machine's logins and credential helpers. */
 export async function pullImage(work: ImageWork, { name, platform }: WantedImage): Promise<Outcome<EngineImage>> {
   const { context } = work;
-  const [before, earlier] = await Promise.all([listImages(context.engine), inspectImage(context.engine, name)]);
-  if (!before.ok) return before;
-  if (!earlier.ok) return earlier;
+  const [imagesBefore, previouslyTagged] = await Promise.all([
+    listImages(context.engine),
+    inspectImage(context.engine, name),
+  ]);
+  if (!imagesBefore.ok) return imagesBefore;
+  if (!previouslyTagged.ok) return previouslyTagged;
+
   const label = imageName(name)?.repository.split('/').at(-1) ?? 'image';
   const model = { services: { [label]: { image: escaped(name), platform, pull_policy: 'always' } } };
   const pulled = await inPrivate(work, 'pull', (directory) => callCompose(work, directory, model, 'pull'));
   if (!pulled.ok && pulled.refusal.code !== 'image-unavailable') return pulled;
-  const found = pulled.ok ? await inspectImage(context.engine, name) : ok(null);
-  if (!found.ok) return found;
-  if (found.value === null) {
+  const inspected = pulled.ok ? await inspectImage(context.engine, name) : ok(null);
+  if (!inspected.ok) return inspected;
+  if (inspected.value === null) {
     const why = pulled.ok ? 'the engine did not get it' : pulled.refusal.reason.replace(/\.$/, '');
     return refused(
       refusal('image-unavailable', `The image ${name} cannot be pulled: ${why}.`, { remedy: PULL_REMEDY }),
     );
   }
-  const { Id, RepoTags } = found.value;
-  const known = await pulledNames(context, Id);
-  if (known !== null || before.value.every((one) => one.Id !== Id)) {
-    const tag = RepoTags.filter((one) => imageName(one)?.reference === imageName(name)?.reference);
+
+  const { Id, RepoTags } = inspected.value;
+  const recordedTags = await pulledNames(context, Id);
+  // Record the tags only if Idunn brought the image to this machine, by this pull or an earlier one.
+  if (recordedTags !== null || imagesBefore.value.every((image) => image.Id !== Id)) {
+    const matchingTags = RepoTags.filter((repoTag) => imageName(repoTag)?.reference === imageName(name)?.reference);
     // If somebody else gave this tag to an older image, do not record it as Idunn's now that the pull has moved it.
-    const owned = earlier.value === null ? tag : ((await pulledNames(context, earlier.value.Id)) ?? []);
-    const names = new Set([...(known ?? []), ...tag.filter((one) => owned.includes(one))]);
+    const idunnTags =
+      previouslyTagged.value === null ? matchingTags : ((await pulledNames(context, previouslyTagged.value.Id)) ?? []);
+    const names = new Set([...(recordedTags ?? []), ...matchingTags.filter((repoTag) => idunnTags.includes(repoTag))]);
     await makeDirectory(imagePlaces(context).pulled);
     await writeDurably(pulledFile(context, Id), JSON.stringify([...names]), 0o600);
   }
-  return ok(found.value);
+  return ok(inspected.value);
 }
 
 export const pulledFile = (context: ComposeContext, id: Digest): string => join(imagePlaces(context).pulled, hexOf(id));

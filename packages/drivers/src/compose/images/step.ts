@@ -33,10 +33,14 @@ export async function runProjectStep(
   const failures: Refusal[] = [];
   const start = async (site: StepContext<ComposeGrant>): Promise<Outcome<StartedStep>> => {
     const [stop, stdout] = [new AbortController(), new PassThrough()];
-    const done = writeImages(context, { ...site, signal: stop.signal, line: (text) => void stdout.write(`${text}\n`) });
+    const writing = writeImages(context, {
+      ...site,
+      signal: stop.signal,
+      line: (text) => void stdout.write(`${text}\n`),
+    });
     return ok({
       child: { stdout, stderr: null },
-      exit: done.then((outcome) => {
+      exit: writing.then((outcome) => {
         if (!outcome.ok) failures.push(outcome.refusal);
         return { code: outcome.ok ? 0 : 1, by: null, error: null };
       }),
@@ -47,11 +51,13 @@ export async function runProjectStep(
       },
     });
   };
+
   const surroundings = { ...secrets, stages: stagesDirectory(directories.cache), clock, timers };
   const ran = await runStep(surroundings, { start }, request, signal, line);
-  const [why] = failures;
-  if (ran.ok || ran.refusal.code !== 'step-failed' || why === undefined) return ran;
-  return refused(why.code === 'step-failed' ? { ...ran.refusal, reason: why.reason } : why);
+  // `runStep` saw only an exit code, so its general failure is replaced by the cause that `writeImages` gave.
+  const [cause] = failures;
+  if (ran.ok || ran.refusal.code !== 'step-failed' || cause === undefined) return ran;
+  return refused(cause.code === 'step-failed' ? { ...ran.refusal, reason: cause.reason } : cause);
 }
 
 async function writeImages(context: ComposeContext, site: StepContext<ComposeGrant>): Promise<Outcome<unknown>> {
@@ -64,23 +70,25 @@ async function writeImages(context: ComposeContext, site: StepContext<ComposeGra
   await makeDirectory(places.releasesOf(target));
   const written = await writeContents(tree, projectOf(launch) ?? { files: [] });
   if (!written.ok) return written;
+
   const [loaded, store] = await Promise.all([
     loadProject(context, { target, launch, tree }, signal),
     context.engine.storeDirectory(),
   ]);
   if (!loaded.ok) return loaded;
   if (store !== null) await backgroundWork.getStore()?.addDisk(store, 'engine');
+
   // `cacheClearedBy` stays in every later plan, so clear the cache only the first time that a value appears. The part
   // after `+` is ignored, because it only marks changed secrets.
-  const cleared = request.cacheClearedBy?.split('+')[0] ?? '';
-  const done = (await readIfThere(places.cacheClearedOf(target)))?.split('\n') ?? [];
-  const clearsCache = cleared !== '' && !done.includes(cleared);
+  const clearedBy = request.cacheClearedBy?.split('+')[0] ?? '';
+  const earlierClears = (await readIfThere(places.cacheClearedOf(target)))?.split('\n') ?? [];
+  const clearsCache = clearedBy !== '' && !earlierClears.includes(clearedBy);
   const { redact } = loaded.value;
   const work = { context, target, project, tree, loaded: loaded.value, clearsCache, signal, line, redact };
   const images = await (launch.isolated ? makePreviewImages(work, site) : makeImages(work));
   if (!images.ok) return refused({ ...images.refusal, reason: redact(images.refusal.reason) });
   await writeFile(join(paths.inputs, PROJECT_ARTIFACTS.images), `${JSON.stringify(images.value, null, 2)}\n`);
-  const noted = [cleared, ...done].slice(0, CLEARED_LIMIT).join('\n');
-  if (clearsCache) await writeDurably(places.cacheClearedOf(target), noted, 0o600);
+  const updatedClears = [clearedBy, ...earlierClears].slice(0, CLEARED_LIMIT).join('\n');
+  if (clearsCache) await writeDurably(places.cacheClearedOf(target), updatedClears, 0o600);
   return images;
 }

@@ -20,9 +20,9 @@ interface Move {
 
 /** Groups containers so that each depends only on earlier groups. Circular dependencies come last. Pure. */
 export function inStartOrder<T extends Pick<PlainContainer, 'service' | 'needs'>>(all: readonly T[]): (readonly T[])[] {
-  const first = all.filter(({ needs }) => !all.some(({ service }) => needs.includes(service)));
-  if (first.length === 0) return all.length === 0 ? [] : [all];
-  return [first, ...inStartOrder(all.filter((one) => !first.includes(one)))];
+  const independent = all.filter(({ needs }) => !all.some(({ service }) => needs.includes(service)));
+  if (independent.length === 0) return all.length === 0 ? [] : [all];
+  return [independent, ...inStartOrder(all.filter((container) => !independent.includes(container)))];
 }
 
 const setPolicy = (context: ComposeContext, id: string, policy: PlainContainer['policy']): Promise<Outcome<unknown>> =>
@@ -33,24 +33,28 @@ export async function stopOld(
   { context, target, from }: Move,
   isChosen: (container: PlainContainer) => boolean = () => true,
 ): Promise<Outcome<unknown>> {
-  const found = await plainContainers(context, from);
-  if (!found.ok) return found;
-  const now = found.value.map((one) => [one.id, { policy: one.policy, wasRunning: one.isRunning }] as const);
+  const listed = await plainContainers(context, from);
+  if (!listed.ok) return listed;
+  const currentStates = listed.value.map(
+    (container) => [container.id, { policy: container.policy, wasRunning: container.isRunning }] as const,
+  );
   // Earlier notes win, because a repeated call would see the restart policies that the first call has removed.
   await updateMoveNote(context, target, (note) => ({
     ...note,
-    containers: { ...Object.fromEntries(now), ...note.containers },
+    containers: { ...Object.fromEntries(currentStates), ...note.containers },
   }));
-  for (const { id } of found.value.filter(({ policy }) => !['', NO_RESTART.Name].includes(policy.Name))) {
-    const set = await setPolicy(context, id, NO_RESTART);
-    if (!set.ok) return set;
+
+  for (const { id } of listed.value.filter(({ policy }) => !['', NO_RESTART.Name].includes(policy.Name))) {
+    const updated = await setPolicy(context, id, NO_RESTART);
+    if (!updated.ok) return updated;
   }
+
   const stop = async ({ id }: PlainContainer): Promise<Outcome<unknown>> => {
     const container = await inspectContainer(context, id);
     return container.ok && container.value ? stopContainer(context, container.value, DEFAULT_GRACE_MS) : container;
   };
-  for (const group of inStartOrder(found.value.filter(isChosen)).toReversed()) {
-    const failed = (await Promise.all(group.map(stop))).find((one) => !one.ok);
+  for (const group of inStartOrder(listed.value.filter(isChosen)).toReversed()) {
+    const failed = (await Promise.all(group.map(stop))).find((result) => !result.ok);
     if (failed !== undefined) return failed;
   }
   return ok('stopped');
@@ -58,18 +62,18 @@ export async function stopOld(
 
 /** Undoes `stopOld`. Returns a sentence for each container that did not come back. */
 export async function restartOld({ context, target, from }: Move): Promise<Outcome<readonly string[]>> {
-  const { containers: noted } = await readMoveNote(context, target);
-  const found = await plainContainers(context, from);
-  if (!found.ok) return found.refusal.code === 'compose-invalid' ? ok([`${from} has no containers left.`]) : found;
+  const { containers: savedStates } = await readMoveNote(context, target);
+  const listed = await plainContainers(context, from);
+  if (!listed.ok) return listed.refusal.code === 'compose-invalid' ? ok([`${from} has no containers left.`]) : listed;
   const failures: string[] = [];
-  for (const group of inStartOrder(found.value)) {
+  for (const group of inStartOrder(listed.value)) {
     for (const { id, service, isOneOff } of group) {
-      const before = noted[id];
+      const before = savedStates[id];
       if (before === undefined || isOneOff) continue;
       const results = [await setPolicy(context, id, before.policy)];
       if (before.wasRunning)
         results.push(await send(context, { method: 'POST', path: `/containers/${id}/start`, allow: [304] }));
-      const failed = results.find((one) => !one.ok);
+      const failed = results.find((result) => !result.ok);
       if (failed === undefined) continue;
       if (failed.refusal.code === 'container-engine-unreachable') return failed;
       failures.push(
@@ -77,7 +81,7 @@ export async function restartOld({ context, target, from }: Move): Promise<Outco
           `Run docker compose up -d --force-recreate in the directory of ${from}.`,
       );
     }
-    const needed = group.filter(({ service }) => found.value.some(({ needs }) => needs.includes(service)));
+    const needed = group.filter(({ service }) => listed.value.some(({ needs }) => needs.includes(service)));
     await Promise.all(needed.map(({ id }) => untilHealthy(context, id)));
   }
   return ok(failures);
@@ -86,9 +90,9 @@ export async function restartOld({ context, target, from }: Move): Promise<Outco
 async function untilHealthy(context: ComposeContext, id: string): Promise<void> {
   const signal = AbortSignal.timeout(HEALTH.limitMs);
   while (!signal.aborted) {
-    const found = await inspectContainer(context, id);
-    if (!found.ok || !found.value?.isRunning || found.value.health === null) return;
-    if (await passesHealthCheck(context, found.value, signal)) return;
+    const inspected = await inspectContainer(context, id);
+    if (!inspected.ok || !inspected.value?.isRunning || inspected.value.health === null) return;
+    if (await passesHealthCheck(context, inspected.value, signal)) return;
     await pause(context.timers, HEALTH.lookMs, signal);
   }
 }

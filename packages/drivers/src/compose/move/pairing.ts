@@ -36,9 +36,10 @@ export function pairMounts(old: readonly OldMount[], next: readonly NewMount[]):
   const pairs: MountPair[] = [];
   const sorted = next.toSorted((one, other) => one.path.length - other.path.length);
   for (const [path, uses] of Map.groupBy(sorted, (mount) => mount.path)) {
-    const isInPlace = (one: OldMount): boolean =>
-      uses.some(({ service, target }) => one.service === service && one.target === target);
-    const source = (old.find(({ namesake }) => namesake === path) ?? old.find(isInPlace))?.source ?? null;
+    const hasSameTarget = (oldMount: OldMount): boolean =>
+      uses.some(({ service, target }) => oldMount.service === service && oldMount.target === target);
+    const source = (old.find(({ namesake }) => namesake === path) ?? old.find(hasSameTarget))?.source ?? null;
+    // A mount needs no pair of its own if the copy of a parent directory already brings the same files.
     const isInParent = pairs.some((parent) => {
       const inner = below(parent.path, path);
       return inner !== null && join(parent.source, inner) === source;
@@ -60,8 +61,8 @@ export function unpaired<Mount extends OldMount>(
   pairs: readonly MountPair[],
   shared: SharedMounts,
 ): readonly Mount[] {
-  const isKept = ({ source, volume }: OldMount): boolean =>
+  const isCarriedOver = ({ source, volume }: OldMount): boolean =>
     (volume !== null && shared.volumes.includes(volume)) ||
     (source !== null && (shared.paths.includes(source) || pairs.some((pair) => below(pair.source, source) !== null)));
-  return old.filter((mount) => !isKept(mount));
+  return old.filter((mount) => !isCarriedOver(mount));
 }

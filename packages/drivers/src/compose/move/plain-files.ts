@@ -1,4 +1,4 @@
-// The compose files with which a backup runs without Idunn. They name variables, and hold no value. Pure.
+// Generates the compose files that run a backup without Idunn. They name variables, but contain no values. Pure.
 import { dirname, join, relative } from 'node:path';
 import type { ProjectContract } from '@idunn/config';
 import { type ComposeModel, escaped, type ModelMount, unescaped } from '../model.ts';
@@ -24,7 +24,7 @@ export interface PlacedProject {
 }
 
 /** The directory from which Compose resolves relative paths. It is relative to the folder of the generated files. */
-const baseOf = ({ files }: ProjectContract): string => join(SOURCE, dirname(files[0] ?? ''));
+const composeDirectory = ({ files }: ProjectContract): string => join(SOURCE, dirname(files[0] ?? ''));
 
 /** The main compose file. Compose refuses to read it without `.env`, so nothing starts with empty passwords. */
 export const mainFile = (target: string, contract: ProjectContract, envFiles: readonly string[]): object => ({
@@ -33,7 +33,7 @@ export const mainFile = (target: string, contract: ProjectContract, envFiles: re
   include: [
     {
       path: [...contract.files.map((file) => join(SOURCE, file)), OVERRIDE_FILE].map(escaped),
-      project_directory: escaped(baseOf(contract)),
+      project_directory: escaped(composeDirectory(contract)),
       env_file: [...envFiles.map((file) => escaped(join(SOURCE, file))), '.env'],
     },
   ],
@@ -44,7 +44,7 @@ export function templateFiles(
   { cleaned, override }: CoolifyTemplate,
   contract: ProjectContract,
 ): Record<string, string> {
-  const dotEnv = relative(join('/', baseOf(contract)), '/.env');
+  const dotEnv = relative(join('/', composeDirectory(contract)), '/.env');
   return {
     ...Object.fromEntries([...cleaned].map(([path, text]) => [join(SOURCE, path), text])),
     [TEMPLATE_FILE]: `${JSON.stringify(override, null, 2).replaceAll(TEMPLATE_ENV_FILE, dotEnv)}\n`,
@@ -56,14 +56,17 @@ export function overrideFile(project: PlacedProject): object {
   const { contract, written, model, storage, defined } = project;
   const lone = loneServices(contract, defined);
   const services = mapValues(model.services, (service, name) => {
-    const [own, image] = [written.services[name], storage.images[name]];
-    const volumes = (service.volumes ?? []).flatMap((mount) => mountOf(project, mount));
+    const [writtenService, image] = [written.services[name], storage.images[name]];
+    const volumes = (service.volumes ?? []).flatMap((mount) => mountOnBackup(project, mount));
     const port = contract.website?.service === name ? (contract.website.port ?? image?.ports[0]) : undefined;
-    const needsPort = port !== undefined && !own?.network_mode && !own?.ports?.some((one) => one.target === port);
+    const needsPort =
+      port !== undefined &&
+      !writtenService?.network_mode &&
+      !writtenService?.ports?.some((published) => published.target === port);
     return {
       ...lone[name],
       ...(image?.pulledAs && { image: image.pulledAs }),
-      ...(own?.['hostname'] === undefined && { hostname: service['hostname'] }),
+      ...(writtenService?.['hostname'] === undefined && { hostname: service['hostname'] }),
       ...(needsPort && { ports: [`127.0.0.1::${port}`] }),
       ...(volumes.length > 0 && { volumes }),
     };
@@ -72,7 +75,7 @@ export function overrideFile(project: PlacedProject): object {
 }
 
 /** The mount that points to the backup's data. The result is empty if the mount stays as it is written. */
-function mountOf({ contract, model, storage }: PlacedProject, mount: ModelMount): readonly ModelMount[] {
+function mountOnBackup({ contract, model, storage }: PlacedProject, mount: ModelMount): readonly ModelMount[] {
   const { type, source = '', target, read_only } = mount;
   const { placement, uploads } = storage;
   const path = type === 'bind' ? unescaped(source) : deviceOf(model.volumes?.[source] ?? {});
@@ -80,7 +83,7 @@ function mountOf({ contract, model, storage }: PlacedProject, mount: ModelMount)
   const inData = upload === undefined ? path && below(placement.data, path) : join(PLAIN_PATH, SOURCE, upload);
   if (inData === null) return [];
   const { subpath = '' } = Object(mount['volume']) as { readonly subpath?: string };
-  const from = relative(join('/', PLAIN_PATH, baseOf(contract)), join('/', inData, unescaped(subpath)));
+  const from = relative(join('/', PLAIN_PATH, composeDirectory(contract)), join('/', inData, unescaped(subpath)));
   return [{ type: 'bind', source: escaped(`./${from}`), target, read_only }];
 }
 

@@ -1,4 +1,5 @@
-// Whether the old project may start again, and whether the copy of its data is still current (C5).
+// Decides, during a take-over from plain Compose, whether the old project may start again, and whether the copy of its
+// data is still current (C5).
 
 import { type Plan, projectOf } from '@idunn/config';
 import { type Digest, digestJson, type Refusal, refusal } from '@idunn/kernel';

@@ -1,10 +1,10 @@
-// Tells the website's two generations apart during a start. Pure.
+// Decides which containers a start keeps, removes or spares while two versions of the website overlap. Pure.
 import type { ComposeModel } from '../model.ts';
 import { keptServices } from '../run/digests.ts';
 import type { ProjectContainer } from '../run/engine-api.ts';
 import { RUN_LABEL } from '../run/services.ts';
 
-/** The website's containers that may have requests, by id. */
+/** The ids of the website's containers that may be serving requests. */
 export interface WebsiteOverlap {
   /** The starting activation's container, if that activation got its lease back. It stays even if a secret changed. */
   readonly own: string | undefined;
@@ -19,21 +19,27 @@ export interface Generations<Container> {
   readonly kept: ReadonlySet<string>;
   /** The containers to remove before the start. */
   readonly leaving: readonly Container[];
-  /** The other activation's container, unless the model has it unchanged. */
+  /** The leaving activation's container, which keeps serving. It is `undefined` if it also fits the new model. */
   readonly spared: Container | undefined;
 }
 
 export function sortGenerations<Container extends Pick<ProjectContainer, 'id' | 'service' | 'isRunning' | 'labels'>>(
   model: ComposeModel,
-  found: readonly Container[],
+  containers: readonly Container[],
   overlap: Pick<WebsiteOverlap, 'own' | 'other'> | undefined,
 ): Generations<Container> {
-  const [own, other] = [overlap?.own, overlap?.other].map((id) => found.find((one) => one.id === id && one.isRunning));
-  const isCurrent = (one: Container): boolean => (own ? one === own : keptServices(model, [one]).has(one.service));
-  const spared = other === undefined || isCurrent(other) ? undefined : other;
-  const rest = found.filter((one) => one !== spared);
-  const kept = new Set([...keptServices(model, rest), ...(own ? [own.service] : [])]);
-  const leaving = rest.filter((one) => (one.service === own?.service ? one !== own : !kept.has(one.service)));
+  const [ownContainer, otherContainer] = [overlap?.own, overlap?.other].map((id) =>
+    containers.find((container) => container.id === id && container.isRunning),
+  );
+  const isCurrent = (container: Container): boolean =>
+    ownContainer ? container === ownContainer : keptServices(model, [container]).has(container.service);
+  const spared = otherContainer === undefined || isCurrent(otherContainer) ? undefined : otherContainer;
+  const unspared = containers.filter((container) => container !== spared);
+  const kept = new Set([...keptServices(model, unspared), ...(ownContainer ? [ownContainer.service] : [])]);
+  // If the activation already has a website container, its siblings go. Other containers go unless they are kept.
+  const leaving = unspared.filter((container) =>
+    container.service === ownContainer?.service ? container !== ownContainer : !kept.has(container.service),
+  );
   return { kept, leaving, spared };
 }
 

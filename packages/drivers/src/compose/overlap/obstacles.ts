@@ -1,4 +1,4 @@
-// Why the old website cannot serve while the new version starts. Pure.
+// Finds the reasons why the old website cannot keep serving while the new version starts. Pure.
 import type { DatabaseFindings } from '@idunn/authority';
 import type { ComposeModel, ModelService } from '../model.ts';
 import { digestOf } from '../run/digests.ts';
@@ -19,6 +19,7 @@ export const describeCause = ({ because, remedy }: PauseCause): string =>
 export const lateObstacle = ({ because }: PauseCause): string =>
   `The new container can no longer start beside the old one, because ${because}. Deploy again.`;
 
+/** Returns a cause to pause, unless the rehearsal shows that the old version can work on the new version's data. */
 export function whyUnproven({ untried, breaksOld, changesState, containers }: DatabaseFindings): PauseCause | null {
   if (containers?.upgrades !== undefined) return { because: 'the database is upgraded' };
   if (breaksOld.length > 0) {
@@ -36,7 +37,7 @@ export function whyUnproven({ untried, breaksOld, changesState, containers }: Da
 export interface Neighbour {
   readonly service: string;
   readonly isKept: boolean;
-  /** Other containers can connect to it. */
+  /** Whether other containers can connect to this one. */
   readonly listens: boolean;
   /** The names of its processes. */
   readonly programs: readonly string[];
@@ -63,22 +64,26 @@ const APACHE = /^(?:httpd|apache2)$/;
 
 export function whyNotSideBySide(change: WebsiteChange): PauseCause | null {
   const { website, before, after, isReplaced, hasOtherPort, neighbours } = change;
-  const server = neighbours.find(({ isKept, listens }) => listens && !isKept)?.service;
-  if (server !== undefined) {
-    const because = `${server} is replaced, and it is a server that ${website} may need`;
+  const replacedServer = neighbours.find(({ isKept, listens }) => listens && !isKept)?.service;
+  if (replacedServer !== undefined) {
+    const because = `${replacedServer} is replaced, and it is a server that ${website} may need`;
     const remedy = `remove ${website} if it is only a proxy, and name your app with idunn up --website CONTAINER:PORT`;
     return change.programs.some((name) => PROXY.test(name)) ? { because, remedy } : { because };
   }
+
   if (!isReplaced) return null;
-  const single = hasOtherPort ? 'a second published port' : (singleIn(after, website) ?? singleIn(before, website));
-  if (single !== undefined) {
-    const because = `${website} has ${single}, which rules out a second container`;
+  const exclusiveFeature = hasOtherPort
+    ? 'a second published port'
+    : (exclusiveFeatureIn(after, website) ?? exclusiveFeatureIn(before, website));
+  if (exclusiveFeature !== undefined) {
+    const because = `${website} has ${exclusiveFeature}, which rules out a second container`;
     return { because, remedy: 'take that out of the compose file' };
   }
-  if (attachmentsOf(before, website) !== attachmentsOf(after, website)) {
+  if (attachmentsDigest(before, website) !== attachmentsDigest(after, website)) {
     return { because: `this deployment changes the volumes or networks of ${website}` };
   }
-  const proxy = neighbours.find((one) => mayRememberAddress(change, one))?.service;
+
+  const proxy = neighbours.find((neighbour) => mayRememberAddress(change, neighbour))?.service;
   if (proxy === undefined) return null;
   const because = `${proxy} may remember the address of ${website}, and a second container has another`;
   return { because, remedy: `remove ${proxy} if it is only a proxy, or give it a network without ${website}` };
@@ -90,15 +95,15 @@ export function whyNotSideBySide(change: WebsiteChange): PauseCause | null {
  */
 function mayRememberAddress({ website, after }: WebsiteChange, { service, listens, programs }: Neighbour): boolean {
   const networksOf = (name: string) => Object.keys(after.services[name]?.networks ?? { default: null });
-  const isNear = networksOf(service).some((network) => networksOf(website).includes(network));
+  const sharesNetwork = networksOf(service).some((network) => networksOf(website).includes(network));
   // A dependency of the website cannot have cached its address, because it started before the website had one.
-  if (!listens || !isNear || conditionsOf(after, website).has(service)) return false;
+  if (!listens || !sharesNetwork || conditionsOf(after, website).has(service)) return false;
   const isDependant = conditionsOf(after, service).has(website);
   return programs.some((name) => REMEMBERS_ADDRESSES.test(name) || (isDependant && APACHE.test(name)));
 }
 
 /** Names a feature of the service that rules out a second container, if it has one. */
-function singleIn(model: ComposeModel, name: string): string | undefined {
+function exclusiveFeatureIn(model: ComposeModel, name: string): string | undefined {
   const service = model.services[name] ?? {};
   const isFixed = (options: Readonly<Record<string, unknown>> | null): boolean =>
     ['ipv4_address', 'ipv6_address', 'mac_address'].some((key) => options?.[key] !== undefined);
@@ -123,7 +128,7 @@ const hasDevices = (service: ModelService): boolean =>
  * A digest of a service's networks and volumes. A change forces a pause: Docker cannot change them while a container
  * uses them, and a new volume may need the old container's files.
  */
-function attachmentsOf(model: ComposeModel, name: string): string {
+function attachmentsDigest(model: ComposeModel, name: string): string {
   const { networks = {}, volumes = [] } = model.services[name] ?? {};
   return digestOf([
     Object.keys(networks).map((key) => model.networks?.[key]),

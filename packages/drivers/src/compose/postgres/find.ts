@@ -22,20 +22,20 @@ export async function findUpgrades(
   search: UpgradeSearch,
   signal: AbortSignal,
 ): Promise<Outcome<readonly PostgresUpgrade[]>> {
-  const [upgrades, others]: [Map<string, PostgresUpgrade>, string[]] = [new Map(), []];
+  const [upgrades, notUpgraded]: [Map<string, PostgresUpgrade>, string[]] = [new Map(), []];
   for (const service of changedServices(search.old?.model ?? null, search.next.model)) {
-    const found = await upgradeOf(context, search, service, signal);
-    if (!found.ok) return found;
-    const upgrade = found.value;
-    if (upgrade === null) others.push(service);
+    const judged = await findUpgrade(context, search, service, signal);
+    if (!judged.ok) return judged;
+    const upgrade = judged.value;
+    if (upgrade === null) notUpgraded.push(service);
     // Prefer the service whose command runs the server. A backup container may have the same image and volume.
     else if (!upgrades.get(upgrade.from.directory)?.from.options) upgrades.set(upgrade.from.directory, upgrade);
   }
-  const checked = await checkNoFilesMissed(context, search.next, search.data, others);
+  const checked = await checkNoFilesMissed(context, search.next, search.data, notUpgraded);
   return checked.ok ? ok([...upgrades.values()]) : checked;
 }
 
-async function upgradeOf(
+async function findUpgrade(
   context: ComposeContext,
   { data, old, next, leavesData }: UpgradeSearch,
   service: string,
@@ -46,19 +46,22 @@ async function upgradeOf(
   if (after.value === null) return ok(null);
   const before = old === null ? ok(null) : await postgresService(context, old, service);
   if (!before.ok) return before;
-  const filesOf = async ({ directory }: PostgresService) => {
+
+  const findFiles = async ({ directory }: PostgresService) => {
     const major = await majorOfFiles(data, directory);
     return major === null ? null : { major, directory };
   };
-  const files = (await filesOf(after.value)) ?? (before.value && !leavesData ? await filesOf(before.value) : null);
+  // Look where the next image keeps its files. Then try the old image's directory, unless its data is given up.
+  const files = (await findFiles(after.value)) ?? (before.value && !leavesData ? await findFiles(before.value) : null);
   if (files === null) return ok(null);
-  const versioned = async (project: RunnableProject, one: PostgresService): Promise<VersionedService | null> => {
-    const major = one.major ?? (await askVersion(context, project, service, signal));
-    return major === null ? null : { ...one, major };
+
+  const withVersion = async (project: RunnableProject, server: PostgresService): Promise<VersionedService | null> => {
+    const major = server.major ?? (await askVersion(context, project, service, signal));
+    return major === null ? null : { ...server, major };
   };
-  const to = await versioned(next, after.value);
+  const to = await withVersion(next, after.value);
   // Plan no upgrade if the image's version is unknown. The rehearsal still tests that image.
   if (to === null) return ok(null);
-  const from = old && before.value && files.major < to.major ? await versioned(old, before.value) : null;
+  const from = old && before.value && files.major < to.major ? await withVersion(old, before.value) : null;
   return judgeChange({ target: next.target, service, files, old: from, next: to });
 }

@@ -16,8 +16,8 @@ import { readLedger } from '../run/stored.ts';
 const VOLUMES = { before18: '/var/lib/postgresql/data', since18: '/var/lib/postgresql' } as const;
 const VERSION_LIMIT_BYTES = 16;
 
-const words = z.array(z.string()).nullish();
-const imageConfig = z.object({ Env: words, Cmd: words });
+const wordsSchema = z.array(z.string()).nullish();
+const imageConfig = z.object({ Env: wordsSchema, Cmd: wordsSchema });
 
 export interface PostgresService {
   /** The image's `PG_MAJOR`, if it has one. */
@@ -42,25 +42,29 @@ export async function postgresService(
   if (service?.volumes === undefined || id === undefined) return ok(null);
   const image = await inspectImage(engine, id);
   if (!image.ok) return image;
+
   const { Env, Cmd } = imageConfig.parse(image.value?.Config ?? {});
-  const ofImage = (variable: string): string | undefined =>
+  const imageVariable = (variable: string): string | undefined =>
     Env?.find((line) => line.startsWith(`${variable}=`))?.slice(variable.length + 1);
-  const usual = ofImage('PGDATA');
+  const defaultPgData = imageVariable('PGDATA');
   // The images of pgautoupgrade have PGTARGET, and upgrade their files themselves.
-  if (usual === undefined || ofImage('PGTARGET') !== undefined) return ok(null);
-  const inside = posix.resolve('/', unescaped(service.environment?.['PGDATA'] ?? '') || usual);
-  const [holder] = pathsOf(model, service)
-    .filter(({ kind, target }) => kind !== 'file' && below(target, inside) !== null)
+  if (defaultPgData === undefined || imageVariable('PGTARGET') !== undefined) return ok(null);
+
+  const pgData = posix.resolve('/', unescaped(service.environment?.['PGDATA'] ?? '') || defaultPgData);
+  // The deepest mount that contains `PGDATA` has the files.
+  const [dataMount] = pathsOf(model, service)
+    .filter(({ kind, target }) => kind !== 'file' && below(target, pgData) !== null)
     .toSorted((one, other) => other.target.length - one.target.length);
-  const mount = holder?.isWritable ? below(placement.data, holder.path) : null;
-  if (holder === undefined || mount === null) return ok(null);
-  const command = words.parse(service['command'])?.map(unescaped) ?? (service['entrypoint'] ? null : Cmd) ?? [];
+  const mount = dataMount?.isWritable ? below(placement.data, dataMount.path) : null;
+  if (dataMount === undefined || mount === null) return ok(null);
+
+  const command = wordsSchema.parse(service['command'])?.map(unescaped) ?? (service['entrypoint'] ? null : Cmd) ?? [];
   return ok({
-    major: Number(ofImage('PG_MAJOR')) || null,
-    directory: join(mount, posix.relative(holder.target, inside)),
+    major: Number(imageVariable('PG_MAJOR')) || null,
+    directory: join(mount, posix.relative(dataMount.target, pgData)),
     mount,
-    mountTarget: holder.target,
-    isAnonymous: mount === volumePath(anonymousVolume(name, posix.resolve(holder.target))),
+    mountTarget: dataMount.target,
+    isAnonymous: mount === volumePath(anonymousVolume(name, posix.resolve(dataMount.target))),
     options: serverOptions(command),
   });
 }
@@ -73,9 +77,9 @@ function serverOptions(command: readonly string[]): readonly string[] | null {
 
 /** The major version of the files in a directory; `null` if it has none. */
 export async function majorOfFiles(data: string, directory: string): Promise<number | null> {
-  await using there = await walk(data, directory);
-  if (!there.isWhole || !there.found?.status.isDirectory()) return null;
-  const text = readPlainFileSync(`${there.found.path}/PG_VERSION`, { limitBytes: VERSION_LIMIT_BYTES });
+  await using walked = await walk(data, directory);
+  if (!walked.isWhole || !walked.found?.status.isDirectory()) return null;
+  const text = readPlainFileSync(`${walked.found.path}/PG_VERSION`, { limitBytes: VERSION_LIMIT_BYTES });
   return Number(text?.toString()) || null;
 }
 
@@ -95,11 +99,13 @@ export async function checkNoFilesMissed(
     const remedy = `Run idunn restore ${project.target}, and choose the snapshot from before the upgrade.`;
     return refused(refusal('migration-unfinished', `The upgrade of ${upgrading} stopped halfway.`, { remedy }));
   }
+
   for (const name of services.filter((one) => project.images[one]?.volumes.includes(VOLUMES.since18))) {
-    const found = await postgresService(context, project, name);
-    if (!found.ok) return found;
-    if (found.value === null || (await majorOfFiles(data, found.value.directory)) !== null) continue;
-    const { mount, isAnonymous } = found.value;
+    const server = await postgresService(context, project, name);
+    if (!server.ok) return server;
+    if (server.value === null || (await majorOfFiles(data, server.value.directory)) !== null) continue;
+
+    const { mount, isAnonymous } = server.value;
     const mounts = pathsOf(project.model, project.model.services[name] ?? {});
     const atOldPath = mounts.filter(({ target }) => below(VOLUMES.before18, target) === '');
     const places = [

@@ -28,9 +28,7 @@ until pg_isready --quiet; do
   sleep 0.1
 done`;
 
-/**
- * Creates the new cluster, with initdb's options as arguments. The old settings are in the directory already, and stay.
- */
+/** Creates the new cluster, with initdb's options as arguments. It keeps the old settings files in the directory. */
 export const CREATE_CLUSTER = `if ! id -un > /dev/null 2>&1; then
   # initdb needs a name for its user.
   export NSS_WRAPPER_PASSWD=${SCRATCH}/passwd NSS_WRAPPER_GROUP=/etc/group LD_PRELOAD=libnss_wrapper.so

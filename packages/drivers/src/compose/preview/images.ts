@@ -21,17 +21,18 @@ import { noImage, obtainForPreview } from './pull.ts';
 import { withUserLayer } from './user-layer.ts';
 
 export async function makePreviewImages(
-  plain: ProjectBuild,
+  projectBuild: ProjectBuild,
   site: StepContext<ComposeGrant>,
 ): Promise<Outcome<ImageList>> {
   if (site.grant.preview === undefined || site.request.previewOf === undefined)
     throw new TypeError('the build of a preview is confined');
-  const work: PreviewBuild = { ...plain, ...site.grant.preview, site };
+  const work: PreviewBuild = { ...projectBuild, ...site.grant.preview, site };
   const { context, target, loaded, tree, project } = work;
   const stages = stagesDirectory(context.directories.cache);
   const owner = layerOwner(stages, target);
   // Create the target's key now, because a removal cleans up layers only for the targets that have one.
   await layerKey(stages, target);
+
   const builds = buildsOf(loaded.model);
   const images = new Map<string, ImageEntry>();
   for (const [service, definition] of Object.entries(loaded.model.services)) {
@@ -40,33 +41,37 @@ export async function makePreviewImages(
     const wanted = { name, policy: textAt(definition, 'pull_policy') };
     const parsed = imageName(imageSource(project, wanted, undefined).name);
     const base = parsed === null ? noImage(name) : await obtainForPreview(work, parsed, work.privateImages);
-    const image = base.ok ? await finish(work, base.value.pinned, [service], owner) : base;
+    const image = base.ok ? await finishImage(work, base.value.pinned, [service], owner) : base;
     if (!image.ok) return image;
     images.set(service, entryOf(image.value, { name, pulledAs: null }));
   }
-  const made: Built[] = [];
+
+  const builtImages: Built[] = [];
   for (const build of builds) {
-    const isLone = projectOf(project.launch)?.dockerfile !== undefined;
-    const section = isLone ? await withDeclaredArgs(tree, build.section, loaded.variables) : build.section;
+    const isLoneDockerfile = projectOf(project.launch)?.dockerfile !== undefined;
+    const section = isLoneDockerfile ? await withDeclaredArgs(tree, build.section, loaded.variables) : build.section;
     const built = await buildConfined(work, { ...build, section });
     if (!built.ok) return built;
-    made.push(built.value);
-    const image = await finish(work, built.value.id, build.services, owner);
+    builtImages.push(built.value);
+    const image = await finishImage(work, built.value.id, build.services, owner);
     if (!image.ok) return image;
     for (const service of build.services) images.set(service, entryOf(image.value, { name: null, pulledAs: null }));
   }
-  await pruneLayers(context.engine, owner, made);
+  await pruneLayers(context.engine, owner, builtImages);
   return ok(Object.fromEntries(images));
 }
 
 /** Adds the layer for the preview's user if one is needed, and tags the resulting image so that Docker keeps it. */
-async function finish(
+async function finishImage(
   work: PreviewBuild,
   reference: string,
   services: readonly string[],
   owner: string,
 ): Promise<Outcome<EngineImage>> {
-  const [user, image] = await Promise.all([previewUser(work.context, work.project.launch), find(work, reference)]);
+  const [user, image] = await Promise.all([
+    previewUser(work.context, work.project.launch),
+    requireImage(work, reference),
+  ]);
   if (!user.ok) return user;
   if (!image.ok) return image;
   if (user.value === null) return hold(work, image.value);
@@ -74,12 +79,12 @@ async function finish(
   const volumes = mounts.filter(({ type }) => type === 'volume').map(({ target }) => unescaped(target));
   work.line(`preparing ${services.join(' and ')} to run without root`);
   const name = await withUserLayer(work, image.value, { user: user.value, volumes, owner });
-  const opened = name.ok ? await find(work, name.value) : name;
+  const opened = name.ok ? await requireImage(work, name.value) : name;
   return opened.ok ? hold(work, opened.value) : opened;
 }
 
-async function find({ context }: PreviewBuild, reference: string): Promise<Outcome<EngineImage>> {
-  const found = await inspectImage(context.engine, reference);
-  if (!found.ok) return found;
-  return found.value === null ? noImage(reference) : ok(found.value);
+async function requireImage({ context }: PreviewBuild, reference: string): Promise<Outcome<EngineImage>> {
+  const inspected = await inspectImage(context.engine, reference);
+  if (!inspected.ok) return inspected;
+  return inspected.value === null ? noImage(reference) : ok(inspected.value);
 }

@@ -5,7 +5,7 @@ import { dirname, join } from 'node:path';
 import type { ProjectOutline } from '@idunn/config';
 import { volumePath } from '../names.ts';
 
-/** A directory with more entries than this is taken to hold data. */
+/** The search stops after this many entries, and assumes that the directory contains data. */
 const ENTRY_LIMIT = 10_000;
 
 type Outline = Pick<ProjectOutline, 'state'> & { readonly contract: Pick<ProjectOutline['contract'], 'services'> };
@@ -17,18 +17,19 @@ export async function abandonedData(
   next: Outline & Pick<ProjectOutline, 'covers'>,
 ): Promise<readonly string[]> {
   const [before, after] = [served.state.volumes, next.state.volumes];
-  const dropped = before.filter((path) => !after.some((kept) => `${path}/`.startsWith(`${kept}/`)));
+  const dropped = before.filter((path) => !after.some((mounted) => `${path}/`.startsWith(`${mounted}/`)));
   const covered = after.filter((path) => !before.includes(path)).flatMap((path) => next.covers[path] ?? []);
   const onDisk = await readdir(join(data, volumePath(''))).catch(() => []);
+  // Find the anonymous volumes of services that the next version no longer has.
   const orphaned = onDisk.filter((name) => {
     const owner = ownerOf(name, served);
-    return owner !== undefined && next.contract.services.every((one) => one.name !== owner);
+    return owner !== undefined && next.contract.services.every((service) => service.name !== owner);
   });
   const paths = [...new Set([...dropped, ...covered, ...orphaned.map(volumePath)])].filter(
     (path) => !after.includes(path),
   );
-  const holds = await Promise.all(paths.map((path) => holdsData(data, tree, path)));
-  return paths.filter((_, index) => holds[index]);
+  const hasData = await Promise.all(paths.map((path) => holdsData(data, tree, path)));
+  return paths.filter((_, index) => hasData[index]);
 }
 
 /**
@@ -42,8 +43,8 @@ export async function abandonedAnonymous(
   const dropped = [...new Set(before)].filter(
     (path) => dirname(path) === volumePath('') && !after.includes(path) && !declared.includes(path),
   );
-  const holds = await Promise.all(dropped.map((path) => holdsData(data, '', path)));
-  return dropped.filter((_, index) => holds[index]);
+  const hasData = await Promise.all(dropped.map((path) => holdsData(data, '', path)));
+  return dropped.filter((_, index) => hasData[index]);
 }
 
 /** The service that an anonymous volume is named after. If both `db` and `db-backup` match, the longer name wins. */
@@ -59,16 +60,17 @@ async function holdsData(data: string, tree: string, volume: string): Promise<bo
   for (let count = 0; count < ENTRY_LIMIT; count++) {
     const path = pending.pop();
     if (path === undefined) return false;
-    const found = await lstat(join(data, path)).catch(() => null);
-    if (found === null) continue;
-    if (found.isDirectory()) {
+    const stats = await lstat(join(data, path)).catch(() => null);
+    if (stats === null) continue;
+    if (stats.isDirectory()) {
       for (const name of await readdir(join(data, path)).catch(() => [])) pending.push(join(path, name));
       continue;
     }
-    const released = path.startsWith('files/')
+    const releasedStats = path.startsWith('files/')
       ? await lstat(join(tree, path.slice('files/'.length))).catch(() => null)
       : null;
-    if (found.isFile() && found.size > 0 && found.size !== released?.size) return true;
+    // Only sizes are compared: a file as large as the release's file counts as unchanged.
+    if (stats.isFile() && stats.size > 0 && stats.size !== releasedStats?.size) return true;
   }
   return true;
 }

@@ -37,24 +37,26 @@ export const pathName = ({ inTree, inData }: MountedDataPath): string =>
 const portName = ({ service, published, port }: Publication): string => `${published ?? port} of ${service}`;
 
 export function changesOf({ written, judged, website, replaced, mounted, inspection }: Facts): readonly string[] {
-  const having = (has: (service: ModelService) => unknown): readonly string[] =>
+  const servicesWith = (has: (service: ModelService) => unknown): readonly string[] =>
     Object.entries(written.services).flatMap(([name, service]) => (has(service) ? name : []));
   const isFromGit = ({ tracked }: MountedDataPath): boolean => tracked !== 'untracked';
   const uploaded = Object.keys(inspection.reading.project.untracked);
-  const inState = mounted.filter((one) => !isFromGit(one) && !uploaded.includes(one.inTree ?? '/'));
-  const unfixed = publicationsOf(written).filter(
-    (one) => one.published === null && !replaced.some((other) => portName(other) === portName(one)),
+  const inState = mounted.filter((mount) => !isFromGit(mount) && !uploaded.includes(mount.inTree ?? '/'));
+  const withoutHostPort = publicationsOf(written).filter(
+    (publication) =>
+      publication.published === null && !replaced.some((other) => portName(other) === portName(publication)),
   );
-  const scaled = having((one) => countOf(one) > 1);
+  const scaled = servicesWith((definition) => countOf(definition) > 1);
   const routed = [website, ...judged.opened.filter(({ protocol }) => protocol === 'tcp').map(({ service }) => service)];
+
   return [
     'Images are pinned by id, and every name in the engine is unique to this service.',
     ...about(
-      having(({ build, image }) => build && image),
+      servicesWith(({ build, image }) => build && image),
       (names) => `The build of ${names} does not get its image: tag.`,
     ),
     ...about(
-      having((one) => one.container_name),
+      servicesWith((definition) => definition.container_name),
       (names) => `The container_name of ${names} is only a name in the project’s networks.`,
     ),
     ...about([...keptVolumes(judged.model), ...inState.map(pathName)], (names) => `The data directory holds ${names}.`),
@@ -76,7 +78,7 @@ export function changesOf({ written, judged, website, replaced, mounted, inspect
       (names) => `As you allowed, only 127.0.0.1 reaches port ${names}.`,
     ),
     ...about(
-      unfixed.map(portName),
+      withoutHostPort.map(portName),
       (names) => `Idunn does not publish port ${names}, for which the file names no port of the machine.`,
     ),
     ...about(
@@ -84,11 +86,11 @@ export function changesOf({ written, judged, website, replaced, mounted, inspect
       (names) => `The router sends all traffic for ${names} to the first container, and none to the others.`,
     ),
     ...about(
-      having((one) => one['pre_stop']),
+      servicesWith((definition) => definition['pre_stop']),
       (names) => `Idunn waits at most one stop_grace_period for the pre_stop hooks of ${names}.`,
     ),
     ...about(
-      having((one) => one['provider']),
+      servicesWith((definition) => definition['provider']),
       (names) => `Idunn does not start the provider of ${names}, so no container gets variables from it.`,
     ),
     ...(inspection.reading.project.dockerfile === undefined

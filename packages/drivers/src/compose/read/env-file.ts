@@ -1,4 +1,4 @@
-const PLAIN = /^[\w@%+=:,./-]*$/;
+const NEEDS_NO_QUOTES = /^[\w@%+=:,./-]*$/;
 /**
  * Older versions of Compose misread a backslash before the closing quote, so backslashes and quotes are written in
  * octal.
@@ -15,12 +15,12 @@ export const envFileOf = (variables: Readonly<Record<string, string>>, how?: 'in
 
 /** Quotes a value, but leaves each `$NAME` for Compose to fill in. */
 const withReferences = (value: string): string =>
-  `"${value.replaceAll(/[\\"\n\r]/g, (sign) => ESCAPES[sign] ?? sign)}"`;
+  `"${value.replaceAll(/[\\"\n\r]/g, (character) => ESCAPES[character] ?? character)}"`;
 
 function quoted(value: string): string {
-  if (PLAIN.test(value)) return value;
+  if (NEEDS_NO_QUOTES.test(value)) return value;
   if (!/['\\\r\n]/.test(value)) return `'${value}'`;
-  return `"${value.replaceAll(/[\\"$\n\r]/g, (sign) => ESCAPES[sign] ?? sign)}"`;
+  return `"${value.replaceAll(/[\\"$\n\r]/g, (character) => ESCAPES[character] ?? character)}"`;
 }
 
 const ASSIGNMENT = /^[ \t]*(?:export[ \t]+)?([\w.-]+)[ \t]*[=:][ \t]*(?:"(?:\\[^]|[^"\\])*"|'[^']*')?.*/gm;

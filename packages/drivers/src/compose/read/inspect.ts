@@ -60,15 +60,17 @@ export async function inspectProject(
   if (!chosen.ok) return chosen;
   const [template, written] = [await templateIn(tree, chosen.value), await writeContents(tree, chosen.value)];
   if (!written.ok) return written;
+
   const { target, profiles, untracked } = order;
   const text = chosen.value.files.map((file) => Object(trackedText(tree, file)).text).join('\n');
-  const listed = Object.values(untracked).flatMap((file) => ('variables' in file ? file.variables : []));
-  const others = {
+  const assignedToFiles = Object.values(untracked).flatMap((file) => ('variables' in file ? file.variables : []));
+  const madeEnvFile = {
     variables: Object.keys(values.value.variables)
-      .filter((name) => !listed.includes(name))
+      .filter((name) => !assignedToFiles.includes(name))
       .toSorted(),
   };
-  const [required, made] = [new Set<string>(), new Set<string>()];
+
+  const [required, madeFiles] = [new Set<string>(), new Set<string>()];
   const reading = (): ConfigRequest => ({
     target,
     tree,
@@ -77,54 +79,58 @@ export async function inspectProject(
       ...chosen.value,
       ...(order.servers && { servers: order.servers }),
       profiles,
-      untracked: { ...Object.fromEntries([...made].map((path) => [path, others])), ...untracked },
+      untracked: { ...Object.fromEntries([...madeFiles].map((path) => [path, madeEnvFile])), ...untracked },
     },
     values: {
       ...values.value,
       variables: { ...values.value.variables, ...Object.fromEntries([...required].map((name) => [name, STAND_IN])) },
     },
   });
-  const found = (model: ComposeModel | null, unset: readonly string[]): Inspection => ({
+  const inspection = (model: ComposeModel | null, unset: readonly string[]): Inspection => ({
     reading: reading(),
     model,
     required: [...required].toSorted(),
     unset: [...new Set(unset)].filter((name) => !required.has(name)).toSorted(),
-    madeFiles: [...made].toSorted(),
+    madeFiles: [...madeFiles].toSorted(),
     text,
     hasDotEnv: trackedAt(tree, dotEnvOf(chosen.value)) === 'file',
     ...(template && { template }),
   });
-  if (chosen.value.dockerfile !== undefined) return ok(found(loneModel(reading(), chosen.value.dockerfile), []));
+  if (chosen.value.dockerfile !== undefined) return ok(inspection(loneModel(reading(), chosen.value.dockerfile), []));
 
-  const make = (paths: readonly string[]): void => {
-    for (const path of paths) if (!Object.hasOwn(untracked, path)) made.add(path);
+  const addMadeFiles = (paths: readonly string[]): void => {
+    for (const path of paths) if (!Object.hasOwn(untracked, path)) madeFiles.add(path);
   };
-  const optional = /\brequired\b|^include\b|\bextends\b/m.test(text)
+  const envFilesByService = /\brequired\b|^include\b|\bextends\b/m.test(text)
     ? await envFilesOf(context, reading(), signal)
     : {};
+
   for (let count = 0; count < READING_LIMIT; count++) {
-    const before = required.size + made.size;
+    const missingBefore = required.size + madeFiles.size;
     const ended = await runConfig(context, reading(), AS_JSON, signal);
     if (!ended.ok) return ended;
     const { stderr } = ended.value;
-    const read = modelOf(ended.value, reading());
-    if (read.ok) make(Object.keys(read.value.services).flatMap((name) => optional[name] ?? []));
-    else make(missingEnvFilesIn(stderr).map((path) => relative(TREE_PATH, path)));
-    for (const name of read.ok ? [] : requiredIn(stderr)) required.add(name);
-    if (required.size + made.size > before) continue;
-    if (read.ok) {
-      make(mountedEnvFiles(mountedPaths(read.value, (path) => trackedAt(tree, path))));
-      const variables = await withFileVariables(context, reading(), read.value, signal);
+    const parsed = modelOf(ended.value, reading());
+    if (parsed.ok) addMadeFiles(Object.keys(parsed.value.services).flatMap((name) => envFilesByService[name] ?? []));
+    else addMadeFiles(missingEnvFilesIn(stderr).map((path) => relative(TREE_PATH, path)));
+    for (const name of parsed.ok ? [] : requiredIn(stderr)) required.add(name);
+    // This run revealed another missing variable or file, so run Compose again with a stand-in for it.
+    if (required.size + madeFiles.size > missingBefore) continue;
+
+    if (parsed.ok) {
+      addMadeFiles(mountedEnvFiles(mountedPaths(parsed.value, (path) => trackedAt(tree, path))));
+      const variables = await withFileVariables(context, reading(), parsed.value, signal);
       if (!variables.ok) return variables;
-      const ofFiles = fileVariablesOf(read.value).filter((name) => !Object.hasOwn(variables.value, name));
-      const unset = [...unsetIn(stderr), ...inheritedIn(read.value), ...ofFiles];
-      const names = { project: read.value.name ?? target, services: Object.keys(read.value.services) };
-      return ok({ ...found(required.size === 0 ? read.value : null, unset), names });
+      const unsetFileVariables = fileVariablesOf(parsed.value).filter((name) => !Object.hasOwn(variables.value, name));
+      const unset = [...unsetIn(stderr), ...inheritedIn(parsed.value), ...unsetFileVariables];
+      const names = { project: parsed.value.name ?? target, services: Object.keys(parsed.value.services) };
+      return ok({ ...inspection(required.size === 0 ? parsed.value : null, unset), names });
     }
-    if (required.size > 0) return ok(found(null, unsetIn(stderr)));
+
+    if (required.size > 0) return ok(inspection(null, unsetIn(stderr)));
     // An empty variable can break the file too, as in `${DATA}:/data`.
     for (const name of unsetIn(stderr)) required.add(name);
-    return required.size === 0 ? read : ok({ ...found(null, []), failure: read.refusal });
+    return required.size === 0 ? parsed : ok({ ...inspection(null, []), failure: parsed.refusal });
   }
   return refused(invalid(`The project lacks more than ${READING_LIMIT} required variables and env files.`));
 }
@@ -135,8 +141,8 @@ async function valuesFor({ secrets: sources }: ReadingContext, order: ProjectOrd
   for (const secret of order.secrets.filter(({ name }) => order.generated.includes(name)))
     if (!(await readSecret(secret, sources)).ok) pending.push(secret);
   const standIns = pending.flatMap(({ variables = [] }) => variables.map((name) => [name, STAND_IN] as const));
-  const known = order.secrets.filter((secret) => !pending.includes(secret));
-  return readValues({ ...order.environment, ...Object.fromEntries(standIns) }, known, sources);
+  const availableSecrets = order.secrets.filter((secret) => !pending.includes(secret));
+  return readValues({ ...order.environment, ...Object.fromEntries(standIns) }, availableSecrets, sources);
 }
 
 /** The variables that containers inherit, written as `environment: [NAME]` without a value. */

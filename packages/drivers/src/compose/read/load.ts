@@ -19,18 +19,21 @@ export const loadProject: LoadProject = async (context, { target, launch, tree }
   );
   const values = await readValues(Object.fromEntries(literals), launch.secrets, context.secrets);
   if (!values.ok) return values;
+
   const reading = { target, tree, project, values: values.value };
-  const read = await readModel(context, reading, signal);
-  if (!read.ok) return read;
+  const model = await readModel(context, reading, signal);
+  if (!model.ok) return model;
+
   // Ports cannot cause a refusal here. The router publishes only the plan's TCP ports, and Docker only the other
   // granted ports, whatever the model says today.
-  const judged = judgeModel(launch.isolated ? withoutGrants(read.value) : read.value, {
+  const judged = judgeModel(launch.isolated ? withoutGrants(model.value) : model.value, {
     grants: launch.isolated ? PREVIEW_GRANTS : project.grants,
     trackedAt: (path) => trackedAt(tree, path),
     isReplaced: () => true,
   });
   const why = whyRefused(target, judged);
   if (why !== null) return refused(why);
+
   const variables = await withFileVariables(context, reading, judged.model, signal);
   if (!variables.ok) return variables;
   const uploads = [...untrackedContents(project.untracked, values.value)].filter(([path]) => !path.startsWith('../'));

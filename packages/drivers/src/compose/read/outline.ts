@@ -39,24 +39,27 @@ export function outlineOf(order: ProjectOrder, inspection: Inspection, trackedAt
         'If its services have profiles, name one in profiles of [compose].',
       ),
     );
+
   const website = websiteOf(order, written);
   if (!website.ok) return website;
   const judged = judgeFor(order, written, website.value, trackedAt);
   const why = whyRefused(target, judged);
   if (why !== null) return refused(why);
   const routed = order.routeAddresses.length > 0 ? website.value : null;
-  const lacking = template && whyLacking(template, reading.values.variables, routed);
-  if (lacking) return refused(lacking);
+  const templateRefusal = template && whyLacking(template, reading.values.variables, routed);
+  if (templateRefusal) return refused(templateRefusal);
+
   const { model, used, unprotected, bypassesRoute } = judged;
   const uploaded = Object.keys(reading.project.untracked);
-  const missing = untrackedSecretFiles(model, trackedAt).filter(({ path }) => !uploaded.includes(path));
-  if (missing.length > 0) {
-    const paths = missing.map(({ path }) => path);
+  const missingFiles = untrackedSecretFiles(model, trackedAt).filter(({ path }) => !uploaded.includes(path));
+  if (missingFiles.length > 0) {
+    const paths = missingFiles.map(({ path }) => path);
     const remedy =
       `To upload it, run idunn up ${target} in a clone that has it. Or run idunn secret set ${target} NAME, ` +
       `and add "${paths[0]}" = { secret = "NAME" } to compose.untracked in the binding.`;
     return refused(invalid(`The project needs ${paths.join(' and ')}, which Git does not track.`, remedy));
   }
+
   const ports = routedPorts(judged);
   if (!ports.ok) return ports;
   const mounted = mountedPaths(model, trackedAt);
@@ -85,7 +88,7 @@ export function outlineOf(order: ProjectOrder, inspection: Inspection, trackedAt
     covers,
     graceMs: Math.min(
       GRACE_LIMIT_MS,
-      Object.values(model.services).reduce((sum, one) => sum + longestStopMsOf(one), 0),
+      Object.values(model.services).reduce((sum, service) => sum + longestStopMsOf(service), 0),
     ),
     warnings: [...warningsOf(target, inspection, mounted), ...(template ? unroutedWarnings(template, routed) : [])],
   });
@@ -120,27 +123,30 @@ export function closedPorts(
  * Returns a test for the ports that the route replaces: the website's own port, and any port at the route's address.
  */
 function isReplacedFor({ routeAddresses }: ProjectOrder, model: ComposeModel, website: Website) {
-  const shared = /^service:(.+)/.exec(model.services[website?.service ?? '']?.network_mode ?? '')?.[1];
+  const networkOwner = /^service:(.+)/.exec(model.services[website?.service ?? '']?.network_mode ?? '')?.[1];
   return ({ service, port, protocol, host, published }: Publication): boolean =>
     protocol === 'tcp' &&
     routeAddresses.some(
       (route) =>
-        (service === (shared ?? website?.service) && port === website?.port) ||
+        (service === (networkOwner ?? website?.service) && port === website?.port) ||
         (route.port === published && hostsOverlap(route.host, host)),
     );
 }
 
 /** The services that get a container. */
 export function servicesOf({ services }: ComposeModel): ProjectContract['services'] {
-  const awaited = Object.values(services).flatMap(({ depends_on: needs = {} }) =>
+  const oneOffs = Object.values(services).flatMap(({ depends_on: needs = {} }) =>
     Object.keys(needs).filter((name) => needs[name]?.condition === 'service_completed_successfully'),
   );
   return Object.entries(services)
-    .filter(([, one]) => (one['scale'] ?? tableOf(one['deploy'])['replicas']) !== 0 && one['provider'] === undefined)
+    .filter(
+      ([, service]) =>
+        (service['scale'] ?? tableOf(service['deploy'])['replicas']) !== 0 && service['provider'] === undefined,
+    )
     .map(([name, { build, image = '' }]) => ({
       name,
       image: build ? null : unescaped(image),
-      isOneOff: awaited.includes(name),
+      isOneOff: oneOffs.includes(name),
     }));
 }
 
@@ -154,17 +160,20 @@ export function websiteOf({ website, routeAddresses }: ProjectOrder, model: Comp
     const remedy = 'Write website = "SERVICE:PORT" in [compose] of the binding.';
     return refused(invalid(`${reason}, and the project’s services are ${names.join(', ')}.`, remedy));
   }
-  const own = publicationsOf(model).filter((one) => one.service === service && one.protocol === 'tcp');
-  const [only = null, ...others] = new Set(own.map(({ port }) => port));
+  const websitePorts = publicationsOf(model).filter(
+    (publication) => publication.service === service && publication.protocol === 'tcp',
+  );
+  // If the binding names no port, use the container's published TCP port, provided that it has only one.
+  const [only = null, ...others] = new Set(websitePorts.map(({ port }) => port));
   return ok({ service, port: website?.port ?? (others.length === 0 ? only : null) });
 }
 
 function routedPorts({ opened }: GrantJudgement): Outcome<readonly PublishedPort[]> {
-  const asked = opened.filter(({ protocol }) => protocol === 'tcp');
-  if (asked.length > TCP_PORT_LIMIT)
-    return refused(invalid(`The project publishes ${asked.length} TCP ports, and the limit is ${TCP_PORT_LIMIT}.`));
+  const tcpPorts = opened.filter(({ protocol }) => protocol === 'tcp');
+  if (tcpPorts.length > TCP_PORT_LIMIT)
+    return refused(invalid(`The project publishes ${tcpPorts.length} TCP ports, and the limit is ${TCP_PORT_LIMIT}.`));
   const ports: PublishedPort[] = [];
-  for (const { service, port, host, published } of asked) {
+  for (const { service, port, host, published } of tcpPorts) {
     const other = ports.find(({ listen }) => listen.port === published && hostsOverlap(listen.host, host));
     if (other === undefined) ports.push({ service, port, listen: { host, port: Number(published) } });
     else if (other.service !== service || other.port !== port)

@@ -21,7 +21,7 @@ import { developmentWarnings } from './warnings.ts';
 
 type Survey = Omit<ProjectSurvey, 'schema' | 'commit'>;
 
-/** What Compose reads in a tree, and what the binding still lacks for it. `more` adds what Docker shows. */
+/** Reports a tree's project, and what the binding still lacks for it. `more` adds facts from Docker. */
 export async function surveyProject(
   context: ReadingContext,
   order: ProjectOrder,
@@ -32,17 +32,21 @@ export async function surveyProject(
   const inspected = await inspectProject(context, order, tree, signal);
   if (!inspected.ok) return inspected;
   const { reading, model, text } = inspected.value;
+
   const hasProfiles = model !== null && /\bprofiles\b|^include\b/m.test(text);
-  const listed = hasProfiles ? await runConfig(context, reading, ['--profiles'], signal) : null;
-  const profiles = listed?.ok === true && listed.value.code === 0 ? (listed.value.stdout.match(/\S+/g) ?? []) : [];
+  const profileListing = hasProfiles ? await runConfig(context, reading, ['--profiles'], signal) : null;
+  const profiles =
+    profileListing?.ok === true && profileListing.value.code === 0
+      ? (profileListing.value.stdout.match(/\S+/g) ?? [])
+      : [];
   const survey = surveyOf(order, inspected.value, profiles, (path) => trackedAt(tree, path));
   if (!survey.ok) return survey;
-  const ofEngine = await more?.(survey.value, inspected.value);
+  const dockerFacts = await more?.(survey.value, inspected.value);
   // A Dockerfile's or a template's variables may appear only in the model.
   const resolved = JSON.stringify([model, reading.project.untracked]).replaceAll('\\n', ' ');
   return ok({
     ...survey.value,
-    ...ofEngine,
+    ...dockerFacts,
     unusedVariables: model === null ? [] : unusedVariables(inspected.value, resolved),
     renamedVariables: renamedVariables(text),
   });
@@ -71,6 +75,7 @@ export function surveyOf(
     }),
   };
   if (model === null) return ok(survey);
+
   // Assume a route if there is none yet, because the first `up` names the website before it writes the route.
   const website = websiteOf(order, model);
   const routeAddresses = order.routeAddresses.length > 0 ? order.routeAddresses : [{ host: '', port: 0 }];
@@ -78,15 +83,16 @@ export function surveyOf(
   const closed = closedPorts({ ...order, routeAddresses }, model, website.ok ? website.value : null, tracked);
   const fault = whyRefused(order.target, { ...judged, missing: [] });
   if (fault !== null) return refused(fault);
+
   const mounted = mountedPaths(judged.model, tracked);
   const files = untrackedSecretFiles(model, tracked).filter(({ path }) => !Object.hasOwn(project.untracked, path));
   return ok({
     ...survey,
     missingFiles: [...survey.missingFiles, ...files],
-    services: servicesOf(model).map((one) => ({
-      ...one,
-      ports: portsOf(model, one.name),
-      dependsOn: Object.keys(model.services[one.name]?.depends_on ?? {}),
+    services: servicesOf(model).map((service) => ({
+      ...service,
+      ports: portsOf(model, service.name),
+      dependsOn: Object.keys(model.services[service.name]?.depends_on ?? {}),
     })),
     volumes: [...new Set([...keptVolumes(judged.model), ...mounted.map(pathName)])],
     neededGrants: [...judged.missing],
@@ -101,8 +107,8 @@ export function surveyOf(
 function portsOf({ services }: ComposeModel, name: string): Survey['services'][number]['ports'] {
   const { ports = [], expose = [] } = services[name] ?? {};
   const exposed = expose.map((text) => ({ target: Number.parseInt(text, 10), protocol: text.split('/')[1] }));
-  const further = exposed.filter(({ target }) => target > 0 && ports.every((port) => port.target !== target));
-  return [...ports, ...further]
+  const onlyExposed = exposed.filter(({ target }) => target > 0 && ports.every((port) => port.target !== target));
+  return [...ports, ...onlyExposed]
     .map((port) => publicationOf(name, port))
     .map(({ port, protocol, host, published }) => ({
       port,

@@ -1,4 +1,4 @@
-// Compose's reading of a project that is in no commit, for `idunn init`.
+// Lets Compose parse a project whose files are not committed yet, for `idunn init`.
 import { mkdtempDisposable } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -27,12 +27,12 @@ export async function readProjectTexts(
 ): Promise<{ readonly model: string | null; readonly isInvalid: boolean }> {
   const compose = new Compose({ ...machine, socket: () => '' });
   const context = { compose, bubblewrap: () => findBubblewrap(machine.path), hidden: () => [] };
-  await using empty = await mkdtempDisposable(join(tmpdir(), 'idunn-compose-'));
+  await using emptyTree = await mkdtempDisposable(join(tmpdir(), 'idunn-compose-'));
   const placed = texts.map(({ path, text }) => [join(TREE_PATH, path), Buffer.from(text)] as const);
-  const named = files.map((file) => `--file=${join(TREE_PATH, file)}`);
+  const fileOptions = files.map((file) => `--file=${join(TREE_PATH, file)}`);
   const call = {
-    tree: empty.path,
-    args: [`--project-name=${name.toLowerCase()}`, ...named, 'config', ...AS_JSON],
+    tree: emptyTree.path,
+    args: [`--project-name=${name.toLowerCase()}`, ...fileOptions, 'config', ...AS_JSON],
     files: new Map(placed.filter(([path]) => isBelow(path, TREE_PATH))),
   };
   const ended = await runSandboxed(context, call, new AbortController().signal);

@@ -1,4 +1,4 @@
-// A project's tree on the disk, and as Compose sees it.
+// Looks up paths in a project's checked-out tree, and mounts that tree for Compose.
 import { lstatSync, readdirSync, readFileSync, readlinkSync, realpathSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { emptied, isBelow, type Mount, readOnly } from '@idunn/system';
@@ -12,13 +12,15 @@ export type Tracked = 'file' | 'directory' | 'untracked' | 'outside';
 
 export function trackedAt(tree: string, path: string): Tracked {
   const root = realpathSync(tree);
-  for (let at = join(root, path); isBelow(at, root); at = dirname(at)) {
-    const real = orNull(() => realpathSync(at));
+  // Walk up to the nearest path that exists, and check where it really leads.
+  for (let ancestor = join(root, path); isBelow(ancestor, root); ancestor = dirname(ancestor)) {
+    const real = orNull(() => realpathSync(ancestor));
     if (real !== null && !isBelow(real, root)) return 'outside';
-    if (real !== null) return at !== join(root, path) ? 'untracked' : statSync(real).isFile() ? 'file' : 'directory';
+    if (real !== null)
+      return ancestor !== join(root, path) ? 'untracked' : statSync(real).isFile() ? 'file' : 'directory';
     // Check a dangling link too, because its target may be created later.
-    const link = orNull(() => readlinkSync(at));
-    if (link !== null && (link.startsWith('/') || !isBelow(join(realpathSync(dirname(at)), link), root)))
+    const link = orNull(() => readlinkSync(ancestor));
+    if (link !== null && (link.startsWith('/') || !isBelow(join(realpathSync(dirname(ancestor)), link), root)))
       return 'outside';
   }
   return 'outside';
@@ -38,9 +40,9 @@ export function trackedText(tree: string, path: string): { readonly text: string
 export function treeMounts(tree: string, added: readonly string[], inTree = ''): readonly Mount[] {
   const [source, destination] = [join(tree, inTree), join(TREE_PATH, inTree)];
   if (added.includes(destination)) return [];
-  const found = lstatSync(source);
-  if (found.isSymbolicLink()) return [{ kind: 'link', target: readlinkSync(source), destination }];
-  if (!found.isDirectory() || !added.some((path) => isBelow(path, destination))) return [readOnly(destination, source)];
+  const stats = lstatSync(source);
+  if (stats.isSymbolicLink()) return [{ kind: 'link', target: readlinkSync(source), destination }];
+  if (!stats.isDirectory() || !added.some((path) => isBelow(path, destination))) return [readOnly(destination, source)];
   return [emptied(destination), ...readdirSync(source).flatMap((name) => treeMounts(tree, added, join(inTree, name)))];
 }
 

@@ -1,4 +1,4 @@
-// What the operator should know about a project. Idunn repairs none of it. Pure.
+// Collects the warnings about a project's compose file. Idunn repairs none of their causes. Pure.
 import type { ComposeModel } from '../model.ts';
 import { countOf } from '../run/services.ts';
 import { about, pathName } from './changes.ts';
@@ -17,16 +17,16 @@ export function warningsOf(
   inspection: Inspection,
   mounted: readonly MountedDataPath[],
 ): readonly string[] {
-  const set = `To give a value, run idunn env set ${target} NAME=VALUE.`;
+  const remedy = `To give a value, run idunn env set ${target} NAME=VALUE.`;
   const isPlainCompose = inspection.reading.project.dockerfile === undefined && !inspection.template;
   return [
-    ...about(inspection.unset, (names) => `The compose file uses ${names} without a value. ${set}`),
+    ...about(inspection.unset, (names) => `The compose file uses ${names} without a value. ${remedy}`),
     ...about(
       isPlainCompose ? unusedVariables(inspection) : [],
       (names) => `No container gets ${names}: the compose file does not name it, and has no untracked env_file for it.`,
     ),
     ...about(
-      Object.entries(inspection.model?.services ?? {}).flatMap(([name, one]) => (countOf(one) > 1 ? name : [])),
+      Object.entries(inspection.model?.services ?? {}).flatMap(([name, service]) => (countOf(service) > 1 ? name : [])),
       (names) =>
         `An anonymous volume or a VOLUME of the scaled ${names} is in no backup, and is deleted with its container. ` +
         'Keep data in a named volume.',
@@ -35,7 +35,7 @@ export function warningsOf(
   ];
 }
 
-/** Signs that the file is meant for a laptop. */
+/** Warns of signs that the compose file is meant for development: mounted sources, or a development server. */
 export function developmentWarnings(
   { services }: ComposeModel,
   mounted: readonly MountedDataPath[],
@@ -47,13 +47,13 @@ export function developmentWarnings(
       isSources(inTree ?? '', services[service].build.context),
   );
   const servers = Object.entries(services).flatMap(([name, { command, entrypoint }]) => {
-    const found = DEVELOPMENT_SERVER.exec([entrypoint, command].flatMap(itemsOf).join(' '));
-    return found === null ? [] : `${name} seems to run a development server (${found[0].trim()}).`;
+    const match = DEVELOPMENT_SERVER.exec([entrypoint, command].flatMap(itemsOf).join(' '));
+    return match === null ? [] : `${name} seems to run a development server (${match[0].trim()}).`;
   });
   return [
     ...sources.map(
-      (one) =>
-        `${one.service} mounts the sources ${pathName(one)} at ${one.target}, which hides what its image has there.`,
+      (mount) =>
+        `${mount.service} mounts the sources ${pathName(mount)} at ${mount.target}, which hides what its image has there.`,
     ),
     ...servers,
   ];

@@ -23,7 +23,7 @@ const PROGRESS = /^\s*(?:Container|Network|Volume) \S+\s+\w+\s*$|^\s*$/;
  * affecting Compose (I11).
  */
 const FILE_VARIABLE_PREFIX = 'IDUNN_FILE_';
-/** The cached default log driver of each engine. Without limits, Docker's default log driver fills the disk. */
+/** Caches Docker's default log driver. The driver `json-file` needs limits, or it fills the disk. */
 const logDrivers = new WeakMap<object, string>();
 
 /**
@@ -50,12 +50,12 @@ export function modelForCompose(
       depends_on: Object.fromEntries(order),
     };
   });
-  const existing = ({ name }: Resource): Resource => ({ name, external: true });
+  const asExternal = ({ name }: Resource): Resource => ({ name, external: true });
   return {
     ...model,
     services,
-    networks: mapValues(model.networks, existing),
-    volumes: mapValues(model.volumes, existing),
+    networks: mapValues(model.networks, asExternal),
+    volumes: mapValues(model.volumes, asExternal),
     secrets: mapValues(model.secrets, withPrefixedVariable),
     configs: mapValues(model.configs, withPrefixedVariable),
   };
@@ -99,13 +99,25 @@ export async function composeUp(
     mountsInData(project, services).map(({ path }) => path),
   );
   if (!safe.ok) return safe;
-  const named = fileVariablesOf(model);
-  const given = Object.entries(project.variables).filter(([name]) => named.includes(name));
-  const variables = Object.fromEntries(given.map(([name, value]) => [FILE_VARIABLE_PREFIX + name, value]));
+
+  const fileVariableNames = fileVariablesOf(model);
+  const fileVariables = Object.entries(project.variables).filter(([name]) => fileVariableNames.includes(name));
+  const variables = Object.fromEntries(fileVariables.map(([name, value]) => [FILE_VARIABLE_PREFIX + name, value]));
   // With `--compatibility`, `_` separates the parts of a container's name. With `-`, two targets could clash.
-  const about = ['--compatibility', '--project-name', placement.name, '--file', modelFile(project)];
+  const projectOptions = ['--compatibility', '--project-name', placement.name, '--file', modelFile(project)];
   const scale = services.flatMap((name) => (name === doubled ? ['--scale', `${name}=2`] : []));
-  const args = [...about, 'up', '--detach', '--no-deps', '--no-recreate', '--no-build', ...scale, '--', ...services];
+  const args = [
+    ...projectOptions,
+    'up',
+    '--detach',
+    '--no-deps',
+    '--no-recreate',
+    '--no-build',
+    ...scale,
+    '--',
+    ...services,
+  ];
+
   // After an abort, let Compose finish first. If it were killed at once, Docker might still create a container after
   // the caller's cleanup.
   const [overdue, done] = [new AbortController(), new AbortController()];
@@ -115,6 +127,7 @@ export async function composeUp(
   const ended = await context.compose.run({ args, variables, signal: overdue.signal }).finally(() => done.abort());
   if (!ended.ok) return ended;
   if (ended.value.code === 0) return ok('started');
+
   const lines = redact(ended.value.stderr).replaceAll(FILE_VARIABLE_PREFIX, '').split('\n');
   const output = lines.filter((line) => !PROGRESS.test(line)).slice(-QUOTED_LINES);
   const reason = `Compose could not start ${services.join(', ')}: ${output.join(' ').trim() || 'it was interrupted'}`;

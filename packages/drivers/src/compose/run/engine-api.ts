@@ -11,7 +11,7 @@ export type WithEngine = Pick<ComposeContext, 'engine'>;
 const LINE_LIMIT = 1_000;
 const NUMBER_LABEL = 'com.docker.compose.container-number';
 
-const labels = z.record(z.string(), z.string());
+const labelsSchema = z.record(z.string(), z.string());
 const listSchema = z.array(z.object({ Id: z.string(), Names: z.array(z.string()).nullish() }));
 const inspectedSchema = z.object({
   Id: z.string(),
@@ -29,7 +29,7 @@ const inspectedSchema = z.object({
       .nullish(),
   }),
   Config: z.object({
-    Labels: labels,
+    Labels: labelsSchema,
     Tty: z.boolean(),
     StopSignal: z.string().nullish(),
     StopTimeout: z.int().nullish(),
@@ -71,8 +71,8 @@ export const readJson = <T>({ engine }: WithEngine, request: Call, schema: z.Zod
 export const send = ({ engine }: WithEngine, request: Call): Promise<Outcome<string>> =>
   call(engine.socket, request, textOf);
 
-export const labelFilter = (wanted: Readonly<Record<string, string>>): { readonly filters: string } => ({
-  filters: JSON.stringify({ label: Object.entries(wanted).map(([name, value]) => `${name}=${value}`) }),
+export const labelFilter = (wantedLabels: Readonly<Record<string, string>>): { readonly filters: string } => ({
+  filters: JSON.stringify({ label: Object.entries(wantedLabels).map(([name, value]) => `${name}=${value}`) }),
 });
 
 /** Reads one container. Returns `null` if it does not exist. */
@@ -89,20 +89,21 @@ export const containersOf = (context: WithEngine, placement: string): Promise<Ou
 
 export async function containersWith(
   context: WithEngine,
-  wanted: Readonly<Record<string, string>>,
+  wantedLabels: Readonly<Record<string, string>>,
 ): Promise<Outcome<readonly ProjectContainer[]>> {
-  const query = { all: 'true', ...labelFilter(wanted) };
+  const query = { all: 'true', ...labelFilter(wantedLabels) };
   const listed = await readJson(context, { method: 'GET', path: '/containers/json', query }, listSchema);
   if (!listed.ok) return listed;
-  const found: ProjectContainer[] = [];
+
+  const containers: ProjectContainer[] = [];
   // Filter out builds' containers by name only in Idunn's own projects. In plain Compose, any name may be a service's.
-  const isPlacement = wanted[LABEL.project]?.startsWith('idunn') === true;
-  const own = listed.value.filter(({ Names }) => !(isPlacement && Names?.some(isOfBuild)));
-  for (const one of await Promise.all(own.map(({ Id }) => inspectContainer(context, Id)))) {
+  const isPlacement = wantedLabels[LABEL.project]?.startsWith('idunn') === true;
+  const withoutBuilds = listed.value.filter(({ Names }) => !(isPlacement && Names?.some(isOfBuild)));
+  for (const one of await Promise.all(withoutBuilds.map(({ Id }) => inspectContainer(context, Id)))) {
     if (!one.ok) return one;
-    if (one.value !== null) found.push(one.value);
+    if (one.value !== null) containers.push(one.value);
   }
-  return ok(found.toSorted((one, other) => Number(one.labels[NUMBER_LABEL]) - Number(other.labels[NUMBER_LABEL])));
+  return ok(containers.toSorted((one, other) => Number(one.labels[NUMBER_LABEL]) - Number(other.labels[NUMBER_LABEL])));
 }
 
 function containerOf(inspected: z.infer<typeof inspectedSchema>): ProjectContainer {
@@ -151,7 +152,7 @@ export async function lastLines(
   });
   const lines = redact(read.ok ? read.value : '').split(/\r?\n/);
   return lines
-    .filter((line, at) => line.trim() !== '' && lines.lastIndexOf(line) === at)
+    .filter((line, index) => line.trim() !== '' && lines.lastIndexOf(line) === index)
     .map((line) => line.slice(0, LINE_LIMIT).toWellFormed());
 }
 
@@ -173,9 +174,9 @@ export async function succeedsIn(
 ): Promise<boolean> {
   const body = { ...command, AttachStdout: true, AttachStderr: true };
   const request: Call = { method: 'POST', path: `/containers/${id}/exec`, body, signal };
-  const made = await readJson(context, request, z.object({ Id: z.string() }));
-  if (!made.ok) return false;
-  const path = `/exec/${made.value.Id}`;
+  const created = await readJson(context, request, z.object({ Id: z.string() }));
+  if (!created.ok) return false;
+  const path = `/exec/${created.value.Id}`;
   await call(context.engine.socket, { method: 'POST', path: `${path}/start`, body: {}, signal }, async (answer) => {
     for await (const _ of answer);
   });

@@ -22,7 +22,7 @@ type Hook = z.infer<typeof hookSchema>;
 const hooksFile = (directory: string): string => join(directory, 'pre-stop.json');
 
 /** Two versions of a service may run at once, so its hooks are filed under its digest. */
-const keyOf = ({ labels }: Pick<ModelService, 'labels'>): string => labels?.[RUN_LABEL.digest] ?? '';
+const serviceDigest = ({ labels }: Pick<ModelService, 'labels'>): string => labels?.[RUN_LABEL.digest] ?? '';
 
 async function savedHooks(directory: string): Promise<Readonly<Record<string, readonly Hook[]>>> {
   const saved = await readIfThere(hooksFile(directory));
@@ -37,20 +37,22 @@ export async function savePreStopHooks(
   { model, placement: { privateDirectory: directory } }: RunnableProject,
   existing: readonly ProjectContainer[],
 ): Promise<void> {
-  const earlier = Object.entries(await savedHooks(directory)).filter(([key]) => existing.map(keyOf).includes(key));
-  const own = Object.values(model.services).map((service) => [
-    keyOf(service),
+  const earlier = Object.entries(await savedHooks(directory)).filter(([key]) =>
+    existing.map(serviceDigest).includes(key),
+  );
+  const current = Object.values(model.services).map((service) => [
+    serviceDigest(service),
     parseJsonOrNull(unescaped(JSON.stringify(service['pre_stop'] ?? []))),
   ]);
-  await placePrivate(hooksFile(directory), JSON.stringify(Object.fromEntries([...earlier, ...own])));
+  await placePrivate(hooksFile(directory), JSON.stringify(Object.fromEntries([...earlier, ...current])));
 }
 
 async function hooksOf(context: ComposeContext, container: ProjectContainer): Promise<readonly Hook[]> {
   const saved = await savedHooks(privateDirectory(context, container.labels[LABEL.project] ?? ''));
-  return saved[keyOf(container)] ?? [];
+  return saved[serviceDigest(container)] ?? [];
 }
 
-/** Runs the hooks in their order. A failure only warns, since a broken hook must not block the commit that mends it. */
+/** Runs the hooks in order. A failure only causes a warning, so that a broken hook cannot block its own fix. */
 export async function runPreStopHooks(
   context: ComposeContext,
   container: ProjectContainer,

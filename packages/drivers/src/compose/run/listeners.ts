@@ -1,7 +1,7 @@
 // Finds the TCP ports on which the programs in a container's network listen.
 import { open } from 'node:fs/promises';
 
-const LISTENS = '0A';
+const LISTEN_STATE = '0A';
 /** Docker's resolver, 127.0.0.11, as the kernel writes it. */
 const RESOLVER = '0B00007F';
 const LOOPBACK = /^(?:(?:0{16}FFFF0000)?[0-9A-F]{6}7F|0{24}01000000)$/;
@@ -16,20 +16,22 @@ export function listenerIn(row: string): ListeningPort | 'other' | 'connection' 
   const [, local = '', , state] = row.trim().split(/\s+/);
   const [address = '', port] = local.split(':');
   if (port === undefined || address === RESOLVER) return 'other';
-  return state === LISTENS ? { port: Number.parseInt(port, 16), isLoopback: LOOPBACK.test(address) } : 'connection';
+  return state === LISTEN_STATE
+    ? { port: Number.parseInt(port, 16), isLoopback: LOOPBACK.test(address) }
+    : 'connection';
 }
 
 /** The listening ports in a process's network. The list is empty if the process is gone. */
 export async function listenersOf(pid: number): Promise<readonly ListeningPort[]> {
   const read = async (table: string): Promise<readonly ListeningPort[]> => {
-    const found: ListeningPort[] = [];
+    const listeners: ListeningPort[] = [];
     await using file = await open(`/proc/${pid}/net/${table}`);
     for await (const row of file.readLines({ autoClose: false })) {
       const listener = listenerIn(row);
       if (listener === 'connection') break;
-      if (listener !== 'other') found.push(listener);
+      if (listener !== 'other') listeners.push(listener);
     }
-    return found;
+    return listeners;
   };
   return (await Promise.all(['tcp', 'tcp6'].map((table) => read(table).catch(() => [])))).flat();
 }

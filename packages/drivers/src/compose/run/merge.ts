@@ -2,8 +2,8 @@
 import { DIRECTORY, type TrackedEntry, type TrackedListing } from './tracked.ts';
 
 /**
- * For each path, the entry that Idunn has put there. During a sync, a path lists every entry that may be there, with
- * `null` for "absent". An interrupted sync can therefore be finished, or redirected to any other release.
+ * Records, for each path, the entry that Idunn has put there. During a sync, a path lists every entry that may be
+ * there, with `null` for "absent". An interrupted sync can therefore be finished, or redirected to any other release.
  */
 export type SyncManifest = ReadonlyMap<string, readonly (TrackedEntry | null)[]>;
 
@@ -25,7 +25,7 @@ export function changesOf(
   const mounted = [...manifest.keys()].filter((path) => roots.some((root) => isUnder(root, path)));
   return [...new Set([...tracked.keys(), ...mounted])]
     .map((path) => ({ path, earlier: manifest.get(path) ?? [null], wanted: tracked.get(path) ?? null }))
-    .filter(({ earlier, wanted }) => earlier.some((one) => one !== wanted));
+    .filter(({ earlier, wanted }) => earlier.some((candidate) => candidate !== wanted));
 }
 
 export interface OnDisk {
@@ -53,8 +53,10 @@ const contentOf = (entry: TrackedEntry | null): TrackedEntry | null => entry?.re
 export function actionFor({ earlier, wanted }: Change, { entry, database }: OnDisk): SyncAction {
   if (entry === wanted) return 'leave';
   if (entry === null) return 'write';
-  const isKnown = [...earlier, wanted].some((one) => contentOf(one) === contentOf(entry));
+  // No container has touched the path if its content comes from a release, and it is not an open database.
+  const isKnown = [...earlier, wanted].some((candidate) => contentOf(candidate) === contentOf(entry));
   const isUntouched = isKnown && database?.isOpen !== true;
+
   if (wanted === null) return isUntouched ? 'remove' : 'leave';
   if (isUntouched && entry !== DIRECTORY && wanted !== DIRECTORY) return 'write';
   if (database !== null) return 'keep-data';

@@ -16,7 +16,7 @@ import { trackedAt } from './tracked.ts';
 
 type Mounting = Pick<RunnableProject, 'model' | 'placement'>;
 
-/** What these services mount of the data directory, relative to it. */
+/** Lists these services' mounts that lie in the data directory, with paths relative to that directory. */
 export function mountsInData({ model, placement }: Mounting, services: readonly string[]): readonly MountedPath[] {
   const mounts = services.flatMap((name) => pathsOf(model, model.services[name] ?? {}));
   return mounts.flatMap((mount) => {
@@ -25,7 +25,7 @@ export function mountsInData({ model, placement }: Mounting, services: readonly 
   });
 }
 
-const gone = ({ data, target }: ProjectPlacement, path: string): Outcome<never> =>
+const refuseGone = ({ data, target }: ProjectPlacement, path: string): Outcome<never> =>
   refused(
     refusal('compose-volume-gone', `${join(data, path)} held data of ${target}, and is gone.`, {
       remedy: `Put it back, or run idunn restore ${target}. To start without that data, create the empty directory.`,
@@ -35,11 +35,11 @@ const gone = ({ data, target }: ProjectPlacement, path: string): Outcome<never> 
 /** Refuses unless each path exists, and leads through no link. */
 export async function checkMounts(placement: ProjectPlacement, paths: Iterable<string>): Promise<Outcome<'safe'>> {
   for (const path of new Set(paths)) {
-    await using there = await walk(placement.data, path);
-    if (there.found === null) return gone(placement, path);
-    if (there.isWhole && !there.found.status.isSymbolicLink()) continue;
-    const what = there.found.status.isSymbolicLink() ? 'a symbolic link that Git does not track' : 'no directory';
-    const reason = `${join(placement.data, there.at)} is ${what}, so Idunn does not mount ${path}.`;
+    await using walked = await walk(placement.data, path);
+    if (walked.found === null) return refuseGone(placement, path);
+    if (walked.isWhole && !walked.found.status.isSymbolicLink()) continue;
+    const what = walked.found.status.isSymbolicLink() ? 'a symbolic link that Git does not track' : 'no directory';
+    const reason = `${join(placement.data, walked.at)} is ${what}, so Idunn does not mount ${path}.`;
     return refused(refusal('compose-mount-unsafe', reason));
   }
   return ok('safe');
@@ -50,9 +50,9 @@ export async function checkVolumes(
   placement: ProjectPlacement,
   mounts: readonly MountedPath[],
 ): Promise<Outcome<ReadonlyMap<string, boolean>>> {
-  const known = await presentOf(placement, (await readLedger(placement)).volumes);
-  const lost = mounts.find(({ path }) => known.get(path) === false && !isInOtherMount(path, mounts));
-  return lost === undefined ? ok(known) : gone(placement, lost.path);
+  const presence = await checkPresence(placement, (await readLedger(placement)).volumes);
+  const lost = mounts.find(({ path }) => presence.get(path) === false && !isInOtherMount(path, mounts));
+  return lost === undefined ? ok(presence) : refuseGone(placement, lost.path);
 }
 
 /** Creates and updates the mounted paths. The caller must first remove the containers that mount a changed file. */
@@ -64,11 +64,13 @@ export async function prepareMounts(context: ComposeContext, project: RunnablePr
   await makeDirectory(placement.data);
   // Delete the folder for plain Compose. A restore brings it along, and it would be outdated in the next snapshot.
   await removeTree(join(placement.data, PLAIN_PATH));
-  const known = await checkVolumes(placement, mounts);
-  if (!known.ok) return known;
+  const presence = await checkVolumes(placement, mounts);
+  if (!presence.ok) return presence;
+
   const roots = paths.flatMap((path) => below('files', path) ?? []);
   const conflicts = await syncFiles({ placement, tree, roots, id: context.ids.fresh('sync') });
   if (!placement.isCopy) for (const conflict of conflicts) context.warn(conflict, target);
+
   const holdingData: string[] = [];
   for (const { path, kind, isWritable } of mounts) {
     const inTree = below('files', path);
@@ -78,8 +80,9 @@ export async function prepareMounts(context: ComposeContext, project: RunnablePr
     await using _ = await walk(placement.data, path, makeOpenDirectory);
   }
   await placeUploads(project, mounts);
-  const kept = [...known.value].flatMap(([path, isPresent]) => (isPresent ? [path] : []));
-  await updateLedger(placement, (ledger) => ({ ...ledger, volumes: [...new Set([...kept, ...holdingData])] }));
+
+  const stillPresent = [...presence.value].flatMap(([path, isPresent]) => (isPresent ? [path] : []));
+  await updateLedger(placement, (ledger) => ({ ...ledger, volumes: [...new Set([...stillPresent, ...holdingData])] }));
   return ok('prepared');
 }
 
@@ -87,18 +90,21 @@ export async function prepareMounts(context: ComposeContext, project: RunnablePr
 const isInOtherMount = (path: string, mounts: readonly MountedPath[]): boolean =>
   mounts.some((other) => other.isWritable && Boolean(below(other.path, path)));
 
-async function presentOf({ data }: ProjectPlacement, paths: readonly string[]): Promise<ReadonlyMap<string, boolean>> {
+async function checkPresence(
+  { data }: ProjectPlacement,
+  paths: readonly string[],
+): Promise<ReadonlyMap<string, boolean>> {
   const present = new Map<string, boolean>();
   for (const path of paths) {
-    await using there = await walk(data, path);
-    present.set(path, there.found !== null);
+    await using walked = await walk(data, path);
+    present.set(path, walked.found !== null);
   }
   return present;
 }
 
 async function isDirectoryAt({ data }: ProjectPlacement, path: string): Promise<boolean> {
-  await using there = await walk(data, path);
-  return there.isWhole && there.found?.status.isDirectory() === true;
+  await using walked = await walk(data, path);
+  return walked.isWhole && walked.found?.status.isDirectory() === true;
 }
 
 /**

@@ -1,4 +1,5 @@
-// What starting and watching a project need to know of each service. It holds no secret, so it may be stored. Pure.
+// Extracts the facts about each service that are needed to start and watch a project. They contain no secret, so they
+// may be stored. Pure.
 import { projectOf } from '@idunn/config';
 import type { RunnableProject } from '../ports.ts';
 import { digestOf } from './digests.ts';
@@ -23,13 +24,13 @@ export interface ServiceOutline {
   /** What it mounts, relative to the data directory. */
   readonly mounts: readonly string[];
   readonly isWebsite: boolean;
-  /** Another service waits until it has completed. */
+  /** Whether another service waits for this one to complete. */
   readonly isOneOff: boolean;
-  /** Another service takes over its mounts, and so needs its container. */
+  /** Whether another service uses this one's mounts by `volumes_from`, and so needs its container. */
   readonly isLender: boolean;
-  /** Its image exposes a port, and nothing suggests that the service runs something else than that server. */
+  /** Whether the image exposes a port, and nothing suggests that the service runs another program than its server. */
   readonly isServer: boolean;
-  /** A digest of what it runs. */
+  /** A digest of the service's name, image, command and entry point. */
   readonly program: string;
 }
 
@@ -41,8 +42,9 @@ export function outlineOf(project: RunnableProject): readonly ServiceOutline[] {
     const { image, command = null, entrypoint = null } = service;
     const isOneOff = isDeclaredOneOff(written, name);
     const isNeeded = services.some(([other]) => conditionsOf(model, other).has(name));
-    const isAsShipped = images[name]?.name !== null && entrypoint === null && !/^\S*sh,/.test(String(command));
-    const isExposing = (images[name]?.ports.length ?? 0) > 0 && image !== images[website]?.id;
+    // The image was pulled, and the service neither replaces its entry point nor runs a shell as its command.
+    const runsImageAsShipped = images[name]?.name !== null && entrypoint === null && !/^\S*sh,/.test(String(command));
+    const exposesOwnPort = (images[name]?.ports.length ?? 0) > 0 && image !== images[website]?.id;
     return {
       name,
       policy: policyOf(written.services[name] ?? {}),
@@ -52,7 +54,7 @@ export function outlineOf(project: RunnableProject): readonly ServiceOutline[] {
       isWebsite: name === website,
       isOneOff,
       isLender: services.some(([, other]) => lendersOf(other).includes(name)),
-      isServer: isExposing && !isOneOff && (isNeeded || isAsShipped),
+      isServer: exposesOwnPort && !isOneOff && (isNeeded || runsImageAsShipped),
       program: digestOf([name, image, command, entrypoint]),
     };
   });

@@ -28,17 +28,17 @@ import {
 const SUBNET_ATTEMPTS = 8;
 const ADDRESSES_FILE = 'addresses.json';
 
-const texts = z.record(z.string(), z.string()).nullable();
+const labelsSchema = z.record(z.string(), z.string()).nullable();
 const networksSchema = z.array(
   z.object({
     Id: z.string(),
     Name: z.string(),
-    Labels: texts,
+    Labels: labelsSchema,
     IPAM: z.object({ Config: z.array(z.object({ Subnet: z.string().default('') })).nullable() }),
   }),
 );
 const volumesSchema = z.object({
-  Volumes: z.array(z.object({ Name: z.string(), Driver: z.string(), Labels: texts })).nullable(),
+  Volumes: z.array(z.object({ Name: z.string(), Driver: z.string(), Labels: labelsSchema })).nullable(),
 });
 const poolsSchema = z.object({ DefaultAddressPools: z.array(z.object({ Base: z.string() })).nullish() });
 const addressesSchema = z.object({
@@ -53,9 +53,9 @@ type Network = z.infer<typeof networksSchema>[number];
 
 const creations = new Turns();
 const subnetsOf = ({ IPAM }: Network): readonly string[] => (IPAM.Config ?? []).map(({ Subnet }) => Subnet);
-const plain = (record: Readonly<Record<string, string>> | undefined) => mapValues(record, unescaped);
+const unescapedValues = (record: Readonly<Record<string, string>> | undefined) => mapValues(record, unescaped);
 const labelsFor = (resource: Resource, placement: ProjectPlacement, kind: 'network' | 'volume', key: string) => ({
-  ...plain(resource.labels),
+  ...unescapedValues(resource.labels),
   [LABEL.project]: placement.name,
   [`com.docker.compose.${kind}`]: key,
   [RUN_LABEL.digest]: digestOf(resource),
@@ -69,8 +69,10 @@ function ownResources(model: ComposeModel, section: 'networks' | 'volumes'): rea
   return Object.entries(model[section] ?? {}).filter(([key, { external }]) => !external && used.includes(key));
 }
 
-const isWanted = (wanted: readonly [string, Resource][], found: Pick<Network, 'Name' | 'Labels'>): boolean =>
-  wanted.some(([, one]) => one.name === found.Name && digestOf(one) === found.Labels?.[RUN_LABEL.digest]);
+const isWanted = (wanted: readonly [string, Resource][], existing: Pick<Network, 'Name' | 'Labels'>): boolean =>
+  wanted.some(
+    ([, resource]) => resource.name === existing.Name && digestOf(resource) === existing.Labels?.[RUN_LABEL.digest],
+  );
 
 /**
  * Removes the networks and volumes with these labels, except those that `model` has unchanged. Returns those that are
@@ -88,19 +90,22 @@ export async function removeResources(
   ]);
   if (!networks.ok) return networks;
   if (!volumes.ok) return volumes;
-  const kept = networks.value.filter((one) => isWanted(ownResources(model, 'networks'), one));
+
+  const keptNetworks = networks.value.filter((resource) => isWanted(ownResources(model, 'networks'), resource));
   // Remove only local volumes, which merely point to a directory. With another driver, removal could delete data.
-  const spared = (volumes.value.Volumes ?? []).filter(
-    (one) => one.Driver !== 'local' || isWanted(ownResources(model, 'volumes'), one),
+  const keptVolumes = (volumes.value.Volumes ?? []).filter(
+    (resource) => resource.Driver !== 'local' || isWanted(ownResources(model, 'volumes'), resource),
   );
   const removed = await Promise.all([
-    ...networks.value.filter((one) => !kept.includes(one)).map(({ Id }) => removeNetwork(context, Id)),
+    ...networks.value
+      .filter((resource) => !keptNetworks.includes(resource))
+      .map(({ Id }) => removeNetwork(context, Id)),
     ...(volumes.value.Volumes ?? [])
-      .filter((one) => !spared.includes(one))
+      .filter((resource) => !keptVolumes.includes(resource))
       .map(({ Name }) => send(context, { method: 'DELETE', path: `/volumes/${Name}`, allow: [404, 409] })),
   ]);
-  const failed = removed.find((one) => !one.ok);
-  return failed?.ok === false ? failed : ok({ networks: kept, volumes: spared.map(({ Name }) => Name) });
+  const failed = removed.find((result) => !result.ok);
+  return failed?.ok === false ? failed : ok({ networks: keptNetworks, volumes: keptVolumes.map(({ Name }) => Name) });
 }
 
 /** As with `docker compose down`, a network stays while a container of somebody else is attached to it. */
@@ -114,12 +119,13 @@ export async function ensureResources(
   placement: ProjectPlacement,
   staying: StayingContainers = { kept: [], spared: undefined },
 ): Promise<Outcome<Addresses>> {
-  const left = await removeResources(context, { [LABEL.project]: placement.name }, model);
-  if (!left.ok) return left;
-  const volumes = ownResources(model, 'volumes').filter(([, { name = '' }]) => !left.value.volumes.includes(name));
-  for (const made of await Promise.all(volumes.map((one) => createVolume(context, placement, ...one)))) {
-    if (!made.ok) return made;
+  const remaining = await removeResources(context, { [LABEL.project]: placement.name }, model);
+  if (!remaining.ok) return remaining;
+  const volumes = ownResources(model, 'volumes').filter(([, { name = '' }]) => !remaining.value.volumes.includes(name));
+  for (const created of await Promise.all(volumes.map((resource) => createVolume(context, placement, ...resource)))) {
+    if (!created.ok) return created;
   }
+
   const directory = placement.isCopy ? placement.privateDirectory : projectDirectory(context, placement.target);
   const file = join(directory, ADDRESSES_FILE);
   await makeDirectory(directory);
@@ -127,10 +133,12 @@ export async function ensureResources(
     const earlier = await readStored(file, addressesSchema);
     const subnets: Record<string, string> = {};
     for (const [key, network] of ownResources(model, 'networks')) {
-      const found = left.value.networks.find(({ Name }) => Name === network.name);
-      const made = found ? ok(subnetsOf(found)) : await createNetwork(context, placement, key, network, earlier);
-      if (!made.ok) return made;
-      const subnet = made.value.find((one) => one.endsWith('/24'));
+      const existing = remaining.value.networks.find(({ Name }) => Name === network.name);
+      const created = existing
+        ? ok(subnetsOf(existing))
+        : await createNetwork(context, placement, key, network, earlier);
+      if (!created.ok) return created;
+      const subnet = created.value.find((candidate) => candidate.endsWith('/24'));
       if (getsSubnet(network) && subnet !== undefined) subnets[key] = subnet;
     }
     const numbers = numbersBeside(assignNumbers(Object.keys(model.services), earlier.numbers), subnets, staying);
@@ -140,10 +148,19 @@ export async function ensureResources(
 
 async function createVolume(context: WithEngine, placement: ProjectPlacement, key: string, volume: Resource) {
   const Labels = labelsFor(volume, placement, 'volume', key);
-  const body = { Name: volume.name, Driver: volume.driver ?? 'local', DriverOpts: plain(volume.driver_opts), Labels };
-  const made = await readJson(context, { method: 'POST', path: '/volumes/create', body }, z.object({ Labels: texts }));
+  const body = {
+    Name: volume.name,
+    Driver: volume.driver ?? 'local',
+    DriverOpts: unescapedValues(volume.driver_opts),
+    Labels,
+  };
+  const created = await readJson(
+    context,
+    { method: 'POST', path: '/volumes/create', body },
+    z.object({ Labels: labelsSchema }),
+  );
   // Check the label. If the name is taken, Docker returns the existing volume, which may hold other data.
-  if (!made.ok || made.value.Labels?.[RUN_LABEL.digest] === Labels[RUN_LABEL.digest]) return made;
+  if (!created.ok || created.value.Labels?.[RUN_LABEL.digest] === Labels[RUN_LABEL.digest]) return created;
   const remedy = `Remove the containers that docker ps -a --filter volume=${volume.name} lists, and then the volume.`;
   return refused(refusal('container-engine-refused', `Another volume is named ${volume.name}.`, { remedy }));
 }
@@ -168,22 +185,23 @@ async function createNetwork(
       Name: network.name,
       CheckDuplicate: true,
       Driver: network.driver ?? 'bridge',
-      Options: plain(network.driver_opts),
+      Options: unescapedValues(network.driver_opts),
       Internal: network['internal'],
       Attachable: network['attachable'],
       EnableIPv6: network['enable_ipv6'],
       IPAM: { Driver: ipam.driver ?? 'default', Options: ipam.options, Config: [...subnets.map(ipamOf), ...written] },
       Labels: labelsFor(network, placement, 'network', key),
     };
-    const made = await send(context, { method: 'POST', path: '/networks/create', body });
-    return made.ok ? ok(subnets) : made;
+    const created = await send(context, { method: 'POST', path: '/networks/create', body });
+    return created.ok ? ok(subnets) : created;
   };
+
   if (!getsSubnet(network)) return create([]);
   const candidates = await candidateSubnets(context, earlier.subnets[key]);
   if (!candidates.ok) return candidates;
   for (const subnet of candidates.value) {
-    const made = await create([subnet]);
-    if (made.ok || !/overlap/i.test(made.refusal.reason)) return made;
+    const created = await create([subnet]);
+    if (created.ok || !/overlap/i.test(created.refusal.reason)) return created;
   }
   const remedy = 'Remove unused networks with docker network prune, or widen default-address-pools in daemon.json.';
   return refused(refusal('container-engine-refused', `No subnet is free for the network ${key}.`, { remedy }));
@@ -193,7 +211,10 @@ async function createNetwork(
  * Lists the free subnets. A project that is down keeps its subnets, because its route may still lead to an address in
  * them.
  */
-async function candidateSubnets(context: ComposeContext, own: string | undefined): Promise<Outcome<readonly string[]>> {
+async function candidateSubnets(
+  context: ComposeContext,
+  previousSubnet: string | undefined,
+): Promise<Outcome<readonly string[]>> {
   const projects = dirname(projectDirectory(context, 'any'));
   const [networks, info, routes, reserved] = await Promise.all([
     readJson(context, { method: 'GET', path: '/networks' }, networksSchema),
@@ -207,13 +228,15 @@ async function candidateSubnets(context: ComposeContext, own: string | undefined
   ]);
   if (!networks.ok) return networks;
   if (!info.ok) return info;
-  const inEngine = networks.value.flatMap(subnetsOf);
+
+  const dockerSubnets = networks.value.flatMap(subnetsOf);
   const free = freeSubnets({
     pools: (info.value.DefaultAddressPools ?? []).map(({ Base }) => Base),
-    taken: [...inEngine, ...reserved.flatMap((one) => Object.values(one?.subnets ?? {}))],
-    foreign: routes.filter((route) => !inEngine.includes(route)),
+    taken: [...dockerSubnets, ...reserved.flatMap((addresses) => Object.values(addresses?.subnets ?? {}))],
+    foreign: routes.filter((route) => !dockerSubnets.includes(route)),
   });
-  const candidates = own === undefined || overlaps(own, [...inEngine, ...routes]) ? [] : [own];
+  const candidates =
+    previousSubnet === undefined || overlaps(previousSubnet, [...dockerSubnets, ...routes]) ? [] : [previousSubnet];
   for (const subnet of free) if (candidates.push(subnet) >= SUBNET_ATTEMPTS) break;
   return ok(candidates);
 }

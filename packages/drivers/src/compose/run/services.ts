@@ -1,4 +1,4 @@
-// What a model says about how its services run. Pure.
+// Reads from a Compose model how its services run: replicas, restart policies and dependencies. Pure.
 import type { ComposeModel, ModelService } from '../model.ts';
 
 /** The labels that only this part reads. */
@@ -16,7 +16,7 @@ export const RUN_LABEL = {
   successor: 'idunn.compose.successor',
 } as const;
 
-/** How long Docker lets a container stop that has no `stop_grace_period`. */
+/** How long Docker waits for a container to stop if its service has no `stop_grace_period`. */
 export const DEFAULT_GRACE_MS = 10_000;
 
 export interface RestartPolicy {
@@ -38,8 +38,10 @@ export const countOf = (service: ModelService): number => Number(service['scale'
 
 /** Reads a service's restart policy. As in Compose, `deploy.restart_policy` overrides `restart`. */
 export function policyOf(service: ModelService): RestartPolicy {
-  const ofDeploy = deployOf(service).restart_policy;
-  const [word, count] = ofDeploy ? [ofDeploy.condition ?? 'any', ofDeploy.max_attempts] : wordsOf(service.restart);
+  const deployPolicy = deployOf(service).restart_policy;
+  const [word, count] = deployPolicy
+    ? [deployPolicy.condition ?? 'any', deployPolicy.max_attempts]
+    : wordsOf(service.restart);
   if (word === undefined) return { when: 'unset', attempts: null };
   if (word === 'no' || word === 'none') return { when: 'no', attempts: null };
   return word === 'on-failure'
@@ -77,19 +79,19 @@ export function conditionsOf(model: ComposeModel, name: string): ReadonlyMap<str
 
 export const isDeclaredOneOff = (model: ComposeModel, name: string): boolean =>
   Object.values(model.services).some(
-    ({ depends_on: on }) => on?.[name]?.condition === 'service_completed_successfully',
+    ({ depends_on: dependencies }) => dependencies?.[name]?.condition === 'service_completed_successfully',
   );
 
-/** These names, and all that `next` leads to from them. */
+/** Returns `names` and every name that can be reached from them by following `next`. */
 export function closureOf(names: Iterable<string>, next: (name: string) => Iterable<string>): ReadonlySet<string> {
-  const found = new Set(names);
-  for (const name of found) for (const other of next(name)) found.add(other);
-  return found;
+  const reached = new Set(names);
+  for (const name of reached) for (const other of next(name)) reached.add(other);
+  return reached;
 }
 
 /** The service whose container has the network that this one uses. */
 export function networkOwnerOf(model: ComposeModel, name: string): string {
-  const joined = (one: string) => /^service:(.+)/.exec(model.services[one]?.network_mode ?? '')?.slice(1) ?? [];
+  const joined = (service: string) => /^service:(.+)/.exec(model.services[service]?.network_mode ?? '')?.slice(1) ?? [];
   return [...closureOf([name], joined)].at(-1) ?? name;
 }
 

@@ -5,7 +5,7 @@ import { constants } from 'node:os';
 /** The number of `rt_sigtimedwait`. While a thread waits in it, as in tini, its signals do not show as blocked. */
 const SIGTIMEDWAIT = ({ x64: '128', arm64: '137' } as Readonly<Record<string, string>>)[process.arch];
 /** How often a process is checked, because one check may catch a thread between two waits. */
-const LOOKS = 3;
+const CHECKS = 3;
 
 /** `null` for a signal that has no plain name or number. */
 function signalNumber(name: string): number | null {
@@ -29,11 +29,11 @@ export async function hasHandler(pid: number, name: string): Promise<boolean> {
 export async function isDeafTo(pid: number, name: string): Promise<boolean> {
   if (SIGTIMEDWAIT === undefined) return false;
   try {
-    for (let look = 0; look < LOOKS; look++) {
+    for (let check = 0; check < CHECKS; check++) {
       if (await hasHandler(pid, name)) return false;
       for (const thread of await readdir(`/proc/${pid}/task`)) {
-        const [call] = (await readFile(`/proc/${pid}/task/${thread}/syscall`, 'utf8')).split(/\s/);
-        if (call === SIGTIMEDWAIT || call === 'running') return false;
+        const [syscall] = (await readFile(`/proc/${pid}/task/${thread}/syscall`, 'utf8')).split(/\s/);
+        if (syscall === SIGTIMEDWAIT || syscall === 'running') return false;
       }
     }
     return true;

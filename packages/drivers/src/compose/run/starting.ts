@@ -1,4 +1,4 @@
-// What one start knows about its containers, and what it does about each.
+// Tracks each container while its project starts: checks its health, and decides whether to restart it after an exit.
 import { constants } from 'node:os';
 import { type Outcome, ok } from '@idunn/kernel';
 import { noteKill } from '@idunn/kernel/helper';
@@ -54,7 +54,7 @@ export class StartingContainer {
   /** The start time of the run that the fields below describe. */
   #runAtMs = Number.NaN;
   #exit: { readonly verdict: ReturnType<typeof afterExit>; readonly restartAtMs: number } | null = null;
-  #check: { state: 'idle' | 'running' | 'passed'; dueMs: number; hasFailed: boolean } = idle();
+  #check: { state: 'idle' | 'running' | 'passed'; dueMs: number; hasFailed: boolean } = idleCheck();
   #listens = false;
 
   constructor(context: ComposeContext, placement: ProjectPlacement, service: ServiceOutline, signal: AbortSignal) {
@@ -92,14 +92,16 @@ export class StartingContainer {
     return isRunning && (health === null || health.status === 'healthy' || this.#check.state === 'passed');
   }
 
-  async look(container: ProjectContainer, around: ServiceStartContext): Promise<Outcome<ContainerFinding>> {
+  async look(container: ProjectContainer, startContext: ServiceStartContext): Promise<Outcome<ContainerFinding>> {
     if (container.startedAtMs !== this.#runAtMs) {
-      [this.#runAtMs, this.#exit, this.#check, this.#listens] = [container.startedAtMs, null, idle(), false];
+      [this.#runAtMs, this.#exit, this.#check, this.#listens] = [container.startedAtMs, null, idleCheck(), false];
     }
-    return container.isRunning ? ok(await this.#running(container, around)) : this.#exited(container, around);
+    return container.isRunning
+      ? ok(await this.#running(container, startContext))
+      : this.#exited(container, startContext);
   }
 
-  async #running(container: ProjectContainer, around: ServiceStartContext): Promise<ContainerFinding> {
+  async #running(container: ProjectContainer, startContext: ServiceStartContext): Promise<ContainerFinding> {
     const { health, pid } = container;
     this.#listens ||= await listensOutward(pid);
     const isHealthy = this.isHealthy(container);
@@ -109,7 +111,7 @@ export class StartingContainer {
       return { standing: 'failed', text: `fails its health check${health.output && `: ${health.output.trim()}`}` };
     }
     const text = awaitedOf(this.#service, {
-      ...around,
+      ...startContext,
       ageMs: this.#ageMs(container),
       health: health === null ? 'none' : isHealthy ? 'passed' : 'pending',
       listens: this.#listens,
@@ -142,6 +144,7 @@ export class StartingContainer {
   ): Promise<Outcome<ContainerFinding>> {
     const nowMs = this.#context.clock.monotonicMs();
     if (this.#exit === null) {
+      // An exit does not count as a crash while a container that this one may need is still starting.
       if (others !== 'coming') this.#crashesAtMs.push(nowMs);
       const [restarts, crashes] = [this.#restarts, this.#crashesAtMs.length];
       const crashingMs = nowMs - (this.#crashesAtMs[0] ?? nowMs);
@@ -155,6 +158,7 @@ export class StartingContainer {
       });
       this.#exit = { verdict, restartAtMs: nowMs + backOffMs(restarts, RESTART_MS.first, RESTART_MS.longest) };
     }
+
     const { verdict, restartAtMs } = this.#exit;
     if (verdict === 'completed') return ok({ standing: 'completed', text: null });
     if (container.wasOutOfMemory) noteKill('explained');
@@ -164,8 +168,7 @@ export class StartingContainer {
       this.#restarts++;
       this.#exit = { verdict, restartAtMs: nowMs + RESTART_MS.longest };
       const started = await restartContainer(this.#context, this.#placement, this.#service, container.id);
-      // Tolerate the failure if the service joins another container's namespace, because that one may be down right
-      // now.
+      // Tolerate the failure if the service joins the namespace of another container, which may be down right now.
       if (!started.ok && this.#service.joins.length === 0) return started;
     }
     return ok({ standing: 'started', text });
@@ -176,4 +179,4 @@ export class StartingContainer {
   }
 }
 
-const idle = () => ({ state: 'idle' as const, dueMs: 0, hasFailed: false });
+const idleCheck = () => ({ state: 'idle' as const, dueMs: 0, hasFailed: false });

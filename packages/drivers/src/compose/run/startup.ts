@@ -1,4 +1,4 @@
-// Starts a project's missing containers in Compose's order, and sees them through until all is up.
+// Starts a project's missing containers in Compose's order, and watches them until the project is up or has failed.
 
 import { projectOf } from '@idunn/config';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
@@ -17,7 +17,7 @@ import { type DataLedger, updateLedger, withOneOffs } from './stored.ts';
 import { type ContainerAddress, findAddress } from './website.ts';
 
 /** The bounds of the polling interval. It is a fiftieth of the time since the last container was started. */
-const LOOK_MS = { shortest: 15, longest: 250 } as const;
+const POLL_MS = { shortest: 15, longest: 250 } as const;
 /** How long a reading of the containers is reused if no event has come since. */
 const READ_AGAIN_MS = 1_000;
 /** No start takes longer, whatever the caller's deadline. */
@@ -25,7 +25,7 @@ const START_LIMIT_MS = 6 * 3_600_000;
 /** How much of a failed container's log is kept and quoted. A presence report carries at most 1,000 characters. */
 const LINES = { kept: 40, quoted: 8, quotedCharacters: 700 } as const;
 /** The states of a service during a start, from the worst to the best. */
-const STANDINGS: readonly ServiceProgress[] = ['failed', 'unstarted', 'started', 'healthy', 'completed'];
+const PROGRESS_ORDER: readonly ServiceProgress[] = ['failed', 'unstarted', 'started', 'healthy', 'completed'];
 
 const skippedWarning = (names: readonly string[]): string =>
   `Idunn did not run ${names.join(', ')}, because a later commit has migrated the data. ` +
@@ -70,7 +70,7 @@ export class Startup {
     this.#given = given;
     this.#services = outlineOf(project);
     const isSkipped = ({ name, isOneOff, isLender, policy, program }: ServiceOutline): boolean => {
-      const hasCompleted = policy.when !== 'always' && ledger.oneOffs.some((one) => one.program === program);
+      const hasCompleted = policy.when !== 'always' && ledger.oneOffs.some((oneOff) => oneOff.program === program);
       return !orders.runsOneOffs && !isLender && !kept.has(name) && (isOneOff || hasCompleted);
     };
     this.#skipped = new Set(this.#services.filter(isSkipped).map(({ name }) => name));
@@ -79,16 +79,20 @@ export class Startup {
   async run(): Promise<Outcome<StartedProject>> {
     const [{ clock }, { project, feed, signal, orders }] = [this.#context, this.#given];
     const untilMs = clock.monotonicMs() + START_LIMIT_MS;
-    let [launchedAtMs, told] = [clock.monotonicMs(), ''];
+    let [launchedAtMs, lastProgress] = [clock.monotonicMs(), ''];
     for (let ageMs = 0; !signal.aborted && clock.monotonicMs() < untilMs; ) {
       const containers = await feed.containers(ageMs);
       if (!containers.ok) return containers;
       const spared = containers.value.find(({ id }) => id === this.#given.spared);
-      const looked = await this.#look(containers.value.filter((one) => one !== spared));
+      const looked = await this.#look(containers.value.filter((container) => container !== spared));
       if (!looked.ok) return looked;
-      const failed = this.#services.find((one) => this.#standingOf(one.name) === 'failed' && this.#isRequired(one));
+      const failed = this.#services.find(
+        (service) => this.#standingOf(service.name) === 'failed' && this.#isRequired(service),
+      );
       if (failed !== undefined) return this.#failure(this.#causeOf(failed));
+
       const wave = nextWave(this.#services, (name) => this.#standingOf(name));
+      // After a launch, the next round must read the containers afresh.
       ageMs = wave.length > 0 ? 0 : READ_AGAIN_MS;
       if (wave.length > 0) {
         const started = await this.#launchBeside(spared, wave);
@@ -99,9 +103,9 @@ export class Startup {
       const awaited = this.#awaited();
       if (awaited === undefined) return ok(await this.#conclude(looked.value));
       const text = `${awaited.name} ${this.#findings.get(awaited.name)?.text ?? 'is not up yet'}`;
-      if (text !== told) orders.progress?.({ step: 'start', text: project.redact(text) });
-      told = text;
-      const pauseMs = Math.min(LOOK_MS.longest, Math.max(LOOK_MS.shortest, (clock.monotonicMs() - launchedAtMs) / 50));
+      if (text !== lastProgress) orders.progress?.({ step: 'start', text: project.redact(text) });
+      lastProgress = text;
+      const pauseMs = Math.min(POLL_MS.longest, Math.max(POLL_MS.shortest, (clock.monotonicMs() - launchedAtMs) / 50));
       await feed.changeWithin(pauseMs, signal);
     }
     const awaited = this.#awaited();
@@ -119,8 +123,8 @@ export class Startup {
   }
 
   /**
-   * Starts these services. If that fails during a restart, they are tried one by one. The restart then goes on without
-   * any container but the website that Docker cannot start, as when a device is gone after a reboot (I9).
+   * Starts these services. If that fails during a restart, they are tried one by one. The restart then leaves out each
+   * container that Docker cannot start, as when a device is gone after a reboot (I9). Only the website must start.
    */
   async #launch(names: readonly string[], doubled: string | undefined): Promise<Outcome<unknown>> {
     const { project, orders, signal } = this.#given;
@@ -131,6 +135,7 @@ export class Startup {
     const isRestart = !orders.isDeployment && !project.placement.isCopy;
     if (started.ok || started.refusal.code !== 'compose-container-failed' || !isRestart || signal.aborted)
       return started;
+
     const [name = '', ...others] = names;
     if (others.length > 0) {
       const first = await this.#launch([name], doubled);
@@ -168,6 +173,7 @@ export class Startup {
     return this.#waitingFor(service).length > 0 || ledger.failing?.includes(service.name) === false;
   }
 
+  /** Whether to keep waiting for a service. One that failed before is awaited only if required, or the website. */
   #isAwaited(service: ServiceOutline): boolean {
     const { standing, text = null } = this.#findings.get(service.name) ?? {};
     if (standing === undefined || (standing === 'failed' && !service.isWebsite) || text === null) return false;
@@ -177,79 +183,83 @@ export class Startup {
 
   /** The first service that the start still waits for. */
   #awaited(): ServiceOutline | undefined {
-    const isHolding = ({ name }: ServiceOutline): boolean =>
+    const isBlocking = ({ name }: ServiceOutline): boolean =>
       ['started', 'healthy'].includes(this.#standingOf(name)) && this.#holdsUp(name);
-    return this.#services.find((one) => this.#isAwaited(one)) ?? this.#services.find(isHolding);
+    return this.#services.find((service) => this.#isAwaited(service)) ?? this.#services.find(isBlocking);
   }
 
+  /** Whether an unstarted service depends on this one. */
   #holdsUp(name: string): boolean {
     return this.#services.some(
-      (one) => Object.hasOwn(one.conditions, name) && this.#standingOf(one.name) === 'unstarted',
+      (dependant) => Object.hasOwn(dependant.conditions, name) && this.#standingOf(dependant.name) === 'unstarted',
     );
   }
 
-  async #look(all: readonly ProjectContainer[]): Promise<Outcome<readonly ProjectContainer[]>> {
+  /** Updates the finding of each kept or launched service. A service gets the finding of its worst container. */
+  async #look(containers: readonly ProjectContainer[]): Promise<Outcome<readonly ProjectContainer[]>> {
     const { kept, ledger, orders, project, signal } = this.#given;
     let website: readonly [string, Finding] | null = null;
     for (const service of this.#services.filter(({ name }) => kept.has(name) || this.#launched.has(name))) {
       const findings: Finding[] = [];
-      for (const container of all.filter((one) => one.service === service.name)) {
+      for (const container of containers.filter((one) => one.service === service.name)) {
         const starting =
           this.#starting.get(container.id) ?? new StartingContainer(this.#context, project.placement, service, signal);
         this.#starting.set(container.id, starting);
         this.#findings.set(service.name, { standing: 'started', text: null, container });
         const looked = await starting.look(container, {
-          others: this.#othersOf(service, all),
+          others: this.#othersOf(service, containers),
           wasSteadyOnCopy: orders.steadyOnCopy?.includes(service.name) === true,
           isRequired: this.#isRequired(service),
-          hasCompletedBefore: ledger.oneOffs.some((one) => one.service === service.name),
+          hasCompletedBefore: ledger.oneOffs.some((oneOff) => oneOff.service === service.name),
         });
         if (!looked.ok) return looked;
         findings.push({ ...looked.value, container });
-        await this.#rejoin(service, container, all);
+        await this.#rejoin(service, container, containers);
       }
-      const rank = ({ standing, text }: Finding): number => 2 * STANDINGS.indexOf(standing) + Number(text === null);
+
+      const rank = ({ standing, text }: Finding): number =>
+        2 * PROGRESS_ORDER.indexOf(standing) + Number(text === null);
       const [worst = { standing: 'failed', text: 'has no container' } as const] = findings.toSorted(
         (one, other) => rank(one) - rank(other),
       );
       this.#findings.set(service.name, worst);
       if (service.isWebsite) website = [service.name, worst];
     }
-    if (website !== null) this.#findings.set(website[0], await this.#lookAtWebsite(website[1], all));
-    return ok(all);
+    if (website !== null) this.#findings.set(website[0], await this.#lookAtWebsite(website[1], containers));
+    return ok(containers);
   }
 
   /** A container that is restarted has new namespaces, so one that joined the old ones must start again too. */
   async #rejoin(
     { joins }: ServiceOutline,
     container: ProjectContainer,
-    all: readonly ProjectContainer[],
+    containers: readonly ProjectContainer[],
   ): Promise<void> {
-    const isLeftBehind = all.some(
-      (one) => joins.includes(one.service) && one.isRunning && one.startedAtMs > container.startedAtMs,
+    const isLeftBehind = containers.some(
+      (other) => joins.includes(other.service) && other.isRunning && other.startedAtMs > container.startedAtMs,
     );
     if (isLeftBehind && container.isRunning) await stopContainer(this.#context, container, DEFAULT_GRACE_MS);
   }
 
   /** The state of the containers that a service may need. Two containers that both crash must not excuse each other. */
-  #othersOf(service: ServiceOutline, all: readonly ProjectContainer[]): 'none' | 'up' | 'coming' {
-    const others = all.filter((one) => {
-      const need = needOf(this.#services, service, one.service);
-      const isCrashing = this.#starting.get(one.id)?.isCrashing === true;
-      return this.#launched.has(one.service) && (need === 'likely' || (need === 'possible' && !isCrashing));
+  #othersOf(service: ServiceOutline, containers: readonly ProjectContainer[]): 'none' | 'up' | 'coming' {
+    const others = containers.filter((other) => {
+      const need = needOf(this.#services, service, other.service);
+      const isCrashing = this.#starting.get(other.id)?.isCrashing === true;
+      return this.#launched.has(other.service) && (need === 'likely' || (need === 'possible' && !isCrashing));
     });
     if (others.length === 0) return 'none';
-    return others.some((one) => this.#starting.get(one.id)?.isComingUp(one) ?? one.isRunning) ? 'coming' : 'up';
+    return others.some((other) => this.#starting.get(other.id)?.isComingUp(other) ?? other.isRunning) ? 'coming' : 'up';
   }
 
   /** Finds the service to blame. An app often fails because its database has, and only the database's log says why. */
   #causeOf(service: ServiceOutline): ServiceOutline {
     const isCause = ({ name }: ServiceOutline): boolean => {
       const { standing, container } = this.#findings.get(name) ?? {};
-      const isNew =
+      const isUnexpected =
         this.#given.ledger.failing?.includes(name) !== true && !this.#given.orders.tolerated?.includes(name);
       return (
-        isNew &&
+        isUnexpected &&
         standing === 'failed' &&
         container?.isRunning === false &&
         needOf(this.#services, service, name) === 'likely'
@@ -258,7 +268,7 @@ export class Startup {
     return this.#services.find(isCause) ?? service;
   }
 
-  async #lookAtWebsite(finding: Finding, all: readonly ProjectContainer[]): Promise<Finding> {
+  async #lookAtWebsite(finding: Finding, containers: readonly ProjectContainer[]): Promise<Finding> {
     const [{ clock }, { project, orders }] = [this.#context, this.#given];
     const website = projectOf(project.launch)?.website;
     if (!website || finding.container?.isRunning !== true) {
@@ -266,16 +276,18 @@ export class Startup {
       return finding;
     }
     if (this.#website?.pid === finding.container.pid) return finding;
-    const { kind, address, text } = await findAddress(this.#context, project, all, website);
+
+    const { kind, address, text } = await findAddress(this.#context, project, containers, website);
     this.#loopbackSinceMs = kind === 'loopback-only' ? (this.#loopbackSinceMs ?? clock.monotonicMs()) : null;
     if (this.#loopbackSinceMs !== null) {
       const isFinal = clock.monotonicMs() - this.#loopbackSinceMs >= START_LIMITS.loopbackMs;
       return { ...finding, standing: isFinal ? 'failed' : 'started', text: `${text}. It must listen on 0.0.0.0` };
     }
+
     // Probe the website last. If it is a proxy, it may hang while its app is down, which would delay that app's start.
-    const isPending = (one: ServiceOutline): boolean =>
-      this.#standingOf(one.name) === 'unstarted' || this.#isAwaited(one);
-    if (this.#services.some((one) => !one.isWebsite && isPending(one))) {
+    const isPending = (service: ServiceOutline): boolean =>
+      this.#standingOf(service.name) === 'unstarted' || this.#isAwaited(service);
+    if (this.#services.some((service) => !service.isWebsite && isPending(service))) {
       this.#website = null;
       return finding;
     }
@@ -298,21 +310,25 @@ export class Startup {
       standing === 'failed' ? redact(`The container ${name} ${text}. The project runs without it.`) : [],
     );
     if (orders.isDeployment && this.#skipped.size > 0) warnings.push(skippedWarning([...this.#skipped]));
+
     if (!placement.isCopy) {
       for (const warning of warnings) this.#context.warn(warning, target);
       // A service that still runs is not a one-off, even if it once exited by itself.
-      const running = this.#services.filter((one) => this.#launched.has(one.name) && !completed.includes(one));
+      const running = this.#services.filter(
+        (service) => this.#launched.has(service.name) && !completed.includes(service),
+      );
       await updateLedger(placement, (ledger) => ({
         ...withOneOffs(
           {
             ...ledger,
-            oneOffs: ledger.oneOffs.filter((one) => !running.some(({ program }) => program === one.program)),
+            oneOffs: ledger.oneOffs.filter((oneOff) => !running.some(({ program }) => program === oneOff.program)),
           },
           completed.map(({ name, program }) => ({ service: name, program })),
         ),
         failing: failing.map(({ name }) => name),
       }));
     }
+
     const steady = [...this.#launched].filter((name) =>
       containers.every(({ service, id }) => service !== name || this.#starting.get(id)?.isSteady === true),
     );

@@ -36,34 +36,42 @@ export interface PortFacts {
 }
 
 function likeliest(ports: readonly number[]): number | undefined {
+  // The usual ports come first, then other ports by number, and TLS ports last.
   const rank = (port: number): number =>
     USUAL_PORTS.includes(port) ? USUAL_PORTS.indexOf(port) - USUAL_PORTS.length : TLS_PORTS.has(port) ? 65_536 : port;
   return ports.toSorted((one, other) => rank(one) - rank(other))[0];
 }
 
 /** The website's port: the named one, else one of `EXPOSE`, else one on which the container is seen to listen. Pure. */
-export function choosePort({ named, exposed, listeners, ageMs }: PortFacts): number | null {
-  if (named !== null) return named;
-  const open = listeners.filter(({ isLoopback }) => !isLoopback).map(({ port }) => port);
+export function choosePort({ named: namedPort, exposed, listeners, ageMs }: PortFacts): number | null {
+  if (namedPort !== null) return namedPort;
+  const reachable = listeners.filter(({ isLoopback }) => !isLoopback).map(({ port }) => port);
   const declared = likeliest(exposed);
-  if (declared !== undefined && (open.includes(declared) || ageMs < EXPOSED_FIRST_MS)) return declared;
-  const any = likeliest(listeners.map(({ port }) => port));
-  return likeliest(open.filter((port) => exposed.includes(port))) ?? likeliest(open) ?? any ?? declared ?? null;
+  if (declared !== undefined && (reachable.includes(declared) || ageMs < EXPOSED_FIRST_MS)) return declared;
+  const anyListening = likeliest(listeners.map(({ port }) => port));
+  // Prefer a reachable port, above all an exposed one. Otherwise fall back to a loopback port, then to `EXPOSE`.
+  return (
+    likeliest(reachable.filter((port) => exposed.includes(port))) ??
+    likeliest(reachable) ??
+    anyListening ??
+    declared ??
+    null
+  );
 }
 
 /** Describes whether the container listens at the address. Pure. */
 export function findingOf(address: ContainerAddress | null, listeners: readonly ListeningPort[]): AddressFinding {
-  const own = listeners.filter(({ port }) => port === address?.port);
+  const onPort = listeners.filter(({ port }) => port === address?.port);
   if (address === null) return { kind: 'waiting', address, text: 'listens on no TCP port' };
   const { host, port } = address;
-  if (own.some(({ isLoopback }) => !isLoopback || host === '127.0.0.1')) {
+  if (onPort.some(({ isLoopback }) => !isLoopback || host === '127.0.0.1')) {
     return { kind: 'listening', address, text: `listens on port ${port}` };
   }
-  if (own.length > 0) {
+  if (onPort.length > 0) {
     const text = `listens on port ${port} only at 127.0.0.1, which nothing outside its container can reach`;
     return { kind: 'loopback-only', address, text };
   }
-  const others = host === '127.0.0.1' ? [] : [...new Set(listeners.map((one) => one.port))];
+  const others = host === '127.0.0.1' ? [] : [...new Set(listeners.map((listener) => listener.port))];
   const instead = others.length === 0 ? '' : `, only on ${others.join(', ')}`;
   return { kind: 'waiting', address, text: `does not listen on port ${port}${instead}` };
 }
@@ -88,7 +96,7 @@ export async function findAddress(
   { clock }: Pick<ComposeContext, 'clock'>,
   project: Pick<RunnableProject, 'model' | 'images'>,
   containers: readonly ProjectContainer[],
-  { service, port: named }: { readonly service: string; readonly port: number | null },
+  { service, port: namedPort }: { readonly service: string; readonly port: number | null },
 ): Promise<AddressFinding> {
   const container = containers.find((one) => one.service === service);
   const host = hostOf(project, containers, service);
@@ -97,7 +105,7 @@ export async function findAddress(
   const { pid, startedAtMs } = container;
   const listeners = await listenersOf(pid);
   const exposed = project.images[service]?.ports ?? [];
-  const port = choosePort({ named, exposed, listeners, ageMs: clock.wallMs() - startedAtMs });
+  const port = choosePort({ named: namedPort, exposed, listeners, ageMs: clock.wallMs() - startedAtMs });
   return findingOf(port === null ? null : { host, port, pid }, listeners);
 }
 

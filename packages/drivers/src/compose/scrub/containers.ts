@@ -1,4 +1,4 @@
-// The containers of a copy while it is scrubbed or loaded. Each function throws with the reason of a failure.
+// Controls a copy's containers while its data is scrubbed or loaded. Each function throws on failure.
 import { pause } from '@idunn/kernel';
 import type { ComposeContext } from '../context.ts';
 import { orThrow } from '../data/base-backup.ts';
@@ -20,22 +20,24 @@ export interface RunningCopy {
   readonly signal: AbortSignal;
 }
 
-async function running({ context, project }: RunningCopy, service: string): Promise<ProjectContainer> {
-  const found = orThrow(await containersOf(context, project.placement.name)).find((one) => one.service === service);
-  if (found?.isRunning) return found;
+async function requireRunning({ context, project }: RunningCopy, service: string): Promise<ProjectContainer> {
+  const container = orThrow(await containersOf(context, project.placement.name)).find(
+    (candidate) => candidate.service === service,
+  );
+  if (container?.isRunning) return container;
   if (project.model.services[service] === undefined) throw new Error(`production has no container ${service}`);
-  if (found === undefined)
+  if (container === undefined)
     throw new Error(
       `${service} was left out of the copy, as when memory is short. Name it in the website’s depends_on`,
     );
-  const lines = await lastLines(context, found, QUOTED_LINES, project.redact);
+  const lines = await lastLines(context, container, QUOTED_LINES, project.redact);
   throw new Error([`${service} has ended on the copy`, ...lines].join('\n  | '));
 }
 
 export const inside =
   (copy: RunningCopy, service: string): RunInContainer =>
   async (argv, options = {}) =>
-    runIn(copy.context, (await running(copy, service)).id, argv, options, copy.signal);
+    runIn(copy.context, (await requireRunning(copy, service)).id, argv, options, copy.signal);
 
 /**
  * Waits until a server is ready. While an image's init scripts run, its server answers on its socket, but does not
@@ -46,7 +48,7 @@ export async function untilAnswering(copy: RunningCopy, server: CopiedServer): P
   let failure: unknown = new Error(`${service} does not listen on the copy`);
   for (const untilMs = clock.monotonicMs() + SERVER_WAIT.limitMs; clock.monotonicMs() < untilMs; ) {
     copy.signal.throwIfAborted();
-    if (await listensOutward((await running(copy, service)).pid)) {
+    if (await listensOutward((await requireRunning(copy, service)).pid)) {
       try {
         await runSql(inside(copy, service), server, 'SELECT 1');
         return;
@@ -59,15 +61,15 @@ export async function untilAnswering(copy: RunningCopy, server: CopiedServer): P
   throw failure;
 }
 
-/** Stops the containers in good order, so that their files hold all that they have written. */
+/** Stops the containers gracefully, so that all their writes reach their files. */
 export async function stopAll({ context, project }: RunningCopy): Promise<void> {
-  const all = orThrow(await containersOf(context, project.placement.name));
-  await Promise.all(all.map(async (container) => orThrow(await stopContainer(context, container, STOP_MS))));
+  const containers = orThrow(await containersOf(context, project.placement.name));
+  await Promise.all(containers.map(async (container) => orThrow(await stopContainer(context, container, STOP_MS))));
 }
 
 /** Kills the other containers. After a graceful stop, a program might write back data that it read before the scrub. */
 export async function killExcept({ context, project }: RunningCopy, services: readonly string[]): Promise<void> {
-  const all = orThrow(await containersOf(context, project.placement.name));
-  const others = all.filter(({ service }) => !services.includes(service));
+  const containers = orThrow(await containersOf(context, project.placement.name));
+  const others = containers.filter(({ service }) => !services.includes(service));
   orThrow(await removeContainers(context, project.placement, others, 0));
 }

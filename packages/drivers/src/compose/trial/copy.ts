@@ -11,10 +11,10 @@ import { removeResources } from '../run/resources.ts';
 import { removeContainers } from '../run/stop.ts';
 
 /**
- * When a copy is kept, so that the next rehearsal writes only what differs. That is worth the space for large data, if
- * the disk has several times as much free.
+ * A copy is kept if it has at least `leastBytes`, and the disk has `freeTimes` its size free. The next rehearsal then
+ * writes only what differs.
  */
-const KEPT = { leastBytes: 64 * 1_024 ** 2, freeTimes: 4 } as const;
+const KEEP_THRESHOLD = { leastBytes: 64 * 1_024 ** 2, freeTimes: 4 } as const;
 
 export interface IsolatedCopy {
   readonly context: ComposeContext;
@@ -35,15 +35,20 @@ const SWEEP = '';
 const turnsOf = (context: ComposeContext): Map<string, Promise<void>> =>
   turns.get(context) ?? turns.set(context, new Map()).get(context) ?? new Map();
 
-function takeTurn(context: ComposeContext, name: string, until: (before: Promise<unknown>) => Promise<void>): void {
-  const all = turnsOf(context);
-  const before = Promise.all(
-    [...all].flatMap(([other, end]) => (name === SWEEP || [SWEEP, name].includes(other) ? end : [])),
+function takeTurn(
+  context: ComposeContext,
+  name: string,
+  work: (earlierTurns: Promise<unknown>) => Promise<void>,
+): void {
+  const pendingTurns = turnsOf(context);
+  // The sweep waits for every turn. Any other turn waits for the sweep, and for the last use of the same copy.
+  const earlierTurns = Promise.all(
+    [...pendingTurns].flatMap(([other, end]) => (name === SWEEP || [SWEEP, name].includes(other) ? end : [])),
   );
-  const turn = until(before)
+  const turn = work(earlierTurns)
     .catch((error: unknown) => context.warn(`A copy of a project was not removed: ${messageOf(error)}`))
-    .finally(() => all.get(name) === turn && all.delete(name));
-  all.set(name, turn);
+    .finally(() => pendingTurns.get(name) === turn && pendingTurns.delete(name));
+  pendingTurns.set(name, turn);
 }
 
 const copiesDirectory = (context: ComposeContext, target: string): string =>
@@ -64,8 +69,8 @@ export function onCopy<T>(
   const copy: IsolatedCopy = { context, placement, standIns: join(directory, 'stand-ins'), bytes: 0 };
   const leaveQueue = backgroundWork.getStore()?.enterQueue();
   return new Promise((resolve) => {
-    takeTurn(context, placement.name, async (before) => {
-      await before;
+    takeTurn(context, placement.name, async (earlierTurns) => {
+      await earlierTurns;
       leaveQueue?.();
       const result = makeDirectory(directory).then(() => work(copy));
       await result.catch(() => undefined);
@@ -76,17 +81,17 @@ export function onCopy<T>(
 }
 
 /** Kills and removes the copy with this project name, or every copy of the fleet. */
-async function removeFromEngine(context: ComposeContext, project?: string): Promise<Outcome<unknown>> {
+async function removeFromDocker(context: ComposeContext, project?: string): Promise<Outcome<unknown>> {
   const labels = { [LABEL.fleet]: context.fleet, [LABEL.copy]: 'true', ...(project && { [LABEL.project]: project }) };
-  const found = await containersWith(context, labels);
-  if (!found.ok) return found;
-  const removed = await removeContainers(context, { target: '', isCopy: true }, found.value, 0);
+  const containers = await containersWith(context, labels);
+  if (!containers.ok) return containers;
+  const removed = await removeContainers(context, { target: '', isCopy: true }, containers.value, 0);
   return removed.ok ? removeResources(context, labels) : removed;
 }
 
 /** Removes the containers and the stand-ins, so that the next start finds neither. */
 export async function clearCopy({ context, placement, standIns }: IsolatedCopy): Promise<Outcome<'cleared'>> {
-  const removed = await removeFromEngine(context, placement.name);
+  const removed = await removeFromDocker(context, placement.name);
   if (!removed.ok) return removed;
   await removeTree(standIns);
   return ok('cleared');
@@ -96,15 +101,16 @@ async function removeCopy(copy: IsolatedCopy, directory: string): Promise<void> 
   const cleared = await clearCopy(copy);
   await removeTree(copy.placement.privateDirectory);
   if (!cleared.ok) throw new Error(`${cleared.refusal.reason} The next rehearsal removes it.`);
-  const isKept = copy.bytes >= KEPT.leastBytes && (await freeBytesAt(directory)) >= KEPT.freeTimes * copy.bytes;
+  const isKept =
+    copy.bytes >= KEEP_THRESHOLD.leastBytes && (await freeBytesAt(directory)) >= KEEP_THRESHOLD.freeTimes * copy.bytes;
   if (!isKept) await removeTree(directory);
 }
 
 /** Removes the copies that an earlier daemon left. No rehearsal begins before that has ended. */
 export function removeLeftoverCopies(context: ComposeContext): void {
-  takeTurn(context, SWEEP, async (before) => {
-    await before;
-    const removed = await removeFromEngine(context);
+  takeTurn(context, SWEEP, async (earlierTurns) => {
+    await earlierTurns;
+    const removed = await removeFromDocker(context);
     if (!removed.ok) throw new Error(`${removed.refusal.reason} The next rehearsal removes it.`);
     for (const target of await namesIn(dirname(projectDirectory(context, 'any')))) {
       await removeTree(copiesDirectory(context, target));

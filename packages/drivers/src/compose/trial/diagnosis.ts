@@ -36,24 +36,28 @@ function clauseOf({ refusal: { reason }, lateMs }: FailedStart): string {
 /** The containers that have failed, the likeliest cause first. Pure. */
 export function suspectsOf(
   model: ComposeModel,
-  all: readonly ProjectContainer[],
+  containers: readonly ProjectContainer[],
   start: FailedStart,
 ): readonly Suspect[] {
-  const { service: named, exitCode } = Object(start.refusal.detail) as { service?: string; exitCode?: number | null };
-  const suspects = [...Map.groupBy(all, ({ service }) => service)].flatMap(([service, own]): Suspect[] => {
-    const crashed = own.find((one) => !one.isRunning && one.exitCode !== 0);
-    const container = crashed ?? (service === named ? own[0] : undefined);
+  const { service: failedService, exitCode } = Object(start.refusal.detail) as {
+    service?: string;
+    exitCode?: number | null;
+  };
+  const suspects = [...Map.groupBy(containers, ({ service }) => service)].flatMap(([service, replicas]): Suspect[] => {
+    const crashed = replicas.find((replica) => !replica.isRunning && replica.exitCode !== 0);
+    const container = crashed ?? (service === failedService ? replicas[0] : undefined);
     if (container === undefined) return [];
-    if (service !== named) return [{ container, kind: 'ended', because: `${service} ${describeExit(container)}` }];
+    if (service !== failedService)
+      return [{ container, kind: 'ended', because: `${service} ${describeExit(container)}` }];
     return [{ container, kind: typeof exitCode === 'number' ? 'ended' : 'late', because: clauseOf(start) }];
   });
   // Another container is blamed only if the deployment changed it, or if the one that failed the start needs it.
-  const needed = withDependencies(model, named === undefined ? [] : [named]);
+  const needed = withDependencies(model, failedService === undefined ? [] : [failedService]);
   const rank = ({ container: { service } }: Suspect): number => {
     const isChanged = start.changed.includes(service);
-    if (service === named) return 0;
+    if (service === failedService) return 0;
     if (needed.has(service)) return withDependencies(model, [service]).size - needed.size;
-    return isChanged && named === start.website ? -1 : 1;
+    return isChanged && failedService === start.website ? -1 : 1;
   };
   return suspects.toSorted((one, other) => rank(one) - rank(other));
 }
@@ -69,8 +73,8 @@ export async function diagnose(
     lastLines?: string[];
   };
   if (start.changed.some((name) => name !== service)) await pause(context.timers, RELAPSE_MS, signal);
-  const all = service === undefined ? null : await containersOf(context, placement.name);
-  const suspects = suspectsOf(model, all?.ok ? all.value : [], start).slice(0, SHOWN.containers);
+  const containers = service === undefined ? null : await containersOf(context, placement.name);
+  const suspects = suspectsOf(model, containers?.ok ? containers.value : [], start).slice(0, SHOWN.containers);
   const [first] = suspects;
   if (first === undefined) {
     const kind = start.lateMs === null ? 'other' : 'late';
@@ -82,6 +86,6 @@ export async function diagnose(
     const lines = await lastLines(context, container, count, redact);
     return suspects.length > 1 ? lines.map((line) => `${container.service} | ${line}`) : lines;
   });
-  const because = suspects.map((one) => one.because).join(', and ');
+  const because = suspects.map((suspect) => suspect.because).join(', and ');
   return { kind: first.kind, service: first.container.service, because, lastLines: (await Promise.all(logs)).flat() };
 }

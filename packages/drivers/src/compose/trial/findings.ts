@@ -9,12 +9,19 @@ import { describeLeftOut, type LeftOut } from './selection.ts';
 /** The part of the pause that a copy cannot show: the end of the old containers, and the snapshot's fixed cost. */
 const SWITCH_MS = 500;
 
-const NOTHING = { copiedBytes: 0, copyMs: 0, leftOut: [], migrationMs: 0, breaksOld: [], breaksNew: [] } as const;
+const EMPTY_FINDINGS = {
+  copiedBytes: 0,
+  copyMs: 0,
+  leftOut: [],
+  migrationMs: 0,
+  breaksOld: [],
+  breaksNew: [],
+} as const;
 
 /** The findings of a rehearsal that could not be run. With `advice`, they include a warning. */
 export function untried(changed: readonly string[], because: string, advice?: string): MigrationRehearsal {
   const database: DatabaseFindings = {
-    ...NOTHING,
+    ...EMPTY_FINDINGS,
     changesState: true,
     // An empty list would tell the watch that it may roll back without a rehearsal.
     changes: ['may write to any volume'],
@@ -53,18 +60,21 @@ export function passed(trial: PassedTrial, { plan, changed, leftOut, hostPaths }
     ...(hostPaths.length > 0 ? [`it had stand-ins for ${hostPaths.join(', ')}`] : []),
     ...data.notes,
   ];
+
   const hasOldSurvived = old !== null && breaksOld.length === 0;
-  const skipped = projectOf(plan.launch)?.services.find(({ name, isOneOff }) => isOneOff && leftOut.has(name));
+  const skippedOneOff = projectOf(plan.launch)?.services.find(({ name, isOneOff }) => isOneOff && leftOut.has(name));
   const database: DatabaseFindings = {
-    ...NOTHING,
+    ...EMPTY_FINDINGS,
     copiedBytes: data.bytes,
     copyMs: Math.round(trial.copyMs),
     leftOut: bounded(describeLeftOut(leftOut)),
     changesState: changes.length > 0,
     changes: bounded(changes),
     breaksOld: bounded(breaksOld),
-    ...(skipped &&
-      plan.route !== null && { unshared: `${skipped.name} did not run on the copy, and may break the old version.` }),
+    ...(skippedOneOff &&
+      plan.route !== null && {
+        unshared: `${skippedOneOff.name} did not run on the copy, and may break the old version.`,
+      }),
     containers: {
       replaced: bounded(changed),
       ...(missed.length > 0 && { missed: bounded(missed) }),

@@ -29,7 +29,7 @@ export const NO_WAY_OUT = {
   driver_opts: { 'com.docker.network.bridge.inhibit_ipv4': 'true' },
 };
 
-const isOwn = (path: string, { data, privateDirectory }: ProjectPlacement): boolean =>
+const isInsideCopy = (path: string, { data, privateDirectory }: ProjectPlacement): boolean =>
   [data, privateDirectory].some((root) => below(root, path) !== null);
 
 function pathOf({ type, source = '' }: ModelMount, { volumes = {} }: ComposeModel): string | null {
@@ -41,7 +41,7 @@ function pathOf({ type, source = '' }: ModelMount, { volumes = {} }: ComposeMode
 export function hostPathsOf(model: ComposeModel, placement: ProjectPlacement): ReadonlyMap<string, boolean> {
   const paths = new Map<string, boolean>();
   const add = (path: string | null, isWritable: boolean): void => {
-    if (path !== null && !isOwn(path, placement)) paths.set(path, isWritable || paths.get(path) === true);
+    if (path !== null && !isInsideCopy(path, placement)) paths.set(path, isWritable || paths.get(path) === true);
   };
   for (const { volumes = [] } of Object.values(model.services)) {
     for (const mount of volumes) add(pathOf(mount, model), mount.read_only !== true);
@@ -55,27 +55,29 @@ export function hostPathsOf(model: ComposeModel, placement: ProjectPlacement): R
 export function isolateModel(model: ComposeModel, isolation: CopyIsolation): ComposeModel {
   const { fleet, placement, hasNetwork } = isolation;
   const labels = labelsOf(fleet, placement);
-  const named = (key: string): Resource => ({ name: `${placement.name}_${key}`, labels });
+  const namedResource = (key: string): Resource => ({ name: `${placement.name}_${key}`, labels });
   const volumes: Record<string, Resource> = {};
   const isolateMount = (mount: ModelMount): ModelMount[] => {
     const { isolated, options } = mountOnCopy(mount, model, isolation);
     if (isolated?.type === 'volume' && isolated.source !== undefined) {
-      volumes[isolated.source] = { ...named(isolated.source), ...(options && { driver_opts: options }) };
+      volumes[isolated.source] = { ...namedResource(isolated.source), ...(options && { driver_opts: options }) };
     }
     return isolated === null ? [] : [isolated];
   };
-  const host = hostNetworkOf(model);
-  const beforeHost = withDependencies(model, host === null ? [] : [host]);
+
+  const networkOwner = sharedNetworkOwner(model);
+  const ownerAndDependencies = withDependencies(model, networkOwner === null ? [] : [networkOwner]);
   const services = Object.entries(model.services).map(([name, service]) => {
-    const hostNetwork = beforeHost.has(name) ? null : host;
+    const hostNetwork = ownerAndDependencies.has(name) ? null : networkOwner;
     const mounts = service.volumes?.flatMap(isolateMount);
     const isolated = isolateService(service, { labels, hasNetwork, hostNetwork });
     return [name, { ...isolated, ...(mounts && { volumes: mounts }) }] as const;
   });
+
   const joined = new Set(services.flatMap(([, { networks = {} }]) => Object.keys(networks)));
   const networks = [...joined].map((key) => {
     const isOpen = hasNetwork && model.networks?.[key]?.['internal'] !== true;
-    return [key, { ...named(key), driver: 'bridge', enable_ipv6: false, ...(!isOpen && NO_WAY_OUT) }] as const;
+    return [key, { ...namedResource(key), driver: 'bridge', enable_ipv6: false, ...(!isOpen && NO_WAY_OUT) }] as const;
   });
   return {
     name: placement.name,
@@ -91,12 +93,12 @@ export function isolateModel(model: ComposeModel, isolation: CopyIsolation): Com
  * Services on the machine's network find each other at `localhost`, so on a copy they share the network of one service.
  * Returns the one among them with the fewest dependencies, or `null` if there is none.
  */
-function hostNetworkOf(model: ComposeModel): string | null {
+function sharedNetworkOwner(model: ComposeModel): string | null {
   const onHost = Object.keys(model.services).filter(
     (name) => model.services[name]?.network_mode === 'host' && !isDeclaredOneOff(model, name),
   );
-  const needs = (name: string): number => withDependencies(model, [name]).size;
-  return onHost.toSorted((one, other) => needs(one) - needs(other))[0] ?? null;
+  const dependencyCount = (name: string): number => withDependencies(model, [name]).size;
+  return onHost.toSorted((one, other) => dependencyCount(one) - dependencyCount(other))[0] ?? null;
 }
 
 function standInFor(path: string, { standIns }: CopyIsolation): StandIn {
@@ -117,7 +119,7 @@ function mountOnCopy(
   const path = pathOf(mount, model);
   if (path === null) return { isolated: mount.type === 'volume' || mount.type === 'tmpfs' ? mount : null };
   const bound = (device: string) => ({ type: 'none', o: 'bind', device: escaped(device) });
-  if (isOwn(path, isolation.placement)) return { isolated: mount, options: bound(path) };
+  if (isInsideCopy(path, isolation.placement)) return { isolated: mount, options: bound(path) };
   const standIn = standInFor(path, isolation);
   const { target, read_only: isReadOnly = false } = mount;
   if (standIn.kind === 'path') {
@@ -135,7 +137,7 @@ function mountOnCopy(
 function filesOnCopy(files: NonNullable<ComposeModel['secrets']>, isolation: CopyIsolation): typeof files {
   const isolated = Object.entries(files).map(([name, definition]) => {
     const path = definition.file === undefined ? null : unescaped(definition.file);
-    if (path === null || isOwn(path, isolation.placement)) return [name, definition] as const;
+    if (path === null || isInsideCopy(path, isolation.placement)) return [name, definition] as const;
     const standIn = standInFor(path, isolation);
     return [name, { ...definition, file: standIn.kind === 'path' ? escaped(standIn.path) : '/dev/null' }] as const;
   });

@@ -27,7 +27,7 @@ import { endedByItself, isKnown, nextStep, nextStepOfMove, refusalOf, type Start
 import { isEmptyData, isLargerThan } from './written.ts';
 
 /** A project that did not get healthy on its last copy, in either version, gets only this long. */
-const HOPELESS_MS = 15_000;
+const SHORT_TIMEOUT_MS = 15_000;
 
 /** In a take-over, `movesFrom` names the plain Compose project that serves instead of a live version. */
 type ProjectChange = StateChange & { readonly movesFrom?: string };
@@ -63,27 +63,29 @@ export async function rehearseProject(
     const { placement } = copy;
     const project = await prepareProject(context, { target, release, launch }, placement, signal);
     if (!project.ok) return project;
-    // Neither version could start without a volume, so the live one must not be stopped for this.
+    // Refuse now if a volume is gone. Once the live version was stopped, neither version could start without it.
     const mounts = mountsInData(project.value, Object.keys(project.value.model.services));
-    const whole = await checkVolumes(livePlacement(context, target, state), mounts);
-    if (!whole.ok) return whole;
+    const volumesChecked = await checkVolumes(livePlacement(context, target, state), mounts);
+    if (!volumesChecked.ok) return volumesChecked;
+
     const before = incumbent && { target, release: incumbent.release, launch: incumbent.plan.launch };
     const live = before && (await prepareProject(context, before, placement, signal));
     const old = incumbent && live?.ok ? { project: live.value, health: incumbent.plan.health } : null;
     const versions = { old: old?.project ?? null, next: project.value, progress };
-    const needed = await upgradeTrialFor(copy, change, versions, signal);
-    if (!needed.ok) return needed;
-    const upgrade = needed.value;
-    const dropped = old && (await whyDropsData(change, state, upgrade?.sources ?? [], old.project, project.value));
-    if (dropped !== null) return refused(dropped);
+    const upgradeTrial = await upgradeTrialFor(copy, change, versions, signal);
+    if (!upgradeTrial.ok) return upgradeTrial;
+    const upgrade = upgradeTrial.value;
+    const dataLoss = old && (await whyDropsData(change, state, upgrade?.sources ?? [], old.project, project.value));
+    if (dataLoss !== null) return refused(dataLoss);
+
     const { model } = project.value;
     const shape = { model, website: websiteOf(plan), changed: changedServices(old?.project.model ?? null, model) };
     const memo = await readMemo(context, target, JSON.stringify([rehearsal.network, rehearsal.timeoutMs]));
     const trial = { copy, change, state, rehearsal, project: project.value, old, shape, memo, upgrade, progress };
     const [tried, writes] = await Promise.all([tryInRounds(trial, signal), projectWrites(context, target)]);
-    const found = tried.ok && upgrade ? await upgrade.complete(tried.value, signal) : tried;
-    if (!found.ok) return found;
-    const judged = await withPauseCause(context, { change, rehearsed: found.value, onCopy: model }, signal);
+    const rehearsed = tried.ok && upgrade ? await upgrade.complete(tried.value, signal) : tried;
+    if (!rehearsed.ok) return rehearsed;
+    const judged = await withPauseCause(context, { change, rehearsed: rehearsed.value, onCopy: model }, signal);
     return ok(withWritesLeftBehind(judged, target, writes));
   });
 }
@@ -95,17 +97,17 @@ export async function rehearseProject(
 async function whyDropsData(
   { plan: { target }, incumbent, migrations, newState }: StateChange,
   state: StateContract,
-  carried: readonly string[],
+  upgradedPaths: readonly string[],
   ...projects: readonly [old: RunnableProject, next: RunnableProject]
 ): Promise<Refusal | null> {
   if (newState === true || migrations.length === 0) return null;
-  const [before = [], after = []] = projects.map((one) =>
-    mountsInData(one, Object.keys(one.model.services)).map(({ path }) => path),
+  const [before = [], after = []] = projects.map((project) =>
+    mountsInData(project, Object.keys(project.model.services)).map(({ path }) => path),
   );
   const [data, declared] = [dataDirectory(state), incumbent?.plan.state?.project?.volumes ?? []];
-  const left = await abandonedAnonymous(data, { before, after: [...after, ...carried], declared });
-  if (left.length === 0) return null;
-  const reason = `This release no longer mounts ${left.join(' and ')} of ${data}, where ${target} has data.`;
+  const abandoned = await abandonedAnonymous(data, { before, after: [...after, ...upgradedPaths], declared });
+  if (abandoned.length === 0) return null;
+  const reason = `This release no longer mounts ${abandoned.join(' and ')} of ${data}, where ${target} has data.`;
   const remedy =
     'That is an anonymous volume, or a VOLUME of an image. Keep its path, and do not scale its service. ' +
     `To go on without that data, run idunn up ${target} --new-state, which deletes nothing.`;
@@ -128,20 +130,24 @@ async function tryInRounds(trial: Trial, signal: AbortSignal): Promise<Outcome<M
       'Raise that to have deployments rehearsed.',
     );
   }
+
   const stillUnfit = memo.unfit.filter((name) => !shape.changed.includes(name));
   const memory = await memoryOfServices(context, plan.target, change.movesFrom);
-  const fits = fitting(shape, withoutUnfit(shape, stillUnfit), memory, freeMemoryBytes());
-  if (typeof fits === 'string') return giveUp(trial, { kind: 'room', service: null, because: fits, lastLines: [] });
+  const leftOutOrReason = fitting(shape, withoutUnfit(shape, stillUnfit), memory, freeMemoryBytes());
+  if (typeof leftOutOrReason === 'string')
+    return giveUp(trial, { kind: 'room', service: null, because: leftOutOrReason, lastLines: [] });
+
   const hostPaths = [...hostPathsOf(project.model, placement).keys()];
   const hasNetwork = rehearsal.network === true;
   const common = { state, hasNetwork, changed: shape.changed, runsOneOffs: change.migrations.length > 0, progress };
-  let timeoutMs = Math.min(rehearsal.timeoutMs, memo.untried?.kind === 'late' ? HOPELESS_MS : Infinity);
-  for (let leftOut: LeftOut = fits; ; ) {
+  let timeoutMs = Math.min(rehearsal.timeoutMs, memo.untried?.kind === 'late' ? SHORT_TIMEOUT_MS : Infinity);
+  for (let leftOut: LeftOut = leftOutOrReason; ; ) {
     const start = { ...common, project, health: plan.health, leftOut, timeoutMs };
     const tried = await attempt(copy, { ...start, upgrade }, signal, async (started, stop) => ({
       steady: started.steady,
       findings: await afterStart(copy, started, { start, old: upgrade ? null : old, orders }, stop),
     }));
+    // The outer outcome says whether the attempt could be made. The inner one says whether the project started.
     if (!tried.ok) return tried;
     if (tried.value.ok) {
       const unfit = [...leftOut].flatMap(([name, why]) => (why === 'unfit' ? [name] : []));
@@ -150,32 +156,36 @@ async function tryInRounds(trial: Trial, signal: AbortSignal): Promise<Outcome<M
       await writeMemo(context, plan.target, { atMs: memo.atMs, settings: memo.settings, ...learned });
       return ok(passed(findings, { plan, changed: shape.changed, leftOut, hostPaths }));
     }
+
     const { failure } = tried.value;
     if (isKnown(failure, memo.untried)) return giveUp(trial, failure);
     // This service failed in both versions before. It was retried because it changed, so leave it out again.
-    const fewer = withoutUnfit(
+    const moreLeftOut = withoutUnfit(
       shape,
       memo.unfit.filter((name) => name === failure.service),
       leftOut,
     );
-    if (fewer.size > leftOut.size) {
-      leftOut = fewer;
+    if (moreLeftOut.size > leftOut.size) {
+      leftOut = moreLeftOut;
       continue;
     }
+    // The start had only the shortened timeout, so try again with the full one.
     if (failure.kind === 'late' && timeoutMs < rehearsal.timeoutMs) {
       timeoutMs = rehearsal.timeoutMs;
       continue;
     }
     timeoutMs = rehearsal.timeoutMs;
+
     if (old !== null) progress({ step: 'trial', text: `${failure.because}; trying the live version on a copy` });
     // The live version's migration may refuse newer data, so it is skipped if that version is behind the data. It still
     // runs if the network may be the cause: only that shows whether both versions need the network.
     const runsOneOffs = start.runsOneOffs && !(change.isIncumbentBehind && endedByItself(failure));
-    const again = { ...start, timeoutMs, runsOneOffs, progress: undefined };
-    const live = old && (await attempt(copy, { ...again, ...old }, signal, async () => null));
+    const liveStart = { ...start, timeoutMs, runsOneOffs, progress: undefined };
+    const live = old && (await attempt(copy, { ...liveStart, ...old }, signal, async () => null));
     if (live?.ok === false) return live;
-    const ofLive = live === null ? 'none' : live.value.ok ? 'passed' : live.value.failure;
-    const round = { failure, live: ofLive, shape, leftOut, hasStandIns: hostPaths.length > 0 } as const;
+
+    const liveResult = live === null ? 'none' : live.value.ok ? 'passed' : live.value.failure;
+    const round = { failure, live: liveResult, shape, leftOut, hasStandIns: hostPaths.length > 0 } as const;
     const next = change.movesFrom ? nextStepOfMove(round, projectOf(plan.launch)?.grants ?? []) : nextStep(round);
     if (next === 'refuse') return refused(refusalOf(plan.target, failure, hasNetwork));
     if (next === 'untried') return giveUp(trial, failure);

@@ -1,4 +1,4 @@
-// Makes what a copy gets in the place of the machine's paths (C2).
+// Creates the stand-ins that a copy mounts instead of the machine's paths, so that it changes nothing real (C2).
 import { createHash } from 'node:crypto';
 import { constants, existsSync, type Stats } from 'node:fs';
 import { chmod, chown, copyFile, mkdir, realpath, stat, statfs, writeFile } from 'node:fs/promises';
@@ -26,25 +26,30 @@ export async function makeStandIns(
 async function makeStandIn(path: string, isWritable: boolean, directory: string): Promise<StandIn> {
   if (HARMLESS_DEVICE.test(path)) return { kind: 'path', path, isWritable };
   const name = `host-${createHash('sha256').update(path).digest('hex').slice(0, 12)}`;
-  const own = join(directory, name);
-  const status = await stat(path).catch(() => null);
-  if (status?.isFile() === true) {
-    if (!isWritable || status.size > COPIED_FILE_BYTES) return { kind: 'path', path, isWritable: false };
-    await makeLike(status, own, () => copyFile(path, own, constants.COPYFILE_FICLONE));
-  } else if (status === null || status.isDirectory()) {
-    await makeLike(status, own, () => mkdir(own));
-    const lower = status === null ? null : await realpath(path);
+  const standInPath = join(directory, name);
+  const stats = await stat(path).catch(() => null);
+  if (stats?.isFile() === true) {
+    if (!isWritable || stats.size > COPIED_FILE_BYTES) return { kind: 'path', path, isWritable: false };
+    await makeLike(stats, standInPath, () => copyFile(path, standInPath, constants.COPYFILE_FICLONE));
+  } else if (stats === null || stats.isDirectory()) {
+    await makeLike(stats, standInPath, () => mkdir(standInPath));
+    const lower = stats === null ? null : await realpath(path);
     if (lower !== null && (await canOverlay(lower, directory))) {
-      await mkdir(`${own}.work`, { recursive: true });
-      return { kind: 'overlay', volume: name, options: `lowerdir=${lower},upperdir=${own},workdir=${own}.work` };
+      await mkdir(`${standInPath}.work`, { recursive: true });
+      return {
+        kind: 'overlay',
+        volume: name,
+        options: `lowerdir=${lower},upperdir=${standInPath},workdir=${standInPath}.work`,
+      };
     }
   } else {
     // The path is a socket (such as Docker's), a named pipe or a device. The copy gets an empty file instead.
-    await makeLike(status, own, () => writeFile(own, '', { flag: 'wx' }));
+    await makeLike(stats, standInPath, () => writeFile(standInPath, '', { flag: 'wx' }));
   }
-  return { kind: 'path', path: own, isWritable: true };
+  return { kind: 'path', path: standInPath, isWritable: true };
 }
 
+/** Creates `path` by `make` unless it exists, and gives it the original's owner and mode. */
 async function makeLike(original: Stats | null, path: string, make: () => Promise<unknown>): Promise<void> {
   if (existsSync(path)) return;
   await make();

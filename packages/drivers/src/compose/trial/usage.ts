@@ -1,4 +1,5 @@
-// What a project's containers use: the memory that a copy is likely to need, and whether a copy still works.
+// Measures the memory and CPU time of a project's containers. The memory estimates what a copy will need, and the CPU
+// time tells whether a copy is still busy.
 import { pause } from '@idunn/kernel';
 import { workTimers } from '@idunn/kernel/helper';
 import { availableMemory, figureOf, kernelFile, processesOfContainer } from '@idunn/system';
@@ -36,16 +37,21 @@ async function usageOf(context: ComposeContext, project: string): Promise<readon
     const read = await readJson(context, { method: 'GET', path: `/containers/${id}/stats`, query }, statsSchema);
     if (!read.ok) return { id, service, memoryBytes: null, cpuMs: 0 };
     // The names differ between the two versions of control groups.
-    const { anon, total_rss: own = anon, shmem = 0, total_shmem: shared = shmem } = read.value.memory_stats.stats;
+    const {
+      anon,
+      total_rss: privateBytes = anon,
+      shmem = 0,
+      total_shmem: sharedBytes = shmem,
+    } = read.value.memory_stats.stats;
     const cpuMs = read.value.cpu_stats.cpu_usage.total_usage / 1e6 || (await cpuOfProcesses(context, id));
-    return { id, service, memoryBytes: own === undefined ? null : own + shared, cpuMs };
+    return { id, service, memoryBytes: privateBytes === undefined ? null : privateBytes + sharedBytes, cpuMs };
   });
   return Promise.all(reads);
 }
 
 async function cpuOfProcesses(context: ComposeContext, id: string): Promise<number> {
-  const found = await inspectContainer(context, id);
-  const pids = found.ok && found.value !== null ? processesOfContainer(id, found.value.pid) : [];
+  const inspected = await inspectContainer(context, id);
+  const pids = inspected.ok && inspected.value !== null ? processesOfContainer(id, inspected.value.pid) : [];
   // A small program may not have used one tick yet, and 0 would mean unknown.
   return pids.length === 0 ? 0 : Math.max(1, usageOfProcesses(pids).cpuMs);
 }
@@ -63,7 +69,7 @@ export async function memoryOfServices(
   return bytes;
 }
 
-/** Free swap counts, as for all background work. */
+/** The free memory, including free swap, as for all background work. */
 export const freeMemoryBytes = (): number =>
   (availableMemory()?.availableBytes ?? Infinity) + figureOf(kernelFile('/proc/meminfo'), 'SwapFree') * 1_024;
 
@@ -75,7 +81,7 @@ type CpuSample = readonly Pick<ContainerUsage, 'id' | 'cpuMs'>[];
  */
 export function wasIdle(before: CpuSample, after: CpuSample, elapsedMs: number): boolean {
   const used = after.map(({ id, cpuMs }) => {
-    const earlierMs = before.find((one) => one.id === id)?.cpuMs ?? 0;
+    const earlierMs = before.find((sample) => sample.id === id)?.cpuMs ?? 0;
     return earlierMs === 0 || cpuMs < earlierMs ? Infinity : cpuMs - earlierMs;
   });
   return used.length > 0 && used.reduce((sum, ms) => sum + ms) < IDLE.share * elapsedMs;
@@ -90,11 +96,11 @@ export async function untilIdle(
 ): Promise<void> {
   const timers = workTimers(context.timers);
   let before: CpuSample = [];
-  for (let idle = 0; idle < IDLE.samples; ) {
+  for (let idleSamples = 0; idleSamples < IDLE.samples; ) {
     await pause(timers, idleMs / IDLE.samples, signal);
     if (signal.aborted) return;
     const after = await usageOf(context, project);
-    idle = wasIdle(before, after, idleMs / IDLE.samples) ? idle + 1 : 0;
+    idleSamples = wasIdle(before, after, idleMs / IDLE.samples) ? idleSamples + 1 : 0;
     before = after;
   }
 }

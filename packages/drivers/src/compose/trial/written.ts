@@ -34,16 +34,19 @@ export const hasData = (project: RunnableProject, service: string): boolean =>
   writablePaths(project, service).some((path) => path !== '');
 
 export async function fingerprintsOf(project: RunnableProject): Promise<DataFingerprints> {
-  const prints = new Map<string, string | null>();
+  const fingerprints = new Map<string, string | null>();
   for (const path of new Set(Object.keys(project.model.services).flatMap((name) => writablePaths(project, name)))) {
-    prints.set(path, path === '' ? null : await fingerprintOf(join(project.placement.data, path)).catch(() => null));
+    fingerprints.set(
+      path,
+      path === '' ? null : await fingerprintOf(join(project.placement.data, path)).catch(() => null),
+    );
   }
-  return prints;
+  return fingerprints;
 }
 
-/** The paths that may differ. The empty one stands for those outside the data directory. */
+/** The paths that may have changed. The empty string stands for any path outside the data directory. */
 export const writtenPaths = (before: DataFingerprints, after: DataFingerprints): readonly string[] =>
-  [...after].flatMap(([path, print]) => (print === null || print !== before.get(path) ? [path] : []));
+  [...after].flatMap(([path, fingerprint]) => (fingerprint === null || fingerprint !== before.get(path) ? [path] : []));
 
 /**
  * A digest that changes when a tree does. For a file it uses the change time, which no program can set. For a directory

@@ -9,26 +9,31 @@ import { type InspectedContainer, serviceOf } from './engine.ts';
  */
 export function chooseContainer(
   target: string,
-  all: readonly InspectedContainer[],
+  containers: readonly InspectedContainer[],
   outline: Pick<ProjectContract, 'services' | 'website'> | null,
-  named: string | undefined,
+  requestedName: string | undefined,
   serving?: string,
 ): Outcome<InspectedContainer> {
   const services = outline?.services ?? [];
-  const lasting = services.filter(({ isOneOff }) => !isOneOff);
-  const name = named ?? outline?.website?.service ?? (lasting.length === 1 ? lasting[0]?.name : undefined);
-  const ofService = all.filter((one) => serviceOf(one) === name);
-  const matching = ofService.length > 0 ? ofService : all.filter((one) => nameAmong(all, one) === name);
+  const longRunning = services.filter(({ isOneOff }) => !isOneOff);
+  const name =
+    requestedName ?? outline?.website?.service ?? (longRunning.length === 1 ? longRunning[0]?.name : undefined);
+  const ofService = containers.filter((candidate) => serviceOf(candidate) === name);
+  // The name is either a service's, or that of one numbered container, such as `web-2`.
+  const matching =
+    ofService.length > 0 ? ofService : containers.filter((candidate) => nameAmong(containers, candidate) === name);
   const alive = matching.filter(({ State }) => State.Pid > 0);
   const running = alive.find(({ Id }) => Id === serving) ?? alive[0];
   if (running !== undefined) return ok(running);
-  if (matching.length > 0 || services.some((one) => one.name === name)) {
+
+  if (matching.length > 0 || services.some((candidate) => candidate.name === name)) {
     const remedy = `Run idunn status ${target} and idunn logs ${target} ${name} to see why.`;
     return refused(refusal('exec-not-serving', `The container ${name} of ${target} is not running.`, { remedy }));
   }
-  const names = all.map((one) => nameAmong(all, one));
-  const what = name === undefined ? 'has several containers and no website' : `has no container ${name}`;
-  const example = names[all.findIndex(({ State }) => State.Pid > 0)] ?? 'CONTAINER';
+
+  const names = containers.map((candidate) => nameAmong(containers, candidate));
+  const problem = name === undefined ? 'has several containers and no website' : `has no container ${name}`;
+  const example = names[containers.findIndex(({ State }) => State.Pid > 0)] ?? 'CONTAINER';
   const remedy = `Name one of them, as in: idunn exec ${target} ${example} -- COMMAND`;
-  return refused(refusal('container-unknown', `${target} ${what}. It has ${names.join(', ')}.`, { remedy }));
+  return refused(refusal('container-unknown', `${target} ${problem}. It has ${names.join(', ')}.`, { remedy }));
 }

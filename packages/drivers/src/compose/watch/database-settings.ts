@@ -15,13 +15,17 @@ export interface DatabaseSettings {
   readonly password: string | null;
 }
 
-/** `undefined`: none of the variables is set. `null`: the value is in a file, and so is not known. */
+/**
+ * Reads the first of these variables that is set. Returns `undefined` if none is, so that a default applies. Returns
+ * `null` if the value is unknown because it is in a file (`NAME_FILE`).
+ */
 function settingIn({ Env }: EngineConfig, names: readonly string[]): string | null | undefined {
   const valueOf = (name: string) => Env?.findLast((line) => line.startsWith(`${name}=`))?.slice(name.length + 1);
-  const given = names.find((name) => valueOf(name) || valueOf(`${name}_FILE`));
-  return given === undefined ? undefined : valueOf(given) || null;
+  const setName = names.find((name) => valueOf(name) || valueOf(`${name}_FILE`));
+  return setName === undefined ? undefined : valueOf(setName) || null;
 }
 
+/** Reads an option of the command. Returns `undefined` if it is absent, and `null` if its value is unknown. */
 function optionIn({ Cmd }: EngineConfig, ...names: readonly string[]): string | null | undefined {
   const words = Cmd ?? [];
   for (const name of names) {
@@ -34,13 +38,13 @@ function optionIn({ Cmd }: EngineConfig, ...names: readonly string[]): string | 
   return undefined;
 }
 
-const orDefault = (value: string | null | undefined, usual: string | null): string | null =>
-  value === undefined ? usual : value;
+const orDefault = (value: string | null | undefined, fallback: string | null): string | null =>
+  value === undefined ? fallback : value;
 
 type Login = Omit<DatabaseSettings, 'version'>;
 
-const portIn = (container: EngineConfig, usual: string, ...options: readonly string[]): number | null =>
-  Number.parseInt(orDefault(optionIn(container, '--port', ...options), usual) ?? '', 10) || null;
+const portIn = (container: EngineConfig, fallback: string, ...options: readonly string[]): number | null =>
+  Number.parseInt(orDefault(optionIn(container, '--port', ...options), fallback) ?? '', 10) || null;
 
 function postgresLogin(container: EngineConfig, usualPort: string): Login {
   const user = orDefault(settingIn(container, ['POSTGRES_USER', 'POSTGRESQL_USERNAME']), 'postgres');
@@ -53,13 +57,13 @@ function postgresLogin(container: EngineConfig, usualPort: string): Login {
 }
 
 function mysqlLogin(container: EngineConfig, usualPort: string): Login {
-  const either = (name: string) => settingIn(container, [`MARIADB_${name}`, `MYSQL_${name}`]);
-  const user = orDefault(either('USER'), 'root');
+  const setting = (name: string) => settingIn(container, [`MARIADB_${name}`, `MYSQL_${name}`]);
+  const user = orDefault(setting('USER'), 'root');
   return {
     port: portIn(container, settingIn(container, ['MYSQL_TCP_PORT']) ?? usualPort, '-P'),
     user,
-    database: either('DATABASE') ?? null,
-    password: either(user === 'root' ? 'ROOT_PASSWORD' : 'PASSWORD') ?? null,
+    database: setting('DATABASE') ?? null,
+    password: setting(user === 'root' ? 'ROOT_PASSWORD' : 'PASSWORD') ?? null,
   };
 }
 
@@ -93,7 +97,7 @@ export function databaseSettings(
 ): DatabaseSettings {
   const { versionVariable, port } = DATABASES[kind];
   // A project's .env often has a variable of this name too, so the version is read only from the image.
-  const packaged = settingIn(image, [versionVariable]);
-  const version = /^(?:\d+:)?(\d+(?:\.\d+)*)/.exec(packaged ?? '')?.[1] ?? null;
+  const packageVersion = settingIn(image, [versionVariable]);
+  const version = /^(?:\d+:)?(\d+(?:\.\d+)*)/.exec(packageVersion ?? '')?.[1] ?? null;
   return { version, ...LOGINS[kind](container, String(port)) };
 }

@@ -23,48 +23,53 @@ export interface NotedContainer {
 }
 
 /** What an operator calls a container: its service, with its number if the service has several. */
-export const nameAmong = (all: readonly InspectedContainer[], one: InspectedContainer): string =>
-  all.filter((other) => serviceOf(other) === serviceOf(one)).length > 1
-    ? `${serviceOf(one)}-${numberOf(one)}`
-    : serviceOf(one);
+export const nameAmong = (all: readonly InspectedContainer[], container: InspectedContainer): string =>
+  all.filter((other) => serviceOf(other) === serviceOf(container)).length > 1
+    ? `${serviceOf(container)}-${numberOf(container)}`
+    : serviceOf(container);
 
 /** Whether a newer container has replaced this one, which then only finishes its requests and is meant to end. */
-const hasSuccessor = (all: readonly InspectedContainer[], one: InspectedContainer): boolean =>
+const hasSuccessor = (all: readonly InspectedContainer[], container: InspectedContainer): boolean =>
   all.some(
     (other) =>
-      serviceOf(other) === serviceOf(one) &&
-      numberOf(other) > numberOf(one) &&
+      serviceOf(other) === serviceOf(container) &&
+      numberOf(other) > numberOf(container) &&
       other.Config.Labels?.[RUN_LABEL.successor] !== undefined,
   );
 
 /**
- * Returns a status for each container, and for each service that has no container. `found` is `null` if Docker did not
+ * Returns a status for each container, and for each service that has no container. `noted` is `null` if Docker did not
  * answer. Pure.
  */
 export function describeContainers(
-  found: readonly NotedContainer[] | null,
-  now: ContainerCircumstances,
+  noted: readonly NotedContainer[] | null,
+  circumstances: ContainerCircumstances,
 ): ContainerStatus[] {
-  const all = (found ?? []).map(({ container }) => container);
-  const lacking = (now.outline?.services ?? []).filter(({ name }) => !all.some((one) => serviceOf(one) === name));
+  const all = (noted ?? []).map(({ container }) => container);
+  const withoutContainer = (circumstances.outline?.services ?? []).filter(
+    ({ name }) => !all.some((container) => serviceOf(container) === name),
+  );
   return [
-    ...(found ?? []).map((one) => {
-      const status = describe(nameAmong(all, one.container), one, now);
-      return now.isSettled && hasSuccessor(all, one.container)
+    ...(noted ?? []).map((entry) => {
+      const status = describe(nameAmong(all, entry.container), entry, circumstances);
+      return circumstances.isSettled && hasSuccessor(all, entry.container)
         ? { ...status, isWebsite: false, trouble: null }
         : status;
     }),
-    ...lacking.map(({ name, isOneOff }): ContainerStatus => {
-      const trouble = found !== null && now.isSettled && !isOneOff ? 'is missing' : null;
-      return { ...outlined(name, now), state: found === null ? 'unknown' : 'absent', trouble };
+    ...withoutContainer.map(({ name, isOneOff }): ContainerStatus => {
+      const trouble = noted !== null && circumstances.isSettled && !isOneOff ? 'is missing' : null;
+      return { ...plannedStatus(name, circumstances), state: noted === null ? 'unknown' : 'absent', trouble };
     }),
   ].toSorted((a, b) => Number(b.isWebsite) - Number(a.isWebsite) || a.service.localeCompare(b.service));
 }
 
-function outlined(service: string, { outline }: ContainerCircumstances): Omit<ContainerStatus, 'state' | 'trouble'> {
+function plannedStatus(
+  service: string,
+  { outline }: ContainerCircumstances,
+): Omit<ContainerStatus, 'state' | 'trouble'> {
   const { image = null, isOneOff = false } = outline?.services.find(({ name }) => name === service) ?? {};
   const ports = (outline?.ports ?? [])
-    .filter((one) => one.service === service)
+    .filter((published) => published.service === service)
     .map(({ port, listen }) => ({ listen: addressOf(listen.host, listen.port), port, protocol: 'tcp' }));
   const unseen = { health: null, imageId: null, since: null, restarts: 0, exitCode: null };
   return {
@@ -78,13 +83,17 @@ function outlined(service: string, { outline }: ContainerCircumstances): Omit<Co
   };
 }
 
-function describe(name: string, { container, note }: NotedContainer, now: ContainerCircumstances): ContainerStatus {
+function describe(
+  name: string,
+  { container, note }: NotedContainer,
+  circumstances: ContainerCircumstances,
+): ContainerStatus {
   const { State, Image } = container;
   const state = stateOf(container);
   const hasEnded = state === 'completed' || state === 'exited';
-  const known = outlined(serviceOf(container), now);
+  const planned = plannedStatus(serviceOf(container), circumstances);
   const status = {
-    ...known,
+    ...planned,
     name,
     state,
     health: state === 'running' ? healthOf(container) : null,
@@ -92,9 +101,9 @@ function describe(name: string, { container, note }: NotedContainer, now: Contai
     since: state === 'created' ? null : new Date(hasEnded ? State.FinishedAt : State.StartedAt).toJSON(),
     restarts: note.restarts,
     exitCode: hasEnded ? State.ExitCode : null,
-    ports: [...known.ports, ...enginePorts(container)],
+    ports: [...planned.ports, ...dockerPorts(container)],
   };
-  return { ...status, trouble: troubleOf(status, { container, note }, now) };
+  return { ...status, trouble: troubleOf(status, { container, note }, circumstances) };
 }
 
 function stateOf({ State: { Status, ExitCode } }: InspectedContainer): ContainerStatus['state'] {
@@ -113,20 +122,20 @@ function healthOf({ State: { Health } }: InspectedContainer): ContainerStatus['h
 function troubleOf(
   { state, health, exitCode, isOneOff, isWebsite }: Omit<ContainerStatus, 'trouble'>,
   { container, note: { crashes } }: NotedContainer,
-  now: ContainerCircumstances,
+  circumstances: ContainerCircumstances,
 ): string | null {
-  const last = crashes.at(-1);
-  if (last !== undefined && state !== 'completed' && isLoop(crashes, isWebsite, now)) {
-    return `keeps crashing, and last ${endText(last.exitCode, last.isOutOfMemory)}`;
+  const lastCrash = crashes.at(-1);
+  if (lastCrash !== undefined && state !== 'completed' && isCrashLoop(crashes, isWebsite, circumstances)) {
+    return `keeps crashing, and last ${endText(lastCrash.exitCode, lastCrash.isOutOfMemory)}`;
   }
   if (health === 'unhealthy') return 'fails its health check';
-  if (!now.isSettled) return null;
+  if (!circumstances.isSettled) return null;
   if (state === 'exited') return endText(exitCode, container.State.OOMKilled);
   if (state === 'created') return isOneOff ? null : 'has not started';
   return state === 'paused' ? 'is paused' : null;
 }
 
-function isLoop(
+function isCrashLoop(
   crashes: ContainerNote['crashes'],
   isWebsite: boolean,
   { admittedMs, nowMs }: ContainerCircumstances,
@@ -145,7 +154,7 @@ const endText = (exitCode: number | null, isOutOfMemory: boolean): string =>
 const addressOf = (host: string, port: number | string): string => `${host.includes(':') ? `[${host}]` : host}:${port}`;
 
 /** The ports that Docker publishes itself, such as UDP ports. */
-const enginePorts = ({ NetworkSettings }: InspectedContainer): ContainerStatus['ports'] =>
+const dockerPorts = ({ NetworkSettings }: InspectedContainer): ContainerStatus['ports'] =>
   Object.entries(NetworkSettings?.Ports ?? {}).flatMap(([inner, bound]) =>
     (bound ?? []).slice(0, 1).map(({ HostIp, HostPort }) => ({
       listen: addressOf(HostIp, HostPort),

@@ -11,7 +11,7 @@ export type Engine = Pick<ComposeContext, 'engine' | 'fleet'>;
 const texts = z.record(z.string(), z.string());
 const bindings = z.array(z.object({ HostIp: z.string(), HostPort: z.string() })).nullable();
 
-const inspected = z.object({
+const inspectedSchema = z.object({
   Id: z.string(),
   Name: z.string(),
   Created: z.string(),
@@ -37,7 +37,7 @@ const inspected = z.object({
   GraphDriver: z.object({ Data: texts.nullish() }).nullish(),
   NetworkSettings: z.object({ Ports: z.record(z.string(), bindings).nullish() }).nullish(),
 });
-export type InspectedContainer = z.infer<typeof inspected>;
+export type InspectedContainer = z.infer<typeof inspectedSchema>;
 
 export const serviceOf = ({ Config }: InspectedContainer): string => Config.Labels?.[LABEL.service] ?? '';
 
@@ -54,17 +54,17 @@ export function readJson<T>({ engine }: Engine, request: Call, schema: z.ZodType
 }
 
 export const inspect = (context: Engine, id: string): Promise<Outcome<InspectedContainer | null>> =>
-  readJson(context, { method: 'GET', path: `/containers/${id}/json` }, inspected);
+  readJson(context, { method: 'GET', path: `/containers/${id}/json` }, inspectedSchema);
 
 /** The containers of the live project, running or not, by service and number. */
 export async function liveContainers(context: Engine, target: string): Promise<Outcome<readonly InspectedContainer[]>> {
   const labels = { [LABEL.fleet]: context.fleet, [LABEL.project]: projectName(context, target) };
   const listed = await context.engine.list(labels);
   if (!listed.ok) return listed;
-  const found: InspectedContainer[] = [];
-  for (const one of await Promise.all(listed.value.map(({ Id }) => inspect(context, Id)))) {
-    if (!one.ok) return one;
-    if (one.value !== null && !isOfBuild(one.value.Name)) found.push(one.value);
+  const containers: InspectedContainer[] = [];
+  for (const result of await Promise.all(listed.value.map(({ Id }) => inspect(context, Id)))) {
+    if (!result.ok) return result;
+    if (result.value !== null && !isOfBuild(result.value.Name)) containers.push(result.value);
   }
-  return ok(found.toSorted((a, b) => serviceOf(a).localeCompare(serviceOf(b)) || numberOf(a) - numberOf(b)));
+  return ok(containers.toSorted((a, b) => serviceOf(a).localeCompare(serviceOf(b)) || numberOf(a) - numberOf(b)));
 }

@@ -15,16 +15,16 @@ export function attachTo(socketPath: string, exec: string, hasTerminal: boolean)
     const headers = { 'content-type': 'application/json', connection: 'Upgrade', upgrade: 'tcp' };
     // This call is the same in every version of Docker's API, so the path names no version.
     const path = `/exec/${exec}/start`;
-    const asking = request({ socketPath, method: 'POST', path, headers, agent: false, timeout: START_MS });
-    asking.on('timeout', () => asking.destroy(new Error(`no answer in ${START_MS} ms`)));
-    asking.on('error', (error) => fail(messageOf(error)));
-    asking.on('response', (answer) => void textOf(answer).then(fail, () => fail(`status ${answer.statusCode}`)));
-    asking.on('upgrade', (_answer, socket: Socket, head) => {
+    const outgoing = request({ socketPath, method: 'POST', path, headers, agent: false, timeout: START_MS });
+    outgoing.on('timeout', () => outgoing.destroy(new Error(`no answer in ${START_MS} ms`)));
+    outgoing.on('error', (error) => fail(messageOf(error)));
+    outgoing.on('response', (answer) => void textOf(answer).then(fail, () => fail(`status ${answer.statusCode}`)));
+    outgoing.on('upgrade', (_answer, socket: Socket, head) => {
       socket.setTimeout(0).on('error', () => {});
       if (head.length > 0) socket.unshift(head);
       resolve(ok(socket));
     });
-    asking.end(JSON.stringify({ Detach: false, Tty: hasTerminal }));
+    outgoing.end(JSON.stringify({ Detach: false, Tty: hasTerminal }));
   });
 }
 
@@ -40,22 +40,24 @@ export function outputsOf(connection: AsyncIterable<Buffer>, hasTerminal: boolea
   const [stdout, stderr] = [new PassThrough(), hasTerminal ? null : new PassThrough()];
   const write = (to: PassThrough, bytes: Buffer): Promise<unknown> =>
     new Promise((resolve) => (to.write(bytes, resolve) ? resolve(null) : undefined));
+
   async function pump(): Promise<void> {
-    let held: Buffer = Buffer.alloc(0);
+    let buffered: Buffer = Buffer.alloc(0);
     for await (const chunk of connection) {
       if (stderr === null) {
         await write(stdout, chunk);
         continue;
       }
-      held = Buffer.concat([held, chunk]);
-      while (held.length >= HEADER_BYTES && held.length >= HEADER_BYTES + held.readUInt32BE(4)) {
-        const end = HEADER_BYTES + held.readUInt32BE(4);
-        await write(held[0] === STDERR ? stderr : stdout, held.subarray(HEADER_BYTES, end));
-        held = held.subarray(end);
+      buffered = Buffer.concat([buffered, chunk]);
+      while (buffered.length >= HEADER_BYTES && buffered.length >= HEADER_BYTES + buffered.readUInt32BE(4)) {
+        const end = HEADER_BYTES + buffered.readUInt32BE(4);
+        await write(buffered[0] === STDERR ? stderr : stdout, buffered.subarray(HEADER_BYTES, end));
+        buffered = buffered.subarray(end);
       }
     }
   }
-  // A broken connection ends the output too. The exit code then says what is known.
+
+  // A broken connection simply ends the output. The caller learns the command's result from its exit code.
   const done = pump()
     .catch(() => {})
     .then(() => void [stdout.end(), stderr?.end()]);

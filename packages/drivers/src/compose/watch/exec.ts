@@ -22,7 +22,7 @@ const GRACE_MS = 2_000;
  * How a command's state is polled. Docker knows the pid only a moment after the start, and the exit code only a moment
  * after the output ends.
  */
-const SETTLE = { times: 100, ms: 50 };
+const POLLING = { times: 100, ms: 50 };
 /** The exit codes of a command that was stopped with its container. */
 const KILLED: ReadonlySet<number | null> = new Set([137, 143, null]);
 
@@ -34,16 +34,17 @@ const execState = z.object({
 });
 type ExecState = z.infer<typeof execState>;
 
-/** The file by which a later daemon finds a command. The file is in memory, so a reboot removes both. */
+/** The file by which a later daemon finds a command. It is kept in memory, so it ends with the command at a reboot. */
 const execTicket = (runtime: string, run: string): string => join(runtime, 'project-execs', run);
 
 export async function startProjectExec(context: ComposeContext, orders: ExecOrders): Promise<Outcome<RunningExec>> {
   const { target, command, terminal, run } = orders;
-  const all = await liveContainers(context, target);
-  if (!all.ok) return all;
+  const containers = await liveContainers(context, target);
+  if (!containers.ok) return containers;
   const serving = websiteContainerOf(storedNote(context.directories.runtime, orders.activation.activation));
-  const chosen = chooseContainer(target, all.value, projectOf(orders.launch), orders.container, serving);
+  const chosen = chooseContainer(target, containers.value, projectOf(orders.launch), orders.container, serving);
   if (!chosen.ok) return chosen;
+
   const body = {
     Cmd: command.length === 0 ? SHELL : command,
     AttachStdin: true,
@@ -56,10 +57,12 @@ export async function startProjectExec(context: ComposeContext, orders: ExecOrde
     }),
   };
   const path = `/containers/${chosen.value.Id}/exec`;
-  const made = await readJson(context, { method: 'POST', path, body }, z.object({ Id: z.string() }));
-  if (!made.ok) return made;
-  if (made.value === null) return refused(refusal('exec-not-serving', `The container of ${target} was just removed.`));
-  const [exec, ticket] = [made.value.Id, execTicket(context.directories.runtime, run)];
+  const created = await readJson(context, { method: 'POST', path, body }, z.object({ Id: z.string() }));
+  if (!created.ok) return created;
+  if (created.value === null)
+    return refused(refusal('exec-not-serving', `The container of ${target} was just removed.`));
+
+  const [exec, ticket] = [created.value.Id, execTicket(context.directories.runtime, run)];
   await makeDirectory(join(ticket, '..'));
   await placePrivate(ticket, exec);
   const attached = await attachTo(context.engine.socket, exec, terminal !== null);
@@ -73,6 +76,7 @@ export async function startProjectExec(context: ComposeContext, orders: ExecOrde
     const query = { h: String(rows), w: String(columns) };
     void call(context.engine.socket, { method: 'POST', path: `/exec/${exec}/resize`, query }, textOf);
   }
+
   async function stop(): Promise<void> {
     // A terminal gets SIGHUP, because an interactive shell ignores SIGTERM.
     await signalExec(context, exec, terminal === null ? 'SIGTERM' : 'SIGHUP');
@@ -80,8 +84,9 @@ export async function startProjectExec(context: ComposeContext, orders: ExecOrde
     await signalExec(context, exec, 'SIGKILL');
     socket.destroy();
   }
+
   const ended = done.then(async (): Promise<ExecEnd> => {
-    const state = await stateOnce(context, exec, ({ Running }) => !Running);
+    const state = await pollState(context, exec, ({ Running }) => !Running);
     const exitCode = state?.ExitCode ?? null;
     if (terminal !== null) await killLeftovers({ run, container: chosen.value.Id, session: state?.Pid || null });
     if (cause === null && KILLED.has(exitCode) && (await hasStopped(context, chosen.value.Id))) {
@@ -116,7 +121,7 @@ export async function clearProjectExec(context: ComposeContext, run: string): Pr
   const ticket = execTicket(context.directories.runtime, run);
   const exec = readOwnIfThere(ticket);
   if (exec !== null) {
-    const state = await stateOnce(context, exec, () => true);
+    const state = await pollState(context, exec, () => true);
     await signalExec(context, exec, 'SIGKILL');
     const session = state?.Running && state.Pid > 0 ? state.Pid : null;
     if (state !== null) await killLeftovers({ run, container: state.ContainerID, session });
@@ -126,22 +131,22 @@ export async function clearProjectExec(context: ComposeContext, run: string): Pr
 
 /** The exit code of a command whose output has ended, or `null` if Docker does not report it. */
 export const exitCodeOf = async (context: ComposeContext, exec: string): Promise<number | null> =>
-  (await stateOnce(context, exec, ({ Running }) => !Running))?.ExitCode ?? null;
+  (await pollState(context, exec, ({ Running }) => !Running))?.ExitCode ?? null;
 
 /** Polls the command's state until `isWanted` accepts it. Returns `null` if Docker reports no such state in time. */
-async function stateOnce(context: ComposeContext, exec: string, isWanted: (state: ExecState) => boolean) {
-  for (let left = SETTLE.times; left > 0; left -= 1) {
+async function pollState(context: ComposeContext, exec: string, isWanted: (state: ExecState) => boolean) {
+  for (let attemptsLeft = POLLING.times; attemptsLeft > 0; attemptsLeft -= 1) {
     const state = await readJson(context, { method: 'GET', path: `/exec/${exec}/json` }, execState);
     if (!state.ok || state.value === null) return null;
     if (isWanted(state.value)) return state.value;
-    await pause(context.timers, SETTLE.ms);
+    await pause(context.timers, POLLING.ms);
   }
   return null;
 }
 
 /** Docker cannot signal a command, so the daemon does. The command leads its own process group. */
 async function signalExec(context: ComposeContext, exec: string, name: NodeJS.Signals): Promise<void> {
-  const state = await stateOnce(context, exec, ({ Pid, ExitCode }) => Pid > 0 || ExitCode !== null);
+  const state = await pollState(context, exec, ({ Pid, ExitCode }) => Pid > 0 || ExitCode !== null);
   // The pid may belong to another process if the command has just ended, or if Docker has its own pid namespace. So
   // only a process in the container's control group gets the signal.
   if (!state?.Running || !kernelFile(`/proc/${state.Pid}/cgroup`).includes(state.ContainerID)) return;
@@ -156,7 +161,7 @@ async function signalExec(context: ComposeContext, exec: string, name: NodeJS.Si
 
 /** Docker reports a command's end before that of its container, so this also looks at the container's process. */
 async function hasStopped(context: ComposeContext, id: string): Promise<boolean> {
-  const found = await inspect(context, id);
-  if (!found.ok) return false;
-  return found.value === null || kernelFile(`/proc/${found.value.State.Pid}/cmdline`) === '';
+  const inspected = await inspect(context, id);
+  if (!inspected.ok) return false;
+  return inspected.value === null || kernelFile(`/proc/${inspected.value.State.Pid}/cmdline`) === '';
 }

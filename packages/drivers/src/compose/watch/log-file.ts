@@ -20,14 +20,14 @@ export function logFileOf(logs: string, target: string, container: InspectedCont
  * Makes a container's log the newest again after it has outlived its successor, because `idunn logs` shows the newest.
  */
 export async function renewLog(context: ComposeContext, target: string, id: string): Promise<void> {
-  const found = await inspect(context, id);
-  if (!found.ok || found.value === null) return;
-  const file = logFileOf(context.directories.logs, target, found.value);
+  const inspected = await inspect(context, id);
+  if (!inspected.ok || inspected.value === null) return;
+  const file = logFileOf(context.directories.logs, target, inspected.value);
   const [first, ...rest] = notedSpans(file);
   if (first !== undefined) writeSpans(file, [{ ...first, fromMs: Math.floor(context.clock.wallMs()) }, ...rest]);
 }
 
-/** Appends lines that are redacted already, with their times. It is synchronous, so a reader sees both. */
+/** Appends redacted lines and their times. It is synchronous, so that a reader sees the lines with their times. */
 export function appendLines(file: string, lines: readonly ContainerLine[], limits: LogLimits): void {
   const [first] = lines;
   if (first === undefined) return;

@@ -41,37 +41,42 @@ export class ProjectSecrets {
   }
 
   /**
-   * Returns the function that redacts the secrets. Refuses while the secrets of what runs are unknown. The next call
-   * tries again.
+   * Returns the function that redacts the secrets. Refuses while the secrets of the running containers are unknown. The
+   * next call tries again.
    */
   async redactor(): Promise<Outcome<Redact>> {
     const loading = (this.#loading ??= this.#load());
     const loaded = await loading;
+    // A new launch arrived during the wait, so its secrets are needed too.
     if (loading !== this.#loading && this.#loading !== null) return this.redactor();
     if (!loaded.ok) this.#loading = null;
     return loaded;
   }
 
   async #load(): Promise<Outcome<Redact>> {
-    const [context, target, noted] = [this.#context, this.#target, this.#launch];
-    if (noted === null) return refused(refusal('log-absent', `No launch of ${target} is known.`));
+    const [context, target, newest] = [this.#context, this.#target, this.#launch];
+    if (newest === null) return refused(refusal('log-absent', `No launch of ${target} is known.`));
     // After a failed overlap, an earlier launch still serves, and the newest one's secrets may have been deleted.
     const alive = (await storedNotes(context.directories.runtime)).filter(
-      (one) => one.target === target && isAlive(one),
+      (note) => note.target === target && isAlive(note),
     );
-    const earlier = alive.filter(({ activation }) => activation !== noted.activation);
+    const earlier = alive.filter(({ activation }) => activation !== newest.activation);
     const isAbandoned = alive.length > 0 && earlier.length === alive.length;
+
     const redactors = new Redactors(context.directories.runtime, context.secrets.secretStore?.given);
-    const all: Redact[] = [];
-    for (const one of [noted, ...earlier]) {
+    const redactions: Redact[] = [];
+    for (const one of [newest, ...earlier]) {
       // A secret may have changed since the launch, while its containers still have the old value.
-      const given = await redactors.known(one.activation).catch(() => null);
-      if (given !== null) all.push((text) => redactText(given, text));
-      const today = await readValues({}, one.launch.secrets, context.secrets);
-      if (today.ok) all.push(today.value.redact);
-      else if (one === noted ? !isAbandoned : given === null) return today;
+      const launchRedactor = await redactors.known(one.activation).catch(() => null);
+      if (launchRedactor !== null) redactions.push((text) => redactText(launchRedactor, text));
+      // If the current values are unreadable, refuse for the newest launch unless it was abandoned. For an earlier
+      // launch, refuse only if its original values are unknown too.
+      const currentValues = await readValues({}, one.launch.secrets, context.secrets);
+      if (currentValues.ok) redactions.push(currentValues.value.redact);
+      else if (one === newest ? !isAbandoned : launchRedactor === null) return currentValues;
     }
-    const redact: Redact = (text) => all.reduce((rest, one) => one(rest), text);
+
+    const redact: Redact = (text) => redactions.reduce((rest, redactWith) => redactWith(rest), text);
     this.#known = [redact, ...this.#known].slice(0, LAUNCHES_KEPT);
     return ok((text) => this.#known.reduce((rest, one) => one(rest), text));
   }

@@ -16,23 +16,23 @@ import { copyTree, keptFiles } from './kept.ts';
 export async function seedVolumes(
   context: ComposeContext,
   { target, model, placement }: Pick<RunnableProject, 'target' | 'model' | 'placement'>,
-  known: readonly string[],
+  knownVolumes: readonly string[],
   signal: AbortSignal,
 ): Promise<void> {
-  const kept = placement.isCopy ? [] : await keptFiles(context, target);
-  if (kept.length === 0) return;
+  const savedFiles = placement.isCopy ? [] : await keptFiles(context, target);
+  if (savedFiles.length === 0) return;
   for (const [name, service] of Object.entries(model.services)) {
     for (const { path, target: inside } of pathsOf(model, service)) {
       const [volume, place] = [volumePath(posix.basename(path)), posix.resolve('/', inside)];
-      // A volume that has been there and is gone must be refused, not filled (C4).
-      if (path !== join(placement.data, volume) || existsSync(path) || known.includes(volume)) continue;
-      const last = kept.findLast((one) => one.service === name && one.places.includes(place));
-      if (!last?.whole.includes(place) || !isDirectory(join(last.files, place))) continue;
+      // Skip a known volume even if it is gone, because its loss must cause a refusal (C4).
+      if (path !== join(placement.data, volume) || existsSync(path) || knownVolumes.includes(volume)) continue;
+      const lastSaved = savedFiles.findLast((saved) => saved.service === name && saved.places.includes(place));
+      if (!lastSaved?.whole.includes(place) || !isDirectory(join(lastSaved.files, place))) continue;
       await makeDirectory(dirname(path));
       await removeTree(`${path}${DRAFT}`);
-      await copyTree(join(last.files, place), `${path}${DRAFT}`, signal);
+      await copyTree(join(lastSaved.files, place), `${path}${DRAFT}`, signal);
       await rename(`${path}${DRAFT}`, path);
-      context.warn(`The new volume at ${place} of ${name} starts with the files in ${last.files}.`, target);
+      context.warn(`The new volume at ${place} of ${name} starts with the files in ${lastSaved.files}.`, target);
     }
   }
 }

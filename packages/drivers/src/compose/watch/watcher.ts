@@ -39,10 +39,10 @@ export class ProjectWatcher {
 
   follow(target: string, id: string): FollowedContainer {
     const { followed, secrets } = this.#projectOf(target);
-    const one = followed.get(id) ?? new FollowedContainer(this.#context, target, id, secrets);
-    followed.set(id, one);
-    if (this.#stop.signal.aborted) one.close();
-    return one;
+    const container = followed.get(id) ?? new FollowedContainer(this.#context, target, id, secrets);
+    followed.set(id, container);
+    if (this.#stop.signal.aborted) container.close();
+    return container;
   }
 
   /** The project's containers as they are now. The page asks twice a second, so callers share a reading. */
@@ -50,6 +50,7 @@ export class ProjectWatcher {
     const { clock } = this.#context;
     const project = this.#projectOf(target);
     if (project.reading === null || clock.monotonicMs() - project.reading.atMs >= FRESH_MS) {
+      // The infinite time keeps a pending reading fresh, so callers share it until Docker has answered.
       const reading = { atMs: Number.POSITIVE_INFINITY, answer: this.#read(target) };
       void reading.answer.then(() => (reading.atMs = clock.monotonicMs()));
       project.reading = reading;
@@ -59,7 +60,7 @@ export class ProjectWatcher {
 
   close(): void {
     this.#stop.abort();
-    for (const { followed } of this.#projects.values()) for (const one of followed.values()) one.close();
+    for (const { followed } of this.#projects.values()) for (const container of followed.values()) container.close();
   }
 
   #projectOf(target: string): Project {
@@ -73,15 +74,15 @@ export class ProjectWatcher {
   }
 
   async #read(target: string): Promise<Reading> {
-    const found = await within(this.#context.timers, ANSWER_MS, liveContainers(this.#context, target));
-    if (found === 'late') {
+    const listed = await within(this.#context.timers, ANSWER_MS, liveContainers(this.#context, target));
+    if (listed === 'late') {
       const reason = `The engine at ${this.#context.engine.socket} gave no answer in ${ANSWER_MS / 1_000} s.`;
       return refused(refusal('container-engine-unreachable', reason));
     }
-    for (const { Id, State } of found.ok ? found.value : []) {
+    for (const { Id, State } of listed.ok ? listed.value : []) {
       if (State.Status !== 'created') void this.follow(target, Id).resume();
     }
-    return found;
+    return listed;
   }
 
   async #listen(): Promise<void> {
@@ -96,7 +97,7 @@ export class ProjectWatcher {
   /** Reads everything again, because containers may have started while no event stream was open. */
   #catchUp(): void {
     for (const [target, project] of this.#projects) {
-      for (const one of project.followed.values()) void one.read();
+      for (const container of project.followed.values()) void container.read();
       project.reading = null;
       void this.containers(target);
     }
@@ -114,11 +115,11 @@ export class ProjectWatcher {
   }
 
   async #forgetRemoved(target: string): Promise<void> {
-    const found = await this.containers(target);
-    if (!found.ok) return;
+    const listed = await this.containers(target);
+    if (!listed.ok) return;
     const { followed } = this.#projectOf(target);
     const exists = (id: string): boolean =>
-      [...found.value.map(({ Id }) => Id), ...followed.keys()].some((one) => one.startsWith(id));
+      [...listed.value.map(({ Id }) => Id), ...followed.keys()].some((fullId) => fullId.startsWith(id));
     await forgetNotes(this.#context, target, exists);
     const logs = join(this.#context.directories.logs, target);
     await forgetOldLogs(logs, (launch) => exists(containerOfLaunch(launch)?.id ?? ''), 'containers');

@@ -22,7 +22,7 @@ export interface ClusterReply {
 
 export const ANSWER_MS = 15_000;
 const ANSWER_LIMIT_BYTES = 2 ** 26;
-/** An idle connection is closed after `timeout`, before a load balancer drops it without a word. */
+/** An idle connection is closed after `timeout`, before a load balancer silently drops it. */
 const POOL = { keepAlive: true, keepAliveMsecs: 15_000, maxFreeSockets: 16, timeout: 30_000 } as const;
 
 /** HTTP to one API server, over connections that stay open. Every method rejects if no answer arrives. */
@@ -44,14 +44,14 @@ export class ApiTransport {
   async open(call: ClusterCall, signal: AbortSignal): Promise<IncomingMessage> {
     const url = new URL(this.access.server.replace(/\/$/, '') + call.path);
     for (const [name, value] of Object.entries(call.query ?? {})) url.searchParams.set(name, value);
-    const { headers, auth, ...given } = await unless(signal, this.access.requestOptions());
+    const { headers, auth, ...accessOptions } = await unless(signal, this.access.requestOptions());
     const body = call.body === undefined ? '' : JSON.stringify(call.body);
     const options: RequestOptions = {
       // Node would otherwise check the certificate against the Host header of a probe.
       servername: isIP(url.hostname.replaceAll(/[[\]]/g, '')) === 0 ? url.hostname : '',
-      ...given,
+      ...accessOptions,
       ...(!call.isAnonymous && { auth }),
-      agent: given.agent ?? this.#agent,
+      agent: accessOptions.agent ?? this.#agent,
       method: call.method ?? 'GET',
       headers: {
         'user-agent': 'idunn',
@@ -67,7 +67,7 @@ export class ApiTransport {
         isAnswered = true;
         resolve(answer);
       });
-      // The server may close an idle connection just as it is used again. Every call of Idunn's is safe to repeat.
+      // Retry if the server closed an idle connection just as it was reused. All of Idunn's calls are safe to repeat.
       request.on('error', (error) =>
         !isAnswered && request.reusedSocket && !this.#isClosed && isErrno(error, 'ECONNRESET', 'EPIPE')
           ? resolve(this.open(call, signal))
@@ -83,10 +83,10 @@ export class ApiTransport {
     withinMs: number = ANSWER_MS,
     limitBytes: number = ANSWER_LIMIT_BYTES,
   ): Promise<ClusterReply> {
-    const late = new AbortController();
-    const withdraw = this.#timers.after(withinMs, () => late.abort());
+    const timeout = new AbortController();
+    const cancelTimeout = this.#timers.after(withinMs, () => timeout.abort());
     try {
-      const answer = await this.open(call, late.signal);
+      const answer = await this.open(call, timeout.signal);
       const chunks: Buffer[] = [];
       let bytes = 0;
       for await (const chunk of answer as AsyncIterable<Buffer>) {
@@ -96,9 +96,9 @@ export class ApiTransport {
       }
       return { status: answer.statusCode ?? 0, headers: answer.headers, text: Buffer.concat(chunks).toString() };
     } catch (fault) {
-      throw late.signal.aborted ? new Error(`no answer within ${withinMs} ms`) : fault;
+      throw timeout.signal.aborted ? new Error(`no answer within ${withinMs} ms`) : fault;
     } finally {
-      withdraw();
+      cancelTimeout();
     }
   }
 
@@ -108,13 +108,13 @@ export class ApiTransport {
   }
 }
 
-/** Yields the whole lines of each chunk. A line beyond `limit` characters is cut to one more than that. */
+/** Yields each chunk's complete lines. A long line is cut to `limit + 1` characters, so that the caller can tell. */
 export async function* linesOf(body: IncomingMessage, limit: number = ANSWER_LIMIT_BYTES): AsyncGenerator<string[]> {
-  let rest = '';
+  let partialLine = '';
   for await (const chunk of body.setEncoding('utf8') as AsyncIterable<string>) {
-    const lines = (rest + chunk).split('\n').map((line) => line.slice(0, limit + 1));
-    rest = lines.pop() ?? '';
+    const lines = (partialLine + chunk).split('\n').map((line) => line.slice(0, limit + 1));
+    partialLine = lines.pop() ?? '';
     if (lines.length > 0) yield lines;
   }
-  if (rest !== '') yield [rest];
+  if (partialLine !== '') yield [partialLine];
 }

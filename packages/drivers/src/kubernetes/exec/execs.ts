@@ -28,10 +28,14 @@ export class PodExecs {
       const remedy = `Add --with-lease. To read only, run idunn postgres shell ${target}.`;
       return refused(refusal('exec-not-read-only', reason, { remedy }));
     }
+
     const pods = podsOf(this.#context.cluster, { target, activation });
     // Fall back to any running pod, because an operator needs a shell most when no pod passes its probe.
-    const pod = pods.find(isReady) ?? pods.find((one) => containerOf(one)?.state?.running && !isOnLostNode(one));
+    const pod =
+      pods.find(isReady) ??
+      pods.find((candidate) => containerOf(candidate)?.state?.running && !isOnLostNode(candidate));
     if (pod === undefined) return refused(refusal('exec-not-serving', `No pod of ${target} runs.`));
+
     // With overlap, the pod's own login outlasts the lease, so the command gets the lease holder's login (P1).
     const login = await holderLogin({ ...orders, requestId: orders.run }, this.#context.options);
     if (!login.ok) return login;
@@ -43,9 +47,9 @@ export class PodExecs {
   }
 
   async fence(activation: string): Promise<void> {
-    const own = [...this.#running.keys()].filter((one) => this.#running.get(one) === activation);
-    for (const one of own) one.end('fenced');
-    await Promise.all(own.map(({ ended }) => ended));
+    const commands = [...this.#running.keys()].filter((command) => this.#running.get(command) === activation);
+    for (const command of commands) command.end('fenced');
+    await Promise.all(commands.map(({ ended }) => ended));
   }
 
   #follow(command: KeptCommand, pod: KubePod, { target, activation: { activation } }: ExecOrders): RunningExec {
@@ -58,15 +62,18 @@ export class PodExecs {
       ending.resolve(why);
       // A terminal gets SIGHUP, because an interactive shell ignores SIGTERM.
       command.signal(command.hasTerminal ? 'SIGHUP' : 'SIGTERM');
-      const kill = options.timers.after(GRACE_MS, () => command.signal('SIGKILL'));
-      const giveUp = options.timers.after(2 * GRACE_MS, () => command.disconnect());
-      void command.exit.then(kill).then(giveUp);
+      const cancelKill = options.timers.after(GRACE_MS, () => command.signal('SIGKILL'));
+      const cancelDisconnect = options.timers.after(2 * GRACE_MS, () => command.disconnect());
+      void command.exit.then(cancelKill).then(cancelDisconnect);
     };
+
     const unsubscribe = cluster.onChange(() => {
-      const now = cluster.cached('pods').get(pod.metadata.name);
-      if (now !== undefined && isOnLostNode(now)) end('connection-lost');
-      else if (now === undefined || isDeleted(now) || !setOf(cluster, { target, activation })) end('service-stopped');
+      const currentPod = cluster.cached('pods').get(pod.metadata.name);
+      if (currentPod !== undefined && isOnLostNode(currentPod)) end('connection-lost');
+      else if (currentPod === undefined || isDeleted(currentPod) || !setOf(cluster, { target, activation }))
+        end('service-stopped');
     });
+
     const ended = command.exit.then((exitCode): ExecEnd => {
       if (exitCode === null) end('connection-lost');
       unsubscribe();

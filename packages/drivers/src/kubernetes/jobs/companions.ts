@@ -38,31 +38,32 @@ export interface PodCompanions extends CompanionPort, Pick<WorkloadPort, 'subscr
 export function createPodCompanions(context: JoinedPodContext): PodCompanions {
   const { cluster, notes, options } = context;
   /** When each pod's current run was first seen. The node's own clock may differ from this one. */
-  const begun = new Map<string, { readonly run: number; readonly atMs: number }>();
-  cluster.onChange((_kind, object) => void (isDeleted(object) && begun.delete(object.metadata.uid)));
+  const firstSeen = new Map<string, { readonly run: number; readonly atMs: number }>();
+  cluster.onChange((_kind, object) => void (isDeleted(object) && firstSeen.delete(object.metadata.uid)));
 
   const podsOf = ({ target, activation, process }: Owner): readonly KubePod[] =>
     cluster.pods(target, activation, process).filter((pod) => !hasEnded(pod));
   const podOf = (owner: Owner): KubePod | undefined => podsOf(owner).find((pod) => !isDeleted(pod));
 
-  /** The current run, or the end of run `asked` if the kubelet has already started another. */
-  function runOf(owner: Owner, asked: number = Number.POSITIVE_INFINITY): CompanionRun {
+  /** Returns the current run, or the end of `requestedRun` if the kubelet has already started a later one. */
+  function runOf(owner: Owner, requestedRun: number = Number.POSITIVE_INFINITY): CompanionRun {
     const [name, pod] = [owner.process, podOf(owner)];
     const [container, end] = pod === undefined ? [] : [containerOf(pod), lastEndOf(pod)];
     const run = (container?.restartCount ?? 0) + 1;
-    if (end !== undefined && (run > asked || container?.state?.running === undefined)) {
+    if (end !== undefined && (run > requestedRun || container?.state?.running === undefined)) {
       const why = end.message ?? (end.reason === 'OOMKilled' ? 'out of memory' : null);
       const how = `${MARKS.exitedWithCode}${end.exitCode}${why === null ? '' : ` (${why})`}`;
-      return { name, run: Math.min(run, asked), state: 'ended', how };
+      return { name, run: Math.min(run, requestedRun), state: 'ended', how };
     }
     if (pod === undefined || !isReady(pod)) return { name, run, state: 'starting', pid: null, runningMs: 0 };
-    const [nowMs, known] = [options.clock.monotonicMs(), begun.get(pod.metadata.uid)];
-    const atMs = known?.run === run ? known.atMs : nowMs;
-    begun.set(pod.metadata.uid, { run, atMs });
+
+    const [nowMs, sighting] = [options.clock.monotonicMs(), firstSeen.get(pod.metadata.uid)];
+    const atMs = sighting?.run === run ? sighting.atMs : nowMs;
+    firstSeen.set(pod.metadata.uid, { run, atMs });
     return { name, run, state: 'running', pid: null, runningMs: Math.max(0, nowMs - atMs - UNCERTAIN_MS) };
   }
 
-  /** Why the companion does not run, unless it only needs time. */
+  /** Says why the companion does not run. Returns `null` if it only needs more time. */
   function whyStuck(owner: Owner): string | null {
     const [set, pod] = [setOf(cluster, owner), podOf(owner)];
     if (pod === undefined) return (set && conditionOf(set, 'ReplicaFailure')?.message) ?? null;
@@ -75,7 +76,7 @@ export function createPodCompanions(context: JoinedPodContext): PodCompanions {
       cluster
         .cached(kind)
         .of(target, activation)
-        .map((one) => labelOf(one, 'process')),
+        .map((object) => labelOf(object, 'process')),
     );
     return [...new Set(names)].filter((name) => name !== MAIN && name !== ROUTER);
   }
@@ -87,21 +88,22 @@ export function createPodCompanions(context: JoinedPodContext): PodCompanions {
       const owner = { target: request.target, activation: request.activation.activation, process: request.name };
       if (setOf(cluster, owner) === null) {
         const kind = request.state === null ? 'replicasets' : 'statefulsets';
-        const made = await joinPod(context, request, (own, template) =>
-          createSet(cluster, kind, own, { replicas: 1, template }),
+        const created = await joinPod(context, request, (podOwner, template) =>
+          createSet(cluster, kind, podOwner, { replicas: 1, template }),
         );
-        if (!made.ok) return made;
+        if (!created.ok) return created;
       }
-      const hasBegun = (found = runOf(owner, run)): boolean =>
-        found.state === 'running' || (found.state === 'ended' && found.run === run);
+
+      const hasBegun = (current = runOf(owner, run)): boolean =>
+        current.state === 'running' || (current.state === 'ended' && current.run === run);
       const stuck = (await cluster.until(hasBegun, START_MS)) ? null : whyStuck(owner);
       if (stuck === null) return ok(runOf(owner, run));
       const remedy = `Kubernetes tries again. See idunn logs ${owner.target} --process ${owner.process}.`;
       return refused(refusal('join-closed', `The pod of ${owner.process} does not run: ${stuck}.`, { remedy }));
     },
     async stopCompanions(activation, names, graceMs) {
-      const found = (await joined(activation)).filter((name) => names.includes(name));
-      const owners = found.map((process) => ({ target: notes.of(activation)?.target ?? '', activation, process }));
+      const processes = (await joined(activation)).filter((name) => names.includes(name));
+      const owners = processes.map((process) => ({ target: notes.of(activation)?.target ?? '', activation, process }));
       for (const deleted of await Promise.all(owners.map((owner) => deleteJoined(context, owner, graceMs)))) {
         if (!deleted.ok) return deleted;
       }
@@ -112,7 +114,7 @@ export function createPodCompanions(context: JoinedPodContext): PodCompanions {
     },
     async companions(target, activation, names) {
       const { restartTarget = [] } = (await notes.load(activation)) ?? {};
-      const owners = names.map((process) => ({ target, activation, process })).filter((one) => setOf(cluster, one));
+      const owners = names.map((process) => ({ target, activation, process })).filter((owner) => setOf(cluster, owner));
       return seen(owners.map((owner) => runOf(owner, restartTarget.includes(owner.process) ? 1 : undefined)));
     },
     subscribe(listener) {

@@ -39,18 +39,18 @@ export function createPodJobs(context: JoinedPodContext): JobPort {
   const turns = new Turns();
 
   /** Updates the run from the cache. Returns whether its Pod may still run. */
-  function lives(run: Run): boolean {
+  function mayStillRun(run: Run): boolean {
     const pod = cluster.cached('pods').get(run.pod.metadata.name);
     if (pod?.metadata.uid !== run.pod.metadata.uid || isOver(run.pod)) return false;
     run.pod = pod;
     return !isOver(pod);
   }
 
-  function find(asked: JobProcess): Run | undefined {
-    const key = keyOf(asked);
-    const isOwn = (pod: KubePod): boolean =>
-      labelOf(pod, 'activation') === asked.activation && labelOf(pod, 'process') === asked.job;
-    const pod = runs.has(key) ? undefined : cluster.cached('pods').all().find(isOwn);
+  function find(jobProcess: JobProcess): Run | undefined {
+    const key = keyOf(jobProcess);
+    const isOfJob = (pod: KubePod): boolean =>
+      labelOf(pod, 'activation') === jobProcess.activation && labelOf(pod, 'process') === jobProcess.job;
+    const pod = runs.has(key) ? undefined : cluster.cached('pods').all().find(isOfJob);
     if (pod !== undefined) runs.set(key, { pod });
     return runs.get(key);
   }
@@ -61,14 +61,14 @@ export function createPodJobs(context: JoinedPodContext): JobPort {
   }
 
   /** Frees the Pod's name for the next run. */
-  async function clear(asked: JobProcess, run: Run): Promise<void> {
+  async function clear(jobProcess: JobProcess, run: Run): Promise<void> {
     const { name, uid } = run.pod.metadata;
-    await remove(asked, run, 0);
+    await remove(jobProcess, run, 0);
     await cluster.until(() => cluster.cached('pods').get(name)?.metadata.uid !== uid, Number.POSITIVE_INFINITY);
-    runs.delete(keyOf(asked));
+    runs.delete(keyOf(jobProcess));
   }
 
-  const whenOver = (run: Run): Promise<boolean> => cluster.until(() => !lives(run), Number.POSITIVE_INFINITY);
+  const whenOver = (run: Run): Promise<boolean> => cluster.until(() => !mayStillRun(run), Number.POSITIVE_INFINITY);
 
   cluster.onChange((_kind, object) => {
     const run = runs.get(keyOf({ activation: labelOf(object, 'activation'), job: labelOf(object, 'process') }));
@@ -77,36 +77,36 @@ export function createPodJobs(context: JoinedPodContext): JobPort {
 
   return {
     start({ job, ...request }) {
-      const asked = { activation: request.activation.activation, job };
-      return turns.take(keyOf(asked), async () => {
-        const earlier = find(asked);
-        if (earlier !== undefined && lives(earlier)) return ok('started');
-        if (earlier !== undefined) await clear(asked, earlier);
+      const jobProcess = { activation: request.activation.activation, job };
+      return turns.take(keyOf(jobProcess), async () => {
+        const earlier = find(jobProcess);
+        if (earlier !== undefined && mayStillRun(earlier)) return ok('started');
+        if (earlier !== undefined) await clear(jobProcess, earlier);
         const joining = { ...request, name: job, environment: { IDUNN_JOB: job } };
         const started = await joinPod(context, joining, (owner, pod) => runOnce(cluster, objectName(owner), pod));
-        if (started.ok) find(asked);
+        if (started.ok) find(jobProcess);
         return started;
       });
     },
-    async runs(asked) {
-      const run = find(asked);
-      return run !== undefined && lives(run);
+    async runs(jobProcess) {
+      const run = find(jobProcess);
+      return run !== undefined && mayStillRun(run);
     },
-    async ended(asked) {
-      const { attempt = '' } = asked;
-      const run = ends.has(attempt) ? undefined : find(asked);
+    async ended(jobProcess) {
+      const { attempt = '' } = jobProcess;
+      const run = ends.has(attempt) ? undefined : find(jobProcess);
       if (run === undefined) return ends.get(attempt) ?? { exit: null, isCutOff: false };
       await whenOver(run);
-      await turns.take(keyOf(asked), async () => runs.get(keyOf(asked)) === run && clear(asked, run));
+      await turns.take(keyOf(jobProcess), async () => runs.get(keyOf(jobProcess)) === run && clear(jobProcess, run));
       if (attempt !== '') ends.set(attempt, endOf(run));
       for (const oldest of ends.keys()) if (ends.size > ENDS_LIMIT) ends.delete(oldest);
       return endOf(run);
     },
-    async stop(asked, graceMs) {
-      const run = find(asked);
-      if (run === undefined || !lives(run)) return;
+    async stop(jobProcess, graceMs) {
+      const run = find(jobProcess);
+      if (run === undefined || !mayStillRun(run)) return;
       run.isAskedToStop = true;
-      await turns.take(keyOf(asked), () => remove(asked, run, graceMs));
+      await turns.take(keyOf(jobProcess), () => remove(jobProcess, run, graceMs));
       await whenOver(run);
     },
   };

@@ -53,6 +53,7 @@ export class PodLogs {
     const { keptSecrets } = activationFiles(this.#context.options.roots.runtime, activation);
     const note = await notes.load(activation);
     if (note === null ? !isDirectory(keptSecrets) : note.isRetiring) return;
+
     const isOneOfMany = cluster.pods(labelOf(pod, 'target'), activation, process).length > 1;
     const prefix = isOneOfMany ? `[${name.slice(name.lastIndexOf('-') + 1)}] ` : '';
     const call = {
@@ -63,6 +64,7 @@ export class PodLogs {
     if (body.statusCode !== 200) body.destroy();
     if (body.statusCode === 400 || body.statusCode === 404) return;
     if (body.statusCode !== 200) throw new Error(`the API server answered ${body.statusCode}`);
+
     for await (const lines of linesOf(body, LINE_LIMIT_BYTES)) {
       yield lines.flatMap((text) => {
         const stamp = /^\d{4}-\S+/.exec(text)?.[0];
@@ -84,11 +86,12 @@ export class PodLogs {
     const sinceMs = Math.max(start.sinceMs ?? 0, (notedSpans(this.#file(owner, process)).at(-1)?.toMs ?? 0) + 1);
     const query = { tailLines: String(start.lines ?? LINES.read), sinceTime: new Date(sinceMs).toISOString() };
     const pods = cluster.pods(owner.target, owner.activation, process);
-    const found: PodLine[] = [];
-    const remark = (text: string): void => {
+    const podLines: PodLine[] = [];
+    const addRemark = (text: string): void => {
       const [line, atMs] = [`[${text}]`, options.clock.wallMs()];
-      found.push({ activation: owner.activation, process, line, fromMs: atMs, toMs: atMs, pod: '', stamp: '' });
+      podLines.push({ activation: owner.activation, process, line, fromMs: atMs, toMs: atMs, pod: '', stamp: '' });
     };
+
     await sideBySide(pods.filter(hasLog), PODS_AT_ONCE, async (pod) => {
       const { state, lastState } = containerOf(pod) ?? {};
       // While a container waits for its restart, its current log is that of the last run, so `previous` is skipped.
@@ -96,19 +99,20 @@ export class PodLogs {
       const signal = AbortSignal.timeout(withinMs);
       try {
         for (const previous of runs) {
-          for await (const lines of this.stream(pod, { ...query, previous }, signal)) found.push(...lines);
+          for await (const lines of this.stream(pod, { ...query, previous }, signal)) podLines.push(...lines);
         }
       } catch (fault) {
         const why = signal.aborted ? 'its node does not answer' : String(fault);
-        remark(`the log of ${pod.metadata.name} cannot be read: ${why}`);
+        addRemark(`the log of ${pod.metadata.name} cannot be read: ${why}`);
       }
     });
-    // `status` lists only the service's own pods, so the log says why another could not run.
+
+    // `idunn status` lists only the main process's pods, so the log must say why any other pod could not run.
     for (const pod of process === MAIN ? [] : pods) {
       if (obstacleOf(pod) === null || ['Completed', 'Error'].includes(lastEndOf(pod)?.reason ?? '')) continue;
-      remark(`${pod.metadata.name}: ${reasonOf(pod)}`);
+      addRemark(`${pod.metadata.name}: ${reasonOf(pod)}`);
     }
-    return found.filter(({ toMs }) => toMs >= sinceMs).sort((one, other) => one.toMs - other.toMs);
+    return podLines.filter(({ toMs }) => toMs >= sinceMs).sort((one, other) => one.toMs - other.toMs);
   }
 
   /**
@@ -117,16 +121,18 @@ export class PodLogs {
    */
   async tail(owner: SetOwner, lines: number, process: string = MAIN): Promise<readonly string[]> {
     const { cluster, notes } = this.#context;
-    const all = await this.read(owner, process, { lines, sinceMs: null });
+    const allLines = await this.read(owner, process, { lines, sinceMs: null });
     const pods = notes.of(owner.activation)?.hasPassed ? [] : cluster.pods(owner.target, owner.activation, process);
     const crashed = pods.find(lastEndOf)?.metadata.uid;
-    const own = all.filter(({ pod }) => pod === crashed);
-    return (own.length > 0 ? own : all).map(({ line }) => line.slice(0, SHOWN_CHARACTERS).toWellFormed());
+    const crashedPodLines = allLines.filter(({ pod }) => pod === crashed);
+    return (crashedPodLines.length > 0 ? crashedPodLines : allLines).map(({ line }) =>
+      line.slice(0, SHOWN_CHARACTERS).toWellFormed(),
+    );
   }
 
   /** Adds the pods' last lines to the log files, because a deleted pod takes its log with it. */
-  async save(owner: SetOwner, only?: string): Promise<void> {
-    const pods = this.#context.cluster.pods(owner.target, owner.activation, only);
+  async save(owner: SetOwner, onlyProcess?: string): Promise<void> {
+    const pods = this.#context.cluster.pods(owner.target, owner.activation, onlyProcess);
     const processes = new Set(pods.filter((pod) => !isDeleted(pod)).map((pod) => labelOf(pod, 'process')));
     processes.delete(ROUTER);
     // A full disk must not keep a build from being stopped (I13).
@@ -141,9 +147,10 @@ export class PodLogs {
     const read = await this.read(owner, process, { lines: LINES.saved, sinceMs: null }, WAIT_MS.saved);
     const lines = read.slice(-LINES.saved);
     const file = this.#file(owner, process);
-    // Each run of a job adds to the same file.
+    // Rotate the file, because each run of a job appends to it.
     const limits = this.#context.notes.of(owner.activation)?.logLimits;
     if (limits) rotateIfLarge(file, limits);
+
     const begunMs = lines[0]?.fromMs ?? this.#context.options.clock.wallMs();
     const [first = { end: 0, fromMs: begunMs, toMs: begunMs }, ...spans] = notedSpans(file);
     let end = (await statsOf(file))?.size ?? 0;

@@ -7,17 +7,17 @@ import type { ApiTransport, ClusterCall, ClusterReply } from '../connection/tran
 const BODY_BYTES = 262_144;
 
 /** The connections that are known to pass the Host header on. */
-const direct = new WeakSet<ApiTransport>();
+const passingHost = new WeakSet<ApiTransport>();
 
 /**
  * The API server passes the Host header on. A gateway in front of it might route by that header instead, and hand the
  * token to somebody else. So a request without the token goes first. Only an API server answers with an audit id.
  */
 async function passesHost(transport: ApiTransport): Promise<boolean> {
-  if (direct.has(transport)) return true;
+  if (passingHost.has(transport)) return true;
   const { headers } = await transport.send({ path: '/version', headers: { host: 'idunn.invalid' }, isAnonymous: true });
-  if ('audit-id' in headers) direct.add(transport);
-  return direct.has(transport);
+  if ('audit-id' in headers) passingHost.add(transport);
+  return passingHost.has(transport);
 }
 
 /** Sends a request through the API server to `NAME:PORT`. Returns the program's answer, or why there is none. */
@@ -30,10 +30,15 @@ export async function askThrough(
   // The path is normalized on its own first, so that no `..` in a recipe reaches another part of the API (I11).
   const { pathname, search } = new URL(`http://pod/${call.path.replace(/^\//, '')}`);
   const path = api.path(kind, address, 'proxy') + pathname + search;
-  const { host, ...others } = call.headers ?? {};
+  const { host, ...otherHeaders } = call.headers ?? {};
   try {
-    const headers = { accept: '*/*', ...others, ...(host !== undefined && (await passesHost(transport)) && { host }) };
+    const headers = {
+      accept: '*/*',
+      ...otherHeaders,
+      ...(host !== undefined && (await passesHost(transport)) && { host }),
+    };
     const reply = await transport.send({ ...call, path, headers }, withinMs, BODY_BYTES);
+    // An error in the form of a Kubernetes `Status` comes from the API server, not from the program.
     return reply.status >= 400 && /^\{\s*"kind":\s*"Status"/.test(reply.text) ? messageIn(reply) : reply;
   } catch (fault) {
     return messageOf(fault);

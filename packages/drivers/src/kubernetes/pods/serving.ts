@@ -37,7 +37,7 @@ function handlerOf({ probe }: PodHealth, port: number): object {
   return { httpGet: { path: probe.path, port, httpHeaders } };
 }
 
-/** What the service's own pods have beyond a task's: port, probes, and the pause before SIGTERM. */
+/** The settings that a service's pods have and a task's lack: the port, the probes, and the pause before SIGTERM. */
 export function servingAdditions(launch: LaunchContract, health: PodHealth, pausesBeforeStop: boolean): PodAdditions {
   const port = launch.endpoint?.fromPort;
   const probe = { ...handlerOf(health, port ?? 0), timeoutSeconds: seconds(health.timeoutMs) };

@@ -10,19 +10,22 @@ import type {
 } from '../objects.ts';
 
 export const conditionOf = ({ status }: KubePod | KubeSet, type: string): KubeCondition | undefined =>
-  status?.conditions?.find((one) => one.type === type);
+  status?.conditions?.find((condition) => condition.type === type);
 
 export const containerOf = ({ status }: KubePod): KubeContainerStatus | undefined =>
   status?.containerStatuses?.find(({ name }) => name === MAIN);
 
 export const isDeleted = ({ metadata }: KubeObject): boolean => metadata.deletionTimestamp !== undefined;
 
-/** The kubelet has seen all its containers end for good. */
+/** Whether all of the pod's containers have ended, and will not be restarted. */
 export const hasEnded = ({ status }: KubePod): boolean => status?.phase === 'Succeeded' || status?.phase === 'Failed';
 
 export const isReady = (pod: KubePod): boolean => !isDeleted(pod) && conditionOf(pod, 'Ready')?.status === 'True';
 
-/** When a node goes silent, the control plane clears only `Ready`. A kubelet would clear `ContainersReady` with it. */
+/**
+ * Whether the pod's node has gone silent. The control plane then clears only the condition `Ready`, whereas a living
+ * kubelet would also clear `ContainersReady`.
+ */
 export function isOnLostNode(pod: KubePod): boolean {
   const ready = conditionOf(pod, 'Ready');
   const isCleared = ready?.status === 'False' && ready.reason !== 'ReadinessGatesNotReady';
@@ -32,12 +35,12 @@ export function isOnLostNode(pod: KubePod): boolean {
 export const lastEndOf = (pod: KubePod): KubeContainerState['terminated'] =>
   containerOf(pod)?.state?.terminated ?? containerOf(pod)?.lastState?.terminated;
 
-const sentence = (said: Pick<KubeCondition, 'reason' | 'message'> | undefined): string =>
-  [said?.reason, said?.message].filter(Boolean).join(': ');
+const describeCause = (cause: Pick<KubeCondition, 'reason' | 'message'> | undefined): string =>
+  [cause?.reason, cause?.message].filter(Boolean).join(': ');
 
 /** The scheduler does not say which label a node lacks, so this names the image's architecture. */
 function whyUnscheduled(pod: KubePod): string {
-  const reason = sentence(conditionOf(pod, 'PodScheduled')) || 'not scheduled yet';
+  const reason = describeCause(conditionOf(pod, 'PodScheduled')) || 'not scheduled yet';
   const architecture = pod.spec.nodeSelector?.['kubernetes.io/arch'];
   const isSelective = architecture !== undefined && reason.includes('node affinity/selector');
   return isSelective ? `${reason} Its image runs only on ${architecture} nodes` : reason;
@@ -48,12 +51,12 @@ export function reasonOf(pod: KubePod): string | null {
   if (isReady(pod)) return null;
   if (pod.spec.nodeName === undefined) return whyUnscheduled(pod);
   if (isOnLostNode(pod)) return `its node ${pod.spec.nodeName} does not answer`;
-  if (pod.status?.reason !== undefined) return sentence(pod.status);
+  if (pod.status?.reason !== undefined) return describeCause(pod.status);
   const { waiting, running } = containerOf(pod)?.state ?? {};
   const end = lastEndOf(pod);
-  const now = running === undefined ? sentence(waiting) : 'its probe does not pass';
-  const before = end && `it exited with code ${end.exitCode} (${sentence(end)})`;
-  return [before, now].filter(Boolean).join('; ') || 'its node has not started it yet';
+  const currentState = running === undefined ? describeCause(waiting) : 'its probe does not pass';
+  const lastExit = end && `it exited with code ${end.exitCode} (${describeCause(end)})`;
+  return [lastExit, currentState].filter(Boolean).join('; ') || 'its node has not started it yet';
 }
 
 export const reportOf = (pod: KubePod): PodReport => ({

@@ -62,37 +62,44 @@ export class PodShares implements SharePort {
   async #split(route: string, service: KubeService, order: ShareOrder): Promise<Outcome<'shared'>> {
     const [cluster, member] = [this.#cluster, routeStateOf(service)?.members[0]];
     if (member?.incarnation === order.candidate.incarnation) return ok('shared');
-    const own = member && setOf(cluster, { target: labelOf(service, 'target'), activation: member.activation });
-    if (!member || !own) return notYet('the incumbent is not served');
-    // The routers of an earlier incumbent are left if a daemon died right after a publication.
+    const incumbentSet =
+      member && setOf(cluster, { target: labelOf(service, 'target'), activation: member.activation });
+    if (!member || !incumbentSet) return notYet('the incumbent is not served');
+
+    // Remove the routers of an earlier incumbent. They remain if a daemon died right after a publication.
     if (this.#sets(service).some((set) => labelOf(set, 'activation') !== member.activation)) {
       const ended = await this.#end(route, service);
       return ended.ok ? notYet('the old version was restarted') : ended;
     }
     const ready = this.#routers(service).filter(isReady);
+    // No router is ready, so point the Service back at the app's own pods.
     if (ready.length === 0 && selectsRouters(service)) await select(cluster, service, MAIN);
-    const incumbent = await ensureSide(cluster, own, member);
+
+    const incumbent = await ensureSide(cluster, incumbentSet, member);
     if (!incumbent.ok) return incumbent;
-    const candidate = await ensureSide(cluster, own, order.candidate);
+    const candidate = await ensureSide(cluster, incumbentSet, order.candidate);
     if (!candidate.ok) return candidate;
     const set = await this.#ensureRouters(service, incumbent.value);
     if (!set.ok) return set;
+    // All routers must be ready before the Service switches to them. After that, one is enough.
     if (ready.length < (selectsRouters(service) ? 1 : ROUTERS)) {
       const why =
         conditionOf(set.value, 'ReplicaFailure')?.message ?? this.#routers(service).map(reasonOf).find(Boolean);
       return notYet(`${ready.length} of its ${ROUTERS} pods are ready${why ? `: ${why}` : ''}`);
     }
-    const ask = { route, order: { ...order, candidate: candidate.value } };
+
+    const request = { route, order: { ...order, candidate: candidate.value } };
     const sides = [incumbent.value, candidate.value];
-    const answers = await Promise.all(ready.map((pod) => this.#links.call(pod, 'share', ask, sides)));
+    const answers = await Promise.all(ready.map((pod) => this.#links.call(pod, 'share', request, sides)));
     return (
-      answers.find((one) => !one.ok) ?? (selectsRouters(service) ? ok('shared') : select(cluster, service, ROUTER))
+      answers.find((answer) => !answer.ok) ??
+      (selectsRouters(service) ? ok('shared') : select(cluster, service, ROUTER))
     );
   }
 
   async #ensureRouters(service: KubeService, incumbent: RouteMember): Promise<Outcome<KubeSet>> {
-    const [[known], contract] = [this.#sets(service), contractIn(service)];
-    if (known !== undefined) return ok(known);
+    const [[existing], contract] = [this.#sets(service), contractIn(service)];
+    if (existing !== undefined) return ok(existing);
     if (contract === null) return notYet(`an annotation of the Service ${service.metadata.name} was removed`);
     const image = this.#image.pushed();
     if (!image.ok) return image;

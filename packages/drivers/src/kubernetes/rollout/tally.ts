@@ -1,6 +1,6 @@
 import type { SideTally, Tally } from '@idunn/authority';
 
-/** The counts of two routers as one. `run` changes when either restarts, joins or leaves, which voids the window. */
+/** Adds the counts of two routers. `run` changes when either restarts, joins or leaves, which voids the window. */
 export function addTallies(one: Tally, other: Tally): Tally {
   const isAgreed = one.window === other.window && one.percent === other.percent;
   return {

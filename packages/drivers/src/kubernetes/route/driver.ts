@@ -28,7 +28,7 @@ export function createServiceRoutes(routing: ServiceRouting): RoutePort {
   const { api, fleet } = cluster;
   /** The newest stage of each Service. */
   const stages = new Map<string, ServiceOrder & { readonly stage: string; isPublished?: true }>();
-  const stale = (why: string) => refused(refusal('route-stage-unknown', why));
+  const refuseStale = (why: string) => refused(refusal('route-stage-unknown', why));
   return {
     capabilities: {
       holdsRequests: false,
@@ -43,9 +43,9 @@ export function createServiceRoutes(routing: ServiceRouting): RoutePort {
     async stage(target, contract, [member, ...others]) {
       if (others.length > 0) throw new TypeError('a Service selects one activation');
       const { name } = contract;
-      const found = await readOwn(cluster, 'services', name);
-      if (!found.ok) return found;
-      const before = found.value;
+      const existing = await readOwn(cluster, 'services', name);
+      if (!existing.ok) return existing;
+      const before = existing.value;
       if (before && labelOf(before, 'target') !== target && publishedIn(before)?.members.length) {
         const reason = `The Service ${name} serves ${labelOf(before, 'target')}.`;
         return refused(refusal('route-owned-by-another-target', reason));
@@ -55,9 +55,9 @@ export function createServiceRoutes(routing: ServiceRouting): RoutePort {
       return ok({ stage, generation: nextGeneration(before) });
     },
     async publish({ stage }) {
-      const order = [...stages.values()].find((one) => one.stage === stage);
+      const order = [...stages.values()].find((staged) => staged.stage === stage);
       if (order?.isPublished) return ok('published');
-      if (order === undefined) return stale(`The stage ${stage} is not known.`);
+      if (order === undefined) return refuseStale(`The stage ${stage} is not known.`);
       const { contract, member, before } = order;
       const { name } = contract;
       // The Ingress goes first, because nothing is published again once the selector has moved (I6).
@@ -67,13 +67,14 @@ export function createServiceRoutes(routing: ServiceRouting): RoutePort {
           : removeIngress(cluster, name));
         if (!ingress.ok) return ingress;
       }
+
       const service = serviceOf(order);
       const written = await (before ? api.patch('services', name, service) : api.create('services', service));
       if (!written.ok) return written;
-      if (typeof written.value === 'string') return stale(`The Service ${name} has changed since it was read.`);
+      if (typeof written.value === 'string') return refuseStale(`The Service ${name} has changed since it was read.`);
       order.isPublished = true;
       await cluster.caughtUp('services', written.value);
-      // If this fails, the routers of a rollout still end with their incumbent.
+      // Ignore a failure to end the share, because a rollout's routers end with their incumbent anyway.
       await shares?.share(contract.name, null);
       return ok('published');
     },
@@ -99,7 +100,7 @@ export function createServiceRoutes(routing: ServiceRouting): RoutePort {
       cluster.onChange((kind, { metadata }) => {
         if (kind !== 'services' || metadata.labels?.[LABEL.process] === ROUTER) return;
         const served = servedBy(cluster, metadata.name);
-        // The engine then reads its routes again. It restores a deleted one, and reports an edited one.
+        // This event makes the engine read its routes again. It restores a deleted route, and reports an edited one.
         if (served === null || served.state.amiss !== undefined) listener({ kind: 'link', state: 'up' });
       });
     },
@@ -118,21 +119,21 @@ function servedBy(
 /** Whether the Service has ready endpoints, and all of them are pods of the member. */
 function leadsTo(cluster: Cluster, service: KubeService, { activation }: RouteMember): boolean {
   const target = labelOf(service, 'target');
-  const own = new Set(cluster.pods(target, activation).map(({ metadata }) => metadata.name));
+  const memberPods = new Set(cluster.pods(target, activation).map(({ metadata }) => metadata.name));
   const ready = cluster
     .cached('endpointslices')
     .of(target)
     .filter(({ metadata }) => metadata.labels?.['kubernetes.io/service-name'] === service.metadata.name)
     .flatMap(({ endpoints }) => endpoints ?? [])
     .filter(({ conditions }) => conditions?.ready !== false);
-  return ready.length > 0 && ready.every(({ targetRef }) => own.has(targetRef?.name ?? ''));
+  return ready.length > 0 && ready.every(({ targetRef }) => memberPods.has(targetRef?.name ?? ''));
 }
 
 async function observe(
   { cluster, redact }: ServiceRouting,
   name: string,
   path: string | null,
-  asked: string | undefined,
+  requestedHost: string | undefined,
 ): Promise<Evidence<RouteObservation>> {
   const served = servedBy(cluster, name);
   const member = served?.state.members[0];
@@ -141,11 +142,13 @@ async function observe(
   const { incarnation, activation, backend } = member;
   // The API server passes on only HTTP/1.1. For a stream, the endpoints are the evidence.
   if (path === null) return seen({ incarnation, status: null, body: null });
-  const host = asked ?? served.state.names[0]?.replace('*', 'idunn');
+
+  const host = requestedHost ?? served.state.names[0]?.replace('*', 'idunn');
   // Without the ingress's header, a framework would redirect to https.
   const forwarded = contractIn(served.service)?.tls && { 'x-forwarded-proto': 'https' };
   const headers = probeHeaders({ headers: { ...(host !== undefined && { host }), ...forwarded } }, backend.port);
   const reply = await askThrough(cluster, ['services', `${name}:${MAIN}`], { path, headers }, OBSERVE_MS);
+
   // A program that speaks only HTTP/2 cannot answer this request, so its silence is reported as a 502. As with any
   // proxy, a 502 is enough unless a certain path must pass.
   const isHttp2 = served.service.spec.ports?.some(({ appProtocol }) => appProtocol !== undefined);

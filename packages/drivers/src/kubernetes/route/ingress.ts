@@ -20,7 +20,7 @@ export async function checkRouteName(cluster: Cluster, route: RouteContract): Pr
   return service.ok && needsIngress(route) ? readOwn(cluster, 'ingresses', route.name) : service;
 }
 
-/** A new Ingress, or the merge patch of the one before. The user's `tls` section stays, unless the route has TLS. */
+/** Builds a new Ingress, or a merge patch for `before`. A user's `tls` section stays, unless the route has TLS. */
 export function ingressOf(
   { fleet, target, contract }: ServiceOrder,
   { ingressClass, ingressAnnotations = {} }: IngressSettings,
@@ -29,10 +29,10 @@ export function ingressOf(
   const { name, names, prefixes = ['/'] } = contract;
   const backend = { service: { name, port: { name: MAIN } } };
   const http = { paths: prefixes.map((path) => ({ path, pathType: 'Prefix', backend })) };
-  const given = Object.keys(ingressAnnotations);
-  const earlier = before?.metadata.annotations?.[FLEET_ANNOTATIONS]?.split(',').filter(Boolean) ?? [];
+  const currentKeys = Object.keys(ingressAnnotations);
+  const earlierKeys = before?.metadata.annotations?.[FLEET_ANNOTATIONS]?.split(',').filter(Boolean) ?? [];
   const secretName = `${name}-tls`;
-  const hasUserTls = before?.spec?.tls?.some((one) => one.secretName !== secretName) === true;
+  const hasUserTls = before?.spec?.tls?.some((section) => section.secretName !== secretName) === true;
   // cert-manager orders a certificate only for the hosts of a `tls` section.
   const hasTls =
     names.length > 0 && (contract.tls !== null || (hasCertificateIssuer({ ingressAnnotations }) && !hasUserTls));
@@ -41,9 +41,9 @@ export function ingressOf(
       name,
       labels: { [LABEL.fleet]: fleet, [LABEL.target]: target },
       annotations: {
-        ...Object.fromEntries(earlier.map((key) => [key, null])),
+        ...Object.fromEntries(earlierKeys.map((key) => [key, null])),
         ...ingressAnnotations,
-        [FLEET_ANNOTATIONS]: given.join(),
+        [FLEET_ANNOTATIONS]: currentKeys.join(),
       },
     },
     spec: {
@@ -71,7 +71,7 @@ export async function ensureIngress(
 }
 
 export async function removeIngress({ api, fleet }: Cluster, name: string): Promise<Outcome<unknown>> {
-  const found = await api.get('ingresses', name);
-  if (!found.ok) return found;
-  return found.value && labelOf(found.value, 'fleet') === fleet ? api.delete('ingresses', name) : ok(null);
+  const ingress = await api.get('ingresses', name);
+  if (!ingress.ok) return ingress;
+  return ingress.value && labelOf(ingress.value, 'fleet') === fleet ? api.delete('ingresses', name) : ok(null);
 }

@@ -12,7 +12,7 @@ export type SetOwner = Pick<SetHandle, 'target' | 'activation'>;
 export const SET_KINDS = ['replicasets', 'statefulsets'] as const;
 export type SetKind = (typeof SET_KINDS)[number];
 
-/** What a set was created with. */
+/** The annotations that record what a set was created with. */
 export const ANNOTATION = {
   release: 'idunn/release',
   executable: 'idunn/executable',
@@ -35,11 +35,11 @@ const isStranded = (pod: KubePod): boolean =>
   !hasEnded(pod) &&
   (isOnLostNode(pod) || conditionOf(pod, 'DisruptionTarget')?.reason === 'DeletionByTaintManager');
 
-/** `found` is the set, or a pod that has outlived it. The handle's `argv` is the digest of the pod template. */
-export function handleOf({ target, activation }: SetOwner, found: KubeObject): SetHandle {
-  const { uid, ownerReferences = [] } = found.metadata;
+/** Builds a handle from a set, or from a pod that has outlived its set. `argv` is the pod template's digest. */
+export function handleOf({ target, activation }: SetOwner, setOrPod: KubeObject): SetHandle {
+  const { uid, ownerReferences = [] } = setOrPod.metadata;
   const instance = ownerReferences.find(({ kind }) => kind.endsWith('Set'))?.uid ?? uid;
-  const argv = annotationOf(found, 'template') ?? '';
+  const argv = annotationOf(setOrPod, 'template') ?? '';
   return {
     version: 1,
     driver: 'opaque',
@@ -72,19 +72,19 @@ export function livingOf(cluster: Cluster, target?: string): readonly KubeObject
   const read = <K extends SetKind | 'pods'>(kind: K) =>
     target === undefined ? cluster.cached(kind).all() : cluster.cached(kind).of(target);
   const living = [...SET_KINDS.flatMap(read), ...read('pods').filter((pod) => !hasEnded(pod))];
-  return living.filter((one) => labelOf(one, 'process') === MAIN);
+  return living.filter((object) => labelOf(object, 'process') === MAIN);
 }
 
 export function setReportOf(cluster: Cluster, owner: SetOwner): PodSetReport | null {
   const set = setOf(cluster, owner);
   if (set === null) return null;
   const reason = conditionOf(set, 'ReplicaFailure')?.message;
-  const lost = cluster.pods(owner.target, owner.activation).find(isStranded)?.spec.nodeName;
+  const lostNode = cluster.pods(owner.target, owner.activation).find(isStranded)?.spec.nodeName;
   return {
     wanted: set.spec.replicas,
     pods: podsOf(cluster, owner).map(reportOf),
     ...(reason && { reason }),
-    ...(lost && { lost }),
+    ...(lostNode && { lost: lostNode }),
   };
 }
 
@@ -102,6 +102,6 @@ export function changeOf(set: KubeSet, pods: readonly KubePod[]): string | null 
   }
   // Only the digests are compared, because an admission controller may replace the registry with a mirror.
   const digest = imageOf(set.spec.template).split('@')[1];
-  const other = pods.find((pod) => imageOf(pod).split('@')[1] !== digest);
-  return other === undefined ? null : `The pod ${other.metadata.name} runs ${imageOf(other)}`;
+  const changedPod = pods.find((pod) => imageOf(pod).split('@')[1] !== digest);
+  return changedPod === undefined ? null : `The pod ${changedPod.metadata.name} runs ${imageOf(changedPod)}`;
 }

@@ -23,10 +23,12 @@ export async function startSet(context: ClusterContext, request: StartRequest): 
   if (earlier !== null) return ok(handleOf(owner, earlier));
   const note = notes.of(activation);
   if (note === null || note.isSpent) return refused(refusal('activation-spent', `The set of ${activation} is gone.`));
+
   const image = await context.imageOf(release, launch);
   if (!image.ok) return image;
   const secret = await createSecret(context, owner, request);
   if (!secret.ok) return secret;
+
   const isGated = request.start === 'gated';
   const isAlone = isGated || podContractOf(launch)?.alone === true;
   const template = podTemplate(owner, request, image.value, servingAdditions(launch, note.health, !isAlone));
@@ -50,12 +52,12 @@ export async function createSecret(
   program: PodProgram,
   name: string = objectName(owner),
 ): Promise<Outcome<unknown>> {
-  const kept = await keptValues(activationFiles(options.roots.runtime, owner.activation).keptSecrets);
+  const secretValues = await keptValues(activationFiles(options.roots.runtime, owner.activation).keptSecrets);
   const authority = authorityFileOf(program.login);
   const secret = secretOf(
     owner,
     program,
-    kept,
+    secretValues,
     name,
     authority === null ? null : await readRootCertificates(authority),
   );
@@ -70,18 +72,19 @@ export async function createSet(
   cluster: Cluster,
   kind: SetKind,
   owner: PodOwner,
-  given: Readonly<Record<string, unknown>> & { readonly replicas: number; readonly template: PodTemplate },
+  baseSpec: Readonly<Record<string, unknown>> & { readonly replicas: number; readonly template: PodTemplate },
   annotations: KubeLabels = {},
 ): Promise<Outcome<KubeSet>> {
   const [name, labels] = [objectName(owner), labelsOf(owner)];
   // By default, a StatefulSet would replace its pod after an edit of the template (K1).
-  const ofKind = kind === 'statefulsets' && { serviceName: name, updateStrategy: { type: 'OnDelete' } };
-  const spec = { ...ofKind, ...given, selector: { matchLabels: labels } };
+  const statefulOptions = kind === 'statefulsets' && { serviceName: name, updateStrategy: { type: 'OnDelete' } };
+  const spec = { ...statefulOptions, ...baseSpec, selector: { matchLabels: labels } };
+
   // The dry run returns the template with the server's defaults. Any later difference from that is an edit.
   let created = await cluster.api.create(kind, { metadata: { name, labels }, spec }, { dryRun: 'All' });
   if (created.ok && created.value !== 'exists') {
-    const sealed = { ...annotations, [ANNOTATION.template]: templateDigest(created.value) };
-    created = await cluster.api.create(kind, { metadata: { name, labels, annotations: sealed }, spec });
+    const withDigest = { ...annotations, [ANNOTATION.template]: templateDigest(created.value) };
+    created = await cluster.api.create(kind, { metadata: { name, labels, annotations: withDigest }, spec });
   }
   if (!created.ok) return created;
   const set = created.value === 'exists' ? await cluster.api.get(kind, name) : ok(created.value);

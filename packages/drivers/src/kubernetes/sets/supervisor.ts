@@ -22,7 +22,7 @@ import { startSet } from './start.ts';
 import { deleteAll, stopSet } from './stop.ts';
 
 function ownersOf(objects: readonly KubeObject[]): readonly SetOwner[] {
-  const targets = new Map(objects.map((one) => [labelOf(one, 'activation'), labelOf(one, 'target')]));
+  const targets = new Map(objects.map((object) => [labelOf(object, 'activation'), labelOf(object, 'target')]));
   return [...targets].map(([activation, target]) => ({ target, activation }));
 }
 
@@ -59,10 +59,10 @@ export function createSetSupervisor(context: ClusterContext): Supervisor<SetHand
     },
     async find(target, activation) {
       const because = await turns.take(activation, () => whyElsewhere({ target, activation }));
-      const found = livingOf(cluster, target).find((one) => labelOf(one, 'activation') === activation);
+      const setOrPod = livingOf(cluster, target).find((object) => labelOf(object, 'activation') === activation);
       if (because !== null) return unknown(because);
-      if (found === undefined) return absent;
-      return seen(handleOf({ target, activation }, found));
+      if (setOrPod === undefined) return absent;
+      return seen(handleOf({ target, activation }, setOrPod));
     },
     // A pod on a lost node prevents no retirement. It stays listed by its labels, and ends when the node returns.
     async beginRetirement(target, activation) {
@@ -80,9 +80,14 @@ export function createSetSupervisor(context: ClusterContext): Supervisor<SetHand
     async observe(handle, release) {
       const set = await setOfHandle(handle);
       if (set.kind !== 'seen') return set;
-      const [started, executable = ''] = [annotationOf(set.value, 'release'), annotationOf(set.value, 'executable')];
-      if (started !== release || !isDigest(executable)) return unknown(`it was started from release ${started}`);
+      const [startedRelease, executable = ''] = [
+        annotationOf(set.value, 'release'),
+        annotationOf(set.value, 'executable'),
+      ];
+      if (startedRelease !== release || !isDigest(executable))
+        return unknown(`it was started from release ${startedRelease}`);
       const changed = changeOf(set.value, podsOf(cluster, handle));
+      // An unchanged set reports the digest that was recorded at its start. Otherwise the digest is computed anew.
       const argv = (changed === null && handleOf(handle, set.value).argv) || templateDigest(set.value);
       const gate = isAtGate(set.value) && { gate: 'waiting' as const };
       return seen({ identity: handle.identity, executable, argv, entry: null, ...gate, ...(changed && { changed }) });

@@ -92,13 +92,13 @@ function packagedHead(program: Exclude<LaunchProgram, ImageProgram>, context: La
   const file = packagedFile(program, context);
   const { artifact, path } = program.kind === 'artifact' ? program : program.entry;
   const root = context.artifactFile(artifact, cwd?.artifact === artifact ? cwd.path : '');
-  const own = fillWords(program.kind === 'artifact' ? [] : (program.args ?? []), context);
-  if (!own.ok) return own;
-  const named = context.compiled?.[`${artifact}/${path}`] ?? file;
+  const interpreterArgs = fillWords(program.kind === 'artifact' ? [] : (program.args ?? []), context);
+  if (!interpreterArgs.ok) return interpreterArgs;
+  const entryFile = context.compiled?.[`${artifact}/${path}`] ?? file;
   const argv: Head['argv'] =
     program.kind === 'artifact'
       ? [file]
-      : [interpreterFile(program, context.artifactFile), ...own.value, program.module ?? named];
+      : [interpreterFile(program, context.artifactFile), ...interpreterArgs.value, program.module ?? entryFile];
   return ok({ argv, cwd: root === file ? dirname(file) : root });
 }
 
@@ -111,8 +111,8 @@ function becomingWords(program: LaunchProgram, context: LaunchInput): BecomingWo
   const file = packagedFile(program, context);
   if (program.kind !== 'interpreter') return { program: file, file };
   const { module } = program;
-  const named = module === undefined ? {} : { module };
-  return { program: interpreterFile(program, context.artifactFile), file, ...named };
+  const moduleField = module === undefined ? {} : { module };
+  return { program: interpreterFile(program, context.artifactFile), file, ...moduleField };
 }
 
 const interpreterFile = (program: HostInterpreter | SealedInterpreter, artifactFile: LaunchInput['artifactFile']) =>
@@ -172,7 +172,7 @@ function slotValue(slot: string, context: LaunchInput): string | null {
   }
 }
 
-function splitOnce(text: string, mark: string): readonly [string, string] {
-  const at = text.indexOf(mark);
+function splitOnce(text: string, separator: string): readonly [string, string] {
+  const at = text.indexOf(separator);
   return at === -1 ? [text, ''] : [text.slice(0, at), text.slice(at + 1)];
 }

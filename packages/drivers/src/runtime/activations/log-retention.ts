@@ -16,19 +16,20 @@ const LOG_NAME = /^(?<activation>[^@]+)(?:@.+)?\.log(?:\.\d+)?(?:\.times(?:\.dra
  */
 export async function forgetOldLogs(
   directory: string,
-  isThere: (activation: string) => boolean,
-  of: 'activations' | 'containers' = 'activations',
+  stillExists: (activation: string) => boolean,
+  kind: 'activations' | 'containers' = 'activations',
 ): Promise<void> {
   const ended = new Map<string, { readonly files: string[]; atMs: number }>();
   for (const name of await readdir(directory)) {
     const activation = LOG_NAME.exec(name)?.groups?.['activation'];
-    if (activation === undefined || (containerOfLaunch(activation) === null) !== (of === 'activations')) continue;
-    if (isThere(activation)) continue;
+    // Skip a file that is no log, and a log of the kind that this call does not prune.
+    if (activation === undefined || (containerOfLaunch(activation) === null) !== (kind === 'activations')) continue;
+    if (stillExists(activation)) continue;
     const file = join(directory, name);
-    const known = ended.get(activation) ?? { files: [], atMs: 0 };
-    known.files.push(file);
-    known.atMs = Math.max(known.atMs, await writtenAt(file));
-    ended.set(activation, known);
+    const logs = ended.get(activation) ?? { files: [], atMs: 0 };
+    logs.files.push(file);
+    logs.atMs = Math.max(logs.atMs, await writtenAt(file));
+    ended.set(activation, logs);
   }
   const newestFirst = [...ended.values()].toSorted((a, b) => b.atMs - a.atMs);
   for (const { files } of newestFirst.slice(KEPT_LOGS)) for (const file of files) await unlinkIfThere(file);

@@ -19,10 +19,10 @@ const TIMES_LIMIT_BYTES = 524_288;
 
 export const timesOf = (file: string): string => `${file}.times`;
 
-const textOf = (spans: readonly LogSpan[]): string =>
+const formatSpans = (spans: readonly LogSpan[]): string =>
   spans.map(({ end, fromMs, toMs }) => `${end} ${fromMs} ${toMs}\n`).join('');
 
-/** Skips a line cut off by a crash. The next span then covers its bytes. */
+/** Parses a file of spans. It skips a line that a crash cut off, and the next span then covers those bytes. */
 export const spansIn = (text: string): readonly LogSpan[] =>
   [...text.matchAll(/^(\d+) (\d+) (\d+)\n/gm)].map(([, end, fromMs, toMs]) => ({
     end: Number(end),
@@ -51,14 +51,14 @@ export function spansOf(file: string, stats: Stats): readonly [LogSpan, ...LogSp
   const bornMs = Math.floor(stats.birthtimeMs);
   const [first = { end: 0, fromMs: bornMs, toMs: bornMs }, ...noted] = notedSpans(file);
   // If the log was truncated, the recorded spans no longer apply.
-  const rest = (noted.at(-1)?.end ?? 0) > stats.size ? [] : noted;
-  const last = rest.at(-1) ?? first;
-  return [first, ...rest, ...(last.end < stats.size ? [spanAfter(last, stats)] : [])];
+  const validSpans = (noted.at(-1)?.end ?? 0) > stats.size ? [] : noted;
+  const last = validSpans.at(-1) ?? first;
+  return [first, ...validSpans, ...(last.end < stats.size ? [spanAfter(last, stats)] : [])];
 }
 
 export function writeSpans(file: string, spans: readonly LogSpan[]): void {
   const draft = `${timesOf(file)}${DRAFT}`;
-  writeFileSync(draft, textOf(spans), { mode: 0o600 });
+  writeFileSync(draft, formatSpans(spans), { mode: 0o600 });
   renameSync(draft, timesOf(file));
 }
 
@@ -67,7 +67,7 @@ export function noteSpan(log: string, last: LogSpan | null, fromMs?: number): Lo
   const stats = statSync(log);
   if (last === null || last.end > stats.size) {
     const spans = spansOf(log, stats);
-    if (textOf(spans) !== textOf(notedSpans(log))) writeSpans(log, spans);
+    if (formatSpans(spans) !== formatSpans(notedSpans(log))) writeSpans(log, spans);
     return spans.at(-1) ?? spans[0];
   }
   if (last.end === stats.size) return last;
@@ -77,10 +77,11 @@ export function noteSpan(log: string, last: LogSpan | null, fromMs?: number): Lo
 }
 
 export function appendSpans(log: string, spans: readonly LogSpan[]): void {
-  appendFileSync(timesOf(log), textOf(spans), { mode: 0o600 });
+  appendFileSync(timesOf(log), formatSpans(spans), { mode: 0o600 });
   if (statSync(timesOf(log)).size > TIMES_LIMIT_BYTES) writeSpans(log, thinned(notedSpans(log)));
 }
 
+/** Joins the spans of the older half in pairs. The first span stays, because it says when the log was begun. */
 export function thinned(spans: readonly LogSpan[]): readonly LogSpan[] {
   return spans.flatMap((span, index) => {
     if (index === 0 || index > 2 * Math.floor(spans.length / 4)) return [span];

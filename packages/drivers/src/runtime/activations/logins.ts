@@ -19,7 +19,7 @@ const turns = new Turns();
 
 const secretOf = (name: string, text: string): SecretValue => ({ name, bytes: Buffer.from(text) });
 
-const keptFile = ({ roots }: WorkloadDriverOptions, activation: string, name: string): string =>
+const storedFile = ({ roots }: WorkloadDriverOptions, activation: string, name: string): string =>
   join(activationFiles(roots.runtime, activation).keptSecrets, name);
 
 /** The secret that keeps the password of a rehearsal or a migration out of its log. */
@@ -45,12 +45,12 @@ export async function withServiceLogin(
   const { state } = request;
   const server = serverStoreOf(state);
   if (!state || server === undefined) return ok(request);
-  const url = await urlOf(state, 'service', request.activation.activation, options);
+  const url = await loginUrl(state, 'service', request.activation.activation, options);
   if (!url.ok) return url;
   const filled = loginVariables(server, url.value);
   const values = Object.entries(loginSecretNames(state)).map(([key, name]) => secretOf(name, filled[key] ?? ''));
-  const kept = await keep(request, [loginSecret(url.value), ...values], options);
-  return kept.ok ? ok(withLogin(request, { url: url.value })) : kept;
+  const stored = await storeSecrets(request, [loginSecret(url.value), ...values], options);
+  return stored.ok ? ok(withLogin(request, { url: url.value })) : stored;
 }
 
 /** Gives a companion, a job or `exec --with-lease` the login that ends with the lease (P1). */
@@ -81,15 +81,15 @@ export async function holderLogin(
   const { state, requestId } = request;
   if (!state || !traitsOf(state).hasServer) return ok(undefined);
   const { activation } = request.activation;
-  const url = await urlOf(state, 'holder', activation, options);
+  const url = await loginUrl(state, 'holder', activation, options);
   if (!url.ok) {
     return refused(refusal('join-closed', `${requestId} cannot start in ${activation}. ${url.refusal.reason}`));
   }
   // The secret is named by its role. An activation that gets the lease again has a new role, and its logs may show both
   // logins.
   const role = digestBytes(new URL(url.value).username).slice(-8);
-  const kept = await keep(request, [secretOf(`${LOGIN}.${role}`, url.value)], options);
-  return kept.ok ? ok({ url: url.value }) : kept;
+  const stored = await storeSecrets(request, [secretOf(`${LOGIN}.${role}`, url.value)], options);
+  return stored.ok ? ok({ url: url.value }) : stored;
 }
 
 /** Whether a new start would get another URL. A new password of Idunn's own role changes nothing for the program. */
@@ -99,12 +99,12 @@ export async function loginChanged(
   options: WorkloadDriverOptions,
 ): Promise<boolean> {
   if (!state || !traitsOf(state).hasServer) return false;
-  const given = readOwnIfThere(keptFile(options, activation, LOGIN));
-  const url = await urlOf(state, 'service', activation, options);
-  return !url.ok || (given !== null && given !== url.value);
+  const givenUrl = readOwnIfThere(storedFile(options, activation, LOGIN));
+  const url = await loginUrl(state, 'service', activation, options);
+  return !url.ok || (givenUrl !== null && givenUrl !== url.value);
 }
 
-function urlOf(
+function loginUrl(
   state: StateContract,
   kind: 'service' | 'holder',
   activation: string,
@@ -114,16 +114,16 @@ function urlOf(
   return logins.urlOf(state, { kind, activation });
 }
 
-function keep(
+function storeSecrets(
   { target, activation: { activation } }: Pick<LaunchRequest, 'target' | 'activation'>,
   values: readonly SecretValue[],
   options: WorkloadDriverOptions,
 ): Promise<Outcome<'kept'>> {
-  const fileOf = (name: string): string => keptFile(options, activation, name);
+  const fileOf = (name: string): string => storedFile(options, activation, name);
   return turns.take(activation, async () => {
-    const fresh = values.filter(({ name, bytes }) => readOwnIfThere(fileOf(name)) !== bytes.toString());
-    const remembered = await rememberSecrets(options, target, activation, fresh);
-    if (remembered.ok) for (const { name, bytes } of fresh) await placePrivate(fileOf(name), bytes);
+    const changed = values.filter(({ name, bytes }) => readOwnIfThere(fileOf(name)) !== bytes.toString());
+    const remembered = await rememberSecrets(options, target, activation, changed);
+    if (remembered.ok) for (const { name, bytes } of changed) await placePrivate(fileOf(name), bytes);
     return remembered;
   });
 }

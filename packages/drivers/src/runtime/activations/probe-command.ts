@@ -17,7 +17,7 @@ export type ProbeWords =
     };
 
 /** Below these limits the probe server, a Node program, could starve the service. */
-const ROOM = { memoryBytes: 201_326_592, processes: 32, openFiles: 64 } as const;
+const MINIMUM_LIMITS = { memoryBytes: 201_326_592, processes: 32, openFiles: 64 } as const;
 
 /**
  * Whether the probe command runs inside the service. For an image or a preview, it can run nowhere else. Under a
@@ -27,11 +27,13 @@ const runsInside = ({ manager, program, limits, isolated }: LaunchContract): boo
   program.kind === 'image' ||
   isolated !== undefined ||
   (manager !== undefined &&
-    Object.entries(ROOM).every(([name, least]) => (limits[name as keyof typeof ROOM] ?? least) >= least));
+    Object.entries(MINIMUM_LIMITS).every(
+      ([name, least]) => (limits[name as keyof typeof MINIMUM_LIMITS] ?? least) >= least,
+    ));
 
 /** A probe command gets no `IDUNN_` variables, because they mark a process as part of the program. */
-export const probeEnvironment = (ofProgram: Readonly<Record<string, string>>): Record<string, string> =>
-  Object.fromEntries(Object.entries(ofProgram).filter(([name]) => !name.startsWith('IDUNN_')));
+export const probeEnvironment = (programEnvironment: Readonly<Record<string, string>>): Record<string, string> =>
+  Object.fromEntries(Object.entries(programEnvironment).filter(([name]) => !name.startsWith('IDUNN_')));
 
 /** The probe of an attended program; `null` for a program that uses the SDK. */
 export function probeWords(
@@ -45,8 +47,13 @@ export function probeWords(
   if (!words.ok) return words;
   const argv = fillWords(probe.argv, context);
   if (!argv.ok) return argv;
-  const how = runsInside(context.launch)
+  const invocation = runsInside(context.launch)
     ? { argv: argv.value, socket: `${context.activationDirectory}/probe.sock` }
     : { argv: [...userWords(context.runs), ...argv.value] };
-  return ok({ kind: 'command', ...how, environment: probeEnvironment(words.value.environment), cwd: words.value.cwd });
+  return ok({
+    kind: 'command',
+    ...invocation,
+    environment: probeEnvironment(words.value.environment),
+    cwd: words.value.cwd,
+  });
 }

@@ -19,22 +19,22 @@ export const loginSecretNames = (state: StateContract | null): Record<string, st
   Object.fromEntries(
     Object.keys(serverStoreOf(state)?.variables ?? {})
       .toSorted()
-      .map((variable, at) => [variable, `${LOGIN_VARIABLE}${at}`]),
+      .map((variable, index) => [variable, `${LOGIN_VARIABLE}${index}`]),
   );
 
 /** Reads Idunn's private copy of an activation's secrets. Returns none if the directory is gone. */
-export async function keptValues(kept: string): Promise<readonly SecretValue[]> {
-  const names = (await namesIn(kept)).filter((name) => !name.endsWith(DRAFT));
-  return Promise.all(names.map(async (name) => ({ name, bytes: await readFile(join(kept, name)) })));
+export async function keptValues(keptDirectory: string): Promise<readonly SecretValue[]> {
+  const names = (await namesIn(keptDirectory)).filter((name) => !name.endsWith(DRAFT));
+  return Promise.all(names.map(async (name) => ({ name, bytes: await readFile(join(keptDirectory, name)) })));
 }
 
 /** The secrets of several activations of one target. If they differ in a value, the one written last counts. */
 export async function lastKeptValues(runtime: string, activations: readonly string[]): Promise<Map<string, Buffer>> {
   const all: (SecretValue & { readonly writtenMs: number })[] = [];
   for (const activation of activations) {
-    const kept = activationFiles(runtime, activation).keptSecrets;
-    for (const value of await keptValues(kept)) {
-      all.push({ ...value, writtenMs: (await stat(join(kept, value.name))).mtimeMs });
+    const keptDirectory = activationFiles(runtime, activation).keptSecrets;
+    for (const value of await keptValues(keptDirectory)) {
+      all.push({ ...value, writtenMs: (await stat(join(keptDirectory, value.name))).mtimeMs });
     }
   }
   return new Map(all.toSorted((a, b) => a.writtenMs - b.writtenMs).map(({ name, bytes }) => [name, bytes]));
@@ -43,9 +43,9 @@ export async function lastKeptValues(runtime: string, activations: readonly stri
 /** The secret part of an activation's environment. It must never enter a document or a record. */
 export const secretVariables = async (
   secrets: readonly SecretGrant[],
-  kept: string,
+  keptDirectory: string,
 ): Promise<Record<string, string>> =>
-  secrets.some(({ variables }) => variables !== undefined) ? variablesOf(secrets, await keptValues(kept)) : {};
+  secrets.some(({ variables }) => variables !== undefined) ? variablesOf(secrets, await keptValues(keptDirectory)) : {};
 
 /** Writes each secret twice: for the program and for Idunn. */
 export async function placeSecrets(files: ActivationFiles, values: readonly SecretValue[]): Promise<void> {
@@ -68,12 +68,16 @@ export const rememberSecrets = async (
     : secretStore.given.keep(target, activation, values);
 
 /** Whether an activation's secrets differ from the current values. An unreadable secret counts as changed. */
-export async function secretsChanged(launch: LaunchContract, kept: string, sources: SecretSources): Promise<boolean> {
+export async function secretsChanged(
+  launch: LaunchContract,
+  keptDirectory: string,
+  sources: SecretSources,
+): Promise<boolean> {
   const gathered = await gatherSecrets(launch.secrets, sources);
   if (!gathered.ok) return true;
   for (const { name, bytes } of gathered.value) {
-    const given = await readFile(join(kept, name)).catch(() => null);
-    if (given !== null && !given.equals(bytes)) return true;
+    const givenBytes = await readFile(join(keptDirectory, name)).catch(() => null);
+    if (givenBytes !== null && !givenBytes.equals(bytes)) return true;
   }
   return false;
 }
@@ -87,21 +91,21 @@ export async function refreshSecrets(
   files: ActivationFiles,
   sources: SecretSources,
 ): Promise<void> {
-  const kept = await keptValues(files.keptSecrets);
+  const oldValues = await keptValues(files.keptSecrets);
   const reads = launch.secrets.map(async (secret): Promise<readonly SecretValue[]> => {
     const { name } = secret;
     const read = await readSecret(hurried(secret), sources);
-    const old = kept.find((one) => one.name === name);
+    const old = oldValues.find((value) => value.name === name);
     return !read.ok || old === undefined || old.bytes.equals(read.value) ? [] : [{ name, bytes: read.value }];
   });
   const changed = (await Promise.all(reads)).flat();
   if (changed.length === 0 || !(await rememberSecrets(sources, target, activation, changed)).ok) return;
   // Pin the directory, because a process of the program's user may have put a link here for root to follow.
-  await using given = await pin(files.secrets);
-  if (given?.status.isDirectory() !== true) throw new Error(`${files.secrets} is not a directory`);
-  const owner = launch.identity === undefined ? undefined : given.status;
+  await using secretsDirectory = await pin(files.secrets);
+  if (secretsDirectory?.status.isDirectory() !== true) throw new Error(`${files.secrets} is not a directory`);
+  const owner = launch.identity === undefined ? undefined : secretsDirectory.status;
   for (const { name, bytes } of changed) {
-    await placePrivate(join(given.path, name), bytes, owner);
+    await placePrivate(join(secretsDirectory.path, name), bytes, owner);
     await placePrivate(join(files.keptSecrets, name), bytes);
   }
 }

@@ -17,17 +17,18 @@ const spaceSchema = z.object({
 export async function enginePlaces(socket: string, fallback: string, signal: AbortSignal): Promise<DiskPlace[]> {
   const store = await new ContainerEngine(socket).storeDirectory();
   // Without a type, the container engine would also walk every volume and container.
-  const ask = async (type: string): Promise<z.infer<typeof spaceSchema> | null> => {
+  const readUsage = async (type: string): Promise<z.infer<typeof spaceSchema> | null> => {
     if (store === null) return null;
     const request = { method: 'GET', path: '/system/df', query: { type }, signal } as const;
     const answer = await call(socket, request, async (body) => spaceSchema.parse(await json(body)));
     return answer.ok ? answer.value : null;
   };
-  const [images, cache] = [await ask('image'), await ask('build-cache')];
+  const [images, cache] = [await readUsage('image'), await readUsage('build-cache')];
   // Some versions of Podman list images, and report no size of their layers.
   const isSized = images !== null && (images.LayersSize > 0 || !images.Images?.length);
   // A shared record is also a layer of an image, so it is not counted again.
-  const cacheBytes = cache && (cache.BuildCache ?? []).reduce((sum, one) => sum + (one.Shared ? 0 : one.Size), 0);
+  const cacheBytes =
+    cache && (cache.BuildCache ?? []).reduce((sum, record) => sum + (record.Shared ? 0 : record.Size), 0);
   const place = { target: null, path: store ?? fallback };
   return [
     { ...place, kind: 'images', reportedBytes: isSized ? images.LayersSize : null },

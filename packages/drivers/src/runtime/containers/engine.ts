@@ -19,7 +19,7 @@ import {
   storeSchema,
 } from './model.ts';
 
-/** Podman or Docker behind its Unix socket. It keeps no connection. A container is named by its name or its id. */
+/** A client of Podman's or Docker's Unix socket. It keeps no connection open. Methods take a container's name or id. */
 export class ContainerEngine {
   readonly #socket: () => string;
   /** Cached by socket, because Podman is slow to answer `/info` and a restart should not wait for it. */
@@ -49,8 +49,8 @@ export class ContainerEngine {
 
   async knownSecurity(): Promise<Outcome<EngineSecurity>> {
     const { socket } = this;
-    const known = this.#security.get(socket);
-    const security = known === undefined ? await this.security() : ok(known);
+    const cached = this.#security.get(socket);
+    const security = cached === undefined ? await this.security() : ok(cached);
     // An answer with `userns-remap` is not cached. Docker may restart without that option, and the stale answer would
     // then let an image run as the machine's root (I11).
     if (security.ok && security.value.remap === null) this.#security.set(socket, security.value);
@@ -61,14 +61,14 @@ export class ContainerEngine {
     this.#security.clear();
   }
 
-  /** Where the engine keeps its images; `null` if it does not say. */
+  /** The directory in which the container engine keeps its images, or `null` if it does not say. */
   async storeDirectory(): Promise<string | null> {
     // The cache key includes the socket's change time: moving the directory takes a restart, which recreates the
     // socket.
-    const socket = `${this.socket} ${statSync(this.socket, { throwIfNoEntry: false })?.ctimeMs}`;
-    const info = this.#stores.has(socket) ? null : await this.#read({ method: 'GET', path: '/info' }, storeSchema);
-    if (info?.ok) this.#stores.set(socket, info.value.DockerRootDir);
-    return this.#stores.get(socket) ?? null;
+    const cacheKey = `${this.socket} ${statSync(this.socket, { throwIfNoEntry: false })?.ctimeMs}`;
+    const info = this.#stores.has(cacheKey) ? null : await this.#read({ method: 'GET', path: '/info' }, storeSchema);
+    if (info?.ok) this.#stores.set(cacheKey, info.value.DockerRootDir);
+    return this.#stores.get(cacheKey) ?? null;
   }
 
   /** `UID:GID` inside a container for a user of this machine. A rootless engine's own user is root there. */
@@ -90,9 +90,9 @@ export class ContainerEngine {
     signal: AbortSignal,
     login?: () => Promise<Outcome<string | null>>,
   ): Promise<Outcome<ContainerImage>> {
-    const had = await this.image(reference);
-    if (!had.ok) return had;
-    if (had.value !== null) return ok(had.value);
+    const existing = await this.image(reference);
+    if (!existing.ok) return existing;
+    if (existing.value !== null) return ok(existing.value);
     if (!reference.includes('@')) return unavailable(reference, 'the engine does not have it');
     const query = { fromImage: reference };
     const pair = (await login?.()) ?? ok(null);
@@ -101,19 +101,19 @@ export class ContainerEngine {
     return this.#fetch(reference, { method: 'POST', path: '/images/create', query, headers, signal });
   }
 
-  /** Pulls a fully qualified name even if the engine has it. Returns the reason for a failure, or `null`. */
+  /** Pulls a fully qualified name, even if the image is present. Returns the reason for a failure, or `null`. */
   async pull(fromImage: string, signal: AbortSignal, login: string | null = null): Promise<string | null> {
     const headers = login === null ? {} : { 'x-registry-auth': authHeader(login) };
-    const asked: Call = { method: 'POST', path: '/images/create', query: { fromImage }, headers, signal };
-    const said = await call(this.socket, asked, textOf);
-    return said.ok ? (errorIn(said.value) ?? null) : said.refusal.reason;
+    const request: Call = { method: 'POST', path: '/images/create', query: { fromImage }, headers, signal };
+    const response = await call(this.socket, request, textOf);
+    return response.ok ? (errorIn(response.value) ?? null) : response.refusal.reason;
   }
 
-  /** An image of this name, made from a tar stream of its files if the engine lacks it. */
+  /** Returns the image of this name. A missing image is imported from a tar stream of its files. */
   async ensureImported(name: string, files: () => Readable): Promise<Outcome<ContainerImage>> {
-    const had = await this.image(name);
-    if (!had.ok) return had;
-    if (had.value !== null) return ok(had.value);
+    const existing = await this.image(name);
+    if (!existing.ok) return existing;
+    if (existing.value !== null) return ok(existing.value);
     const query = { fromSrc: '-', repo: name };
     return this.#fetch(name, { method: 'POST', path: '/images/create', query, body: files() });
   }
@@ -154,12 +154,13 @@ export class ContainerEngine {
     }
     // Where AppArmor conflicts with `no-new-privileges`, AppArmor is turned off. `no-new-privileges` matters more,
     // because an image may have setuid programs.
-    const stacks = stacksApparmor(security.value) && spec.HostConfig.SecurityOpt.includes('no-new-privileges');
-    const SecurityOpt = [...spec.HostConfig.SecurityOpt, ...(stacks ? ['apparmor=unconfined'] : [])];
+    const hasApparmorConflict =
+      stacksApparmor(security.value) && spec.HostConfig.SecurityOpt.includes('no-new-privileges');
+    const SecurityOpt = [...spec.HostConfig.SecurityOpt, ...(hasApparmorConflict ? ['apparmor=unconfined'] : [])];
     const body = { ...spec, HostConfig: { ...spec.HostConfig, SecurityOpt, Tmpfs: ownedTmpfs(spec, security.value) } };
-    const asked: Call = { method: 'POST', path: '/containers/create', query: { name }, body };
-    const made = await this.#read(asked, z.object({ Id: z.string() }));
-    return made.ok ? ok(made.value.Id) : made;
+    const request: Call = { method: 'POST', path: '/containers/create', query: { name }, body };
+    const created = await this.#read(request, z.object({ Id: z.string() }));
+    return created.ok ? ok(created.value.Id) : created;
   }
 
   start(container: string): Promise<Outcome<unknown>> {
@@ -179,8 +180,8 @@ export class ContainerEngine {
 
   /** Waits for a started container to exit, and returns its exit code. */
   async wait(container: string, signal: AbortSignal): Promise<Outcome<number>> {
-    const asked: Call = { method: 'POST', path: `/containers/${container}/wait`, signal };
-    const ended = await this.#read(asked, z.object({ StatusCode: z.int() }));
+    const request: Call = { method: 'POST', path: `/containers/${container}/wait`, signal };
+    const ended = await this.#read(request, z.object({ StatusCode: z.int() }));
     return ended.ok ? ok(ended.value.StatusCode) : ended;
   }
 
@@ -194,8 +195,8 @@ export class ContainerEngine {
     signal: AbortSignal,
   ): Promise<Outcome<{ readonly read: Promise<void> }>> {
     const query = { stream: 'true', stdout: 'true', stderr: 'true' };
-    const asked: Call = { method: 'POST', path: `/containers/${container}/attach`, query, signal };
-    return call(this.socket, asked, async (answer) => ({ read: readFrames(answer, take).catch(() => undefined) }));
+    const request: Call = { method: 'POST', path: `/containers/${container}/attach`, query, signal };
+    return call(this.socket, request, async (answer) => ({ read: readFrames(answer, take).catch(() => undefined) }));
   }
 
   /** The paths at which a container differs from its image. */
@@ -205,14 +206,14 @@ export class ContainerEngine {
 
   /** Gives `read` the tar stream of a path in a container, unless nothing is there. */
   archive(container: string, path: string, signal: AbortSignal, read: (tar: Readable) => Promise<unknown>) {
-    const asked: Call = {
+    const request: Call = {
       method: 'GET',
       path: `/containers/${container}/archive`,
       query: { path },
       allow: [404],
       signal,
     };
-    return call(this.socket, asked, (answer) => (answer.statusCode === 404 ? textOf(answer) : read(answer)));
+    return call(this.socket, request, (answer) => (answer.statusCode === 404 ? textOf(answer) : read(answer)));
   }
 
   /** Kills the container, and gives it another name once it has ended. */
@@ -232,17 +233,17 @@ export class ContainerEngine {
   }
 
   /** A pull or load can fail in the middle of a successful HTTP response, so check that the image exists afterwards. */
-  async #fetch(reference: string, asked: Call): Promise<Outcome<ContainerImage>> {
-    const said = await call(this.socket, asked, textOf);
-    const found = await this.image(reference);
-    if (!found.ok) return found;
-    if (found.value !== null) return ok(found.value);
-    if (!said.ok) return unavailable(reference, said.refusal.reason);
-    return unavailable(reference, errorIn(said.value) ?? 'the engine did not get it');
+  async #fetch(reference: string, request: Call): Promise<Outcome<ContainerImage>> {
+    const response = await call(this.socket, request, textOf);
+    const image = await this.image(reference);
+    if (!image.ok) return image;
+    if (image.value !== null) return ok(image.value);
+    if (!response.ok) return unavailable(reference, response.refusal.reason);
+    return unavailable(reference, errorIn(response.value) ?? 'the engine did not get it');
   }
 
-  #read<T>(asked: Call, schema: z.ZodType<T>): Promise<Outcome<T>> {
-    return call(this.socket, asked, (answer) => parse(answer, schema));
+  #read<T>(request: Call, schema: z.ZodType<T>): Promise<Outcome<T>> {
+    return call(this.socket, request, (answer) => parse(answer, schema));
   }
 
   #find<T>(path: string, schema: z.ZodType<T>): Promise<Outcome<T | null>> {
@@ -273,7 +274,7 @@ function ownedTmpfs({ User, HostConfig: { Tmpfs } }: ContainerSpec, { isPodman }
   return Object.fromEntries(Object.entries(Tmpfs).map(([path, options]) => [path, `${options},${owner}`]));
 }
 
-const errorIn = (said: string): string | undefined => /"error":"((?:[^"\\]|\\.)*)"/.exec(said)?.[1];
+const errorIn = (response: string): string | undefined => /"error":"((?:[^"\\]|\\.)*)"/.exec(response)?.[1];
 
 const parse = async <T>(answer: IncomingMessage, schema: z.ZodType<T>): Promise<T> =>
   schema.parse(JSON.parse(await textOf(answer)));

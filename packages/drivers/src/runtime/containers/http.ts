@@ -28,15 +28,15 @@ export interface Call {
 /** Makes one call on a connection of its own, and gives the answer to `read`. */
 export async function call<T>(
   socket: string,
-  asked: Call,
+  apiCall: Call,
   read: (answer: IncomingMessage) => Promise<T>,
 ): Promise<Outcome<T>> {
   try {
-    const answer = await send(socket, { ...asked, path: `/v${await versionFor(socket, asked)}${asked.path}` });
+    const answer = await send(socket, { ...apiCall, path: `/v${await versionFor(socket, apiCall)}${apiCall.path}` });
     const { statusCode = 0 } = answer;
-    if (statusCode < 300 || asked.allow?.includes(statusCode) === true) return ok(await read(answer));
-    const said = await textOf(answer);
-    const message = /"message":("(?:[^"\\]|\\.)*")/.exec(said)?.[1];
+    if (statusCode < 300 || apiCall.allow?.includes(statusCode) === true) return ok(await read(answer));
+    const errorBody = await textOf(answer);
+    const message = /"message":("(?:[^"\\]|\\.)*")/.exec(errorBody)?.[1];
     const why = message === undefined ? `status ${statusCode}` : String(JSON.parse(message));
     return refused(refusal('container-engine-refused', `The engine at ${socket} refused: ${why}`, versionRemedy(why)));
   } catch (error) {
@@ -45,8 +45,8 @@ export async function call<T>(
 }
 
 /**
- * Negotiates before every call: a package upgrade can replace the engine at any time, and a streamed body cannot be
- * resent.
+ * Negotiates the API version before every call. A package upgrade can replace the container engine at any time, and a
+ * streamed body cannot be sent again.
  */
 async function versionFor(socket: string, { signal }: Call): Promise<string> {
   const { headers } = (await send(socket, { method: 'GET', path: '/_ping', ...(signal && { signal }) })).resume();
@@ -66,7 +66,7 @@ export const textOf = async (answer: IncomingMessage): Promise<string> =>
 
 function send(socketPath: string, { method, path, query, headers, body, signal }: Call): Promise<IncomingMessage> {
   return new Promise((resolve, reject) => {
-    const asking = request({
+    const outgoing = request({
       socketPath,
       method,
       path: `${path}?${new URLSearchParams(query).toString()}`,
@@ -74,22 +74,22 @@ function send(socketPath: string, { method, path, query, headers, body, signal }
       agent: false,
       ...(signal === undefined ? { timeout: SILENCE_MS } : { signal }),
     });
-    asking.on('response', resolve).on('error', reject);
-    asking.on('timeout', () => asking.destroy(new Error(`no answer in ${SILENCE_MS} ms`)));
-    if (body instanceof Readable) pipeline(body.on('error', reject), asking, () => {});
-    else asking.end(body === undefined ? undefined : JSON.stringify(body));
+    outgoing.on('response', resolve).on('error', reject);
+    outgoing.on('timeout', () => outgoing.destroy(new Error(`no answer in ${SILENCE_MS} ms`)));
+    if (body instanceof Readable) pipeline(body.on('error', reject), outgoing, () => {});
+    else outgoing.end(body === undefined ? undefined : JSON.stringify(body));
   });
 }
 
 /** Reads Docker's framed output. A frame has one byte for the stream, three zeros, a 4-byte length, and the data. */
 export async function readFrames(answer: IncomingMessage, take: (bytes: Buffer) => void): Promise<void> {
-  let held = Buffer.alloc(0);
+  let buffered = Buffer.alloc(0);
   for await (const chunk of answer) {
-    held = Buffer.concat([held, chunk]);
-    while (held.length >= 8 && held.length >= 8 + held.readUInt32BE(4)) {
-      const end = 8 + held.readUInt32BE(4);
-      take(held.subarray(8, end));
-      held = held.subarray(end);
+    buffered = Buffer.concat([buffered, chunk]);
+    while (buffered.length >= 8 && buffered.length >= 8 + buffered.readUInt32BE(4)) {
+      const end = 8 + buffered.readUInt32BE(4);
+      take(buffered.subarray(8, end));
+      buffered = buffered.subarray(end);
     }
   }
 }

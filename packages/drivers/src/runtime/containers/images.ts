@@ -29,7 +29,10 @@ export interface ImagesOptions {
   readonly directory: string;
   readonly releaseDirectory: (release: Digest) => string;
   /** `USER:PASSWORD` for the pull of an image; `null` for none. */
-  readonly login?: (reference: string, own: NonNullable<ImageProgram['login']>) => Promise<Outcome<string | null>>;
+  readonly login?: (
+    reference: string,
+    bindingLogin: NonNullable<ImageProgram['login']>,
+  ) => Promise<Outcome<string | null>>;
 }
 
 export interface SealedImage extends Pick<ContainerImage, 'Id' | 'Config'> {
@@ -47,7 +50,7 @@ export class ReleaseImages {
     this.#options = options;
   }
 
-  /** Pulls or loads the image if the engine lacks it. Refuses an image that cannot run under the launch contract. */
+  /** Pulls or loads the image if it is missing. Refuses an image that cannot run under the launch contract. */
   async ensure(
     release: Digest,
     launch: LaunchContract,
@@ -56,11 +59,11 @@ export class ReleaseImages {
     const { program } = launch;
     if (program.kind !== 'image') throw new TypeError('a plan without an image');
     const { image } = program;
-    const had = await (typeof image === 'string'
+    const obtained = await (typeof image === 'string'
       ? this.#pull(image, program.login, signal)
       : this.#load(release, image.artifact, signal));
     if (containerOf(launch)?.writable === true) await makeDirectory(this.#options.directory);
-    return (had.ok && whyUnfit(had.value.Config, launch)) || had;
+    return (obtained.ok && whyUnfit(obtained.value.Config, launch)) || obtained;
   }
 
   /** Removes the images of deleted releases from the container engine. The next call retries any failures. */
@@ -73,28 +76,41 @@ export class ReleaseImages {
     }
   }
 
-  async #pull(reference: string, own: ImageProgram['login'], signal: AbortSignal): Promise<Outcome<SealedImage>> {
+  async #pull(
+    reference: string,
+    bindingLogin: ImageProgram['login'],
+    signal: AbortSignal,
+  ): Promise<Outcome<SealedImage>> {
     const { engine, login } = this.#options;
     // A tag beside the digest is only a comment.
     const pinned = reference.replace(/:[^:/@]+@/, '@');
-    const had = await engine.ensureImage(pinned, signal, own && login && (() => login(pinned, own)));
-    return had.ok ? ok({ ...had.value, digest: reference.split('@')[1] as Digest }) : had;
+    const obtained = await engine.ensureImage(
+      pinned,
+      signal,
+      bindingLogin && login && (() => login(pinned, bindingLogin)),
+    );
+    return obtained.ok ? ok({ ...obtained.value, digest: reference.split('@')[1] as Digest }) : obtained;
   }
 
-  /** The tag only locates the image. It is accepted if it has the archive's layers, and then runs by id (I2). */
+  /**
+   * Loads a release's image archive if necessary. The tag only locates the image: the image is accepted if it has the
+   * archive's layers, and then runs by its id (I2).
+   */
   async #load(release: Digest, artifact: string, signal: AbortSignal): Promise<Outcome<SealedImage>> {
     const { engine, directory } = this.#options;
     const archive = await this.#archiveOf(release, artifact).catch(messageOf);
     if (typeof archive === 'string') {
       return refused(refusal('image-unusable', `The artifact ${artifact} is no image archive: ${archive}`));
     }
+
     const isSealed = ({ RootFS }: ContainerImage): boolean =>
       digestJson(RootFS.Layers ?? []) === digestJson(archive.rootfs.diff_ids);
     const sealed = ({ Id }: ContainerImage) => ok({ Id, Config: archive.config, digest: archive.digest });
     const name = this.#nameOf(release);
-    const had = await engine.image(name);
-    if (!had.ok) return had;
-    if (had.value !== null && isSealed(had.value)) return sealed(had.value);
+    const existing = await engine.image(name);
+    if (!existing.ok) return existing;
+    if (existing.value !== null && isSealed(existing.value)) return sealed(existing.value);
+
     const heldLayers = await this.#heldLayers(archive, artifact);
     await makeDirectory(directory);
     await writeDurably(join(directory, hexOf(release)), '', 0o600);
@@ -118,24 +134,24 @@ export class ReleaseImages {
     if (built === null) return 0;
     const { engine, releaseDirectory } = this.#options;
     const sharedWith = async (image: string): Promise<number> => {
-      const found = await engine.image(image);
-      return commonStart(rootfs.diff_ids, (found.ok && found.value?.RootFS.Layers) || []);
+      const inspected = await engine.image(image);
+      return commonPrefixLength(rootfs.diff_ids, (inspected.ok && inspected.value?.RootFS.Layers) || []);
     };
-    let held = await sharedWith(built.id);
+    let presentLayers = await sharedWith(built.id);
     for (const release of await this.#loadedReleases()) {
       // Skip a release whose archive contains its layers, because reading it would take too long.
       if ((await namesIn(join(releaseDirectory(release), IMAGE_LAYERS))).length === 0) continue;
       const other = await this.#archiveOf(release, artifact).catch(() => null);
-      const shared = commonStart(manifest.Layers, other?.manifest.Layers ?? []);
-      if (shared > held && (await sharedWith(this.#nameOf(release))) >= shared) held = shared;
+      const shared = commonPrefixLength(manifest.Layers, other?.manifest.Layers ?? []);
+      if (shared > presentLayers && (await sharedWith(this.#nameOf(release))) >= shared) presentLayers = shared;
     }
-    return held;
+    return presentLayers;
   }
 
   async #archiveOf(release: Digest, artifact: string): Promise<ImageArchive> {
     const file = join(this.#options.releaseDirectory(release), artifact);
-    const known = this.#archives.get(release);
-    const archive = known?.file === file ? known : await readImageArchive(file);
+    const cached = this.#archives.get(release);
+    const archive = cached?.file === file ? cached : await readImageArchive(file);
     this.#archives.set(release, archive);
     return archive;
   }
@@ -159,18 +175,18 @@ export function whyUnfit(
   if ([program.entrypoint, Entrypoint, args, Cmd].every((words) => !words?.length)) {
     return refused(refusal('image-unusable', 'The image names no program, and the recipe has no service.entrypoint.'));
   }
-  const loose = Object.keys(Volumes ?? {}).filter((path) => !isPlaced(path.replace(/\/$/, ''), manager));
-  if (loose.length === 0) return null;
-  return refused(refusal('image-volume-unplaced', `The image keeps data in ${loose.join(' and ')}.`));
+  const unmounted = Object.keys(Volumes ?? {}).filter((path) => !isMounted(path.replace(/\/$/, ''), manager));
+  if (unmounted.length === 0) return null;
+  return refused(refusal('image-volume-unplaced', `The image keeps data in ${unmounted.join(' and ')}.`));
 }
 
-function commonStart(one: readonly string[], other: readonly string[]): number {
+function commonPrefixLength(one: readonly string[], other: readonly string[]): number {
   const differs = one.findIndex((item, at) => item !== other[at]);
   return differs === -1 ? one.length : differs;
 }
 
 /** Whether a volume has a mount. Otherwise its data would go to a directory that is deleted with the container. */
-const isPlaced = (path: string, { scratch, stores, mounts }: ContainerContract): boolean =>
+const isMounted = (path: string, { scratch, stores, mounts }: ContainerContract): boolean =>
   [
     ...SCRATCH,
     ...scratch,

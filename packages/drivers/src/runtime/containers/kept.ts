@@ -9,7 +9,7 @@ import { withUnstarted } from './unstarted.ts';
 import { placesOfData } from './written.ts';
 
 /** The name suffix of a container that has ended and is kept only for its files. */
-const KEPT = '-kept';
+const KEPT_SUFFIX = '-kept';
 /** Marks a rehearsal, a migration or an operator's command, whose files nobody expects to last. */
 export const PASSING = 'idunn.passing';
 /**
@@ -28,22 +28,24 @@ export interface ContainerWrites {
 /** Keeps a container that wrote data outside its stores, in place of deleting it. */
 export function keptContainers(
   engine: ContainerEngine,
-  ofFleet: Readonly<Record<string, string>>,
+  fleetLabels: Readonly<Record<string, string>>,
   daemon: string,
   warn?: (text: string, target: string) => void,
 ) {
   const turns = new Turns();
-  const isKept = ({ Name = '' }: Container): boolean => Name.endsWith(KEPT);
+  const isKept = ({ Name = '' }: Container): boolean => Name.endsWith(KEPT_SUFFIX);
   const mayHoldData = ({ Config, HostConfig }: Container): boolean =>
     HostConfig['ReadonlyRootfs'] === false && Config.Labels?.[PASSING] === undefined;
 
   /** The target's writable containers, oldest first. */
   async function containersOf(target: string): Promise<Outcome<readonly Container[]>> {
-    const listed = await engine.list({ ...ofFleet, 'idunn.target': target });
+    const listed = await engine.list({ ...fleetLabels, 'idunn.target': target });
     if (!listed.ok) return listed;
-    const found = await Promise.all(listed.value.map(({ Id }) => engine.inspect(Id)));
-    const all = found.flatMap((one) => (one.ok && one.value !== null && mayHoldData(one.value) ? one.value : []));
-    return ok(all.toSorted((a, b) => Date.parse(a.State.StartedAt) - Date.parse(b.State.StartedAt)));
+    const inspected = await Promise.all(listed.value.map(({ Id }) => engine.inspect(Id)));
+    const containers = inspected.flatMap((result) =>
+      result.ok && result.value !== null && mayHoldData(result.value) ? result.value : [],
+    );
+    return ok(containers.toSorted((a, b) => Date.parse(a.State.StartedAt) - Date.parse(b.State.StartedAt)));
   }
 
   /** The paths at which a container may have written data, or `null` if its diff cannot be read (I10). */
@@ -58,18 +60,20 @@ export function keptContainers(
    * of a daemon that died.
    */
   async function tidy(target: string): Promise<void> {
-    const all = await containersOf(target);
+    const containers = await containersOf(target);
     const kept: Container[] = [];
-    for (const one of all.ok ? all.value.filter(isKept) : []) {
-      if ((await placesOf(one))?.length === 0) await engine.remove(one.Id);
-      else kept.push(one);
+    for (const container of containers.ok ? containers.value.filter(isKept) : []) {
+      if ((await placesOf(container))?.length === 0) await engine.remove(container.Id);
+      else kept.push(container);
     }
+
     const ranMs = ({ State }: Container): number => Date.parse(State.FinishedAt ?? '') - Date.parse(State.StartedAt);
-    const [, ...shorter] = kept.slice(0, -NEWEST_KEPT).toSorted((a, b) => ranMs(b) - ranMs(a) || 0);
-    for (const one of shorter) {
-      const [name, lost] = [one.Name?.replace('/', ''), (await placesOf(one))?.join(', ') ?? 'its files'];
+    // Spare the newest containers, and among the older ones the container that ran longest.
+    const [, ...surplus] = kept.slice(0, -NEWEST_KEPT).toSorted((a, b) => ranMs(b) - ranMs(a) || 0);
+    for (const container of surplus) {
+      const [name, lost] = [container.Name?.replace('/', ''), (await placesOf(container))?.join(', ') ?? 'its files'];
       const text = `The kept container ${name} was deleted, with ${lost}, for a newer one. A store would keep that.`;
-      if ((await engine.remove(one.Id)).ok) warn?.(text, target);
+      if ((await engine.remove(container.Id)).ok) warn?.(text, target);
     }
   }
 
@@ -93,7 +97,7 @@ export function keptContainers(
     async remove(container: Container): Promise<Outcome<unknown>> {
       const { Id, Name = '', Config } = container;
       if (!mayHoldData(container) || container.State.Status === 'created') return engine.remove(Id);
-      const renamed = await engine.endAs(Id, `${Name.replace('/', '')}${KEPT}`);
+      const renamed = await engine.endAs(Id, `${Name.replace('/', '')}${KEPT_SUFFIX}`);
       if (!renamed.ok) return renamed;
       const target = Config.Labels?.['idunn.target'] ?? '';
       // Tidy in the background: a handover must not wait for the diff, which walks the whole image. The next pass
@@ -103,20 +107,20 @@ export function keptContainers(
     },
 
     async writes(target: string): Promise<readonly ContainerWrites[]> {
-      const all = await containersOf(target);
-      const judged = (all.ok ? all.value : []).map(async (one) => {
+      const containers = await containersOf(target);
+      const judged = (containers.ok ? containers.value : []).map(async (container) => {
         return {
-          container: one.Name?.replace('/', '') ?? one.Id,
-          isKept: isKept(one),
-          places: (await placesOf(one)) ?? [],
+          container: container.Name?.replace('/', '') ?? container.Id,
+          isKept: isKept(container),
+          places: (await placesOf(container)) ?? [],
         };
       });
       return (await Promise.all(judged)).filter(({ places }) => places.length > 0);
     },
 
     async forget(target: string): Promise<void> {
-      const all = await turns.take(target, () => containersOf(target));
-      for (const { Id } of all.ok ? all.value.filter(isKept) : []) await engine.remove(Id);
+      const containers = await turns.take(target, () => containersOf(target));
+      for (const { Id } of containers.ok ? containers.value.filter(isKept) : []) await engine.remove(Id);
     },
 
     /** Copies what the service's last container has at the path, or else what the image has. */
@@ -127,17 +131,17 @@ export function keptContainers(
       draft: string,
       keepsOwners = false,
     ): Promise<string | null> {
-      const all = await turns.take(target, () => containersOf(target));
-      if (!all.ok) throw new Error(all.refusal.reason);
-      const last = all.value.findLast(
+      const containers = await turns.take(target, () => containersOf(target));
+      if (!containers.ok) throw new Error(containers.refusal.reason);
+      const last = containers.value.findLast(
         ({ Config, Mounts, State }) =>
           State.Status !== 'created' &&
           !Config.Labels?.['idunn.activation']?.includes('.') &&
           !Mounts?.some(({ Destination }) => Destination === path),
       );
-      const own = last === undefined ? null : await copyOut(last.Id, path, draft, keepsOwners);
-      if (own !== null) return own;
-      const Labels = { ...ofFleet, 'idunn.daemon': daemon };
+      const fromLastContainer = last === undefined ? null : await copyOut(last.Id, path, draft, keepsOwners);
+      if (fromLastContainer !== null) return fromLastContainer;
+      const Labels = { ...fleetLabels, 'idunn.daemon': daemon };
       return withUnstarted(engine, { Image, Labels }, (container) => copyOut(container, path, draft, keepsOwners));
     },
   };

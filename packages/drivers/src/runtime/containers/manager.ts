@@ -34,11 +34,14 @@ import { changeOf, LOG_INSIDE, STREAMS_INSIDE, specOf, variablesOf } from './spe
 import { imageUsers } from './users.ts';
 
 /** Polling for the container runtime to exec the launcher: the interval and the number of attempts. */
-const LOOK_MS = 5;
-const LOOKS = 2_000;
+const POLL_MS = 5;
+const POLL_ATTEMPTS = 2_000;
 const SIGRTMIN = 34;
 /** Defaults for an image that does not set these. */
-const USUAL = { PATH: '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin', HOME: '/tmp' } as const;
+const DEFAULT_VARIABLES = {
+  PATH: '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin',
+  HOME: '/tmp',
+} as const;
 
 export interface ContainerManagerOptions {
   readonly engine: ContainerEngine;
@@ -60,17 +63,17 @@ export function createContainerManager(
   const unitOf = (name: string): string => `idunn-${fleet}-${name}`;
   const labelsOf = (name: string) => ({ 'idunn.fleet': fleet, 'idunn.activation': name });
   /** Label by runtime directory: two fleets may have the same id, but never the same directory. */
-  const ofFleet = { 'idunn.runtime': runtime };
+  const fleetLabels = { 'idunn.runtime': runtime };
   const daemon = randomUUID();
-  const kept = keptContainers(engine, ofFleet, daemon, options.warn);
-  const users = imageUsers(engine, { ...ofFleet, 'idunn.daemon': daemon });
+  const kept = keptContainers(engine, fleetLabels, daemon, options.warn);
+  const users = imageUsers(engine, { ...fleetLabels, 'idunn.daemon': daemon });
 
   /**
    * Removes containers that a dead daemon requested and never started. The container engine may create such a container
    * after the next daemon has already looked for it (I6).
    */
   async function removeUnstarted(): Promise<void> {
-    const listed = await engine.list(ofFleet);
+    const listed = await engine.list(fleetLabels);
     for (const { Id, State, Labels } of listed.ok ? listed.value : []) {
       if (State === 'created' && Labels['idunn.daemon'] !== daemon) await engine.remove(Id);
     }
@@ -78,21 +81,21 @@ export function createContainerManager(
 
   /** Finds the container by name, or by its immutable labels if someone renamed it. */
   async function locate(name: string): Promise<Outcome<Container | null>> {
-    const named = await engine.inspect(unitOf(name));
-    if (!named.ok || named.value !== null) return named;
+    const byName = await engine.inspect(unitOf(name));
+    if (!byName.ok || byName.value !== null) return byName;
     const listed = await engine.list(labelsOf(name));
     if (!listed.ok) return listed;
-    const found = listed.value[0] === undefined ? ok(null) : await engine.inspect(listed.value[0].Id);
-    return found.ok && found.value !== null && kept.isKept(found.value) ? ok(null) : found;
+    const container = listed.value[0] === undefined ? ok(null) : await engine.inspect(listed.value[0].Id);
+    return container.ok && container.value !== null && kept.isKept(container.value) ? ok(null) : container;
   }
 
   async function find(name: string): Promise<Evidence<ManagedState>> {
-    const found = await locate(name);
-    if (!found.ok) return unknown(found.refusal.reason);
-    if (found.value === null) return absent;
-    const { Id: run, State } = found.value;
+    const container = await locate(name);
+    if (!container.ok) return unknown(container.refusal.reason);
+    if (container.value === null) return absent;
+    const { Id: run, State } = container.value;
     if (State.Status === 'running' || State.Status === 'paused') {
-      return seen({ kind: 'running', pid: State.Pid, run, unit: unitOf(name), changed: changeOf(found.value) });
+      return seen({ kind: 'running', pid: State.Pid, run, unit: unitOf(name), changed: changeOf(container.value) });
     }
     const hasEnded = ['exited', 'stopped', 'dead', 'removing'].includes(State.Status);
     return seen(hasEnded ? { kind: 'ended', exit: exitOf(State.ExitCode) } : { kind: 'starting' });
@@ -124,19 +127,21 @@ export function createContainerManager(
     return image.ok ? users.identityOf(target, image.value, launch, warn) : image;
   };
 
-  async function begin(start: Start): Promise<Outcome<string>> {
+  async function createAndStart(start: Start): Promise<Outcome<string>> {
     const { name, request, runs } = start;
     const [image] = await Promise.all([images.ensure(request.release, request.launch), removeUnstarted()]);
     if (!image.ok) return image;
-    const own = runs ?? { uid: process.getuid?.() ?? 0, gid: process.getgid?.() ?? 0 };
-    const user = runs?.range ? ok(image.value.Config.User || '0:0') : await engine.userOf(own);
+    const hostUser = runs ?? { uid: process.getuid?.() ?? 0, gid: process.getgid?.() ?? 0 };
+    const user = runs?.range ? ok(image.value.Config.User || '0:0') : await engine.userOf(hostUser);
     if (!user.ok) return user;
+
     const seeded = await seedStores(start, image.value.Id);
     if (!seeded.ok) return seeded;
+
     const passing = (start.isolation ?? start.attached) === undefined ? {} : { [PASSING]: 'true' };
     const labels = {
       ...labelsOf(name),
-      ...ofFleet,
+      ...fleetLabels,
       'idunn.daemon': daemon,
       'idunn.target': request.target,
       ...passing,
@@ -152,18 +157,19 @@ export function createContainerManager(
       node,
       output,
     });
-    const made = spec.ok ? await engine.create(unitOf(name), spec.value) : spec;
-    const begun = made.ok ? await engine.start(made.value) : made;
-    return begun.ok ? made : begun;
+
+    const created = spec.ok ? await engine.create(unitOf(name), spec.value) : spec;
+    const started = created.ok ? await engine.start(created.value) : created;
+    return started.ok ? created : started;
   }
 
   /** Waits for the launcher, because the container engine may reply before its runtime has run `exec`. */
   async function whenEntered({ name, words }: Start, pid: number): Promise<void> {
     const { opened } = managedFiles(runtime, name);
-    for (let left = LOOKS; left > 0 && !existsSync(opened); left -= 1) {
+    for (let left = POLL_ATTEMPTS; left > 0 && !existsSync(opened); left -= 1) {
       const argv = await readArgv(pid).catch(() => null);
       if (argv === null || argv[0] === words.argv[0]) return;
-      await pause(timers, LOOK_MS);
+      await pause(timers, POLL_MS);
     }
   }
 
@@ -173,17 +179,28 @@ export function createContainerManager(
     if (!image.ok) return image;
     const { Entrypoint, Cmd, WorkingDir, StopSignal } = image.value.Config;
     const entrypoint = launch.program.kind === 'image' ? launch.program.entrypoint : undefined;
+    // The image's `CMD` applies only if the launch gives neither arguments nor an entry point.
     const args = command.argv.length > 1 || entrypoint !== undefined ? command.argv.slice(1) : (Cmd ?? []);
     const user = (await hasRoot(launch)) ? await users.userOf(image.value) : null;
     if (user?.ok === false) return user;
     const { secrets } = activationFiles(runtime, request.activation.activation);
-    const inside = (word: string): string => (user ? word.replaceAll(`${secrets}/`, `${SECRETS_INSIDE}/`) : word);
-    const [first = '', ...rest] = [...(entrypoint ?? Entrypoint ?? []), ...args.map(inside)];
+    const withInnerSecretPaths = (word: string): string =>
+      user ? word.replaceAll(`${secrets}/`, `${SECRETS_INSIDE}/`) : word;
+    const [first = '', ...rest] = [...(entrypoint ?? Entrypoint ?? []), ...args.map(withInnerSecretPaths)];
+
     const port = launch.manager?.driver === 'container' ? launch.manager.port : undefined;
-    const told = port === undefined ? {} : { PORT: String(port) };
-    const given = Object.fromEntries(Object.entries(command.environment).map(([name, text]) => [name, inside(text)]));
+    const portVariable = port === undefined ? {} : { PORT: String(port) };
+    const launchVariables = Object.fromEntries(
+      Object.entries(command.environment).map(([name, text]) => [name, withInnerSecretPaths(text)]),
+    );
     const home = user?.value.home ? { HOME: user.value.home } : {};
-    const environment = { ...USUAL, ...home, ...variablesOf(image.value), ...told, ...given };
+    const environment = {
+      ...DEFAULT_VARIABLES,
+      ...home,
+      ...variablesOf(image.value),
+      ...portVariable,
+      ...launchVariables,
+    };
     const words = { argv: [first, ...rest] as const, environment, entry: null, cwd: WorkingDir || '/' };
     const stop = containerOf(launch)?.root === undefined ? {} : { stopSignal: signalNumber(StopSignal ?? '') };
     return ok({ words, marks: { image: image.value.digest, ...stop } });
@@ -191,8 +208,8 @@ export function createContainerManager(
 
   return {
     async start(start) {
-      const begun = await begin(start);
-      if (!begun.ok) return begun;
+      const started = await createAndStart(start);
+      if (!started.ok) return started;
       const state = await find(start.name);
       if (state.kind === 'seen' && state.value.kind === 'running') {
         const { pid, run, unit, changed } = state.value;
@@ -203,8 +220,8 @@ export function createContainerManager(
       return notStartable(unitOf(start.name), state.kind === 'unknown' ? state.because : 'it ended at once');
     },
     async run(start, signal) {
-      const begun = await begin(start);
-      const ended = begun.ok ? await engine.wait(begun.value, signal) : begun;
+      const started = await createAndStart(start);
+      const ended = started.ok ? await engine.wait(started.value, signal) : started;
       return ended.ok ? ok(exitOf(ended.value)) : ended;
     },
     writes: (target) => kept.writes(target),
@@ -213,8 +230,8 @@ export function createContainerManager(
     isolates: true,
     find,
     async remove(name) {
-      const found = await locate(name);
-      const removed = found.ok && found.value !== null ? await kept.remove(found.value) : found;
+      const container = await locate(name);
+      const removed = container.ok && container.value !== null ? await kept.remove(container.value) : container;
       return removed.ok ? ok('removed') : removed;
     },
     // No events are needed: the supervisor watches the container's control group, which empties when its first process

@@ -23,7 +23,8 @@ const NO_PRELOAD = { source: '/dev/null', destination: '/etc/ld.so.preload', wri
 
 /** The limits that can be changed on a running container. */
 const ADJUSTABLE = ['Memory', 'CpuQuota', 'PidsLimit'] as const;
-const GIVEN = 'idunn.given';
+/** This label records a container's image and limits at its creation, so that `changeOf` can detect a change. */
+const GIVEN_LABEL = 'idunn.given';
 
 export interface SpecContext {
   readonly labels: Readonly<Record<string, string>>;
@@ -36,7 +37,7 @@ export interface SpecContext {
   readonly output: string;
 }
 
-/** The container of one start. It holds no secret: the program's environment is in the launcher's orders. */
+/** Describes the container for one start. It has no secrets: the program's environment is in the launcher's orders. */
 export async function specOf(
   start: ManagedStart<ContainerContract>,
   image: SealedImage,
@@ -52,7 +53,11 @@ export async function specOf(
     NO_PRELOAD,
     ...(attached === undefined
       ? [{ source: output, destination: LOG_INSIDE, writable: true }]
-      : STREAMS_INSIDE.map((destination, at) => ({ source: attached.streams[at] ?? '', destination, writable: true }))),
+      : STREAMS_INSIDE.map((destination, index) => ({
+          source: attached.streams[index] ?? '',
+          destination,
+          writable: true,
+        }))),
     ...paths.read
       .filter((path) => existsSync(path))
       .map((path) => ({ source: path, destination: path, writable: false })),
@@ -64,15 +69,17 @@ export async function specOf(
     ...stores.value,
     ...contract.mounts.map((mount) => ({ ...mount, writable: mount.writable && copy === null })),
   ];
+
   const network = isolation?.network === false ? 'none' : contract.network;
-  const least = confined({ network, mounts, devices: contract.devices, limits: request.launch.limits });
-  const granted = hasRoot ? withRoot(least, runs?.range?.uid ?? 0) : least;
+  const confinement = confined({ network, mounts, devices: contract.devices, limits: request.launch.limits });
+  const granted = hasRoot ? withRoot(confinement, runs?.range?.uid ?? 0) : confinement;
   // In a writable container, do not cover the image's /run and /var/tmp with a tmpfs.
-  const usual = contract.writable === true ? SCRATCH.filter((path) => path === '/tmp') : SCRATCH;
-  const scratch = [...usual, ...contract.scratch, ...(hasRoot ? [SECRETS_INSIDE, '/dev/shm'] : [])].filter(
-    (path) => !mounts.some((one) => one.destination === path),
+  const defaultScratch = contract.writable === true ? SCRATCH.filter((path) => path === '/tmp') : SCRATCH;
+  const scratch = [...defaultScratch, ...contract.scratch, ...(hasRoot ? [SECRETS_INSIDE, '/dev/shm'] : [])].filter(
+    (path) => !mounts.some((mount) => mount.destination === path),
   );
   const limits = ADJUSTABLE.flatMap((name) => (granted[name] === undefined ? [] : [[name, granted[name]]]));
+
   // Blank the image's variables for the launcher, which must not obey LD_PRELOAD or NODE_OPTIONS. The program still
   // gets them.
   const blanked = Object.fromEntries(Object.keys(variablesOf(image)).map((name) => [name, '']));
@@ -82,7 +89,10 @@ export async function specOf(
   const imageGroup = (remap?.gid ?? 0) + IMAGE_GROUP;
   const links = (hasOwnNetwork(request.launch) && request.launch.links) || [];
   // Each name is also listed in lower case: musl matches /etc/hosts case-sensitively, and a URL's host is lower case.
-  const hosts = links.flatMap(({ name }, at) => [name, name.toLowerCase()].map((one) => `${one}:${linkHost(at)}`));
+  const hosts = links.flatMap(({ name }, index) =>
+    [name, name.toLowerCase()].map((hostName) => `${hostName}:${linkHost(index)}`),
+  );
+
   return ok({
     Image: image.Id,
     Entrypoint: words.argv.slice(0, 1),
@@ -90,7 +100,7 @@ export async function specOf(
     Env: Object.entries({ ...blanked, ...words.environment }).map(([name, value]) => `${name}=${value}`),
     WorkingDir: words.cwd,
     User: user,
-    Labels: { ...labels, [GIVEN]: JSON.stringify({ Image: image.Id, ...Object.fromEntries(limits) }) },
+    Labels: { ...labels, [GIVEN_LABEL]: JSON.stringify({ Image: image.Id, ...Object.fromEntries(limits) }) },
     Healthcheck: { Test: ['NONE'] },
     HostConfig: {
       ...granted,
@@ -121,12 +131,12 @@ export const variablesOf = ({ Config }: Pick<SealedImage, 'Config'>): Readonly<R
 async function storeMounts(
   { contract, runs, attached }: ManagedStart<ContainerContract>,
   root: string,
-  shown: string,
+  sourceRoot: string,
 ): Promise<Outcome<ContainerGrants['mounts']>> {
   const mounts: ContainerGrants['mounts'][number][] = [];
   const writable = attached?.isReadOnly !== true;
   for (const { path, mount } of contract.stores) {
-    const source = join(shown, path);
+    const source = join(sourceRoot, path);
     const isNew = await mkdir(source, { mode: runs?.range ? 0o755 : 0o700 }).then(
       () => true,
       () => false,
@@ -145,8 +155,10 @@ export function changeOf({ Image, State, Config, HostConfig }: Container): strin
   if (State.Status === 'paused') return 'it is paused';
   const { Name: policy } = HostConfig['RestartPolicy'] as { readonly Name: string };
   if (policy !== 'no' && policy !== '') return `its restart policy is ${policy}`;
-  const now: Readonly<Record<string, unknown>> = { ...HostConfig, Image };
-  const given = Object.entries(JSON.parse(Config.Labels?.[GIVEN] ?? '{"Image":null}') as object);
-  const [name, was] = given.find(([field, value]) => now[field] !== value) ?? [];
-  return name === undefined ? null : `its ${name} is ${String(now[name])} and was given as ${String(was)}`;
+  const current: Readonly<Record<string, unknown>> = { ...HostConfig, Image };
+  const original = Object.entries(JSON.parse(Config.Labels?.[GIVEN_LABEL] ?? '{"Image":null}') as object);
+  const [name, originalValue] = original.find(([field, value]) => current[field] !== value) ?? [];
+  return name === undefined
+    ? null
+    : `its ${name} is ${String(current[name])} and was given as ${String(originalValue)}`;
 }

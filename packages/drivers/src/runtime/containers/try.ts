@@ -11,7 +11,7 @@ const UNLABELLED = 'SELinux is on, but does not confine Idunn’s containers: th
 const UNCONFINED = 'AppArmor is on, but does not confine Idunn’s containers: they run with apparmor=unconfined';
 const UNMAPPED = 'userns-remap does not apply to a container that runs as its service’s user';
 
-const LOG = 'Try podman run or docker run yourself, and read the engine’s log: journalctl -u podman -u docker.';
+const LOG_REMEDY = 'Try podman run or docker run yourself, and read the engine’s log: journalctl -u podman -u docker.';
 
 const PROBE_LIMIT_MS = 30_000;
 const LABELS = { owner: 'idunn.probe', process: 'idunn.prober' } as const;
@@ -41,6 +41,7 @@ export async function tryContainers(socket: string, owner = ''): Promise<DriverT
     ...(stacksApparmor(security.value) ? [UNCONFINED] : []),
     ...(security.value.remap === null ? [] : [UNMAPPED]),
   ];
+
   await removeLeftovers(engine, owner);
   const exit = await runProbe(engine, owner);
   const denied = exit.ok ? DENIED[exit.value] : undefined;
@@ -49,7 +50,7 @@ export async function tryContainers(socket: string, owner = ''): Promise<DriverT
     return { kind: 'unusable', because: `a test container could not ${denied}`, remedy };
   }
   if (!exit.ok)
-    return { kind: 'unusable', because: `a test container did not run: ${exit.refusal.reason}`, remedy: LOG };
+    return { kind: 'unusable', because: `a test container did not run: ${exit.refusal.reason}`, remedy: LOG_REMEDY };
   if (exit.value !== 0) limits.push(`a test container exited with ${exit.value}`);
   const limit = limits.length === 0 ? {} : { limit: limits.join('; ') };
   return { kind: 'usable', version: described.value, proves: PROVES, ...limit };
@@ -68,7 +69,7 @@ async function runProbe(engine: ContainerEngine, owner: string): Promise<Outcome
   const image = await emptyImage(engine);
   if (!image.ok) return image;
   const [name, { words, mounts }] = [`idunn-probe-${randomUUID()}`, ownNode()];
-  const made = await engine.create(name, {
+  const created = await engine.create(name, {
     Image: image.value.Id,
     Entrypoint: [...words, '-e', PROBE, '--', ...words],
     Env: [],
@@ -78,7 +79,7 @@ async function runProbe(engine: ContainerEngine, owner: string): Promise<Outcome
     Healthcheck: { Test: ['NONE'] },
     HostConfig: confined({ network: 'none', mounts, devices: [], limits: {} }),
   });
-  const started = made.ok ? await engine.start(name) : made;
+  const started = created.ok ? await engine.start(name) : created;
   const exit = started.ok ? await engine.wait(name, AbortSignal.timeout(PROBE_LIMIT_MS)) : started;
   await engine.remove(name);
   return exit;

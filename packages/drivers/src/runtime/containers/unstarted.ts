@@ -13,11 +13,11 @@ const TEXT_LIMIT_BYTES = 2 ** 20;
  */
 export async function withUnstarted<T>(
   engine: ContainerEngine,
-  made: { readonly Image: string; readonly Labels: Readonly<Record<string, string>> },
+  spec: { readonly Image: string; readonly Labels: Readonly<Record<string, string>> },
   read: (container: string) => Promise<T>,
 ): Promise<T> {
   const container = await engine.create(`idunn-${randomUUID()}`, {
-    ...made,
+    ...spec,
     Entrypoint: ['never-started'],
     Env: [],
     User: '0:0',
@@ -34,10 +34,10 @@ export async function withUnstarted<T>(
 
 /** The text of a small file in a container; empty if there is none. */
 export async function textIn(engine: ContainerEngine, container: string, path: string): Promise<string> {
-  let found = '';
+  let content = '';
   const read = await engine.archive(container, path, AbortSignal.timeout(READ_MS), async (tar) => {
-    for await (const entry of tarEntries(tar)) if (entry.header.size <= TEXT_LIMIT_BYTES) found = await text(entry);
+    for await (const entry of tarEntries(tar)) if (entry.header.size <= TEXT_LIMIT_BYTES) content = await text(entry);
   });
   if (!read.ok) throw new Error(read.refusal.reason);
-  return found;
+  return content;
 }

@@ -11,60 +11,65 @@ const REMEMBERED_IMAGES = 256;
 
 /** Finds out who an image runs as under `workload.container_root`. */
 export function imageUsers(engine: ContainerEngine, Labels: Readonly<Record<string, string>>) {
-  const known = new Map<string, ImageUser>();
+  const usersByImage = new Map<string, ImageUser>();
 
   async function userOf({ Id, Config }: SealedImage): Promise<Outcome<ImageUser>> {
-    const written = Config.User ?? '';
-    if (isRootUser(written) && !written.includes(':')) return ok(ROOT_USER);
+    const declaredUser = Config.User ?? '';
+    if (isRootUser(declaredUser) && !declaredUser.includes(':')) return ok(ROOT_USER);
     const read = async (container: string) =>
       imageUserOf(
-        written,
+        declaredUser,
         await textIn(engine, container, '/etc/passwd'),
         await textIn(engine, container, '/etc/group'),
       );
-    const user = known.get(Id) ?? (await withUnstarted(engine, { Image: Id, Labels }, read).catch(messageOf));
+    const user = usersByImage.get(Id) ?? (await withUnstarted(engine, { Image: Id, Labels }, read).catch(messageOf));
     if (typeof user === 'string') return refused(refusal('image-unavailable', `The image cannot be read: ${user}`));
     if (user === null || Math.max(user.uid, user.gid) >= RANGE_IDS) {
-      const reason = `The image’s USER ${written} is not in its /etc/passwd, or has an id above ${RANGE_IDS - 1}.`;
+      const reason = `The image’s USER ${declaredUser} is not in its /etc/passwd, or has an id above ${RANGE_IDS - 1}.`;
       return refused(refusal('image-unusable', reason, { remedy: 'Take workload.container_root out of the binding.' }));
     }
-    if (known.size >= REMEMBERED_IMAGES) known.clear();
-    known.set(Id, user);
+    if (usersByImage.size >= REMEMBERED_IMAGES) usersByImage.clear();
+    usersByImage.set(Id, user);
     return ok(user);
   }
 
-  /** The image's `USER` by its ids on this machine, or else the launch's own identity. */
+  /**
+   * Returns the ids that the image's `USER` has on this machine. Without a range of ids, the launch's identity applies.
+   */
   async function identityOf(
     target: string,
     image: SealedImage,
     launch: LaunchContract,
     warn?: (text: string) => void,
   ): Promise<Outcome<RangedIdentity | undefined>> {
-    const [root, own] = [containerOf(launch)?.root, launch.identity?.users[0]];
+    const [root, serviceUser] = [containerOf(launch)?.root, launch.identity?.users[0]];
     if (root === undefined) return ok(launch.identity);
     const security = await engine.knownSecurity();
     if (!security.ok) return security;
+
     const startsAsRoot = isRootUser(image.Config.User ?? '');
-    const first = rootOf({ target, root, user: own?.uid, startsAsRoot }, security.value, machineIds());
-    if (!first.ok) {
+    const rootIds = rootOf({ target, root, user: serviceUser?.uid, startsAsRoot }, security.value, machineIds());
+    if (!rootIds.ok) {
       // Most Dockerfiles name no `USER` and need no root. Their last layer opens their files to the service's user.
       const isBuilt = isBuiltImage(launch.program);
       // The operator is told about this and may reconfigure Docker or Podman, so forget the cached settings.
       if (!isBuilt || warn) engine.forgetSecurity();
-      if (!isBuilt) return first;
-      const { reason, remedy } = first.refusal;
+      if (!isBuilt) return rootIds;
+      const { reason, remedy } = rootIds.refusal;
       warn?.(
-        `${reason} So it runs as ${own?.name ?? 'Idunn’s user'}, which suits most apps.\nIf it needs root: ${remedy}`,
+        `${reason} So it runs as ${serviceUser?.name ?? 'Idunn’s user'}, which suits most apps.\nIf it needs root: ${remedy}`,
       );
       return ok(launch.identity);
     }
-    if (first.value === null || own === undefined) return ok(launch.identity);
+
+    if (rootIds.value === null || serviceUser === undefined) return ok(launch.identity);
     const user = await userOf(image);
     if (!user.ok) return user;
-    const [uid, gid] = [first.value.uid + user.value.uid, first.value.gid + user.value.gid];
-    // Unmapped, one of the image's users may have the id of the service's. Root can use the files of either.
-    const range = { ...first.value, user: uid === 0 ? null : own.uid };
-    return ok({ users: [{ name: own.name, uid }], group: { name: own.name, gid }, range });
+    const [uid, gid] = [rootIds.value.uid + user.value.uid, rootIds.value.gid + user.value.gid];
+    // Without an id mapping, a user of the image may have the same id as the service's user. Root can use the files of
+    // either.
+    const range = { ...rootIds.value, user: uid === 0 ? null : serviceUser.uid };
+    return ok({ users: [{ name: serviceUser.name, uid }], group: { name: serviceUser.name, gid }, range });
   }
 
   return { userOf, identityOf };

@@ -1,10 +1,11 @@
+// Finds the data that a container has written outside its mounts, from the container's diff against its image.
 import { posix } from 'node:path';
 import { PASSING_DIRECTORY, PASSING_FILE, TEMPORARY_PATH } from '@idunn/kernel/writes';
 
 /** The settings and packages of an image, which its entry script may write at each start. */
-const OF_THE_SYSTEM = /^\/(?:etc|var\/lib\/nginx)(?:\/|$)|\/(?:\.?npm|node_modules)(?:\/|$)/;
+const SYSTEM_PATH = /^\/(?:etc|var\/lib\/nginx)(?:\/|$)|\/(?:\.?npm|node_modules)(?:\/|$)/;
 export const isPassing = (path: string): boolean =>
-  [OF_THE_SYSTEM, TEMPORARY_PATH, PASSING_FILE].some((pattern) => pattern.test(path)) ||
+  [SYSTEM_PATH, TEMPORARY_PATH, PASSING_FILE].some((pattern) => pattern.test(path)) ||
   path.split('/').some((name) => PASSING_DIRECTORY.test(name));
 const PLACES_LIMIT = 5;
 
@@ -23,18 +24,24 @@ export function placesOfData(
   limit = PLACES_LIMIT,
 ): string[] {
   const parents = new Set(changes.map(({ Path }) => posix.dirname(Path)));
-  const isOnWay = (path: string): boolean => mounts.some((mount) => `${mount}/`.startsWith(`${path}/`));
-  const added = new Set(changes.flatMap(({ Path, Kind }) => (Kind === ADDED && !isOnWay(Path) ? Path : [])));
-  const topOf = (path: string): string => (added.has(posix.dirname(path)) ? topOf(posix.dirname(path)) : path);
+  const leadsToMount = (path: string): boolean => mounts.some((mount) => `${mount}/`.startsWith(`${path}/`));
+  const added = new Set(changes.flatMap(({ Path, Kind }) => (Kind === ADDED && !leadsToMount(Path) ? Path : [])));
+  const topmostAdded = (path: string): string =>
+    added.has(posix.dirname(path)) ? topmostAdded(posix.dirname(path)) : path;
+
   const places = changes
-    .filter(({ Path, Kind }) => (Kind === ADDED || Kind === CHANGED) && !parents.has(Path) && !isOnWay(Path))
+    .filter(({ Path, Kind }) => (Kind === ADDED || Kind === CHANGED) && !parents.has(Path) && !leadsToMount(Path))
     .filter(({ Path }) => !isPassing(Path))
     .filter(({ Path }) => !mounts.some((mount) => Path.startsWith(`${mount}/`)))
     .map(({ Path }) => {
-      const [top, above] = [topOf(Path), posix.dirname(Path)];
-      return top !== Path || above === workingDirectory || above === '/' ? top : above;
+      const [top, parent] = [topmostAdded(Path), posix.dirname(Path)];
+      return top !== Path || parent === workingDirectory || parent === '/' ? top : parent;
     });
-  return [...new Set(places)].toSorted().reduce<string[]>((kept, path) => {
-    return kept.length === limit || kept.some((one) => path.startsWith(`${one}/`)) ? kept : [...kept, path];
+
+  // Keep at most `limit` places, and none that lies inside another.
+  return [...new Set(places)].toSorted().reduce<string[]>((outermost, path) => {
+    return outermost.length === limit || outermost.some((place) => path.startsWith(`${place}/`))
+      ? outermost
+      : [...outermost, path];
   }, []);
 }

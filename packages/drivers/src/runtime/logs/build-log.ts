@@ -36,25 +36,25 @@ export const withBuildLogs = (logs: string, port: ReleaseService): ReleaseServic
 });
 
 /** Passes each note on, and appends it to a new file, from the first one that `isFirst` accepts. */
-function outputFile(directory: string, next: ReleaseProgress | undefined, isFirst: (note: Note) => boolean) {
+function outputFile(directory: string, forward: ReleaseProgress | undefined, isFirst: (note: Note) => boolean) {
   const file = join(directory, `${BUILD_OUTPUT.prefix}${randomUUID()}${BUILD_OUTPUT.extension}`);
   let writing: Promise<void> | null = null;
   let unwritten = '';
-  let room = FAILURE_LOG_BYTES;
+  let bytesLeft = FAILURE_LOG_BYTES;
   const write = (): Promise<void> => {
     const text = unwritten;
     unwritten = '';
     return appendFile(file, text, { mode: 0o600 });
   };
   const progress: ReleaseProgress = (note) => {
-    next?.(note);
-    if (note.text === '' || room <= 0 || (writing === null && !isFirst(note))) return;
+    forward?.(note);
+    if (note.text === '' || bytesLeft <= 0 || (writing === null && !isFirst(note))) return;
     writing ??= makeRoom(directory, BUILD_OUTPUT.prefix);
-    // A full disk only loses the log.
+    // Queue a write unless one is already waiting. Its failure is ignored, so that a full disk loses only the log.
     if (unwritten === '') writing = writing.then(write).catch(() => undefined);
     const line = `${note.step}: ${note.text}\n`;
-    room -= Buffer.byteLength(line);
-    unwritten += room > 0 ? line : 'idunn: the rest of this output is left out\n';
+    bytesLeft -= Buffer.byteLength(line);
+    unwritten += bytesLeft > 0 ? line : 'idunn: the rest of this output is left out\n';
   };
   return { progress, [Symbol.asyncDispose]: async (): Promise<void> => writing ?? undefined };
 }

@@ -31,7 +31,7 @@ export const isFailureLog = ({ activation, process }: LogName): boolean => activ
 export async function wholeLog(log: string, redactor?: Redactor): Promise<string> {
   const files = logFiles(log, ROTATED_LIMIT).filter(existsSync).toReversed();
   const sizes = await Promise.all(files.map(async (file) => (await statsOf(file))?.size ?? 0));
-  const read = async (from: number, to: number): Promise<string> => {
+  const readRange = async (from: number, to: number): Promise<string> => {
     let [text, offset] = ['', 0];
     for (const [index, file] of files.entries()) {
       const size = sizes[index] ?? 0;
@@ -44,12 +44,12 @@ export async function wholeLog(log: string, redactor?: Redactor): Promise<string
   const [total, half] = [sizes.reduce((sum, size) => sum + size, 0), FAILURE_LOG_BYTES / 2];
   const bytes =
     total <= FAILURE_LOG_BYTES
-      ? await read(0, total)
-      : joinEnds(await read(0, half), await read(total - half, total), total);
+      ? await readRange(0, total)
+      : joinEnds(await readRange(0, half), await readRange(total - half, total), total);
   return Buffer.from(redactor?.redact(bytes) ?? bytes, 'latin1').toString('utf8');
 }
 
-/** Only whole lines stay, because half a line may hold half a secret. */
+/** Joins the beginning and the end of a log. Only whole lines stay, because half a line may contain half a secret. */
 function joinEnds(begin: string, end: string, total: number): string {
   const head = begin.slice(0, begin.lastIndexOf('\n') + 1);
   const tail = end.includes('\n') ? end.slice(end.indexOf('\n') + 1) : '';
@@ -83,18 +83,22 @@ export async function withKeptLog(why: Refusal, log: FailureLog): Promise<Refusa
   const fields = Object.entries(detail).flatMap((field): (readonly [string, Json])[] =>
     field[0] === 'lastLines' ? [['firstLines', firstLines], field] : [field],
   );
-  const shown = firstLines.length === 0 ? why : { ...why, detail: Object.fromEntries(fields) };
+  const withFirstLines = firstLines.length === 0 ? why : { ...why, detail: Object.fromEntries(fields) };
   // A full disk must not hide the failure itself.
-  const file = await keep(log).catch(() => null);
-  if (file === null) return shown;
+  const file = await writeFailureLog(log).catch(() => null);
+  if (file === null) return withFirstLines;
   const remedy = `${why.remedy} The whole output: idunn logs ${log.target} --process ${log.part}`;
-  return { ...shown, remedy, ...('log' in detail && { detail: { ...fieldsOf(shown.detail), log: file } }) };
+  return {
+    ...withFirstLines,
+    remedy,
+    ...('log' in detail && { detail: { ...fieldsOf(withFirstLines.detail), log: file } }),
+  };
 }
 
 export const fieldsOf = (detail: Json | undefined): Readonly<Record<string, Json>> =>
   typeof detail === 'object' && detail !== null && !Array.isArray(detail) ? (detail as Record<string, Json>) : {};
 
-async function keep({ logs, target, part, text }: FailureLog): Promise<string> {
+async function writeFailureLog({ logs, target, part, text }: FailureLog): Promise<string> {
   const file = logPathIn(logs, target, `${prefixOf(part)}${randomUUID()}`, part);
   await makeRoom(dirname(file), prefixOf(part));
   await placePrivate(file, text.endsWith('\n') ? text : `${text}\n`);

@@ -14,18 +14,22 @@ export interface LogSource {
 export type Whose = (target: string, name: LogName) => Promise<LogName>;
 
 /** Reads the logs under `<logs>/<target>`, one file for each process of each activation. */
-export function logReader(logs: string, source: LogSource, whose: Whose = async (_target, name) => name): LogReader {
+export function logReader(
+  logs: string,
+  source: LogSource,
+  addReplica: Whose = async (_target, name) => name,
+): LogReader {
   return {
     tail: (target, activation, lines) => source.logTail(target, activation, lines),
-    list: async (target) => Promise.all((await listLogs(join(logs, target))).map((name) => whose(target, name))),
-    read: (target, asked, signal) =>
-      readLogs(join(logs, target), source, asked, signal, (files) =>
-        Promise.all(files.flatMap((file) => nameOf(file) ?? []).map((name) => whose(target, name))),
+    list: async (target) => Promise.all((await listLogs(join(logs, target))).map((name) => addReplica(target, name))),
+    read: (target, request, signal) =>
+      readLogs(join(logs, target), source, request, signal, (files) =>
+        Promise.all(files.flatMap((file) => parseFileName(file) ?? []).map((name) => addReplica(target, name))),
       ),
   };
 }
 
-function nameOf(file: string): LogName | null {
+function parseFileName(file: string): LogName | null {
   const { prefix, extension } = BUILD_OUTPUT;
   if (file.startsWith(prefix) && file.endsWith(extension))
     return { activation: basename(file, extension), process: 'build' };
@@ -39,16 +43,16 @@ function fileOf({ activation, process }: LogName): string {
 }
 
 async function listLogs(directory: string): Promise<readonly LogName[]> {
-  const names = (await namesIn(directory)).flatMap((file) => nameOf(file) ?? []);
-  const begun = new Map<string, number>();
+  const names = (await namesIn(directory)).flatMap((file) => parseFileName(file) ?? []);
+  const startTimes = new Map<string, number>();
   for (const name of names) {
     const path = join(directory, fileOf(name));
     // Redaction rewrites the file, so its creation time may be later than the log's start.
     const [first] = spansIn((await bytesOf(timesOf(path), 0, 64)) ?? '');
     const atMs = first?.fromMs ?? (await statsOf(path))?.birthtimeMs ?? 0;
-    begun.set(name.activation, Math.min(atMs, begun.get(name.activation) ?? atMs));
+    startTimes.set(name.activation, Math.min(atMs, startTimes.get(name.activation) ?? atMs));
   }
-  return names.toSorted((a, b) => (begun.get(a.activation) ?? 0) - (begun.get(b.activation) ?? 0));
+  return names.toSorted((a, b) => (startTimes.get(a.activation) ?? 0) - (startTimes.get(b.activation) ?? 0));
 }
 
 async function* readLogs(
@@ -58,25 +62,27 @@ async function* readLogs(
   signal: AbortSignal,
   namesOf: (files: readonly string[]) => Promise<readonly LogName[]>,
 ): AsyncGenerator<TimedLine | 'end'> {
-  const changed = follows === null ? null : changes(directory, signal);
+  const nextChanges = follows === null ? null : watchChanges(directory, signal);
   const cursors = new Map<string, LogCursor>();
-  const begin = (name: LogName, start: Start): LogCursor => {
+  const openCursor = (name: LogName, start: Start): LogCursor => {
     const redact = (text: string): Promise<string> => source.redact(name.activation, text);
     const cursor = new LogCursor(name, join(directory, fileOf(name)), redact, start, follows !== null);
     cursors.set(fileOf(name), cursor);
     return cursor;
   };
-  for (const name of logs) begin(name, { lines, sinceMs });
-  // An earlier launch may still write: the incumbent does, after a candidate has failed.
+
+  for (const name of logs) openCursor(name, { lines, sinceMs });
+  // Also follow earlier launches, which may still write, as the incumbent does after a candidate has failed.
   for (const name of follows === null ? [] : await namesOf(await namesIn(directory))) {
-    if (!cursors.has(fileOf(name)) && follows?.(name) === true) begin(name, { lines: 0, sinceMs: null });
+    if (!cursors.has(fileOf(name)) && follows?.(name) === true) openCursor(name, { lines: 0, sinceMs: null });
   }
   yield* merged([...cursors.values()]);
   yield 'end';
-  if (changed === null) return;
-  for (let files = await changed(); files !== null; files = await changed()) {
+
+  if (nextChanges === null) return;
+  for (let files = await nextChanges(); files !== null; files = await nextChanges()) {
     const names = (await namesOf(files)).filter((name) => follows?.(name));
-    yield* merged(names.map((name) => cursors.get(fileOf(name)) ?? begin(name, { lines: null, sinceMs: null })));
+    yield* merged(names.map((name) => cursors.get(fileOf(name)) ?? openCursor(name, { lines: null, sinceMs: null })));
   }
 }
 
@@ -98,7 +104,7 @@ async function* merged(cursors: readonly LogCursor[]): AsyncGenerator<TimedLine>
 }
 
 /** Returns a function that waits for changed files in the directory. It returns `null` once `signal` aborts. */
-function changes(directory: string, signal: AbortSignal): () => Promise<readonly string[] | null> {
+function watchChanges(directory: string, signal: AbortSignal): () => Promise<readonly string[] | null> {
   const dirty = new Set<string>();
   let failure: Error | null = null;
   let wake: (() => void) | null = null;

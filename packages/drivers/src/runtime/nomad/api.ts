@@ -25,7 +25,7 @@ export interface NomadAnswer<Value> {
   readonly index: string;
 }
 
-/** One request. Token and certificates are read each time, so they can be renewed under a running daemon. */
+/** Sends one request. The token and certificates are read each time, so they can be renewed while the daemon runs. */
 export async function askNomad<Value>(
   settings: NomadSettings,
   path: string,
@@ -36,8 +36,9 @@ export async function askNomad<Value>(
   const url = new URL(`/v1/${path}`, address);
   const blocking = after === undefined ? {} : { index: after.index, wait: `${BLOCK_MS}ms` };
   url.search = String(new URLSearchParams({ namespace, ...query, ...blocking }));
-  const limit = AbortSignal.timeout(after === undefined ? ANSWER_MS : BLOCK_MS + ANSWER_MS);
-  const signal = after === undefined ? limit : AbortSignal.any([limit, after.signal]);
+  const timeout = AbortSignal.timeout(after === undefined ? ANSWER_MS : BLOCK_MS + ANSWER_MS);
+  const signal = after === undefined ? timeout : AbortSignal.any([timeout, after.signal]);
+
   try {
     const credentials = await credentialsOf(settings);
     if (!credentials.ok) return credentials;
@@ -47,29 +48,31 @@ export async function askNomad<Value>(
         .on('error', reject)
         .end(body === undefined ? undefined : JSON.stringify(body));
     });
-    const [status, said] = [answer.statusCode ?? 0, await text(answer)];
+
+    const [status, responseText] = [answer.statusCode ?? 0, await text(answer)];
     const index = String(answer.headers['x-nomad-index'] ?? 0);
-    if (status === 200) return ok({ value: shape.parse(JSON.parse(said)), index });
+    if (status === 200) return ok({ value: shape.parse(JSON.parse(responseText)), index });
     // Any web server can return 404. Only Nomad's own is evidence of absence (I10).
     if (status === 404 && answer.headers['x-nomad-index'] !== undefined) return ok({ value: null, index });
-    const reason = `${status} ${said.replace(/\s+/g, ' ').trim().slice(0, 500)}`;
+    const reason = `${status} ${responseText.replace(/\s+/g, ' ').trim().slice(0, 500)}`;
     return refused(refusal('nomad-request-refused', `Nomad at ${address} answers ${url.pathname} with ${reason}.`));
   } catch (error) {
-    const because = limit.aborted ? 'the time ran out' : messageOf(error).replace(/\s+/g, ' ').slice(0, 300);
+    const because = timeout.aborted ? 'the time ran out' : messageOf(error).replace(/\s+/g, ' ').slice(0, 300);
     return refused(refusal('manager-unreachable', `Nomad at ${address} gives no usable answer: ${because}.`));
   }
 }
 
 async function credentialsOf(settings: NomadSettings): Promise<Outcome<RequestOptions>> {
-  const secret = async (field: 'token_file' | 'key_file'): Promise<Outcome<Buffer | undefined>> => {
+  const readOptionalSecret = async (field: 'token_file' | 'key_file'): Promise<Outcome<Buffer | undefined>> => {
     const file = settings[field];
     return file === undefined ? ok(undefined) : readSecretFile(file, `nomad.${field} ${file}`);
   };
-  const [token, key] = await Promise.all([secret('token_file'), secret('key_file')]);
+  const [token, key] = await Promise.all([readOptionalSecret('token_file'), readOptionalSecret('key_file')]);
   if (!token.ok) return token;
   if (!key.ok) return key;
-  const plain = async (file?: string): Promise<Buffer | undefined> => (file === undefined ? file : readFile(file));
-  const [ca, cert] = await Promise.all([plain(settings.ca_file), plain(settings.cert_file)]);
+  const readOptional = async (file?: string): Promise<Buffer | undefined> =>
+    file === undefined ? file : readFile(file);
+  const [ca, cert] = await Promise.all([readOptional(settings.ca_file), readOptional(settings.cert_file)]);
   const headers = token.value === undefined ? {} : { 'x-nomad-token': String(token.value).trim() };
   return ok({ headers, ca, cert, key: key.value, servername: settings.server_name });
 }

@@ -4,8 +4,8 @@ import type { DriverTrial } from '@idunn/system';
 import { z } from 'zod';
 import { askNomad } from './api.ts';
 
-const agent = z.object({ stats: z.object({ client: z.object({ node_id: z.string() }).optional() }) });
-const node = z.object({
+const agentSchema = z.object({ stats: z.object({ client: z.object({ node_id: z.string() }).optional() }) });
+const nodeSchema = z.object({
   ID: z.string(),
   Name: z.string(),
   NodePool: z.string(),
@@ -13,38 +13,38 @@ const node = z.object({
   SchedulingEligibility: z.string(),
   Attributes: z.record(z.string(), z.string()),
 });
-export type NomadNode = z.infer<typeof node>;
+export type NomadNode = z.infer<typeof nodeSchema>;
 
 /** Without control groups Nomad counts resources and enforces none. */
 export const enforcesResources = ({ Attributes }: NomadNode): boolean => Attributes['os.cgroups.version'] !== undefined;
 
 /** The node of the Nomad agent that `[nomad]` names, if it can take an allocation now. */
 export async function usableNode(settings: NomadSettings): Promise<Outcome<NomadNode>> {
-  const self = await askNomad(settings, 'agent/self', agent);
+  const self = await askNomad(settings, 'agent/self', agentSchema);
   if (!self.ok) return self;
   const id = self.value.value?.stats.client?.node_id;
   if (id === undefined) return unusable(`The Nomad agent at ${settings.address} is no client`);
-  const found = await askNomad(settings, `node/${id}`, node);
-  if (!found.ok) return found;
-  const { value } = found.value;
+  const lookup = await askNomad(settings, `node/${id}`, nodeSchema);
+  if (!lookup.ok) return lookup;
+  const { value } = lookup.value;
   if (value === null) return unusable(`The Nomad node ${id} has not joined its cluster`);
-  const named = `The Nomad node ${value.Name}`;
-  if (value.Status !== 'ready') return unusable(`${named} is ${value.Status}`);
-  if (value.SchedulingEligibility !== 'eligible') return unusable(`${named} is ${value.SchedulingEligibility}`);
-  return value.Attributes['driver.raw_exec'] === undefined ? unusable(`${named} has raw_exec turned off`) : ok(value);
+  const subject = `The Nomad node ${value.Name}`;
+  if (value.Status !== 'ready') return unusable(`${subject} is ${value.Status}`);
+  if (value.SchedulingEligibility !== 'eligible') return unusable(`${subject} is ${value.SchedulingEligibility}`);
+  return value.Attributes['driver.raw_exec'] === undefined ? unusable(`${subject} has raw_exec turned off`) : ok(value);
 }
 
 const unusable = (reason: string): Outcome<never> => refused(refusal('nomad-node-unusable', `${reason}.`));
 
 /** Checks Nomad without starting a job, so it cannot prove that the token may submit jobs. */
 export async function tryNomad(settings: NomadSettings): Promise<DriverTrial> {
-  const found = await usableNode(settings);
-  if (!found.ok) return failedTrial(found.refusal);
+  const lookup = await usableNode(settings);
+  if (!lookup.ok) return failedTrial(lookup.refusal);
   const listed = await askNomad(settings, 'jobs', z.unknown(), { query: { per_page: '1' } });
   if (!listed.ok) return failedTrial(listed.refusal);
-  const limits = enforcesResources(found.value) ? 'enforces memory and cores' : 'enforces neither memory nor cores';
-  const proves = `the end of all processes, by control group; the node ${found.value.Name} ${limits}`;
-  return { kind: 'usable', version: found.value.Attributes['nomad.version'] ?? 'unknown', proves };
+  const limits = enforcesResources(lookup.value) ? 'enforces memory and cores' : 'enforces neither memory nor cores';
+  const proves = `the end of all processes, by control group; the node ${lookup.value.Name} ${limits}`;
+  return { kind: 'usable', version: lookup.value.Attributes['nomad.version'] ?? 'unknown', proves };
 }
 
 const failedTrial = ({ code, reason, remedy }: Refusal): DriverTrial => ({

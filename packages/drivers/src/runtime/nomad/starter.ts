@@ -16,8 +16,8 @@ import { takeStreams } from '../process/gate/as-parent.ts';
 import type { StarterOrders, StarterReceipt } from './orders.ts';
 
 /**
- * The command of every job. It consumes the daemon's single-use orders and execs the program, so a job that is run
- * again starts nothing (I1). Files are passed as URLs, which cannot contain `${`.
+ * This program is the command of every Nomad job. It consumes the daemon's single-use orders and execs the program, so
+ * a job that is run again starts nothing (I1). Files are passed as URLs, which cannot contain `${`.
  */
 const [, , ordersUrl = '', logUrl = '', allocation = ''] = process.argv;
 
@@ -27,6 +27,7 @@ try {
   if (!existsSync(ordersFile)) throw new Error('its start was used up or withdrawn');
   const orders = JSON.parse(readFileSync(ordersFile, 'utf8')) as StarterOrders;
   if (readlinkSync('/proc/self/ns/pid') !== orders.pidNamespace) throw new Error('Nomad has another pid namespace');
+
   const receipt: StarterReceipt = { pid: process.pid, allocation, group: ownGroup(orders.hierarchy) };
   // Write the receipt first. A daemon that deletes the orders and then finds no receipt knows that nothing will start.
   const draft = `${orders.receipt}.draft`;
@@ -34,6 +35,7 @@ try {
   linkSync(draft, orders.receipt);
   unlinkSync(draft);
   unlinkSync(ordersFile);
+
   process.chdir(orders.cwd);
   if (orders.streams === undefined) appendOutputTo(orders.output);
   else takeStreams(orders.streams);
@@ -45,7 +47,7 @@ try {
 }
 process.exit(1);
 
-/** Node has no dup2, but a new descriptor gets the lowest free number. */
+/** Redirects stdout and stderr to `log`. Node has no dup2, but a new descriptor gets the lowest free number. */
 function appendOutputTo(log: URL | string): void {
   const flags = constants.O_WRONLY | constants.O_APPEND | constants.O_NOFOLLOW;
   for (const stream of [1, 2]) {
@@ -59,11 +61,11 @@ function appendOutputTo(log: URL | string): void {
  * create one.
  */
 function ownGroup(hierarchy: string): string {
-  const given = join(hierarchy, /^0::(.*)$/m.exec(readFileSync('/proc/self/cgroup', 'utf8'))?.[1] ?? '/');
-  const isAlone = readFileSync(join(given, 'cgroup.procs'), 'utf8').trim() === String(process.pid);
-  if (isAlone && given.includes(allocation)) return given;
-  const made = join(given, `idunn-${allocation}`);
-  mkdirSync(made);
-  writeFileSync(join(made, 'cgroup.procs'), '0');
-  return made;
+  const currentGroup = join(hierarchy, /^0::(.*)$/m.exec(readFileSync('/proc/self/cgroup', 'utf8'))?.[1] ?? '/');
+  const isAlone = readFileSync(join(currentGroup, 'cgroup.procs'), 'utf8').trim() === String(process.pid);
+  if (isAlone && currentGroup.includes(allocation)) return currentGroup;
+  const newGroup = join(currentGroup, `idunn-${allocation}`);
+  mkdirSync(newGroup);
+  writeFileSync(join(newGroup, 'cgroup.procs'), '0');
+  return newGroup;
 }

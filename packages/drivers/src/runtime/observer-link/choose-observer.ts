@@ -4,8 +4,9 @@ import type { BootstrapCorrelator } from './bootstrap-correlator.ts';
 import type { ObserverDriver } from './observer-link.ts';
 
 /**
- * Chooses who correlates a target. The observer handles every target but its own. That one goes to both the daemon's
- * bootstrap correlator and the linked observer. A working observer judges its own upgrade, but never itself.
+ * Chooses the port that judges a target's readiness. The linked observer handles every target but its own. The
+ * observer's target goes to both the daemon's bootstrap correlator and the linked observer. A working observer thus
+ * judges the version that replaces it, but never itself.
  */
 export function chooseObserver(parts: {
   readonly observerTarget: string;
@@ -25,7 +26,7 @@ export function chooseObserver(parts: {
     return outcome;
   }
 
-  const own: ObserverPort = {
+  const observerTargetPort: ObserverPort = {
     publishExpected: (key, expected) => tellBoth((port) => port.publishExpected(key, expected)),
     publishActivation: (activation, observed) => tellBoth((port) => port.publishActivation(activation, observed)),
     demote: (key, activation) => tellBoth((port) => port.demote(key, activation)),
@@ -33,8 +34,8 @@ export function chooseObserver(parts: {
     read(key) {
       const peer = link.peer();
       if (peer !== null && peer.incarnation !== key) {
-        const word = link.read(key);
-        if (word.kind === 'seen' && word.value.activation !== null) return word;
+        const linkedEvidence = link.read(key);
+        if (linkedEvidence.kind === 'seen' && linkedEvidence.value.activation !== null) return linkedEvidence;
       }
       return bootstrap.read(key);
     },
@@ -47,5 +48,5 @@ export function chooseObserver(parts: {
     },
   };
 
-  return (target) => (target === observerTarget ? own : link);
+  return (target) => (target === observerTarget ? observerTargetPort : link);
 }

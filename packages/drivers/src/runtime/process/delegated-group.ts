@@ -27,11 +27,13 @@ const ANSWER_MS = 5_000;
 export async function delegatedGroup(fleet: string, timers: Timers): Promise<string | null> {
   const hierarchy = unifiedHierarchy();
   if (hierarchy === undefined) return null;
-  const own = ownGroup(hierarchy) ?? '/';
-  if (basename(own) === SUBGROUP) return dirname(own);
+  const currentGroup = ownGroup(hierarchy) ?? '/';
+  if (basename(currentGroup) === SUBGROUP) return dirname(currentGroup);
   // The same check as sd_booted(3).
-  const scope = existsSync('/run/systemd/system') ? await scopeOf(fleet, hierarchy, timers).catch(() => null) : null;
-  return scope ?? standBelow(hierarchy, own);
+  const scope = existsSync('/run/systemd/system')
+    ? await ensureScope(fleet, hierarchy, timers).catch(() => null)
+    : null;
+  return scope ?? moveIntoSubgroup(hierarchy, currentGroup);
 }
 
 const unifiedHierarchy = (): Hierarchy | undefined =>
@@ -66,47 +68,51 @@ export function helperGroups(delegated: string | null): readonly { hierarchy: Hi
  * Moves this process and its parent into a child group. Returns `null` and moves nothing if that fails or other
  * processes share the group. It skips a systemd service, where systemd could then not start another daemon.
  */
-function standBelow(hierarchy: Hierarchy, own: string): string | null {
-  if (own === '/' || own.endsWith('.service')) return null;
-  const below = join(own, SUBGROUP);
-  const ours = [process.pid, process.ppid];
+function moveIntoSubgroup(hierarchy: Hierarchy, currentGroup: string): string | null {
+  if (currentGroup === '/' || currentGroup.endsWith('.service')) return null;
+  const subgroup = join(currentGroup, SUBGROUP);
+  const ownPids = [process.pid, process.ppid];
   try {
-    const standing = standingIn(join(hierarchy.mount, own));
-    if (standing.some((pid) => !ours.includes(pid))) return null;
-    makeGroup(hierarchy, below);
-    for (const pid of standing) enter(hierarchy, below, pid);
-    return own;
+    const memberPids = standingIn(join(hierarchy.mount, currentGroup));
+    if (memberPids.some((pid) => !ownPids.includes(pid))) return null;
+    makeGroup(hierarchy, subgroup);
+    for (const pid of memberPids) enter(hierarchy, subgroup, pid);
+    return currentGroup;
   } catch {
     return null;
   }
 }
 
 /** Finds or creates the fleet's scope. The scope exists while this daemon or any program in it runs. */
-async function scopeOf(fleet: string, hierarchy: Hierarchy, timers: Timers): Promise<string | null> {
+async function ensureScope(fleet: string, hierarchy: Hierarchy, timers: Timers): Promise<string | null> {
   const unit = `idunn-${fleet}.scope`;
   const manager = process.geteuid?.() === 0 ? '--system' : '--user';
   const words = [manager, 'show', '--property=ControlGroup', '--value', unit];
   const stdout = await outputOf('systemctl', words, { limitMs: ANSWER_MS });
-  const standing = stdout.trim();
+  const existingGroup = stdout.trim();
+
   // At shutdown the daemon must stop first, or it would restart what systemd stops. Disks and network stop last.
   const order = [`Before=idunn-${fleet}.service`, 'After=basic.target network.target'];
   const properties = ['Delegate=yes', `Description=Idunn, the services of ${fleet}`, ...order];
-  const set = properties.map((property) => `--property=${property}`);
-  const scope = [manager, '--scope', '--quiet', '--collect', `--unit=${unit}`, ...set, 'cat'];
-  const [program, args] = standing === '' ? ['systemd-run', scope] : ['cat', []];
+  const propertyOptions = properties.map((property) => `--property=${property}`);
+  const scope = [manager, '--scope', '--quiet', '--collect', `--unit=${unit}`, ...propertyOptions, 'cat'];
+  const [program, args] = existingGroup === '' ? ['systemd-run', scope] : ['cat', []];
+
   // This placeholder process exits when the daemon's death closes its input.
   const keeper = spawn(program, args, { cwd: '/', detached: true, stdio: ['pipe', 'pipe', 'ignore'] });
-  const withdraw = timers.after(ANSWER_MS, () => keeper.kill('SIGKILL'));
+  const cancelTimeout = timers.after(ANSWER_MS, () => keeper.kill('SIGKILL'));
   keeper.stdin.on('error', () => undefined);
   keeper.stdin.write('\n');
   // An echo proves that `cat` is running inside the scope.
-  const inside = await Promise.race([
+  const isRunning = await Promise.race([
     once(keeper.stdout, 'data').then(() => true),
     once(keeper, 'close').then(() => false),
   ]);
-  withdraw();
-  if (!inside) return null;
-  const group = standing === '' ? ownGroup(hierarchy, readFileSync(`/proc/${keeper.pid}/cgroup`, 'utf8')) : standing;
+  cancelTimeout();
+  if (!isRunning) return null;
+
+  const group =
+    existingGroup === '' ? ownGroup(hierarchy, readFileSync(`/proc/${keeper.pid}/cgroup`, 'utf8')) : existingGroup;
   if (group === null) return null;
   makeGroup(hierarchy, join(group, KEEPER));
   enter(hierarchy, join(group, KEEPER), keeper.pid);

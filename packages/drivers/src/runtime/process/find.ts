@@ -33,17 +33,19 @@ export interface FoundProcess {
 export async function findProcess(search: Search): Promise<Evidence<FoundProcess>> {
   const ticket = readTicket(search.files);
   if (ticket === null) return findWithoutTicket(search);
-  if (ticket === 'damaged') return byEnvironment(search, null, 'its ticket cannot be read');
+  if (ticket === 'damaged') return findByEnvironment(search, null, 'its ticket cannot be read');
   if (ticket.bootId !== search.from.bootId) return absent;
+
   const recorded = readProcess(search.files);
   if (recorded !== null && recorded !== 'damaged') {
     const alive = vital(recorded, search.from);
     if (alive.kind === 'unknown') return alive;
     if (alive.kind === 'seen') return seen({ identity: recorded, main: 'alive' });
   }
+
   if (ticket.controlGroup !== null)
-    return inGroup(search, ticket.controlGroup, recorded === 'damaged' ? null : recorded);
-  return byEnvironment(search, ticket, 'it had no control group, so a descendant may live');
+    return findInGroup(search, ticket.controlGroup, recorded === 'damaged' ? null : recorded);
+  return findByEnvironment(search, ticket, 'it had no control group, so a descendant may live');
 }
 
 /** The status of the recorded process only, without searching for descendants. */
@@ -60,41 +62,47 @@ export function statusOf(ticket: Ticket, files: ProcessFiles, from: Standpoint):
 async function findWithoutTicket(search: Search): Promise<Evidence<FoundProcess>> {
   if (isDirectory(search.files.own) || existsSync(search.files.gone)) return absent;
   if (search.expectedGroup !== null) {
-    const found = await inGroup(search, search.expectedGroup, null);
+    const evidence = await findInGroup(search, search.expectedGroup, null);
     // Search the environments too, because an earlier daemon may have had its control groups elsewhere.
-    return found.kind === 'absent' ? (eldest(await carriersOf(search.activation, search.from)) ?? found) : found;
+    return evidence.kind === 'absent'
+      ? (oldestProcess(await carriersOf(search.activation, search.from)) ?? evidence)
+      : evidence;
   }
-  return byEnvironment(search, null, `its directory ${search.files.own} is missing`);
+  return findByEnvironment(search, null, `its directory ${search.files.own} is missing`);
 }
 
-async function inGroup(
+async function findInGroup(
   search: Search,
   group: string,
   recorded: ProcessIdentity | null,
 ): Promise<Evidence<FoundProcess>> {
   if (search.unified === null) return unknown('the control group hierarchy is not mounted any more');
   const directory = join(search.unified.mount, group);
-  const living = populated(directory);
-  if (living.kind !== 'seen') return living;
+  const occupancy = populated(directory);
+  if (occupancy.kind !== 'seen') return occupancy;
   if (recorded !== null) return seen({ identity: recorded, main: 'ended' });
   // The daemon died between spawning and recording. The oldest process is the one that it started.
   const identities = members(directory).flatMap((pid) => {
     const identity = identify(pid, group, search.from);
     return identity.kind === 'seen' ? [identity.value] : [];
   });
-  return eldest(identities) ?? unknown(`no process of ${group} can be identified`);
+  return oldestProcess(identities) ?? unknown(`no process of ${group} can be identified`);
 }
 
 /**
  * Searching environments can find a process but cannot prove absence, because a program may overwrite its environment.
  */
-async function byEnvironment(search: Search, ticket: Ticket | null, because: string): Promise<Evidence<FoundProcess>> {
-  const found = eldest(await carriersOf(search.activation, search.from));
-  if (found !== null) return found;
+async function findByEnvironment(
+  search: Search,
+  ticket: Ticket | null,
+  because: string,
+): Promise<Evidence<FoundProcess>> {
+  const evidence = oldestProcess(await carriersOf(search.activation, search.from));
+  if (evidence !== null) return evidence;
   return ticket?.singleProcess === true ? absent : unknown(because);
 }
 
-function eldest(identities: readonly ProcessIdentity[]): Evidence<FoundProcess> | null {
+function oldestProcess(identities: readonly ProcessIdentity[]): Evidence<FoundProcess> | null {
   const [first] = identities.toSorted((a, b) => {
     const byStart = BigInt(a.startTime) - BigInt(b.startTime);
     // Within one clock tick a parent still comes before its child.

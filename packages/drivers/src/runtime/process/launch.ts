@@ -14,6 +14,7 @@ import { closeEnds, openBothEnds } from './death-pipe.ts';
 import { notStartable } from './program-file.ts';
 import type { Namespace } from './writable/namespace.ts';
 
+/** Everything needed to spawn one program. */
 export interface Birth {
   readonly words: LaunchWords;
   readonly stdio: readonly [StandardStream | 'ignore', StandardStream, StandardStream];
@@ -22,7 +23,7 @@ export interface Birth {
   readonly wrapper: readonly string[];
   /** A mount namespace to enter first. The caller closes it. */
   readonly namespace?: Namespace | null;
-  /** Whether it yields memory, CPU and disk time to other services. */
+  /** Whether the program yields memory, CPU and disk time to other services. */
   readonly yields?: boolean;
   /** The argv prefix of a sandbox. The program leads a session of its own inside it. */
   readonly sandbox?: readonly string[];
@@ -48,13 +49,14 @@ export const ALIVE_PAST_LAUNCHER = 20;
 export async function giveBirth(birth: Birth): Promise<Outcome<ChildProcess & { readonly pid: number }>> {
   const { sandbox = [], alive } = birth;
   const [input] = birth.stdio;
-  // Node cannot give a new session its terminal.
+  // Node cannot give a new session a controlling terminal, so `setsid --ctty` does that.
   const hasTerminal = typeof input === 'number' && isatty(input);
-  const session = hasTerminal ? [SETSID, '--ctty'] : sandbox.length > 0 ? [SETSID] : [];
-  const ends = alive && openBothEnds(alive.fifo);
-  const stdio = [...birth.stdio, ...(ends ? [...unopened(alive.at - ALIVE_DESCRIPTOR), ends.write] : [])];
-  const entering = birth.namespace?.words(stdio.length) ?? [];
-  const [program, ...args] = [...sandbox, ...session, ...entering, ...birth.wrapper, ...birth.words.argv];
+  const sessionPrefix = hasTerminal ? [SETSID, '--ctty'] : sandbox.length > 0 ? [SETSID] : [];
+  const fifoEnds = alive && openBothEnds(alive.fifo);
+  const stdio = [...birth.stdio, ...(fifoEnds ? [...unopened(alive.at - ALIVE_DESCRIPTOR), fifoEnds.write] : [])];
+  const namespacePrefix = birth.namespace?.words(stdio.length) ?? [];
+  const [program, ...args] = [...sandbox, ...sessionPrefix, ...namespacePrefix, ...birth.wrapper, ...birth.words.argv];
+
   try {
     const child = bornInside(birth.groups, () =>
       spawnWithoutFork(program as string, args, {
@@ -73,7 +75,7 @@ export async function giveBirth(birth: Birth): Promise<Outcome<ChildProcess & { 
     if (!isErrno(error, 'ENOENT', 'EACCES', 'E2BIG', 'ENOMEM', 'EAGAIN')) throw error;
     return notStartable(birth.words.argv[0], messageOf(error));
   } finally {
-    if (ends) closeEnds(ends);
+    if (fifoEnds) closeEnds(fifoEnds);
   }
 }
 
@@ -82,14 +84,18 @@ export interface Child {
   readonly exit: Promise<Exit>;
 }
 
-/** Call it right after the spawn, because Node discards the unread output of a child that exits. */
+/**
+ * Captures a child's pipes and exit. Call this right after the spawn, because Node discards the unread output of a
+ * child that exits.
+ */
 export function follow(child: ChildProcess): Child {
-  const held = (output: Readable | null): Readable | null => output && pipeline(output, new PassThrough(), () => {});
+  const buffered = (output: Readable | null): Readable | null =>
+    output && pipeline(output, new PassThrough(), () => {});
   const exit = new Promise<Exit>((resolve) => void child.once('exit', (code, signal) => resolve({ code, signal })));
-  return { exit, pipes: { stdin: child.stdin, stdout: held(child.stdout), stderr: held(child.stderr) } };
+  return { exit, pipes: { stdin: child.stdin, stdout: buffered(child.stdout), stderr: buffered(child.stderr) } };
 }
 
-/** Numbers above the standard three that stay closed in the child. */
+/** Padding for `stdio`: descriptors above the standard three that stay closed in the child. */
 const unopened = (count: number): readonly 'ignore'[] => Array.from({ length: count }, () => 'ignore');
 
 const hasPid = (child: ChildProcess): child is ChildProcess & { readonly pid: number } => child.pid !== undefined;
@@ -101,7 +107,7 @@ const EXEC_LOOKS = 1_000;
 /** Resolves when /proc shows the program that the wrappers exec, or when the process has exited. */
 export async function whenExeced(pid: number, wrappers: readonly (readonly string[])[], timers: Timers): Promise<void> {
   const names = wrappers.flatMap(([program]) => (program === undefined ? [] : [basename(program)]));
-  for (let looks = 0; looks < EXEC_LOOKS && (await isStarting(pid, names)); looks++) {
+  for (let polls = 0; polls < EXEC_LOOKS && (await isStarting(pid, names)); polls++) {
     await pause(timers, EXEC_LOOK_MS);
   }
 }

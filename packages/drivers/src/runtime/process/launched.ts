@@ -1,3 +1,4 @@
+// Records at launch what a process should run, so that what /proc shows later can be compared with it (I2).
 import { type Digest, digestJson, type Outcome, ok } from '@idunn/kernel';
 import type { LaunchWords } from '../activations/launch-command.ts';
 import { runsSealed } from './becomes.ts';
@@ -28,31 +29,31 @@ export async function executed(
 }
 
 /**
- * Computes the values that later verify the process. `named` is the program as written; `argv` is what actually
- * executes.
+ * Computes the values that later verify the process. `writtenProgram` is the program that the command names, and `argv`
+ * is what executes. The two differ for a script.
  */
 export async function marksOf(
-  named: string,
+  writtenProgram: string,
   { argv, becomes, environment }: LaunchWords,
   digests: FileDigests,
 ): Promise<Outcome<Marks>> {
-  if (becomes === undefined) return ok(await scriptOf(named, argv, digests));
+  if (becomes === undefined) return ok(await scriptMarks(writtenProgram, argv, digests));
   const { program, file, module } = becomes;
-  const executed = executedWords([program], environment['PATH']);
-  if (!executed.ok) return executed;
-  const [runs] = executed.value;
-  const told = { file: runs === file ? null : file, ...(module === undefined ? {} : { module }) };
+  const finalArgv = executedWords([program], environment['PATH']);
+  if (!finalArgv.ok) return finalArgv;
+  const [executable] = finalArgv.value;
+  const entry = { file: executable === file ? null : file, ...(module === undefined ? {} : { module }) };
   return ok({
-    ...(await scriptOf(program, executed.value, digests)),
-    becomes: { runs: (await digests.of(runs)).digest, ...told },
+    ...(await scriptMarks(program, finalArgv.value, digests)),
+    becomes: { runs: (await digests.of(executable)).digest, ...entry },
   });
 }
 
-/** For a script: its digest and its interpreter's. */
-async function scriptOf(named: string, argv: Argv, digests: FileDigests): Promise<Marks> {
-  if (named === argv[0]) return {};
-  const [file, runs] = await Promise.all([digests.of(named), digests.of(argv[0])]);
-  return { script: { file: file.digest, runs: runs.digest } };
+/** Returns the digests of a script and its interpreter, or no marks if the program executes directly. */
+async function scriptMarks(writtenProgram: string, argv: Argv, digests: FileDigests): Promise<Marks> {
+  if (writtenProgram === argv[0]) return {};
+  const [file, interpreter] = await Promise.all([digests.of(writtenProgram), digests.of(argv[0])]);
+  return { script: { file: file.digest, runs: interpreter.digest } };
 }
 
 /**
@@ -66,11 +67,13 @@ export function asLaunched(
 ): { readonly executable: Digest; readonly argv: Digest } | 'becoming' {
   const { words } = image;
   const { argv, script, becomes } = ticket;
-  const seen = digestJson(words);
-  if (becomes !== undefined && seen === argv) return 'becoming';
-  const isOurs =
-    becomes === undefined ? seen === argv || isTitle(words, ticket.argvBytes) : hasBecome(image, becomes, script);
-  if (!isOurs) return { executable: image.executable, argv: seen };
+  const observedArgv = digestJson(words);
+  if (becomes !== undefined && observedArgv === argv) return 'becoming';
+  const matchesTicket =
+    becomes === undefined
+      ? observedArgv === argv || isTitle(words, ticket.argvBytes)
+      : hasBecome(image, becomes, script);
+  if (!matchesTicket) return { executable: image.executable, argv: observedArgv };
   return { executable: image.executable === script?.runs ? script.file : image.executable, argv };
 }
 
@@ -84,6 +87,7 @@ const isOneText = (words: readonly string[]): boolean => words.slice(1).every((w
 const isOwnTitle = (words: readonly string[]): boolean =>
   isOneText(words) && (words.length > 1 || /\s/.test(words[0] ?? ''));
 
+/** Whether a start script has exec'd the program that the ticket expects. */
 function hasBecome(
   image: Image,
   { runs, file, module }: NonNullable<Marks['becomes']>,

@@ -21,7 +21,7 @@ import type { ProcessFiles } from './process-files.ts';
 import { readTicket, type Ticket } from './ticket.ts';
 
 /** How long a wrapper such as `env` or `nice` may run between a start script and its program. */
-const PASSING_MS = 100;
+const WRAPPER_MS = 100;
 
 interface ObservationContext {
   readonly files: ProcessFiles;
@@ -39,13 +39,14 @@ export async function observeProcess(
   const checked = checkProcess(handle, release, context.from, () => readTicket(context.files));
   if (checked.kind !== 'seen') return checked;
   const ticket = checked.value;
-  const observed = await look(handle, ticket, context);
+  const observed = await readRuntime(handle, ticket, context);
   if (ticket.becomes === undefined || observed.kind !== 'seen') return observed;
   const { argv, gate } = observed.value;
   if (argv === ticket.argv || gate !== undefined) return observed;
   // Check again, so that a short-lived wrapper is not reported as the wrong program.
-  await pause(context.timers, PASSING_MS);
-  const again = await look(handle, ticket, context);
+  await pause(context.timers, WRAPPER_MS);
+  const again = await readRuntime(handle, ticket, context);
+  // If the argv has changed again and is still not the program's, the process is passing through wrappers.
   return again.kind === 'seen' && again.value.argv !== argv && again.value.argv !== ticket.argv
     ? unknown(`${MARKS.startScript} is on the way to its program`)
     : again;
@@ -69,7 +70,7 @@ export function checkProcess(
  * Reads the executable, argv and entry file of the program or its waiting launcher. Checks the process identity before
  * and after.
  */
-async function look(
+async function readRuntime(
   { identity }: ProcessHandle,
   ticket: Ticket,
   { files, digests, from }: ObservationContext,
@@ -87,31 +88,34 @@ async function look(
         ? seen({ identity, entry: null, executable: ticket.image, argv: ticket.argv })
         : alive;
     }
+
     const entryPath = standing === 'waiting' && ticket.gate !== undefined ? ticket.gate.launcher.entry : ticket.entry;
     const [executable, entry] = await Promise.all([
       digests.of(executablePath),
       // Under a manager, read the entry through the process's root, because its mounts may differ from the daemon's.
       entryPath === null ? null : digests.of(`${ticket.manager ? `/proc/${identity.pid}/root` : ''}${entryPath}`),
     ]);
-    const still = await stat(executablePath, { bigint: true });
-    if (String(still.dev) !== executable.device || String(still.ino) !== executable.inode) {
+    const executableNow = await stat(executablePath, { bigint: true });
+    if (String(executableNow.dev) !== executable.device || String(executableNow.ino) !== executable.inode) {
       return unknown('it became another program while it was observed');
     }
-    const runs =
+
+    const program =
       standing === 'waiting'
         ? { executable: executable.digest, argv: digestJson(words), gate: standing }
         : asLaunched(
             { executable: executable.digest, words, cwd: await readlink(`/proc/${identity.pid}/cwd`) },
             ticket,
           );
-    if (runs === 'becoming') return unknown(`${MARKS.startScript} has not ended in exec yet`);
+    if (program === 'becoming') return unknown(`${MARKS.startScript} has not ended in exec yet`);
+
     // The launcher and the program may share one executable. An unchanged argv proves which one was read.
     const after = await gateStateOf(identity.pid, ticket, files);
     if (after.kind !== 'seen') return after;
     if (digestJson(after.value.words) !== digestJson(words))
       return unknown('it became another program while it was observed');
     const alive = vital(identity, from);
-    return alive.kind === 'seen' ? seen({ identity, entry, ...runs }) : alive;
+    return alive.kind === 'seen' ? seen({ identity, entry, ...program }) : alive;
   } catch (error) {
     // A read error is expected if the process has died.
     return vital(identity, from).kind === 'absent' ? absent : unknown(messageOf(error));

@@ -7,9 +7,9 @@ import { processIds, readStat } from '@idunn/system/linux/proc';
 
 /** The result of killing stray processes. */
 export interface OthersEnded {
-  /** Seen gone after our signal. */
+  /** The processes that were seen to be gone after the signal. */
   readonly ended: readonly ProcessIdentity[];
-  /** Still running, or of unknown status. */
+  /** The processes that still run, or whose status is unknown. */
   readonly left: readonly ProcessIdentity[];
 }
 
@@ -33,31 +33,35 @@ export async function endAll(
   return { ended: living.filter((identity) => !left.includes(identity)), left };
 }
 
-/** Whether a process belongs to the tree of another: by its control group, or where it has none by its parents. */
+/**
+ * Returns a test of whether a pid belongs to the process tree of `identity`. The test uses the control group, or the
+ * chain of parents if there is no group.
+ */
 export function insideTree(identity: ProcessIdentity, unified: Hierarchy | null): (pid: number) => boolean {
   if (identity.controlGroup === null || unified === null) return (pid) => descendsFrom(pid, identity.pid);
-  const inside = new Set(members(join(unified.mount, identity.controlGroup)));
-  return (pid) => inside.has(pid);
+  const memberPids = new Set(members(join(unified.mount, identity.controlGroup)));
+  return (pid) => memberPids.has(pid);
 }
 
 /** The descendants of a process; none once it has exited. */
 export function descendants(identity: ProcessIdentity, from: Standpoint): readonly ProcessIdentity[] {
   const { pid: ancestor } = identity;
-  const below = processIds().filter((pid) => pid !== ancestor && descendsFrom(pid, ancestor));
+  const descendantPids = processIds().filter((pid) => pid !== ancestor && descendsFrom(pid, ancestor));
+  // If the ancestor has exited meanwhile, its pid may belong to another process.
   if (vital(identity, from).kind !== 'seen') return [];
-  return below.flatMap((pid) => {
-    const found = identify(pid, null, from);
-    return found.kind === 'seen' ? [found.value] : [];
+  return descendantPids.flatMap((pid) => {
+    const descendant = identify(pid, null, from);
+    return descendant.kind === 'seen' ? [descendant.value] : [];
   });
 }
 
 /** Whether `pid` is `ancestor` or one of its descendants. */
 export function descendsFrom(pid: number, ancestor: number): boolean {
-  for (let at = pid; at > 1; ) {
-    if (at === ancestor) return true;
-    const stat = readStat(at);
+  for (let current = pid; current > 1; ) {
+    if (current === ancestor) return true;
+    const stat = readStat(current);
     if (stat.kind !== 'seen') return false;
-    at = stat.value.parent;
+    current = stat.value.parent;
   }
   return false;
 }

@@ -35,14 +35,20 @@ export function stateUsers(
   }
 
   /** Whether another launch of the target may run, and write to the files without the lease. */
-  async function isSharedBeside(ended: string): Promise<boolean> {
-    const target = ticketOf(ended)?.target;
-    if ([...starting].some((one) => one.target === target && traitsOf(one.state).sharesFiles)) return true;
-    const all = await launches.all();
-    if (all.kind !== 'seen') return traitsOf(ticketOf(ended)?.state).sharesFiles;
-    for (const { activation, ...one } of all.value) {
-      if (one.target !== target || activation === ended || !traitsOf(ticketOf(activation)?.state).sharesFiles) continue;
-      if ((await find(one.target, activation)).kind !== 'absent') return true;
+  async function isSharedBeside(endedActivation: string): Promise<boolean> {
+    const target = ticketOf(endedActivation)?.target;
+    if ([...starting].some((request) => request.target === target && traitsOf(request.state).sharesFiles)) return true;
+    const allLaunches = await launches.all();
+    // The launches cannot be listed, so assume that another one runs if the state allows sharing.
+    if (allLaunches.kind !== 'seen') return traitsOf(ticketOf(endedActivation)?.state).sharesFiles;
+    for (const { activation, ...launch } of allLaunches.value) {
+      if (
+        launch.target !== target ||
+        activation === endedActivation ||
+        !traitsOf(ticketOf(activation)?.state).sharesFiles
+      )
+        continue;
+      if ((await find(launch.target, activation)).kind !== 'absent') return true;
     }
     return false;
   }
@@ -52,9 +58,9 @@ export function stateUsers(
     const { activation } = request.activation;
     const runs = await runsAs(request, processFiles(roots.runtime, activation));
     if (runs === null || state === null || states === null) return ok('settled');
-    const lives = async (other: string): Promise<boolean> => (await find(target, other)).kind !== 'absent';
+    const mayBeAlive = async (other: string): Promise<boolean> => (await find(target, other)).kind !== 'absent';
     const users = launch.identity?.users.map(({ uid }) => uid);
-    return states.settle({ activation, state, runs }, lives, users);
+    return states.settle({ activation, state, runs }, mayBeAlive, users);
   }
 
   return {

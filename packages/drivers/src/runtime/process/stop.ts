@@ -35,54 +35,60 @@ export function stopTree(handle: ProcessHandle, graceMs: number, context: StopCo
     // Nothing outlives a boot.
     return Promise.resolve({ kind: 'gone', proof: 'tree-empty', forced: false });
   }
-  if (identity.controlGroup === null) return stopAlone(handle, graceMs, context);
+  if (identity.controlGroup === null) return stopWithoutGroup(handle, graceMs, context);
   if (context.unified === null) {
     return Promise.resolve({ kind: 'unknown', because: 'the control group hierarchy is not mounted any more' });
   }
   return stopGroup(join(context.unified.mount, identity.controlGroup), graceMs, context);
 }
 
+/** Asks the processes of a control group to exit, and kills those that remain after `graceMs`. */
 export async function stopGroup(
   directory: string,
   graceMs: number,
   context: Pick<StopContext, 'from' | 'timers' | 'killMs'>,
-  ask = (): void => askMembers(directory, context.from),
+  askToExit = (): void => askMembers(directory, context.from),
 ): Promise<StopAnswer> {
   const living = populated(directory);
   if (living.kind === 'unknown') return living;
   if (living.kind === 'absent') return { kind: 'gone', proof: 'tree-empty', forced: false };
-  ask();
-  const asked = await whenEmpty(directory, graceMs, context.timers);
-  if (asked.kind === 'absent') return { kind: 'gone', proof: 'tree-empty', forced: false };
+
+  askToExit();
+  const afterGrace = await whenEmpty(directory, graceMs, context.timers);
+  if (afterGrace.kind === 'absent') return { kind: 'gone', proof: 'tree-empty', forced: false };
+
   killGroup(directory);
-  const killed = await whenEmpty(directory, context.killMs, context.timers);
-  if (killed.kind === 'absent') return { kind: 'gone', proof: 'tree-empty', forced: true };
-  return killed.kind === 'unknown'
-    ? killed
+  const afterKill = await whenEmpty(directory, context.killMs, context.timers);
+  if (afterKill.kind === 'absent') return { kind: 'gone', proof: 'tree-empty', forced: true };
+  return afterKill.kind === 'unknown'
+    ? afterKill
     : { kind: 'unknown', because: `processes ${members(directory).join(', ')} outlive SIGKILL` };
 }
 
 /** Sends SIGTERM to the group's members. It lists them twice, to skip a pid that was recycled in between. */
 function askMembers(directory: string, from: Standpoint): void {
   const identities = members(directory).map((pid) => identify(pid, null, from));
-  const still = new Set(members(directory));
+  const stillMembers = new Set(members(directory));
   for (const identity of identities) {
-    if (identity.kind === 'seen' && still.has(identity.value.pid)) signal(identity.value, 'SIGTERM', from);
+    if (identity.kind === 'seen' && stillMembers.has(identity.value.pid)) signal(identity.value, 'SIGTERM', from);
   }
 }
 
 /** Without a control group: sends SIGTERM and then SIGKILL to every process of the tree that can be found. */
-async function stopAlone(handle: ProcessHandle, graceMs: number, context: StopContext): Promise<StopAnswer> {
-  const asked = await end(handle, 'SIGTERM', graceMs, context);
-  const killed = asked.kind === 'left' ? await end(handle, 'SIGKILL', context.killMs, context, asked.processes) : asked;
-  if (killed.kind === 'unknown') return killed;
-  if (killed.kind === 'left') {
-    const pids = killed.processes.map(({ pid }) => pid).join(', ');
+async function stopWithoutGroup(handle: ProcessHandle, graceMs: number, context: StopContext): Promise<StopAnswer> {
+  const afterTerm = await signalUntilGone(handle, 'SIGTERM', graceMs, context);
+  const result =
+    afterTerm.kind === 'left'
+      ? await signalUntilGone(handle, 'SIGKILL', context.killMs, context, afterTerm.processes)
+      : afterTerm;
+  if (result.kind === 'unknown') return result;
+  if (result.kind === 'left') {
+    const pids = result.processes.map(({ pid }) => pid).join(', ');
     return { kind: 'unknown', because: `processes ${pids} outlive SIGKILL` };
   }
   // Finding no descendant does not prove that none is left.
   return context.singleProcess
-    ? { kind: 'gone', proof: 'single-process', forced: asked.kind === 'left' }
+    ? { kind: 'gone', proof: 'single-process', forced: afterTerm.kind === 'left' }
     : { kind: 'parent-gone' };
 }
 
@@ -95,40 +101,41 @@ type Ended =
  * Signals each process of the tree once, including those found later, until none is left or time runs out. A program
  * that never forks is signalled without a prior search.
  */
-async function end(
+async function signalUntilGone(
   { activation, identity }: ProcessHandle,
-  name: 'SIGTERM' | 'SIGKILL',
+  signalName: 'SIGTERM' | 'SIGKILL',
   withinMs: number,
   context: StopContext,
   known: readonly ProcessIdentity[] = [],
 ): Promise<Ended> {
-  const over = new AbortController();
-  const withdraw = context.timers.after(withinMs, () => over.abort());
-  const told = new Map<string, ProcessIdentity>();
+  const timeout = new AbortController();
+  const cancelTimeout = context.timers.after(withinMs, () => timeout.abort());
+  const signalled = new Map<string, ProcessIdentity>();
   try {
     for (let first = true; ; first = false) {
       const main = vital(identity, context.from);
       if (main.kind === 'unknown') return main;
-      const isAlone = first && context.singleProcess && main.kind === 'seen';
-      const others = isAlone
+      const skipsSearch = first && context.singleProcess && main.kind === 'seen';
+      const others = skipsSearch
         ? []
         : [...descendants(identity, context.from), ...(await carriersOf(activation, context.from))];
-      for (const one of [identity, ...known, ...others]) {
-        const key = `${one.pid}:${one.startTime}`;
-        if (told.has(key)) continue;
-        told.set(key, one);
-        signal(one, name, context.from);
+      for (const member of [identity, ...known, ...others]) {
+        const key = `${member.pid}:${member.startTime}`;
+        if (signalled.has(key)) continue;
+        signalled.set(key, member);
+        signal(member, signalName, context.from);
       }
+
       const living = (): ProcessIdentity[] =>
-        [...told.values()].filter((one) => vital(one, context.from).kind === 'seen');
+        [...signalled.values()].filter((member) => vital(member, context.from).kind === 'seen');
       const processes = living();
       // A main process that dies at once must not skip the search for what it left behind.
-      if (processes.length === 0 && !isAlone) return { kind: 'gone' };
-      await Promise.all(processes.map((one) => whenGone(one, over.signal, context)));
-      if (over.signal.aborted && living().length > 0) return { kind: 'left', processes: living() };
+      if (processes.length === 0 && !skipsSearch) return { kind: 'gone' };
+      await Promise.all(processes.map((member) => whenGone(member, timeout.signal, context)));
+      if (timeout.signal.aborted && living().length > 0) return { kind: 'left', processes: living() };
     }
   } finally {
-    withdraw();
+    cancelTimeout();
   }
 }
 
@@ -137,26 +144,26 @@ const SOON_MS = 2;
 const SLOW_MS = 100;
 
 /** Resolves when exactly this process is gone, or when the time is over. */
-function whenGone(identity: ProcessIdentity, over: AbortSignal, { from, timers, fifo }: StopContext): Promise<void> {
+function whenGone(identity: ProcessIdentity, timeout: AbortSignal, { from, timers, fifo }: StopContext): Promise<void> {
   return new Promise((resolve) => {
     let everyMs: number = SLOW_MS;
-    let withdrawLook = (): void => {};
+    let cancelPoll = (): void => {};
     const closePipe = watchPipe(fifo, () => {
       everyMs = SOON_MS;
-      look();
+      poll();
     });
     const finish = (): void => {
-      withdrawLook();
-      over.removeEventListener('abort', finish);
+      cancelPoll();
+      timeout.removeEventListener('abort', finish);
       closePipe();
       resolve();
     };
-    const look = (): void => {
-      withdrawLook();
-      if (over.aborted || vital(identity, from).kind === 'absent') finish();
-      else withdrawLook = timers.after(everyMs, look);
+    const poll = (): void => {
+      cancelPoll();
+      if (timeout.aborted || vital(identity, from).kind === 'absent') finish();
+      else cancelPoll = timers.after(everyMs, poll);
     };
-    over.addEventListener('abort', finish, { once: true });
-    look();
+    timeout.addEventListener('abort', finish, { once: true });
+    poll();
   });
 }

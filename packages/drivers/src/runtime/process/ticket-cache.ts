@@ -2,7 +2,7 @@ import { lstatSync } from 'node:fs';
 import { processFiles } from './process-files.ts';
 import { readTicket, type Ticket } from './ticket.ts';
 
-/** Parses a ticket again only if its file has changed, because a status reads those of all services. */
+/** Caches parsed tickets until their files change, because each status request reads the tickets of all services. */
 export class TicketCache {
   readonly #runtime: string;
   readonly #known = new Map<string, { readonly file: string; readonly stamp: string; readonly ticket: Ticket }>();
@@ -13,11 +13,11 @@ export class TicketCache {
 
   /** `null` if the ticket is missing or damaged. */
   of(activation: string): Ticket | null {
-    const known = this.#known.get(activation);
-    const file = known?.file ?? processFiles(this.#runtime, activation).ticket;
-    const about = lstatSync(file, { throwIfNoEntry: false });
-    const stamp = `${about?.ino} ${about?.size} ${about?.ctimeMs}`;
-    if (known?.stamp === stamp) return known.ticket;
+    const cached = this.#known.get(activation);
+    const file = cached?.file ?? processFiles(this.#runtime, activation).ticket;
+    const stats = lstatSync(file, { throwIfNoEntry: false });
+    const stamp = `${stats?.ino} ${stats?.size} ${stats?.ctimeMs}`;
+    if (cached?.stamp === stamp) return cached.ticket;
     this.forget(activation);
     const ticket = readTicket({ ticket: file });
     if (ticket === null || ticket === 'damaged') return null;

@@ -21,28 +21,31 @@ const TICK_MS = 10;
 export async function usageOfActivations(runtime: string, activations: readonly string[]): Promise<TreeUsage[]> {
   if (activations.length === 0) return [];
   const mount = parseHierarchies(kernelFile('/proc/self/mountinfo')).find(({ name }) => name === 'unified')?.mount;
-  const found: TreeUsage[] = [];
+  const usages: TreeUsage[] = [];
   for (const activation of activations) {
     const files = processFiles(runtime, activation);
     const main = readProcess(files);
     if (main === null || main === 'damaged') continue;
-    // Only under a manager does a joined process stand outside the main one's group.
+    // Joined processes count in the main process's control group, except under a manager, where each has its own.
     const names = main.manager === undefined ? [] : await joinedNames(files);
-    for (const one of [main, ...names.map((name) => readProcess(joinedFiles(files, name)))]) {
-      const used = one === null || one === 'damaged' ? null : usageOfTree(one, mount);
-      if (used !== null) found.push({ activation, ...used });
+    for (const identity of [main, ...names.map((name) => readProcess(joinedFiles(files, name)))]) {
+      const used = identity === null || identity === 'damaged' ? null : usageOfTree(identity, mount);
+      if (used !== null) usages.push({ activation, ...used });
     }
   }
-  return found;
+  return usages;
 }
 
-/** Without a control group only the process itself is seen, and the children that it has waited for. */
+/**
+ * Reads the usage of a process tree, or returns `null` if it has ended. Without a control group, this counts only the
+ * process itself and the CPU time of the children that it has waited for.
+ */
 export function usageOfTree(
   { pid, startTime, controlGroup }: Pick<ProcessIdentity, 'pid' | 'startTime' | 'controlGroup'>,
   mount: string | undefined,
   read: KernelFiles = kernelFile,
 ): Omit<TreeUsage, 'activation'> | null {
-  const residentBytes = (of: number): number => figureOf(read(`/proc/${of}/status`), 'VmRSS') * 1_024;
+  const residentBytes = (processId: number): number => figureOf(read(`/proc/${processId}/status`), 'VmRSS') * 1_024;
   if (controlGroup === null || mount === undefined) {
     const stat = read(`/proc/${pid}/stat`);
     if (parseStat(stat)?.startTime !== startTime) return null;
@@ -51,15 +54,20 @@ export function usageOfTree(
       .slice(stat.lastIndexOf(')') + 2)
       .split(' ')
       .slice(11, 15);
-    return { pid, cpuMs: ticks.reduce((sum, one) => sum + Number(one), 0) * TICK_MS, memoryBytes: residentBytes(pid) };
+    return {
+      pid,
+      cpuMs: ticks.reduce((sum, field) => sum + Number(field), 0) * TICK_MS,
+      memoryBytes: residentBytes(pid),
+    };
   }
+
   const group = join(mount, controlGroup);
   const [cpu, charged] = [read(join(group, 'cpu.stat')), read(join(group, 'memory.current'))];
   if (cpu === '') return null;
   // Count memory as `docker stats` does. Without the memory controller, add up the processes' resident memory.
   const memoryBytes =
     charged === ''
-      ? members(group).reduce((sum, one) => sum + residentBytes(one), 0)
+      ? members(group).reduce((sum, member) => sum + residentBytes(member), 0)
       : Math.max(0, Number(charged) - figureOf(read(join(group, 'memory.stat')), 'inactive_file'));
   return { pid, cpuMs: figureOf(cpu, 'usage_usec') / 1_000, memoryBytes };
 }

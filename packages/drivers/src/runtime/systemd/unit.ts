@@ -11,7 +11,7 @@ export interface UnitContext {
   readonly files: Pick<ActivationFiles, 'secrets' | 'keptSecrets'>;
   /** Holds the environment, because every user can read a unit's properties but only root can read this file. */
   readonly environmentFile: string;
-  /** The fifo that takes its output. The journal's socket could not be opened as `/dev/stdout`. */
+  /** The fifo that takes the unit's output. A program could not open the journal's socket as `/dev/stdout`. */
   readonly output: string;
   /** The service that the daemon runs in, if it does. */
   readonly daemonUnit: string | null;
@@ -24,7 +24,7 @@ type Start = ManagedStart<SystemdContract>;
 const INFINITY = '18446744073709551615';
 const MS_REC = 0x4000;
 /** The variables that systemd would add to the environment. `INVOCATION_ID` and `CREDENTIALS_DIRECTORY` stay. */
-const ADDED = ['PATH', 'LANG', 'USER', 'LOGNAME', 'HOME', 'SHELL', 'JOURNAL_STREAM', 'SYSTEMD_EXEC_PID'];
+const SYSTEMD_VARIABLES = ['PATH', 'LANG', 'USER', 'LOGNAME', 'HOME', 'SHELL', 'JOURNAL_STREAM', 'SYSTEMD_EXEC_PID'];
 
 const OFFLINE = ['PrivateNetwork', 'PrivateIPC'].map((name): UnitProperty => [name, ['b', true]]);
 /** A migration writes only the state and its own /tmp, whatever the binding relaxes for the service. */
@@ -38,7 +38,7 @@ const USER_DATABASE = '/run/systemd/userdb';
 const UNSAFE_IN_UNIT = /[\p{Cc}\\]/u;
 
 const relaxedFor = ({ contract, isolation }: Start): readonly Protection[] =>
-  contract.relaxed.filter((one) => isolation === undefined || !KEPT_IN_ISOLATION.includes(one));
+  contract.relaxed.filter((protection) => isolation === undefined || !KEPT_IN_ISOLATION.includes(protection));
 
 /** The whole definition of an activation's transient unit. Pure. */
 export function unitProperties(start: Start, context: UnitContext): readonly UnitProperty[] {
@@ -50,7 +50,7 @@ export function unitProperties(start: Start, context: UnitContext): readonly Uni
     ['ExecStart', ['a(sasb)', [[words.argv[0], words.argv.map((word) => word.replaceAll('$', '$$$$')), false]]]],
     ['WorkingDirectory', ['s', words.cwd]],
     ['EnvironmentFiles', ['a(sb)', [[context.environmentFile, false]]]],
-    ['UnsetEnvironment', ['as', ADDED.filter((variable) => !(variable in words.environment))]],
+    ['UnsetEnvironment', ['as', SYSTEMD_VARIABLES.filter((variable) => !(variable in words.environment))]],
     // An activation starts only once, even if someone asks systemd for a restart (I1).
     ['Restart', ['s', 'no']],
     ['StartLimitBurst', ['u', 1]],
@@ -61,17 +61,18 @@ export function unitProperties(start: Start, context: UnitContext): readonly Uni
     ['IgnoreSIGPIPE', ['b', false]],
     // Ordering only: at shutdown the daemon stops first, so it does not mistake a stopped workload for a crash.
     ['Before', ['as', context.daemonUnit === null ? [] : [context.daemonUnit]]],
-    ...streams(start, context),
-    ...user(start),
+    ...streamProperties(start, context),
+    ...userProperties(start),
     ...hardening(relaxedFor(start)),
     ...(isolation?.network === false ? OFFLINE : []),
-    ...view(start, context),
-    ...bounds(request.launch.limits),
+    ...mountProperties(start, context),
+    ...limitProperties(request.launch.limits),
   ];
 }
 
-function streams({ attached }: Start, context: UnitContext): readonly UnitProperty[] {
+function streamProperties({ attached }: Start, context: UnitContext): readonly UnitProperty[] {
   const [input, output = context.output, errors] = attached?.streams ?? [];
+  // Without attached streams, all output goes to the fifo. One path for both input and output is a terminal.
   const values =
     input === undefined
       ? { StandardOutputFileToAppend: output, StandardError: 'inherit' }
@@ -81,12 +82,13 @@ function streams({ attached }: Start, context: UnitContext): readonly UnitProper
   return Object.entries(values).map(([name, value]) => [name, ['s', value]]);
 }
 
-function user({ runs, contract, request }: Start): readonly UnitProperty[] {
+function userProperties({ runs, contract, request }: Start): readonly UnitProperty[] {
   const { identity } = request.launch;
-  const own = identity?.users.find(({ uid }) => uid === runs?.uid);
-  if (runs === null || identity === undefined || own === undefined) throw new TypeError('a unit never runs as root');
+  const account = identity?.users.find(({ uid }) => uid === runs?.uid);
+  if (runs === null || identity === undefined || account === undefined)
+    throw new TypeError('a unit never runs as root');
   // A user from the binding is given by the ids that the plan pinned. A dynamic user exists only by its name.
-  const [name, group] = contract.dynamicUser ? [own.name, identity.group.name] : [runs.uid, runs.gid].map(String);
+  const [name, group] = contract.dynamicUser ? [account.name, identity.group.name] : [runs.uid, runs.gid].map(String);
   return [
     ['DynamicUser', ['b', contract.dynamicUser]],
     ['User', ['s', name]],
@@ -96,7 +98,7 @@ function user({ runs, contract, request }: Start): readonly UnitProperty[] {
 }
 
 /** What the process sees of the machine's files, beyond what the hardening leaves. */
-function view(start: Start, { unit, files, hiddenDirectories = [] }: UnitContext): readonly UnitProperty[] {
+function mountProperties(start: Start, { unit, files, hiddenDirectories = [] }: UnitContext): readonly UnitProperty[] {
   const { paths, contract, request, binds = [], attached, isolation } = start;
   const { devices } = contract;
   const relaxed = relaxedFor(start);
@@ -105,8 +107,10 @@ function view(start: Start, { unit, files, hiddenDirectories = [] }: UnitContext
   const hidden = (isolation?.hidden ?? []).filter((path) => !paths.write.includes(path) && !UNSAFE_IN_UNIT.test(path));
   const emptied = hidden.filter((path) => hiddenDirectories.includes(path));
   const secrets = request.launch.secrets.map(({ name }) => [name, join(files.keptSecrets, name)]);
+
   const bind = (source: string, destination = source): unknown[] => [source, destination, false, MS_REC];
-  const uncovered = (list: readonly string[]): unknown[] =>
+  // Mounts back the needed paths that the isolation or the hardening hides. A copy takes the place of the state root.
+  const bindBack = (list: readonly string[]): unknown[] =>
     list
       .filter((path) => isolation !== undefined || isCovered(path, relaxed))
       .map((path) => bind(path === request.state?.root ? (copy ?? path) : path, path));
@@ -116,33 +120,34 @@ function view(start: Start, { unit, files, hiddenDirectories = [] }: UnitContext
       .map((mount) => bind(mount.source, mount.destination));
   // Mount the credentials at the path where every driver puts secrets.
   const credentials = secrets.length === 0 ? [] : [bind(`/run/credentials/${unit}`, files.secrets)];
-  const users = isolation === undefined ? [] : [[USER_DATABASE, USER_DATABASE, true, MS_REC]];
+  const userDatabase = isolation === undefined ? [] : [[USER_DATABASE, USER_DATABASE, true, MS_REC]];
   const overlays = (isolation?.overlays ?? [])
     .filter(({ destination }) => !isCovered(`${destination}/`, relaxed) && !UNSAFE_IN_UNIT.test(destination))
     .filter(({ destination }) => !mounts.some((mount) => isBelow(destination, mount.destination)))
     .map(({ source, destination }) => bind(source, destination));
+
   const hasOwnDevices = !relaxed.includes('private-devices');
-  const admitted = hasOwnDevices ? devices : [];
+  const allowedDevices = hasOwnDevices ? devices : [];
   const lists: readonly (readonly [string, string, readonly unknown[]])[] = [
     ['LoadCredential', 'a(ss)', secrets],
     ['ReadWritePaths', 'as', paths.write],
     // A read-only command needs these paths listed, because the binding may have relaxed protect-system.
     ['ReadOnlyPaths', 'as', attached?.isReadOnly === true ? paths.read : []],
-    ['BindPaths', 'a(ssbt)', [...uncovered(paths.write), ...mounted(true), ...admitted.map((path) => bind(path))]],
+    ['BindPaths', 'a(ssbt)', [...bindBack(paths.write), ...mounted(true), ...allowedDevices.map((path) => bind(path))]],
     [
       'BindReadOnlyPaths',
       'a(ssbt)',
-      [...overlays, ...uncovered(paths.read), ...mounted(false), ...credentials, ...users],
+      [...overlays, ...bindBack(paths.read), ...mounted(false), ...credentials, ...userDatabase],
     ],
     ['TemporaryFileSystem', 'a(ss)', emptied.map((path) => [path, 'ro'])],
     ['InaccessiblePaths', 'as', hidden.filter((path) => !emptied.includes(path)).map((path) => `-${path}`)],
-    ['DeviceAllow', 'a(ss)', admitted.map((path) => [path, 'rw'])],
+    ['DeviceAllow', 'a(ss)', allowedDevices.map((path) => [path, 'rw'])],
   ];
   // Omit empty lists. An empty list resets its property, and systemd stores both lists of bind mounts as one.
   return lists.filter(([, , list]) => list.length > 0).map(([name, signature, list]) => [name, [signature, list]]);
 }
 
-function bounds({ memoryBytes, processes, openFiles, cpuMillis }: ResourceLimits): readonly UnitProperty[] {
+function limitProperties({ memoryBytes, processes, openFiles, cpuMillis }: ResourceLimits): readonly UnitProperty[] {
   const values = {
     MemoryMax: memoryBytes,
     TasksMax: processes,
@@ -154,15 +159,15 @@ function bounds({ memoryBytes, processes, openFiles, cpuMillis }: ResourceLimits
 }
 
 /** A unit that only stays active, so that systemd keeps two dynamic ids allocated: its user's and its group's. */
-export const holderProperties = (target: string, [first, second]: readonly [string, string]): UnitProperty[] => [
+export const holderProperties = (target: string, [groupName, userName]: readonly [string, string]): UnitProperty[] => [
   ['Description', ['s', `The dynamic users of ${target} (Idunn)`]],
   ['Type', ['s', 'oneshot']],
   ['RemainAfterExit', ['b', true]],
   ['CollectMode', ['s', 'inactive-or-failed']],
   ['ExecStart', ['a(sasb)', [['/bin/true', ['/bin/true'], false]]]],
   ['DynamicUser', ['b', true]],
-  ['User', ['s', second]],
-  ['Group', ['s', first]],
+  ['User', ['s', userName]],
+  ['Group', ['s', groupName]],
 ];
 
 /** The text of an `EnvironmentFile`. Within double quotes only these four characters mean anything. */

@@ -28,8 +28,8 @@ for (let window = 0; (window = user('intptr FindWindowExW(intptr, intptr, str16,
 /** Asks a program to exit. Returns a function that cancels the request. */
 export function askToEnd(pid: number, startTime: string): () => void {
   const words = ['-e', SCRIPT, koffiPath() ?? '', String(pid), startTime];
-  const asker = spawn(process.execPath, words, { windowsHide: true, stdio: 'ignore', env: {} });
+  const helper = spawn(process.execPath, words, { windowsHide: true, stdio: 'ignore', env: {} });
   // If the helper fails, the program is killed with its job after the grace period.
-  asker.on('error', () => undefined).unref();
-  return () => void asker.kill();
+  helper.on('error', () => undefined).unref();
+  return () => void helper.kill();
 }

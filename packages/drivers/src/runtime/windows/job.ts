@@ -31,11 +31,12 @@ export function createJob(activation: string, limits: Pick<ResourceLimits, 'memo
     CloseHandle(job);
     return null;
   }
+
   const { memoryBytes, processes } = limits;
-  const held = (memoryBytes === null ? 0 : FLAG.memory) | (processes === null ? 0 : FLAG.processes);
+  const limitFlags = (memoryBytes === null ? 0 : FLAG.memory) | (processes === null ? 0 : FLAG.processes);
   const information = Buffer.alloc(LIMITS.bytes);
-  information.writeUInt32LE(FLAG.killOnClose | FLAG.noCrashDialog | held, LIMITS.flags);
-  // One more for conhost.exe, which holds the program's hidden console.
+  information.writeUInt32LE(FLAG.killOnClose | FLAG.noCrashDialog | limitFlags, LIMITS.flags);
+  // Allow one more process for conhost.exe, which provides the program's hidden console.
   if (processes !== null) information.writeUInt32LE(processes + 1, LIMITS.processes);
   information.writeBigUInt64LE(BigInt(memoryBytes ?? 0), LIMITS.memory);
   if (calls().SetInformationJobObject(job, LIMITS.kind, information, LIMITS.bytes) !== 0) return job;

@@ -62,6 +62,7 @@ export class WindowsSupervisor implements Supervisor<WindowsHandle> {
       if (found.kind === 'seen' && lifeOf(found.value).kind === 'seen') return ok(found.value);
       return refused(refusal('activation-spent', `The program of ${activation} was started before and has ended.`));
     }
+
     const file = recordFile(roots.runtime, activation);
     const launched = await launch(request, { file, bootId: clock.bootId, digests: this.#digests });
     if (!launched.ok) return launched;
@@ -72,39 +73,45 @@ export class WindowsSupervisor implements Supervisor<WindowsHandle> {
   async find(target: string, activation: string): Promise<Evidence<WindowsHandle>> {
     const record = this.#record(activation);
     if (record === null || record === 'damaged') {
-      const left = activeProcesses(activation);
-      return left.kind === 'seen' ? unknown('its job has processes, and no record of its start can be read') : left;
+      const jobProcesses = activeProcesses(activation);
+      return jobProcesses.kind === 'seen'
+        ? unknown('its job has processes, and no record of its start can be read')
+        : jobProcesses;
     }
     if (record.target !== target) return unknown(`it is a launch of ${record.target}`);
+
     const handle = handleOf(record);
-    const runs = await this.#measure(handle, null);
-    if (runs.kind === 'unknown') return runs;
-    if (runs.kind === 'seen') {
+    const measured = await this.#measure(handle, null);
+    if (measured.kind === 'unknown') return measured;
+    if (measured.kind === 'seen') {
       const { pid } = record.identity;
-      return runs.value.executable === record.executable ? seen(handle) : unknown(`process ${pid} runs other bytes`);
+      return measured.value.executable === record.executable
+        ? seen(handle)
+        : unknown(`process ${pid} runs other bytes`);
     }
-    const left = activeProcesses(activation);
-    return left.kind === 'seen' ? seen(handle) : left;
+    // The main process has ended, but the launch still counts while its job has other processes.
+    const survivors = activeProcesses(activation);
+    return survivors.kind === 'seen' ? seen(handle) : survivors;
   }
 
   async running(target: string): Promise<Evidence<readonly RunningLaunch[]>> {
-    const kept = await this.launched();
-    if (kept.kind !== 'seen') return kept;
-    const left: RunningLaunch[] = [];
-    for (const { activation } of kept.value.filter((one) => one.target === target)) {
+    const recorded = await this.launched();
+    if (recorded.kind !== 'seen') return recorded;
+    const launches: RunningLaunch[] = [];
+    for (const { activation } of recorded.value.filter((entry) => entry.target === target)) {
       const found = await this.find(target, activation);
-      const runs = found.kind === 'seen' && lifeOf(found.value).kind === 'seen';
-      if (found.kind !== 'absent') left.push({ activation, pid: runs ? found.value.identity.pid : null });
+      const isAlive = found.kind === 'seen' && lifeOf(found.value).kind === 'seen';
+      if (found.kind !== 'absent') launches.push({ activation, pid: isAlive ? found.value.identity.pid : null });
     }
-    return seen(left);
+    return seen(launches);
   }
 
   /** Skips damaged records: only a power loss damages one, and no process survives that. */
   async launched(): Promise<Evidence<readonly { readonly target: string; readonly activation: string }[]>> {
     const { runtime } = this.#options.roots;
     const records = (await keptNames(runtime)).map((name) => readRecord(recordFileNamed(runtime, name)));
-    const whole = records.filter((record) => record !== null && record !== 'damaged');
-    return seen(whole.map(({ target, activation }) => ({ target, activation })));
+    const intact = records.filter((record) => record !== null && record !== 'damaged');
+    return seen(intact.map(({ target, activation }) => ({ target, activation })));
   }
 
   async observe(handle: WindowsHandle, release: Digest): Promise<Evidence<ObservedRuntime<WindowsIdentity>>> {
@@ -113,26 +120,30 @@ export class WindowsSupervisor implements Supervisor<WindowsHandle> {
     const record = this.#record(handle.activation);
     if (record === null || record === 'damaged') return unknown(`the start of ${handle.activation} is not on record`);
     if (record.release !== release) return unknown(`it was started from release ${record.release}`);
-    const runs = await this.#measure(handle, record.entry);
+    const measured = await this.#measure(handle, record.entry);
     // Windows has no `exec`, so a process keeps the argv that it was created with.
-    return runs.kind === 'seen' ? seen({ identity: handle.identity, argv: record.argv, ...runs.value }) : runs;
+    return measured.kind === 'seen'
+      ? seen({ identity: handle.identity, argv: record.argv, ...measured.value })
+      : measured;
   }
 
   async stop(handle: WindowsHandle, graceMs: number): Promise<StopAnswer> {
     const { activation, identity } = handle;
     const record = this.#record(activation);
-    const isOther = record !== null && record !== 'damaged' && !isSameRuntime(record.identity, identity);
-    if (isOther && activeProcesses(activation).kind !== 'absent') {
+    const isOtherProcess = record !== null && record !== 'damaged' && !isSameRuntime(record.identity, identity);
+    if (isOtherProcess && activeProcesses(activation).kind !== 'absent') {
       return { kind: 'unknown', because: `${activation} was started as another process` };
     }
+
     // Hold the job open to count its processes. Without a handle, its name vanishes before the last ones have exited
     // (I1).
     const job = openJob(activation);
     try {
       const hasEnded = (): boolean => lifeOf(handle).kind === 'absent';
-      const giveUp = graceMs > 0 && lifeOf(handle).kind === 'seen' ? askToEnd(identity.pid, identity.startTime) : null;
-      const forced = !(await this.#holdsWithin(hasEnded, giveUp === null ? 0 : graceMs));
-      giveUp?.();
+      const cancelAsk =
+        graceMs > 0 && lifeOf(handle).kind === 'seen' ? askToEnd(identity.pid, identity.startTime) : null;
+      const forced = !(await this.#holdsWithin(hasEnded, cancelAsk === null ? 0 : graceMs));
+      cancelAsk?.();
       endJob(activation);
       const isGone = (): boolean => hasEnded() && activeProcesses(activation).kind === 'absent';
       if (await this.#holdsWithin(isGone, KILL_MS)) return { kind: 'gone', proof: 'tree-empty', forced };
@@ -186,24 +197,25 @@ export class WindowsSupervisor implements Supervisor<WindowsHandle> {
     }
   }
 
+  /** Digests the process's executable and its entry file. Returns `absent` if the process has ended. */
   async #measure(handle: WindowsHandle, entry: string | null) {
     const { pid, startTime } = handle.identity;
     try {
       const image = withHandle(openProcess(pid, startTime), (process) => seen(imageOf(process)));
       if (image.kind !== 'seen') return lifeOf(handle).kind === 'absent' ? absent : image;
       const executable = (await this.#digests.of(image.value)).digest;
-      const runs = { executable, entry: entry === null ? null : await this.#digests.of(entry) };
+      const measured = { executable, entry: entry === null ? null : await this.#digests.of(entry) };
       const life = lifeOf(handle);
-      return life.kind === 'seen' ? seen(runs) : life;
+      return life.kind === 'seen' ? seen(measured) : life;
     } catch (error) {
       return lifeOf(handle).kind === 'absent' ? absent : unknown(messageOf(error));
     }
   }
 
-  async #holdsWithin(holds: () => boolean, withinMs: number): Promise<boolean> {
+  async #holdsWithin(condition: () => boolean, withinMs: number): Promise<boolean> {
     const { clock, timers } = this.#options;
     const untilMs = clock.monotonicMs() + withinMs;
-    while (!holds()) {
+    while (!condition()) {
       if (clock.monotonicMs() >= untilMs) return false;
       await pause(timers, LOOK_MS.stopping);
     }
@@ -221,7 +233,10 @@ export class WindowsSupervisor implements Supervisor<WindowsHandle> {
   }
 }
 
-/** A pid that cannot be opened may belong to another user by now. The job object then decides. */
+/**
+ * Whether the main process lives. A pid that cannot be opened may belong to another user by now, so an empty job object
+ * then proves that the process has ended.
+ */
 function lifeOf({ activation, identity }: Pick<WindowsHandle, 'activation' | 'identity'>): Evidence<'alive'> {
   const life = windowsLife(identity.pid, identity.startTime);
   return life.kind === 'unknown' && activeProcesses(activation).kind === 'absent' ? absent : life;

@@ -1,3 +1,4 @@
+// Uses Windows' Task Scheduler to install the agent's logon task, and to check that replaced tasks are switched off.
 import { tmpdir } from 'node:os';
 import { join, win32 } from 'node:path';
 import { type Evidence, type Outcome, ok, refusal, refused, seen, unknown } from '@idunn/kernel';
@@ -33,8 +34,11 @@ export const schedulerIn =
   };
 
 /** Whether a task may start by itself. */
-export async function taskState(ask: Scheduler, name: string): Promise<Evidence<'enabled' | 'disabled' | 'missing'>> {
-  const { code, text } = await ask('/Query', '/TN', name, '/XML', '/HRESULT');
+export async function taskState(
+  schtasks: Scheduler,
+  name: string,
+): Promise<Evidence<'enabled' | 'disabled' | 'missing'>> {
+  const { code, text } = await schtasks('/Query', '/TN', name, '/XML', '/HRESULT');
   if (code !== null && NOT_FOUND.includes(code)) return seen('missing');
   if (code !== 0) return unknown(text);
   if (!text.includes('</Task>')) return unknown('schtasks did not describe it');
@@ -43,20 +47,24 @@ export async function taskState(ask: Scheduler, name: string): Promise<Evidence<
 }
 
 /** Whether a disabled task still runs. Disabling a task does not end a running instance. */
-async function stateOfDisabled(ask: Scheduler, name: string): Promise<Evidence<'running' | 'disabled'>> {
-  const { code, text } = await ask('/Query', '/TN', name, '/V', '/FO', 'CSV', '/NH');
+async function stateOfDisabled(schtasks: Scheduler, name: string): Promise<Evidence<'running' | 'disabled'>> {
+  const { code, text } = await schtasks('/Query', '/TN', name, '/V', '/FO', 'CSV', '/NH');
   return code === 0 ? seen(text.includes(RUNNING) ? 'running' : 'disabled') : unknown(text);
 }
 
-export async function checkTasksOff(ask: Scheduler, names: readonly string[]): Promise<Outcome<{ missing: string[] }>> {
+export async function checkTasksOff(
+  schtasks: Scheduler,
+  names: readonly string[],
+): Promise<Outcome<{ missing: string[] }>> {
   const missing: string[] = [];
   for (const name of names) {
-    const defined = await taskState(ask, name);
-    const state = defined.kind === 'seen' && defined.value === 'disabled' ? await stateOfDisabled(ask, name) : defined;
-    const found = state.kind === 'seen' ? state.value : null;
-    if (found === 'missing') missing.push(name);
-    if (found === 'missing' || found === 'disabled') continue;
-    const how = state.kind === 'unknown' ? `cannot be read: ${state.because}` : `is ${found}`;
+    const defined = await taskState(schtasks, name);
+    const state =
+      defined.kind === 'seen' && defined.value === 'disabled' ? await stateOfDisabled(schtasks, name) : defined;
+    const status = state.kind === 'seen' ? state.value : null;
+    if (status === 'missing') missing.push(name);
+    if (status === 'missing' || status === 'disabled') continue;
+    const how = state.kind === 'unknown' ? `cannot be read: ${state.because}` : `is ${status}`;
     const remedy = `On that machine, run schtasks /Change /TN "${name}" /DISABLE, and schtasks /End /TN "${name}".`;
     return refused(refusal('replaced-still-starts', `The scheduled task ${name} ${how}.`, { remedy }));
   }
@@ -114,22 +122,22 @@ export function taskDefinition({ user, systemRoot, argv }: LogonTask): string {
 }
 
 /** Registers the task, replacing any earlier one, and starts it. */
-export async function installTask(ask: Scheduler, task: LogonTask): Promise<Outcome<'installed'>> {
+export async function installTask(schtasks: Scheduler, task: LogonTask): Promise<Outcome<'installed'>> {
   const file = join(tmpdir(), `${task.name}.xml`);
   await placePrivate(file, Buffer.from(`\ufeff${taskDefinition(task)}`, 'utf16le'));
-  await ask('/End', '/TN', task.name);
-  const created = await ask('/Create', '/F', '/TN', task.name, '/XML', file);
+  await schtasks('/End', '/TN', task.name);
+  const created = await schtasks('/Create', '/F', '/TN', task.name, '/XML', file);
   await unlinkIfThere(file);
-  const { code, text } = created.code === 0 ? await ask('/Run', '/TN', task.name) : created;
+  const { code, text } = created.code === 0 ? await schtasks('/Run', '/TN', task.name) : created;
   if (code !== 0) return failed(task.name, text);
-  const state = await taskState(ask, task.name);
+  const state = await taskState(schtasks, task.name);
   if (state.kind === 'seen' && state.value === 'enabled') return ok('installed');
   return failed(task.name, state.kind === 'unknown' ? state.because : 'it is not enabled afterwards');
 }
 
-export async function removeTask(ask: Scheduler, name: string): Promise<Outcome<'removed'>> {
-  await ask('/End', '/TN', name);
-  const { code, text } = await ask('/Delete', '/F', '/TN', name, '/HRESULT');
+export async function removeTask(schtasks: Scheduler, name: string): Promise<Outcome<'removed'>> {
+  await schtasks('/End', '/TN', name);
+  const { code, text } = await schtasks('/Delete', '/F', '/TN', name, '/HRESULT');
   return code !== null && [0, ...NOT_FOUND].includes(code) ? ok('removed') : failed(name, text);
 }
 

@@ -29,8 +29,8 @@ export function allowing(port: MembershipPort, keeper: FirewallKeeper): Membersh
     },
     async stage(target, contract, members) {
       // Leave out `firewall`, because the router refuses fields that it does not use.
-      const { firewall: _, ...carried } = contract;
-      const staged = await port.stage(target, carried, members);
+      const { firewall: _, ...routerContract } = contract;
+      const staged = await port.stage(target, routerContract, members);
       if (!staged.ok) return staged;
       const { name } = contract;
       stages.set(name, { stage: staged.value.stage, endpoints: members.length === 0 ? [] : endpointsOf(contract) });
@@ -43,10 +43,10 @@ export function allowing(port: MembershipPort, keeper: FirewallKeeper): Membersh
       return withdrawn.ok ? staged : withdrawn;
     },
     async publish(staged) {
-      const [route, found] = [...stages].find(([, { stage }]) => stage === staged.stage) ?? [];
+      const [route, pending] = [...stages].find(([, { stage }]) => stage === staged.stage) ?? [];
       // Record the allows first, because a daemon that finds the route published does not publish it again.
       const changed =
-        route === undefined || found === undefined ? ok(false) : await keeper.record(route, found.endpoints);
+        route === undefined || pending === undefined ? ok(false) : await keeper.record(route, pending.endpoints);
       if (!changed.ok) return changed;
       const [published] = await Promise.all([port.publish(staged), changed.value && keeper.reconcile()]);
       return published;

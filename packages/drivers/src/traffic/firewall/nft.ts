@@ -3,7 +3,7 @@ import { runToEnd } from '@idunn/kernel/programs';
 import type { DriverTrial } from '@idunn/system';
 import { replaceTable } from './table.ts';
 
-const PLACES = '/usr/local/sbin:/usr/sbin:/sbin:/usr/local/bin:/usr/bin:/bin';
+const SEARCH_PATH = '/usr/local/sbin:/usr/sbin:/sbin:/usr/local/bin:/usr/bin:/bin';
 const NOT_INSTALLED = 'The program nft is not installed.';
 const LIMITS = { limitMs: 10_000, kill: 'SIGKILL', limitBytes: 64 * 1_024 * 1_024 } as const;
 
@@ -11,10 +11,10 @@ const LIMITS = { limitMs: 10_000, kill: 'SIGKILL', limitBytes: 64 * 1_024 * 1_02
 export type Nft = (words: readonly string[]) => Promise<Outcome<string>>;
 
 export const runNft: Nft = async (words) => {
-  const found = findProgram('nft', PLACES);
-  if (found === null) return refused(refusal('firewall-not-applied', NOT_INSTALLED));
-  const env = { PATH: PLACES, LC_ALL: 'C' };
-  const { error, signal, stdout, stderr } = await runToEnd(found, words, { ...LIMITS, env });
+  const program = findProgram('nft', SEARCH_PATH);
+  if (program === null) return refused(refusal('firewall-not-applied', NOT_INSTALLED));
+  const env = { PATH: SEARCH_PATH, LC_ALL: 'C' };
+  const { error, signal, stdout, stderr } = await runToEnd(program, words, { ...LIMITS, env });
   if (error === null) return ok(stdout);
   const why = stderr.trim().split('\n')[0] || `it ended with ${error.code ?? signal}`;
   return refused(refusal('firewall-not-applied', `nft: ${why}`));
@@ -23,7 +23,7 @@ export const runNft: Nft = async (words) => {
 /** Asks the kernel to validate a table like Idunn's, without creating it. */
 export async function tryFirewall(fleet: string): Promise<DriverTrial> {
   const version = await runNft(['--version']);
-  if (!version.ok && findProgram('nft', PLACES) === null) {
+  if (!version.ok && findProgram('nft', SEARCH_PATH) === null) {
     const remedy = 'Install nftables, for example with apt-get install nftables, or remove route.firewall.';
     return { kind: 'missing', because: NOT_INSTALLED, remedy };
   }

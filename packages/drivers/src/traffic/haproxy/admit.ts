@@ -16,9 +16,12 @@ export async function admitContract(
     const pair = await readPair(files);
     if (!pair.ok) return pair;
   }
-  const own = new Set(served.flatMap((one) => placesOf(one.contract)).map(({ address }) => address.port));
+  const portsInOwnUse = new Set(
+    served.flatMap((snapshot) => placesOf(snapshot.contract)).map(({ address }) => address.port),
+  );
   for (const { address, text } of placesOf(contract)) {
-    const fault = own.has(address.port) ? null : await tryListening(address);
+    // HAProxy already listens on the ports of the served routes, so a test there would fail.
+    const fault = portsInOwnUse.has(address.port) ? null : await tryListening(address);
     // EACCES is no obstacle, because HAProxy may bind a low port that this user may not.
     if (fault === null || isErrno(fault, 'EACCES')) continue;
     return refused(refusal('route-listener-unavailable', `HAProxy cannot listen on ${text}: ${fault.message}.`));
@@ -35,7 +38,7 @@ const tryListening = ({ host, port }: ListenAddress): Promise<Error | null> =>
 /**
  * Whether HAProxy is stopped. A missing master socket does not prove that, because its path may be misconfigured (I10).
  */
-export async function isOff({ listen }: RouteContract, asked: Outcome<unknown>): Promise<boolean> {
-  if (asked.ok || asked.refusal.code !== 'haproxy-not-running') return false;
+export async function isOff({ listen }: RouteContract, masterAnswer: Outcome<unknown>): Promise<boolean> {
+  if (masterAnswer.ok || masterAnswer.refusal.code !== 'haproxy-not-running') return false;
   return nobodyListens(listen);
 }

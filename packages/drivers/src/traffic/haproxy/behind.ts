@@ -21,44 +21,49 @@ export interface BehindOptions {
 export function withRegion(haproxy: HaproxyDriver, { router, port, directory }: BehindOptions): ProxyDriver {
   /** The services whose traffic the region forwards from this machine, whether or not they have run here. */
   const edges = new Set<string>();
-  const servedOf = (route: string): Snapshot | null =>
-    haproxy.records().find((one) => one.route === route)?.served ?? null;
-  const isBehind = (route: string): boolean => servedOf(route)?.contract.inRegion === true;
-  const portOf = (route: string): RoutePort => (isBehind(route) ? router : haproxy);
+  const servedSnapshot = (route: string): Snapshot | null =>
+    haproxy.records().find((record) => record.route === route)?.served ?? null;
+  const usesRouter = (route: string): boolean => servedSnapshot(route)?.contract.inRegion === true;
+  const driverFor = (route: string): RoutePort => (usesRouter(route) ? router : haproxy);
 
-  function addressOf(route: string): ListenAddress {
+  function loopbackAddress(route: string): ListenAddress {
     const bytes = Buffer.from(shortDigest([directory, route]), 'hex').subarray(0, 3);
     return { host: `127.${[...bytes].map((byte) => 1 + (byte % 254)).join('.')}`, port };
   }
 
-  function inner(contract: RouteContract): RouteContract {
-    const { proxy: _proxy, firewall: _firewall, prefixes: _prefixes, stripPrefix: _strip, ...kept } = contract;
+  /** The route as the router carries it: on loopback, and without the parts that HAProxy handles. */
+  function routerContract(contract: RouteContract): RouteContract {
+    const { proxy: _proxy, firewall: _firewall, prefixes: _prefixes, stripPrefix: _strip, ...common } = contract;
     const plain = { names: [], tls: null, redirect: null, trustedProxies: ['127.0.0.1'] };
-    return { ...kept, ...plain, listen: addressOf(contract.name) };
+    return { ...common, ...plain, listen: loopbackAddress(contract.name) };
   }
 
-  /** Returns `null` if HAProxy already serves the route this way. */
+  /**
+   * Stages the route in HAProxy, with the router as its only member. Returns `null` if HAProxy already serves it so.
+   */
   async function stageFront(target: string, contract: RouteContract): Promise<Outcome<Staged | null>> {
     const incarnation = `${target}@${digestJson('router')}` as const;
-    const isRecorded = shortDigest(servedOf(contract.name)?.contract ?? null) === shortDigest(contract);
+    const isRecorded = shortDigest(servedSnapshot(contract.name)?.contract ?? null) === shortDigest(contract);
     const state = isRecorded ? await haproxy.read(contract.name) : null;
     if (state?.kind === 'seen' && state.value.amiss === undefined) return ok(null);
-    return haproxy.stage(target, contract, [{ incarnation, activation: 'router', backend: addressOf(contract.name) }]);
+    return haproxy.stage(target, contract, [
+      { incarnation, activation: 'router', backend: loopbackAddress(contract.name) },
+    ]);
   }
 
   const region: RegionFront = {
     async open(service, contract) {
       // A local target that is not in the region keeps its route (F9).
-      if (servedOf(contract.name) !== null && !isBehind(contract.name)) return ok(inner(contract));
+      if (servedSnapshot(contract.name) !== null && !usesRouter(contract.name)) return ok(routerContract(contract));
       edges.add(service);
       const staged = await stageFront(service, contract);
       const published = staged.ok && staged.value !== null ? await haproxy.publish(staged.value) : staged;
-      return published.ok ? ok(inner(contract)) : published;
+      return published.ok ? ok(routerContract(contract)) : published;
     },
-    has: (service) => haproxy.records().some(({ target, route }) => target === service && isBehind(route)),
+    has: (service) => haproxy.records().some(({ target, route }) => target === service && usesRouter(route)),
     async close(service) {
       edges.delete(service);
-      const route = haproxy.records().find(({ target, route }) => target === service && isBehind(route))?.route;
+      const route = haproxy.records().find(({ target, route }) => target === service && usesRouter(route))?.route;
       if (route === undefined || (await router.read(route)).kind === 'seen') return ok('removed');
       return haproxy.remove(route);
     },
@@ -73,14 +78,15 @@ export function withRegion(haproxy: HaproxyDriver, { router, port, directory }: 
       if (contract.inRegion !== true) return haproxy.stage(target, contract, members);
       const front = await stageFront(target, contract);
       if (!front.ok) return front;
-      const staged = await router.stage(target, inner(contract), members);
+      const staged = await router.stage(target, routerContract(contract), members);
       if (!staged.ok) return staged;
+      // The stage id is `ROUTER+HAPROXY`, which `publish` splits. The second part is empty if HAProxy needs no change.
       return ok({ ...staged.value, stage: `${staged.value.stage}+${front.value?.stage ?? ''}` });
     },
     async publish(staged) {
       const [stage = '', front] = staged.stage.split('+');
       if (front === undefined) {
-        const record = haproxy.records().find((one) => one.staged?.stage === stage && isBehind(one.route));
+        const record = haproxy.records().find((entry) => entry.staged?.stage === stage && usesRouter(entry.route));
         const published = await haproxy.publish(staged);
         // The route's service has left the region, so the router no longer carries the route.
         if (published.ok && record !== undefined) await router.remove(record.route);
@@ -91,7 +97,7 @@ export function withRegion(haproxy: HaproxyDriver, { router, port, directory }: 
     },
     async read(route) {
       const front = await haproxy.read(route);
-      if (front.kind !== 'seen' || !isBehind(route)) return front;
+      if (front.kind !== 'seen' || !usesRouter(route)) return front;
       const back = await router.read(route);
       if (back.kind !== 'seen') return back;
       const members = front.value.members.length === 0 ? [] : back.value.members;
@@ -99,23 +105,24 @@ export function withRegion(haproxy: HaproxyDriver, { router, port, directory }: 
     },
     async observe(route, path, host) {
       const front = await haproxy.observe(route, path, host);
-      if (front.kind !== 'seen' || !isBehind(route)) return front;
+      if (front.kind !== 'seen' || !usesRouter(route)) return front;
       // This shows that HAProxy reaches the router. Only the router can say which member answers.
-      const back = await router.observe(route, path, nameToAsk(servedOf(route)?.contract.names ?? []) ?? host);
+      const back = await router.observe(route, path, nameToAsk(servedSnapshot(route)?.contract.names ?? []) ?? host);
       return back.kind === 'absent' ? unknown('the router has no such route') : back;
     },
     async remove(route) {
-      const target = haproxy.records().find((one) => one.route === route)?.target;
+      const target = haproxy.records().find((record) => record.route === route)?.target;
       const removed = await router.remove(route);
-      if (!isBehind(route)) return haproxy.remove(route);
+      if (!usesRouter(route)) return haproxy.remove(route);
+      // HAProxy keeps the route while the region still forwards the service's traffic from this machine.
       return !removed.ok || edges.has(target ?? '') ? removed : haproxy.remove(route);
     },
-    hold: (route, termMs, more) => portOf(route).hold(route, termMs, more),
-    release: (route) => portOf(route).release(route),
-    open: (route, incarnation) => portOf(route).open(route, incarnation),
+    hold: (route, termMs, more) => driverFor(route).hold(route, termMs, more),
+    release: (route) => driverFor(route).release(route),
+    open: (route, incarnation) => driverFor(route).open(route, incarnation),
     drain: (route, incarnation, withinMs) =>
-      portOf(route).drain?.(route, incarnation, withinMs) ?? portOf(route).open(route, incarnation),
-    openOlderThan: async (route, ageMs) => portOf(route).openOlderThan?.(route, ageMs) ?? absent,
-    switchReport: (route, withinMs) => portOf(route).switchReport(route, withinMs),
+      driverFor(route).drain?.(route, incarnation, withinMs) ?? driverFor(route).open(route, incarnation),
+    openOlderThan: async (route, ageMs) => driverFor(route).openOlderThan?.(route, ageMs) ?? absent,
+    switchReport: (route, withinMs) => driverFor(route).switchReport(route, withinMs),
   };
 }

@@ -21,14 +21,14 @@ export async function certificatesOf(
 ): Promise<Outcome<readonly LoadedCertificate[]>> {
   const loaded: LoadedCertificate[] = [];
   for (const files of contracts.flatMap(({ tls }) => tls?.certificates ?? [])) {
-    const said = await master.tell(worker, `show ssl cert ${linkOf(context, files).replaceAll(' ', '\\ ')}`);
-    if (!said.ok) return said;
-    const field = (name: string): string => new RegExp(`^${name}: (.*)$`, 'm').exec(said.value)?.[1] ?? '';
+    const description = await master.tell(worker, `show ssl cert ${linkOf(context, files).replaceAll(' ', '\\ ')}`);
+    if (!description.ok) return description;
+    const field = (name: string): string => new RegExp(`^${name}: (.*)$`, 'm').exec(description.value)?.[1] ?? '';
     const names = field('Subject Alternative Name')
       .split(', ')
       .flatMap((entry) => entry.split(/:(.*)/)[1] ?? []);
     const pair = await readPair(files);
-    const inFile = pair.ok ? new X509Certificate(String(pair.value.credentials.cert)).fingerprint : null;
+    const fileFingerprint = pair.ok ? new X509Certificate(String(pair.value.credentials.cert)).fingerprint : null;
     const state = {
       file: files.certificate,
       names: names.length > 0 ? names : (/CN=([^/]+)/.exec(field('Subject'))?.slice(1) ?? []),
@@ -36,8 +36,14 @@ export async function certificatesOf(
       expiresAtMs: Date.parse(field('notAfter')) || null,
       problem: pair.ok ? null : pair.refusal.reason,
     };
-    const inMemory = field('SHA1 FingerPrint');
-    loaded.push({ state, isRenewed: inFile !== null && inMemory !== '' && inFile.replaceAll(':', '') !== inMemory });
+    const loadedFingerprint = field('SHA1 FingerPrint');
+    loaded.push({
+      state,
+      isRenewed:
+        fileFingerprint !== null &&
+        loadedFingerprint !== '' &&
+        fileFingerprint.replaceAll(':', '') !== loadedFingerprint,
+    });
   }
   return ok(loaded);
 }

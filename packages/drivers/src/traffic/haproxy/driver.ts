@@ -47,9 +47,12 @@ const REPAIR_AGAIN_MS = 30_000;
 const evidence = <T>(outcome: Outcome<T>): Evidence<T> =>
   outcome.ok ? seen(outcome.value) : unknown(outcome.refusal.reason);
 
-/** A target can be taken down, and moved to another driver, while HAProxy is stopped. */
-const isEmptyAndOff = async ({ contract, members }: Snapshot, asked: Outcome<unknown>): Promise<boolean> =>
-  members.length === 0 && isOff(contract, asked);
+/**
+ * Whether the route has no members and HAProxy is stopped. Callers count that as success, so that a target can be taken
+ * down or moved to another driver without HAProxy.
+ */
+const isEmptyAndOff = async ({ contract, members }: Snapshot, masterAnswer: Outcome<unknown>): Promise<boolean> =>
+  members.length === 0 && isOff(contract, masterAnswer);
 
 export function createHaproxyDriver(options: ProxyOptions, settings: HaproxySettings): HaproxyDriver {
   const { timers } = options;
@@ -60,21 +63,21 @@ export function createHaproxyDriver(options: ProxyOptions, settings: HaproxySett
   const turns = new Turns();
   /** By route and incarnation: the timer that cuts the remaining connections at the end of a drain. */
   const cuts = new Map<string, { readonly atMs: number; readonly withdraw: () => void }>();
-  let kept = readRoutes(file);
+  let storedRoutes = readRoutes(file);
   let repairAtMs = 0;
-  let withdrawRenewal = timers.after(RENEW_MS, renewForEver);
+  let cancelRenewal = timers.after(RENEW_MS, renewForEver);
 
   /** Serializes operations, so that none sees our own reload or a half-finished switch. */
   const inTurn = <T>(act: (table: ProxyRoutes) => Promise<Outcome<T>>): Promise<Outcome<T>> =>
     turns.take('', async () => {
-      if (!kept.ok) kept = readRoutes(file);
-      return kept.ok ? act(kept.value) : kept;
+      if (!storedRoutes.ok) storedRoutes = readRoutes(file);
+      return storedRoutes.ok ? act(storedRoutes.value) : storedRoutes;
     });
-  const records = (): readonly RouteRecord[] => (kept.ok ? kept.value.routes : []);
+  const records = (): readonly RouteRecord[] => (storedRoutes.ok ? storedRoutes.value.routes : []);
 
-  async function keep(table: ProxyRoutes): Promise<Outcome<'written'>> {
+  async function saveRoutes(table: ProxyRoutes): Promise<Outcome<'written'>> {
     const written = await writeRoutes(file, table);
-    kept = written.ok ? ok(table) : readRoutes(file);
+    storedRoutes = written.ok ? ok(table) : readRoutes(file);
     return written;
   }
 
@@ -121,8 +124,9 @@ export function createHaproxyDriver(options: ProxyOptions, settings: HaproxySett
     const loaded = await isLoaded(processes.value.current, table);
     if (!loaded.ok) return loaded;
     const isDue = !loaded.value || fileStanding(context) !== (servedIn(table).length === 0 ? 'missing' : 'own');
-    const held = isDue ? switches.heldBeside(route) : undefined;
-    if (held !== undefined) return refused(refusal('haproxy-busy', `Route ${held} is in the middle of a switch.`));
+    const heldRoute = isDue ? switches.heldBeside(route) : undefined;
+    if (heldRoute !== undefined)
+      return refused(refusal('haproxy-busy', `Route ${heldRoute} is in the middle of a switch.`));
     return ok({ ...processes.value, isDue });
   }
 
@@ -138,23 +142,25 @@ export function createHaproxyDriver(options: ProxyOptions, settings: HaproxySett
     const running = await survey(table, route);
     // If HAProxy is down, still write the files, so that it starts with the new member.
     if (!running.ok && running.refusal.code !== 'haproxy-not-running') return running;
-    const written = await write(table);
+
+    const written = await saveRoutesAndFiles(table);
     if (!written.ok) return written;
     if (!running.ok) return (await isEmptyAndOff(snapshot, running)) ? ok('published') : running;
+
     const { current, isDue } = running.value;
-    // Flip even if a reload follows, because the requests that this worker holds stay with it.
+    // Switch the current worker even if a reload follows, because the requests that it holds stay with it.
     const flipped = await switches.flip(current, snapshot);
     if (!flipped.ok) return flipped;
     const reloaded = isDue ? await reload(running.value, table) : null;
     if (reloaded?.ok !== false) return ok('published');
     // Roll back, so that a file that HAProxy refused cannot break its next start.
-    await write(before);
+    await saveRoutesAndFiles(before);
     await switches.flip(current, recordOf(before, route)?.served ?? { ...snapshot, members: [] });
     return reloaded;
   }
 
-  async function write(table: ProxyRoutes): Promise<Outcome<'written'>> {
-    const written = await keep(table);
+  async function saveRoutesAndFiles(table: ProxyRoutes): Promise<Outcome<'written'>> {
+    const written = await saveRoutes(table);
     return written.ok ? writeFiles(context, table) : written;
   }
 
@@ -168,15 +174,18 @@ export function createHaproxyDriver(options: ProxyOptions, settings: HaproxySett
     const written = await writeFiles(context, table);
     if (!written.ok) return written;
     const reloaded = running.ok && running.value.isDue ? await reload(running.value, table) : written;
-    const forgotten = reloaded.ok ? await keep(table) : reloaded;
+    const forgotten = reloaded.ok ? await saveRoutes(table) : reloaded;
     return forgotten.ok ? ok('removed') : forgotten;
   }
 
-  async function withServed<T>(route: string, look: (served: Snapshot) => Promise<Evidence<T>>): Promise<Evidence<T>> {
-    if (!kept.ok) kept = readRoutes(file);
-    if (!kept.ok) return unknown(kept.refusal.reason);
-    const record = recordOf(kept.value, route);
-    return record === undefined || record.served === null ? absent : look(record.served);
+  async function withServed<T>(
+    route: string,
+    inspect: (served: Snapshot) => Promise<Evidence<T>>,
+  ): Promise<Evidence<T>> {
+    if (!storedRoutes.ok) storedRoutes = readRoutes(file);
+    if (!storedRoutes.ok) return unknown(storedRoutes.refusal.reason);
+    const record = recordOf(storedRoutes.value, route);
+    return record === undefined || record.served === null ? absent : inspect(record.served);
   }
 
   const read: RoutePort['read'] = (route) =>
@@ -196,8 +205,8 @@ export function createHaproxyDriver(options: ProxyOptions, settings: HaproxySett
    */
   async function repair(table: ProxyRoutes, route: string): Promise<Outcome<string>> {
     const served = recordOf(table, route)?.served ?? null;
-    const isLeft = fileStanding(context) === 'edited' || switches.heldBeside(null) !== undefined;
-    if (served === null || isLeft || options.clock.monotonicMs() < repairAtMs) return ok('not now');
+    const mustLeaveAlone = fileStanding(context) === 'edited' || switches.heldBeside(null) !== undefined;
+    if (served === null || mustLeaveAlone || options.clock.monotonicMs() < repairAtMs) return ok('not now');
     const published = await publish(table, served);
     if (published.ok) return published;
     repairAtMs = options.clock.monotonicMs() + REPAIR_AGAIN_MS;
@@ -205,22 +214,23 @@ export function createHaproxyDriver(options: ProxyOptions, settings: HaproxySett
     return published;
   }
 
+  /** Counts the open connections to an incarnation. `cut` closes them, but spares servers that are still members. */
   const open = (route: string, incarnation: string, cut?: 'cut'): Promise<Evidence<number>> =>
     withServed(route, async ({ contract, members }) => {
-      const isMeant = (server: string): boolean =>
+      const matchesServer = (server: string): boolean =>
         launchOf(server)?.incarnation === incarnation &&
         (cut === undefined || !members.some((member) => serverOf(member) === server));
-      const count = await openTowards(master, backendOf(context, route), isMeant, cut);
+      const count = await openTowards(master, backendOf(context, route), matchesServer, cut);
       return (await isOff(contract, count)) ? seen(0) : evidence(count);
     });
 
   async function renew(): Promise<void> {
     const renewed = await inTurn(async (table): Promise<Outcome<string>> => {
-      const secure = servedIn(table).flatMap(({ contract }) => (contract.tls === null ? [] : [contract]));
-      if (secure.length === 0 || switches.heldBeside(null) !== undefined) return ok('not now');
+      const tlsContracts = servedIn(table).flatMap(({ contract }) => (contract.tls === null ? [] : [contract]));
+      if (tlsContracts.length === 0 || switches.heldBeside(null) !== undefined) return ok('not now');
       const processes = await master.processes();
       if (!processes.ok || fileStanding(context) !== 'own') return ok('not now');
-      const loaded = await certificatesOf(context, master, processes.value.current, secure);
+      const loaded = await certificatesOf(context, master, processes.value.current, tlsContracts);
       // One unusable pair would fail the whole reload.
       if (!loaded.ok || loaded.value.some(({ state }) => state.problem !== null)) return ok('not now');
       return loaded.value.some(({ isRenewed }) => isRenewed) ? reload(processes.value, table) : ok('the same');
@@ -229,7 +239,7 @@ export function createHaproxyDriver(options: ProxyOptions, settings: HaproxySett
   }
 
   function renewForEver(): void {
-    withdrawRenewal = timers.after(RENEW_MS, renewForEver);
+    cancelRenewal = timers.after(RENEW_MS, renewForEver);
     void renew();
   }
 
@@ -247,23 +257,26 @@ export function createHaproxyDriver(options: ProxyOptions, settings: HaproxySett
         const { table, snapshot } = change.value;
         const staged = { stage: snapshot.stage, generation: snapshot.generation };
         const { served = null, staged: earlier = null } = recordOf(before, contract.name) ?? {};
+
         // An edited file blocks only a new build. A service can always be restarted or taken down (I9).
-        const isNew = members.some(
-          ({ incarnation }) => !served?.members.some((one) => one.incarnation === incarnation),
+        const bringsNewBuild = members.some(
+          ({ incarnation }) => !served?.members.some((member) => member.incarnation === incarnation),
         );
-        if (isNew && fileStanding(context) === 'edited') {
+        if (bringsNewBuild && fileStanding(context) === 'edited') {
           return refused(refusal('haproxy-file-edited', `${fileOf(context, 'cfg')} was edited by hand.`));
         }
+
         const processes = await master.processes();
         if (!processes.ok && !(await isEmptyAndOff(snapshot, processes))) return processes;
         if (earlier?.stage === snapshot.stage) return ok(staged);
         if (shortDigest(contract) !== shortDigest(served?.contract ?? null)) {
           const admitted = await admitContract(contract, servedIn(before));
-          const coming = admitted.ok ? withPublished(table, staged) : admitted;
-          const valid = coming.ok ? await validate(context, coming.value.table) : coming;
+          const ifPublished = admitted.ok ? withPublished(table, staged) : admitted;
+          const valid = ifPublished.ok ? await validate(context, ifPublished.value.table) : ifPublished;
           if (!valid.ok) return valid;
         }
-        const written = await keep(table);
+
+        const written = await saveRoutes(table);
         return written.ok ? ok(staged) : written;
       }),
     publish: (staged) => whenCalm((table) => publish(table, staged)),
@@ -275,7 +288,7 @@ export function createHaproxyDriver(options: ProxyOptions, settings: HaproxySett
         return refused(refusal('route-unknown', `HAProxy serves no route ${route}.`));
       });
       if (!held.ok) return held;
-      if (records().some((one) => one.route === route && one.served?.contract.protocol === 'http')) {
+      if (records().some((record) => record.route === route && record.served?.contract.protocol === 'http')) {
         await switches.settle(held.value, route, termMs);
       }
       return ok('held');
@@ -294,6 +307,7 @@ export function createHaproxyDriver(options: ProxyOptions, settings: HaproxySett
     drain(route, incarnation, withinMs) {
       const key = `${route} ${incarnation}`;
       const atMs = options.clock.monotonicMs() + withinMs;
+      // A repeated drain can only bring the forced disconnect forward.
       if (atMs < (cuts.get(key)?.atMs ?? Number.POSITIVE_INFINITY)) {
         cuts.get(key)?.withdraw();
         const cut = (): void => void open(route, incarnation, 'cut').finally(() => cuts.delete(key));
@@ -309,7 +323,7 @@ export function createHaproxyDriver(options: ProxyOptions, settings: HaproxySett
     },
     close() {
       repairAtMs = Number.POSITIVE_INFINITY;
-      withdrawRenewal();
+      cancelRenewal();
       for (const { withdraw } of cuts.values()) withdraw();
     },
   };

@@ -2,6 +2,7 @@ import type { RouteContract } from '@idunn/config';
 import { addressText, placesOf, type RouteAddress } from '@idunn/router';
 import { backendOf, type HaproxyContext, linkOf, stemOf } from './names.ts';
 
+/** A route on one of its addresses. */
 interface Tenant {
   readonly contract: RouteContract;
   readonly place: RouteAddress;
@@ -23,7 +24,7 @@ function frontend(context: HaproxyContext, tenants: readonly Tenant[]): readonly
   const [{ place, contract }] = tenants as [Tenant];
   const { host, port } = place.address;
   const isStream = place.kind === 'tcp' || place.kind === 'tls';
-  const pairs = place.kind === 'redirect' ? [] : tenants.flatMap((one) => one.contract.tls?.certificates ?? []);
+  const pairs = place.kind === 'redirect' ? [] : tenants.flatMap((tenant) => tenant.contract.tls?.certificates ?? []);
   const bind = [
     `bind ${addressText(place.address)}`,
     ...(host === '::' ? ['v4v6'] : []),
@@ -33,7 +34,7 @@ function frontend(context: HaproxyContext, tenants: readonly Tenant[]): readonly
   ];
   const head = [`frontend idunn:${context.fleet}:${host}:${port}`, bind.join(' ')];
   if (isStream) {
-    const idleMs = Math.max(...tenants.map((one) => one.contract.idleMs));
+    const idleMs = Math.max(...tenants.map((tenant) => tenant.contract.idleMs));
     const name = place.kind === 'tls' ? ['tcp-request session set-var(sess.name) ssl_fc_sni,lower'] : [];
     return [
       ...head,
@@ -41,9 +42,10 @@ function frontend(context: HaproxyContext, tenants: readonly Tenant[]): readonly
       'option tcplog',
       `timeout client ${idleMs}`,
       ...name,
-      ...choices(context, tenants, 'sess'),
+      ...backendRules(context, tenants, 'sess'),
     ];
   }
+
   const isClosing = `{ date(0,ms),sub(proc.${stemOf(context)}_closing) lt 0 }`;
   return [
     ...head,
@@ -54,7 +56,7 @@ function frontend(context: HaproxyContext, tenants: readonly Tenant[]): readonly
     'timeout http-keep-alive 75s',
     `http-after-response set-header connection close if ${isClosing} !{ status 101 }`,
     'http-request set-var(txn.name) \'req.hdr(host),lower,regsub("[.]?(:[0-9]*)?$",)\'',
-    ...(place.kind === 'redirect' ? redirects(tenants) : choices(context, tenants, 'txn')),
+    ...(place.kind === 'redirect' ? redirects(tenants) : backendRules(context, tenants, 'txn')),
   ];
 }
 
@@ -73,28 +75,31 @@ function byName(tenants: readonly Tenant[], scope: string): readonly (readonly [
 }
 
 const redirects = (tenants: readonly Tenant[]): readonly string[] => [
-  ...byName(tenants, 'txn').map(([named, [first]]) => {
+  ...byName(tenants, 'txn').map(([nameCondition, [first]]) => {
     const port = first?.contract.listen.port === 443 ? '' : `:${first?.contract.listen.port}`;
-    return `http-request redirect code 308 location https://%[var(txn.name)]${port}%[pathq] if ${named}`;
+    return `http-request redirect code 308 location https://%[var(txn.name)]${port}%[pathq] if ${nameCondition}`;
   }),
   'http-request return status 421',
 ];
 
 /** The path as the most lenient service would normalize it. An undecodable path leaves the variable unset. */
-const READING = `'path,regsub("%(25)+","%",g),url_dec,regsub("[\\\\\\\\]",/,g),regsub(";[^/]*",,g),regsub("/+",/,g)'`;
+const NORMALIZED_PATH = `'path,regsub("%(25)+","%",g),url_dec,regsub("[\\\\\\\\]",/,g),regsub(";[^/]*",,g),regsub("/+",/,g)'`;
 
 /**
  * Selects the backend by name, then by longest prefix. Refuses a path that a service could interpret as another
  * route's.
  */
-function choices(context: HaproxyContext, tenants: readonly Tenant[], scope: 'sess' | 'txn'): readonly string[] {
-  const own = (status: number): string => `use_backend idunn:${context.fleet}::${status}`;
-  const rules = byName(tenants, scope).flatMap(([named, sharing]) => {
-    const to = ({ contract }: Tenant): string => `use_backend ${backendOf(context, contract.name)} if ${named}`;
+function backendRules(context: HaproxyContext, tenants: readonly Tenant[], scope: 'sess' | 'txn'): readonly string[] {
+  const answerWith = (status: number): string => `use_backend idunn:${context.fleet}::${status}`;
+  const rules = byName(tenants, scope).flatMap(([nameCondition, sharing]) => {
+    const sendTo = ({ contract }: Tenant): string =>
+      `use_backend ${backendOf(context, contract.name)} if ${nameCondition}`;
     const prefixed = sharing
       .flatMap((tenant) => tenant.place.prefixes.map((prefix) => ({ prefix, tenant })))
       .sort((one, other) => other.prefix.length - one.prefix.length);
-    const rest = sharing.find(({ place }) => place.prefixes.length === 0);
+    const unprefixed = sharing.find(({ place }) => place.prefixes.length === 0);
+    // A path is ambiguous if it cannot be decoded, has a dot segment, begins with two slashes, or falls under a prefix
+    // only after normalization.
     const ambiguous = [
       '!{ var(txn.reading) -m found }',
       "{ var(txn.reading) -m reg '/[.][.]?([/#?]|$)' }",
@@ -102,15 +107,20 @@ function choices(context: HaproxyContext, tenants: readonly Tenant[], scope: 'se
       ...prefixed.map(({ prefix }) => `${under(prefix, 'var(txn.reading)')} !${under(prefix)}`),
     ];
     return [
-      ...(prefixed.length === 0 ? [] : ambiguous.map((condition) => `${own(400)} if ${named} ${condition}`)),
-      ...prefixed.map(({ prefix, tenant }) => `${to(tenant)} ${under(prefix)}`),
-      rest === undefined ? `${own(404)} if ${named}` : to(rest),
+      ...(prefixed.length === 0
+        ? []
+        : ambiguous.map((condition) => `${answerWith(400)} if ${nameCondition} ${condition}`)),
+      ...prefixed.map(({ prefix, tenant }) => `${sendTo(tenant)} ${under(prefix)}`),
+      unprefixed === undefined ? `${answerWith(404)} if ${nameCondition}` : sendTo(unprefixed),
     ];
   });
   if (scope === 'sess') return rules;
   const hasPrefixes = tenants.some(({ place }) => place.prefixes.length > 0);
-  const prepare = [`http-request set-var(txn.reading) ${READING}`, 'http-request del-header x-forwarded-prefix'];
-  return [...(hasPrefixes ? prepare : []), ...rules, own(421)];
+  const prepare = [
+    `http-request set-var(txn.reading) ${NORMALIZED_PATH}`,
+    'http-request del-header x-forwarded-prefix',
+  ];
+  return [...(hasPrefixes ? prepare : []), ...rules, answerWith(421)];
 }
 
 /** The backends for the error responses that a frontend generates itself. */

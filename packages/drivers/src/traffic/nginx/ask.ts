@@ -22,13 +22,13 @@ export function askNginx(places: NginxPlaces, route: string): Promise<Evidence<s
   return new Promise((done) => {
     const fail = (error: unknown): void =>
       done(unknown(`nginx does not answer on 127.0.0.1:${port}: ${messageOf(error)}`));
-    const place = { host: '127.0.0.1', port, path: `/${route}`, headers: { host: statusName(places) } };
-    get({ ...place, agent: false, signal: AbortSignal.timeout(ANSWER_MS) }, (answer) => {
-      let said = '';
+    const request = { host: '127.0.0.1', port, path: `/${route}`, headers: { host: statusName(places) } };
+    get({ ...request, agent: false, signal: AbortSignal.timeout(ANSWER_MS) }, (answer) => {
+      let body = '';
       answer.on('data', (chunk: Buffer) => {
-        said += chunk.toString('latin1');
+        body += chunk.toString('latin1');
       });
-      answer.on('error', fail).on('end', () => done(seen(answer.statusCode === 200 ? said : '')));
+      answer.on('error', fail).on('end', () => done(seen(answer.statusCode === 200 ? body : '')));
     }).on('error', fail);
   });
 }
@@ -44,7 +44,7 @@ export async function isStopped({ settings }: NginxPlaces, { listen }: RouteCont
 /** Counts the connections to a member. nginx keeps no idle connection, so each is an open request or stream. */
 export async function connectionsTo({ port }: ListenAddress): Promise<number> {
   const remote = port.toString(16).toUpperCase().padStart(4, '0');
-  // States 01 and 02: established, and being opened.
+  // `0100007F` is 127.0.0.1. State 01 is an established connection, and 02 is one that is being opened.
   return (await readFile('/proc/net/tcp', 'latin1')).match(new RegExp(`0100007F:${remote} 0[12] `, 'g'))?.length ?? 0;
 }
 
@@ -69,12 +69,18 @@ export function servedCertificates({ listen, names, tls }: RouteContract): Promi
   const file = tls?.certificates[0]?.certificate;
   if (file === undefined) return Promise.resolve([]);
   return new Promise((done) => {
-    const place = { host: reachable(listen.host), port: listen.port, servername: nameToAsk(names) ?? '' };
-    const socket = connectSecurely({ ...place, rejectUnauthorized: false, timeout: ANSWER_MS }, () => {
+    const address = { host: reachable(listen.host), port: listen.port, servername: nameToAsk(names) ?? '' };
+    const socket = connectSecurely({ ...address, rejectUnauthorized: false, timeout: ANSWER_MS }, () => {
       const { subjectaltname = '', valid_from, valid_to } = socket.getPeerCertificate();
-      const named = [...subjectaltname.matchAll(/(?:DNS|IP Address):([^,]+)/g)].map(([, name = '']) => name);
+      const altNames = [...subjectaltname.matchAll(/(?:DNS|IP Address):([^,]+)/g)].map(([, name = '']) => name);
       done([
-        { file, names: named, validFromMs: Date.parse(valid_from), expiresAtMs: Date.parse(valid_to), problem: null },
+        {
+          file,
+          names: altNames,
+          validFromMs: Date.parse(valid_from),
+          expiresAtMs: Date.parse(valid_to),
+          problem: null,
+        },
       ]);
       socket.destroy();
     });

@@ -61,10 +61,10 @@ export class Fragments {
   async place(rendered: Rendered): Promise<void> {
     for (const context of CONTEXTS) {
       const [file, text] = [this.#places.fragment(context), rendered[context]];
-      const found = readOwnIfThere(file);
+      const onDisk = readOwnIfThere(file);
       // Keep a copy of a manual edit.
-      if (found !== null && !isAsWritten(found)) await writeDurably(file.replace(/conf$/, 'edited'), found, 0o600);
-      if (text !== found) await (text === null ? unlinkIfThere(file) : writeDurably(file, text, 0o600));
+      if (onDisk !== null && !isAsWritten(onDisk)) await writeDurably(file.replace(/conf$/, 'edited'), onDisk, 0o600);
+      if (text !== onDisk) await (text === null ? unlinkIfThere(file) : writeDurably(file, text, 0o600));
     }
   }
 
@@ -74,6 +74,7 @@ export class Fragments {
     if (!valid.ok) return valid;
     // Also compare the files, because an edit that nginx has loaded does not change the digest.
     if (this.areInPlace(rendered) && (await this.#serves(rendered))) return ok('adopted');
+
     await this.place(rendered);
     this.#valid = null;
     const { settings } = this.#places;
@@ -82,24 +83,25 @@ export class Fragments {
       const code = /\[emerg\]/.test(reloaded.said) ? 'nginx-configuration-refused' : 'proxy-unreachable';
       return refused(refusal(code, `nginx could not be reloaded: ${reloaded.said}`));
     }
+
     const time = { isUp: false };
-    const withdraw = this.#timers.after(ADOPT_MS, () => Object.assign(time, { isUp: true }));
+    const cancelTimeout = this.#timers.after(ADOPT_MS, () => Object.assign(time, { isUp: true }));
     let isAdopted = false;
     while (!isAdopted && !time.isUp) {
       const wasSeen = await this.#serves(rendered);
       await pause(this.#timers, wasSeen ? STEADY_MS : LOOK_MS);
       isAdopted = wasSeen && (await this.#serves(rendered));
     }
-    withdraw();
+    cancelTimeout();
     return isAdopted
       ? ok('adopted')
       : refused(refusal('proxy-lagging', 'nginx keeps its old configuration; its error log says why.'));
   }
 
   async #serves({ digest, http }: Rendered): Promise<boolean> {
-    const said = await askNginx(this.#places, '');
+    const answer = await askNginx(this.#places, '');
     // Without the fragments, either nothing answers or another fleet's server does.
-    if (http === null) return said.kind !== 'seen' || !said.value.startsWith(this.#places.name);
-    return said.kind === 'seen' && said.value === digest;
+    if (http === null) return answer.kind !== 'seen' || !answer.value.startsWith(this.#places.name);
+    return answer.kind === 'seen' && answer.value === digest;
   }
 }

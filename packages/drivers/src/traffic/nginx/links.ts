@@ -8,9 +8,9 @@ import { backendOf } from './syntax.ts';
 
 /** Creates directories that nginx's workers, which run as another user, can enter whatever the daemon's umask is. */
 export function makeOpenDirectory(directory: string): void {
-  const first = mkdirSync(directory, { recursive: true });
-  if (first === undefined) return;
-  for (let made = directory; made.length >= first.length; made = dirname(made)) chmodSync(made, 0o755);
+  const firstCreated = mkdirSync(directory, { recursive: true });
+  if (firstCreated === undefined) return;
+  for (let made = directory; made.length >= firstCreated.length; made = dirname(made)) chmodSync(made, 0o755);
 }
 
 /**

@@ -13,9 +13,9 @@ const OBSERVE_MS = 5_000;
 
 /** The published route, checked against what nginx reports. A member counts only if nginx sends traffic to it (I3). */
 export async function readRoute(places: NginxPlaces, served: Snapshot): Promise<Evidence<RouteState>> {
-  const said = await askNginx(places, served.contract.name);
-  if (said.kind !== 'seen') return said;
-  const [digest, backend = ''] = said.value.split(' ');
+  const answer = await askNginx(places, served.contract.name);
+  if (answer.kind !== 'seen') return answer;
+  const [digest, backend = ''] = answer.value.split(' ');
   const state = routeStateOf(served, []);
   const isCurrent = digest === shortDigest(served.contract);
   if (isCurrent && backend === backendOf(served)) return seen(state);
@@ -24,7 +24,7 @@ export async function readRoute(places: NginxPlaces, served: Snapshot): Promise<
   return seen({ ...state, members, amiss: { kind: 'lagging', because } });
 }
 
-/** One request, or with `path: null` one connection, through the stable address. */
+/** Sends one request through the route's stable address, or opens one connection if `path` is `null`. */
 export async function observeRoute(
   served: Snapshot,
   { path, host, token }: { readonly path: string | null; readonly host: string | undefined; readonly token: string },
@@ -38,12 +38,13 @@ export async function observeRoute(
     const isReached = await streamReaches(contract.listen, backend, timers);
     return isReached ? seen({ incarnation, status: null, body: null }) : unknown('nginx connected to no member');
   }
+
   const route = { ...contract, certificates: contract.tls?.certificates ?? [] };
-  const glimpse = await requestThroughRoute(route, { path, host }, `${token} ${contract.name}`, OBSERVE_MS, timers);
-  if (glimpse.kind === 'failed') return unknown(glimpse.because);
-  const { status, headers, body } = glimpse;
-  const [used, tookS = '-'] = String(headers[MEMBER_HEADER] ?? '').split(' ');
+  const response = await requestThroughRoute(route, { path, host }, `${token} ${contract.name}`, OBSERVE_MS, timers);
+  if (response.kind === 'failed') return unknown(response.because);
+  const { status, headers, body } = response;
+  const [usedBackend, tookS = '-'] = String(headers[MEMBER_HEADER] ?? '').split(' ');
   if (tookS === '-') return unknown(`no member answered: nginx answered ${status} by itself`);
-  if (used !== backendOf(served)) return unknown(`nginx sent the request to ${used}`);
+  if (usedBackend !== backendOf(served)) return unknown(`nginx sent the request to ${usedBackend}`);
   return seen({ incarnation, status, body: body === null ? null : await redact(activation, body) });
 }

@@ -32,21 +32,21 @@ export async function createRouteDispatch({ router, used, open }: DispatchOption
   const opened = new Map<Carrier, ProxyDriver>();
   const carriers = new Map<string, ProxyName>();
   const listeners = new Set<(event: RouteEvent) => void>();
-  const tell = (event: RouteEvent): void => {
+  const emit = (event: RouteEvent): void => {
     for (const listener of listeners) listener(event);
   };
   const carrierOf = (route: string): Carrier => carriers.get(route) ?? 'router';
-  const portOf = (route: string): RoutePort => opened.get(carrierOf(route)) ?? router;
+  const driverFor = (route: string): RoutePort => opened.get(carrierOf(route)) ?? router;
 
   async function load(name: ProxyName): Promise<ProxyDriver> {
     const driver = await open(name);
     for (const route of await driver.routes()) carriers.set(route, name);
-    driver.subscribe?.(tell);
+    driver.subscribe?.(emit);
     opened.set(name, driver);
     return driver;
   }
 
-  function proxy(name: ProxyName): Promise<ProxyDriver> {
+  function loadOnce(name: ProxyName): Promise<ProxyDriver> {
     const driver = opening.get(name) ?? load(name);
     opening.set(name, driver);
     driver.catch(() => opening.delete(name));
@@ -54,7 +54,7 @@ export async function createRouteDispatch({ router, used, open }: DispatchOption
   }
 
   async function remove(route: string): Promise<Outcome<'removed'>> {
-    const removed = await portOf(route).remove(route);
+    const removed = await driverFor(route).remove(route);
     if (removed.ok) carriers.delete(route);
     return removed;
   }
@@ -64,7 +64,7 @@ export async function createRouteDispatch({ router, used, open }: DispatchOption
    * new one.
    */
   async function takeFromCarrier(route: string): Promise<Outcome<'removed'>> {
-    const served = await portOf(route).read(route);
+    const served = await driverFor(route).read(route);
     if (served.kind === 'unknown') return refused(refusal('route-unreadable', served.because));
     if (served.kind === 'absent' || served.value.members.length === 0) return remove(route);
     return refused(refusal('route-driver-changed', `Route ${route} has a member in ${carrierOf(route)}.`));
@@ -73,7 +73,7 @@ export async function createRouteDispatch({ router, used, open }: DispatchOption
   const region: RegionFront = {
     async open(service, contract) {
       const carrier = carrierFor(contract);
-      const front = carrier === 'router' ? undefined : (await proxy(carrier)).region;
+      const front = carrier === 'router' ? undefined : (await loadOnce(carrier)).region;
       if (front !== undefined) return front.open(service, contract);
       const closed = await region.close(service);
       return closed.ok ? ok(contract) : closed;
@@ -82,8 +82,8 @@ export async function createRouteDispatch({ router, used, open }: DispatchOption
     close: async (service) => (await opened.get('haproxy')?.region?.close(service)) ?? ok('removed'),
   };
 
-  router.subscribe?.(tell);
-  await Promise.all(used.map(proxy));
+  router.subscribe?.(emit);
+  await Promise.all(used.map(loadOnce));
   return {
     carrierOf,
     region,
@@ -94,7 +94,7 @@ export async function createRouteDispatch({ router, used, open }: DispatchOption
     },
     async stage(target, contract, members) {
       const carrier = carrierFor(contract);
-      const driver = carrier === 'router' ? null : await proxy(carrier);
+      const driver = carrier === 'router' ? null : await loadOnce(carrier);
       const taken = carrier === carrierOf(contract.name) ? null : await takeFromCarrier(contract.name);
       if (taken?.ok === false) return taken;
       if (carrier === 'router' || driver === null) return router.stage(target, contract, members);
@@ -105,27 +105,27 @@ export async function createRouteDispatch({ router, used, open }: DispatchOption
       return staged.ok ? ok({ ...staged.value, stage: `${carrier}:${staged.value.stage}` }) : staged;
     },
     async publish(staged) {
-      const name = (['haproxy', 'nginx'] as const).find((one) => staged.stage.startsWith(`${one}:`));
+      const name = (['haproxy', 'nginx'] as const).find((proxyName) => staged.stage.startsWith(`${proxyName}:`));
       if (name === undefined) return router.publish(staged);
-      return (await proxy(name)).publish({ ...staged, stage: staged.stage.slice(name.length + 1) });
+      return (await loadOnce(name)).publish({ ...staged, stage: staged.stage.slice(name.length + 1) });
     },
-    read: (route) => portOf(route).read(route),
-    hold: (route, termMs, more) => portOf(route).hold(route, termMs, more),
-    release: (route) => portOf(route).release(route),
-    observe: (route, path, host) => portOf(route).observe(route, path, host),
-    open: (route, incarnation) => portOf(route).open(route, incarnation),
+    read: (route) => driverFor(route).read(route),
+    hold: (route, termMs, more) => driverFor(route).hold(route, termMs, more),
+    release: (route) => driverFor(route).release(route),
+    observe: (route, path, host) => driverFor(route).observe(route, path, host),
+    open: (route, incarnation) => driverFor(route).open(route, incarnation),
     drain: (route, incarnation, withinMs) =>
-      portOf(route).drain?.(route, incarnation, withinMs) ?? portOf(route).open(route, incarnation),
-    shun: async (route, activations) => portOf(route).shun?.(route, activations) ?? ok('shunned'),
+      driverFor(route).drain?.(route, incarnation, withinMs) ?? driverFor(route).open(route, incarnation),
+    shun: async (route, activations) => driverFor(route).shun?.(route, activations) ?? ok('shunned'),
     async share(route, order) {
-      const shared = portOf(route).share?.(route, order);
+      const shared = driverFor(route).share?.(route, order);
       if (shared !== undefined || order === null) return shared ?? ok('shared');
       return refused(refusal('route-cannot-share', `${carrierOf(route)} carries route ${route}.`));
     },
-    tally: async (route) => portOf(route).tally?.(route) ?? absent,
-    openOlderThan: async (route, ageMs) => portOf(route).openOlderThan?.(route, ageMs) ?? absent,
-    quiesce: async (route, options) => portOf(route).quiesce?.(route, options) ?? absent,
-    switchReport: (route, withinMs) => portOf(route).switchReport(route, withinMs),
+    tally: async (route) => driverFor(route).tally?.(route) ?? absent,
+    openOlderThan: async (route, ageMs) => driverFor(route).openOlderThan?.(route, ageMs) ?? absent,
+    quiesce: async (route, options) => driverFor(route).quiesce?.(route, options) ?? absent,
+    switchReport: (route, withinMs) => driverFor(route).switchReport(route, withinMs),
     remove,
     subscribe: (listener) => void listeners.add(listener),
     close() {

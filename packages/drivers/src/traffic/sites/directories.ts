@@ -25,9 +25,9 @@ export async function checkPlaces({ site }: StaticPlan): Promise<Outcome<'truste
 
 /** Creates directories that a web server, which runs as another user, can enter whatever the daemon's umask is. */
 export async function makeOpen(directory: string): Promise<void> {
-  const first = await mkdir(directory, { recursive: true });
-  if (first === undefined) return;
-  for (let made = directory; made.length >= first.length; made = dirname(made)) {
+  const firstCreated = await mkdir(directory, { recursive: true });
+  if (firstCreated === undefined) return;
+  for (let made = directory; made.length >= firstCreated.length; made = dirname(made)) {
     await chmod(made, 0o755);
     await syncPath(`${dirname(made)}/.`);
   }
@@ -53,18 +53,19 @@ export async function makeRelease(
   const draft = draftOf(plan);
   const tree = join(draft, artifact.id);
   const current = readLink(plan);
-  const before = current?.kind === 'release' ? current.manifest : null;
-  const known = new Map(before?.files);
-  const made = new Set([draft, tree]);
+  const currentManifest = current?.kind === 'release' ? current.manifest : null;
+  const currentDigests = new Map(currentManifest?.files);
+  const directories = new Set([draft, tree]);
   for (const file of artifact.files) {
-    for (let above = dirname(join(tree, file.path)); !made.has(above); above = dirname(above)) made.add(above);
+    for (let above = dirname(join(tree, file.path)); !directories.has(above); above = dirname(above))
+      directories.add(above);
   }
 
-  async function share(file: ArtifactFile, to: string): Promise<boolean> {
-    if (current?.kind !== 'release' || file.executable || known.get(file.path) !== file.digest) return false;
+  async function tryHardLink(file: ArtifactFile, to: string): Promise<boolean> {
+    if (current?.kind !== 'release' || file.executable || currentDigests.get(file.path) !== file.digest) return false;
     const from = join(current.directory, current.manifest.artifact, file.path);
     // If the link fails for any reason, copy the file instead.
-    const isSealed = async (): Promise<boolean> => (await digests.digest(to)) === file.digest && isPlain(to);
+    const isSealed = async (): Promise<boolean> => (await digests.digest(to)) === file.digest && isReadOnlyFile(to);
     const isShared = await link(from, to)
       .then(isSealed)
       .catch(() => false);
@@ -74,7 +75,9 @@ export async function makeRelease(
 
   await removeOwnTree(draft);
   try {
-    for (const one of [...made].toSorted()) await mkdir(one).then(() => chmod(one, 0o755));
+    for (const subdirectory of [...directories].toSorted())
+      await mkdir(subdirectory).then(() => chmod(subdirectory, 0o755));
+
     const copied: string[] = [];
     let altered: string | undefined;
     await atOnce(FILES_AT_ONCE, artifact.files, async (file) => {
@@ -82,14 +85,15 @@ export async function makeRelease(
       // Skip absolute links, as in a Python virtual environment. A web server would follow them out of the site.
       if (file.link?.startsWith('/') === true) return;
       const [from, to] = [join(path, file.path), join(tree, file.path)];
-      if (await share(file, to)) return;
+      if (await tryHardLink(file, to)) return;
       if (!(await copyOne(from, to, file))) altered ??= from;
       else if (file.link === undefined) copied.push(to);
     });
     if (altered !== undefined) return refused(refusal('release-altered', `${altered} is not what was sealed.`));
-    const hashed = await hashedByContent(tree, artifact.files, before, signal);
+
+    const hashed = await hashedByContent(tree, artifact.files, currentManifest, signal);
     writeSmall(join(draft, MANIFEST), Buffer.from(JSON.stringify({ ...manifestOf(plan, artifact), hashed })), 0o444);
-    await atOnce(FILES_AT_ONCE, [...copied, join(draft, MANIFEST), ...made], syncPath);
+    await atOnce(FILES_AT_ONCE, [...copied, join(draft, MANIFEST), ...directories], syncPath);
     await rename(draft, directory);
     return ok('installed');
   } finally {
@@ -97,7 +101,7 @@ export async function makeRelease(
   }
 }
 
-const isPlain = (file: string): boolean => lstatSync(file).mode === (constants.S_IFREG | 0o444);
+const isReadOnlyFile = (file: string): boolean => lstatSync(file).mode === (constants.S_IFREG | 0o444);
 
 const manifestOf = ({ fleet, target, site }: StaticPlan, { id, files }: SealedArtifact): SiteManifest => ({
   schema: 'idunn.site-release/v1',

@@ -65,7 +65,7 @@ export async function flipTo(plan: StaticPlan, directory: string, nowMs: number)
   if (manifest === null) return refused(refusal('site-directory-altered', `${directory} is missing.`));
   const before = readLink(plan);
   if (before?.kind === 'foreign') return refused(refusal('site-link-foreign', `${currentLink} is ${before.what}.`));
-  // A repeat changes nothing that is served, and returns the digest of the file carried the first time.
+  // If the link already points here, this call is a repeat. It changes nothing, and returns the first call's digest.
   let flip = before?.directory === directory ? readFlip(directory) : null;
   if (flip === null) {
     const carried = carry === null ? ok(null) : await copyCarry(carry, directory);
@@ -74,6 +74,7 @@ export async function flipTo(plan: StaticPlan, directory: string, nowMs: number)
     const reused = before === null ? [] : reusedNames(before, manifest);
     flip = { schema: 'idunn.site-flip/v1', carried: carried.value, earlier, ...(reused.length > 0 && { reused }) };
     await writeDurably(join(directory, FLIP), JSON.stringify(flip), 0o444);
+
     const draft = `${currentLink}.idunn${DRAFT}`;
     await unlinkIfThere(draft);
     await symlink(directory, draft);
@@ -93,7 +94,7 @@ async function copyCarry(
   return ok({ name: destination, digest: digestBytes(bytes.value) });
 }
 
-/** A name whose content has ever changed is not a content hash, whatever it looks like. */
+/** Lists the names that look hashed but whose content has ever changed, which shows that they are no content hashes. */
 function reusedNames({ directory, manifest }: Linked, next: SiteManifest): readonly string[] {
   const digests = new Map(manifest.files);
   const changed = next.files.filter(
@@ -102,16 +103,17 @@ function reusedNames({ directory, manifest }: Linked, next: SiteManifest): reado
   return [...new Set([...(readFlip(directory)?.reused ?? []), ...changed.map(([path]) => path)])];
 }
 
+/** Lists the hashed files of earlier releases that `next` lacks, and that are still served for a while. */
 function earlierAssets(before: Linked, next: SiteManifest, nowMs: number, keepMs: number): readonly EarlierAssets[] {
   const { directory, manifest } = before;
   const hashed = manifest.files.filter(([path]) => mayBeHashed(path));
-  const last = { directory, artifact: manifest.artifact, untilMs: nowMs + keepMs, files: hashed };
+  const outgoing = { directory, artifact: manifest.artifact, untilMs: nowMs + keepMs, files: hashed };
   const present = new Set(next.files.map(([path]) => path));
-  return [last, ...(readFlip(directory)?.earlier ?? [])]
-    .map((one) => ({
-      ...one,
-      untilMs: Math.min(one.untilMs, last.untilMs),
-      files: one.files.filter(([path]) => !present.has(path)),
+  return [outgoing, ...(readFlip(directory)?.earlier ?? [])]
+    .map((assets) => ({
+      ...assets,
+      untilMs: Math.min(assets.untilMs, outgoing.untilMs),
+      files: assets.files.filter(([path]) => !present.has(path)),
     }))
     .filter(({ untilMs, files }) => untilMs > nowMs && files.length > 0)
     .slice(0, EARLIER_LIMIT);

@@ -22,7 +22,7 @@ export async function pruneReleases(plan: StaticPlan, keep: readonly string[], n
     const directory = join(releaseRoot, name);
     if (keep.includes(name) || directory === linked) continue;
     if (!isDirectory(directory) || ownManifest(plan, directory) === null) continue;
-    const assets = earlier.filter((one) => one.directory === directory && one.untilMs > nowMs);
+    const assets = earlier.filter((entry) => entry.directory === directory && entry.untilMs > nowMs);
     if (assets.length > 0) await deleteAllBut(directory, neededIn(directory, assets));
     else await rename(directory, draft).then(() => removeOwnTree(draft));
   }

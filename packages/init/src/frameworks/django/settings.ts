@@ -39,21 +39,26 @@ export function djangoSettings(facts: Facts): DjangoSettings | null {
     facts.texts.filter(({ path }) => posix.basename(path) === name),
   );
   const declared = declaredOf(facts).variables.find(({ name }) => name === 'DJANGO_SETTINGS_MODULE')?.value;
-  const elsewhere = evidence(
+  const inPlatformFile = evidence(
     facts.texts.filter(({ path }) => NAME_SETTINGS.test(path)),
     SETS_MODULE,
   );
-  const usual = facts.tracked.map((path) => /^\w+\/settings(?=\.py$|\/__init__\.py$)/.exec(path)?.[0]).find(Boolean);
-  const named = (evidence(entries, NAMES_MODULE)?.match[1] ?? declared ?? elsewhere?.match[1])?.replaceAll('.', '/');
-  const family = (named ?? usual)?.replace(/\/settings\/\w+$/, '/settings');
-  if (family === undefined) return null;
+  const conventional = facts.tracked
+    .map((path) => /^\w+\/settings(?=\.py$|\/__init__\.py$)/.exec(path)?.[0])
+    .find(Boolean);
+  const named = (evidence(entries, NAMES_MODULE)?.match[1] ?? declared ?? inPlatformFile?.match[1])?.replaceAll(
+    '.',
+    '/',
+  );
+  const settingsPackage = (named ?? conventional)?.replace(/\/settings\/\w+$/, '/settings');
+  if (settingsPackage === undefined) return null;
   const path = [
     declared?.replaceAll('.', '/'),
-    `${family}/production`,
-    `${family}/prod`,
-    named ?? `${family}/base`,
-    family,
-  ].find((one) => one && fileOf(facts, one) !== null);
+    `${settingsPackage}/production`,
+    `${settingsPackage}/prod`,
+    named ?? `${settingsPackage}/base`,
+    settingsPackage,
+  ].find((candidate) => candidate && fileOf(facts, candidate) !== null);
   return path === undefined ? null : { module: path.replaceAll('/', '.'), files: withImports(facts, path, new Set()) };
 }
 
@@ -85,8 +90,8 @@ function expression(text: string): string {
 /** The expression after each match. */
 export const valuesAfter = (files: readonly SourceText[], before: RegExp): readonly DjangoSetting[] =>
   files.flatMap(({ path, text }) =>
-    [...text.matchAll(before)].map(({ 0: found, index }) => ({
-      value: expression(text.slice(index + found.length)),
+    [...text.matchAll(before)].map(({ 0: matched, index }) => ({
+      value: expression(text.slice(index + matched.length)),
       file: path,
       where: placeOf(path, text, index),
     })),
@@ -105,14 +110,16 @@ export const variableOf = (setting: DjangoSetting | null): string | null =>
  */
 export function pathOf(settings: DjangoSettings, { value, file }: DjangoSetting, depth = 0): string | null {
   const parts = (value.match(STRING) ?? []).map((text) => text.slice(1, -1).replace(/^(?:\{\w+\}|%s)/, ''));
-  const bare = value.replaceAll(STRING, (text) => /\{\w+\}/.exec(text)?.[0] ?? '');
-  const ups = [...bare.matchAll(/\.parent\b|\bdirname\(|\bpardir\b|\.parents\[(\d)\]|\) - (\d)/g)].reduce(
-    (sum, [, index, minus]) => sum + (minus === undefined ? Number(index ?? 0) + 1 : Number(minus)),
-    0,
-  );
-  const name = /\b(?:__file__|[A-Z][A-Z_]+)\b/.exec(bare)?.[0];
-  if (name === undefined) return parts.length === 0 || /\b[a-z_]+\b(?![.(])/.test(bare) ? null : posix.join(...parts);
-  const other = depth < DEPTH ? settingOf(settings, name) : null;
-  const base = name === '__file__' ? file : other && pathOf(settings, other, depth + 1);
-  return base === null ? null : posix.join(base, '../'.repeat(ups), ...parts);
+  const withoutStrings = value.replaceAll(STRING, (text) => /\{\w+\}/.exec(text)?.[0] ?? '');
+  // Count the steps to a parent directory: `.parent`, `dirname(`, `pardir`, `.parents[N]` and `(…) - N`.
+  const levelsUp = [
+    ...withoutStrings.matchAll(/\.parent\b|\bdirname\(|\bpardir\b|\.parents\[(\d)\]|\) - (\d)/g),
+  ].reduce((sum, [, index, minus]) => sum + (minus === undefined ? Number(index ?? 0) + 1 : Number(minus)), 0);
+  const name = /\b(?:__file__|[A-Z][A-Z_]+)\b/.exec(withoutStrings)?.[0];
+  // Without `__file__` or a setting to start from, the path must consist of literals. A variable makes it unknown.
+  if (name === undefined)
+    return parts.length === 0 || /\b[a-z_]+\b(?![.(])/.test(withoutStrings) ? null : posix.join(...parts);
+  const referenced = depth < DEPTH ? settingOf(settings, name) : null;
+  const base = name === '__file__' ? file : referenced && pathOf(settings, referenced, depth + 1);
+  return base === null ? null : posix.join(base, '../'.repeat(levelsUp), ...parts);
 }

@@ -33,8 +33,9 @@ export function djangoState(
     const server = Object.entries(SERVERS).find(([part]) => engine.value.includes(part))?.[1];
     if (server !== undefined) servers.set(server, `${engine.where} names it`);
     else if (!hasPostgres && /sqlite|spatialite/.test(engine.value) && name !== undefined)
-      keep(state, settings, 'sqlite', name);
+      addStore(state, settings, 'sqlite', name);
   }
+
   if (byUrl !== undefined && !hasPostgres && state.stores.length === 0) {
     const call = settingOf(settings, 'DATABASES')?.value ?? byUrl.value;
     const hasServer = servers.size > 0 || serverSigns(facts).some(({ name }) => name !== 'Redis');
@@ -44,19 +45,21 @@ export function djangoState(
       state.variables.push({ name, value: `sqlite:///{state-path:${id}}`, why: `read in ${byUrl.where}` });
     }
   }
+
   const migrates = hasPostgres || state.stores.some(({ kind }) => kind === 'sqlite');
-  for (const file of valuesAfter(settings.files, FURTHER_FILE)) keep(state, settings, 'sqlite', file);
+  for (const file of valuesAfter(settings.files, FURTHER_FILE)) addStore(state, settings, 'sqlite', file);
   const media = settingOf(settings, 'MEDIA_ROOT');
   if (media !== null && hasPostgres && !hasUploads(facts)) state.guesses.push(noUploads('MEDIA_ROOT'));
-  else if (media !== null) keep(state, settings, 'files', media);
+  else if (media !== null) addStore(state, settings, 'files', media);
   else if (facts.texts.some(({ text }) => /\bmodels\.(?:File|Image)Field\(/.test(text))) {
     const what = 'a model has a file field and MEDIA_ROOT is not set, so uploads would go into the read-only release';
     state.doubts.push({ what, remedy: 'Set MEDIA_ROOT = BASE_DIR / "media", commit it, and run idunn init again.' });
   }
+
   // If Idunn keeps a database, any other ENGINE in the settings is an alternative, and gets no warning.
   if (!migrates) state.doubts.push(...[...servers].map(([name, because]) => serverDoubt({ name, because })));
   const login = !migrates && [...servers.keys()].join() === 'MySQL' ? valuesAfter(settings.files, LOGIN) : [];
-  const asked = [...new Set(login.flatMap((one) => variableOf(one) ?? []))].map((name) => ({
+  const asked = [...new Set(login.flatMap((setting) => variableOf(setting) ?? []))].map((name) => ({
     name,
     why: 'for its MySQL server, which Idunn does not run',
     isSecret: /PASS/.test(name),
@@ -67,7 +70,13 @@ export function djangoState(
 const hasUploads = (facts: Facts): boolean =>
   facts.texts.some(({ text }) => UPLOADS.test(text)) || findDependency(facts, UPLOAD_PACKAGES) !== null;
 
-function keep(state: SettingsState, settings: DjangoSettings, kind: 'sqlite' | 'files', setting: DjangoSetting): void {
+/** Adds a store for the path that a setting names, or a doubt if that path is no known place in the project. */
+function addStore(
+  state: SettingsState,
+  settings: DjangoSettings,
+  kind: 'sqlite' | 'files',
+  setting: DjangoSetting,
+): void {
   const { value, where } = setting;
   const name = variableOf(setting);
   if (name !== null) {

@@ -15,7 +15,7 @@ export interface RailsDatabase extends FoundDatabase {
 /** The databases of Solid Cache, Solid Queue and Solid Cable. */
 const SOLID = /^(?:cache|queue|cable)$/;
 /** A host name or address that is not the developer's own machine. */
-const ELSEWHERE = /^(?!127\.0\.0\.1$)[\w-]+\./;
+const REMOTE_HOST = /^(?!127\.0\.0\.1$)[\w-]+\./;
 
 export const isPostgres = ([, { adapter, url }]: DatabaseEntry): boolean => (adapter ?? url ?? '').startsWith('postg');
 
@@ -33,26 +33,28 @@ export function railsDatabase(
   isAsked: boolean,
 ): RailsDatabase | null {
   const [primary] = entries;
-  const isFixed = ([, { url, host }]: DatabaseEntry) =>
-    !/^(?:\$\w+)?$/.test(url ?? '') || (!isAsked && ELSEWHERE.test(host ?? ''));
-  if (primary === undefined || entries.some(isFixed)) return null;
-  const further = entries.filter((one) => urlVariable(one) !== urlVariable(primary));
-  const isSame = ([, { database, url }]: DatabaseEntry) => database === primary[1].database && !url;
-  const apart = further.filter((one) => !isSame(one));
-  if (!apart.every(([name]) => SOLID.test(name))) return null;
+  const namesFixedServer = ([, { url, host }]: DatabaseEntry) =>
+    !/^(?:\$\w+)?$/.test(url ?? '') || (!isAsked && REMOTE_HOST.test(host ?? ''));
+  if (primary === undefined || entries.some(namesFixedServer)) return null;
+  const further = entries.filter((entry) => urlVariable(entry) !== urlVariable(primary));
+  const sharesPrimary = ([, { database, url }]: DatabaseEntry) => database === primary[1].database && !url;
+  const separate = further.filter((entry) => !sharesPrimary(entry));
+  if (!separate.every(([name]) => SOLID.test(name))) return null;
   return {
     because,
-    schemas: apart.map(([name]) => name),
+    schemas: separate.map(([name]) => name),
     variables: [
-      ...[primary, ...further.filter(isSame)].map((one) => ({
-        ...login(urlVariable(one), 'url', `its database ${one[0]}`),
+      ...[primary, ...further.filter(sharesPrimary)].map((entry) => ({
+        ...login(urlVariable(entry), 'url', `its database ${entry[0]}`),
         // A URL's scheme overrides the adapter, so PostGIS needs its own scheme.
-        ...(one[1].adapter === 'postgis' && { value: `postgis://${LOGIN_AND_PLACE}?sslmode=${loginSlot('sslmode')}` }),
+        ...(entry[1].adapter === 'postgis' && {
+          value: `postgis://${LOGIN_AND_PLACE}?sslmode=${loginSlot('sslmode')}`,
+        }),
       })),
-      ...apart.map((one) => ({
-        name: urlVariable(one),
-        value: `${loginSlot('url')}?schema_search_path=${one[0]}`,
-        why: `its database ${one[0]}, as a schema of the same database`,
+      ...separate.map((entry) => ({
+        name: urlVariable(entry),
+        value: `${loginSlot('url')}?schema_search_path=${entry[0]}`,
+        why: `its database ${entry[0]}, as a schema of the same database`,
       })),
     ],
   };

@@ -60,14 +60,18 @@ function settings(facts: Facts, wishes: Wishes): FrameworkSettings {
     postgres,
     knowsState: migrates || state.stores.length + state.doubts.length > 0,
     guesses: state.guesses,
-    doubts: [...state.doubts, ...credentials(facts), ...(redirects && !wishes.domains?.length ? [NEEDS_HTTPS] : [])],
+    doubts: [
+      ...state.doubts,
+      ...credentialDoubts(facts),
+      ...(redirects && !wishes.domains?.length ? [NEEDS_HTTPS] : []),
+    ],
   };
 }
 
 function healthOf(facts: Facts): { readonly path: string; readonly because: string } | null {
   const routes = facts.texts.filter(({ path }) => path === 'config/routes.rb');
-  const own = evidence(routes, /^\s*get\s+["']\/?([\w/-]+(?=["'].*rails\/health#show)|(?:up|healthz?)(?=["']))/m);
-  if (own !== null) return { path: `/${own.match[1]}`, because: `${own.where} names it` };
+  const route = evidence(routes, /^\s*get\s+["']\/?([\w/-]+(?=["'].*rails\/health#show)|(?:up|healthz?)(?=["']))/m);
+  if (route !== null) return { path: `/${route.match[1]}`, because: `${route.where} names it` };
   const because = 'no health path is declared, and Rails serves this file once the app is loaded';
   return isTracked(facts, 'public/robots.txt') ? { path: '/robots.txt', because } : null;
 }
@@ -86,7 +90,7 @@ const NEEDS_HTTPS: Doubt = {
   remedy: 'Run idunn domain add NAME, or put a proxy with TLS in front.',
 };
 
-function credentials(facts: Facts): readonly Doubt[] {
+function credentialDoubts(facts: Facts): readonly Doubt[] {
   const used = evidence(sources(facts), /^[^#\n]*(?:application\.credentials\b|require_master_key\s*=\s*true)/m);
   if (used === null) return [];
   const remedy = 'Give the content of config/master.key as the secret RAILS_MASTER_KEY: docs/guides/secrets.md.';

@@ -39,7 +39,7 @@ function erbValue(code: string): string {
   return posix.join('.', ...[...code.matchAll(/["']([^"']*)["']/g)].map(([, part = '']) => part));
 }
 
-/** `null` if the file is not valid YAML once its ERB is removed. */
+/** Parses a YAML file with ERB tags. Returns `null` if it is not valid YAML once the tags are replaced. */
 function yamlOf(facts: Facts, path: string): Readonly<Record<string, unknown>> | null {
   const text = (textOf(facts, path) ?? '')
     .replaceAll(/<%=\s*Rails\.env\s*%>/g, 'production')
@@ -49,14 +49,14 @@ function yamlOf(facts: Facts, path: string): Readonly<Record<string, unknown>> |
 }
 
 /** The section for production, if its ERB chooses among databases. */
-function branchesOf(facts: Facts): string | null {
+function conditionalSection(facts: Facts): string | null {
   const section = /^production:[^]*?(?=^\w|$(?![^]))/m.exec(textOf(facts, DATABASES) ?? '')?.[0] ?? '';
   return /<%-? *(?:els|when)[^]*(?:adapter|<<):/.test(section) ? section : null;
 }
 
-/** Production has one database, or a table of them by name. */
+/** Lists the databases of production. That section has either one database, or a table of them by name. */
 function databasesOf(facts: Facts): readonly DatabaseEntry[] {
-  const branches = branchesOf(facts);
+  const branches = conditionalSection(facts);
   if (branches !== null) {
     const isDeclared = declaredOf(facts).servers.some(({ value }) => value === 'postgres');
     return isDeclared && branches.includes('DATABASE_URL')
@@ -83,8 +83,10 @@ const isSqlite = ([, { adapter, url }]: DatabaseEntry): boolean => (adapter ?? u
 
 /** The PostgreSQL databases of production, if Idunn can manage them. */
 export function railsPostgres(facts: Facts, { postgres }: Wishes): RailsDatabase | null {
-  const entries = databasesOf(facts).filter((one) => !isSqlite(one));
-  const arePostgres = entries.every((one) => isPostgres(one) || (!one[1].adapter && postgresSign(facts) !== null));
+  const entries = databasesOf(facts).filter((entry) => !isSqlite(entry));
+  const arePostgres = entries.every(
+    (entry) => isPostgres(entry) || (!entry[1].adapter && postgresSign(facts) !== null),
+  );
   return postgres !== false && arePostgres ? railsDatabase(entries, `${DATABASES} names it`, postgres === true) : null;
 }
 
@@ -92,24 +94,27 @@ export function railsPostgres(facts: Facts, { postgres }: Wishes): RailsDatabase
 export function railsState(facts: Facts, hasPostgres: boolean): SettingsState & { readonly migrates: boolean } {
   const state = emptyState();
   const servers = new Map<string, string>();
-  const directory = (mount: string, because: string, isUsual = false) =>
+  const addDirectory = (mount: string, because: string, isGuess = false) =>
     withStore(
       state,
-      { kind: 'files', path: posix.basename(mount), mount, ...(isUsual && { guess: because }) },
+      { kind: 'files', path: posix.basename(mount), mount, ...(isGuess && { guess: because }) },
       because,
     );
-  const uploads = uploadsOf(facts);
+
+  const uploads = activeStorageRoot(facts);
   const databases = databasesOf(facts);
   const attaches = facts.texts.some(({ text }) => ATTACHES.test(text));
-  const isUsual = !attaches && !databases.some(isSqlite);
+  const areUploadsGuessed = !attaches && !databases.some(isSqlite);
   const needsNoFiles = hasPostgres && !databases.some(isSqlite) && !attaches;
   if (uploads !== null && needsNoFiles) state.guesses.push(noUploads(`${uploads}/`));
-  else if (uploads !== null) directory(uploads, 'config/storage.yml keeps the files of Active Storage there', isUsual);
+  else if (uploads !== null)
+    addDirectory(uploads, 'config/storage.yml keeps the files of Active Storage there', areUploadsGuessed);
   for (const [gem, usual] of UPLOADERS) {
     const { name, where } = findDependency(facts, gem) ?? {};
     const mount = (usual === 'public/system' && evidence(facts.texts, PAPERCLIP_PATH)?.match[1]) || usual;
-    if (name !== undefined && !holdsFiles(facts, mount)) directory(mount, `${where} needs ${name}`, true);
+    if (name !== undefined && !holdsFiles(facts, mount)) addDirectory(mount, `${where} needs ${name}`, true);
   }
+
   for (const entry of databases) {
     const [name, { adapter, database, url }] = entry;
     if (!isSqlite(entry)) {
@@ -118,16 +123,17 @@ export function railsState(facts: Facts, hasPostgres: boolean): SettingsState & 
         servers.set(server ?? 'database', `${DATABASES} names it`);
       continue;
     }
-    const named = inTree((url ?? database ?? '').replace(/^sqlite3:/, ''));
-    const path = named ?? `storage/production${name === 'primary' ? '' : `_${name}`}.sqlite3`;
-    const because = `${DATABASES} ${named === null ? 'names no file for' : 'names'} the database ${name}`;
+    const namedPath = inTree((url ?? database ?? '').replace(/^sqlite3:/, ''));
+    const path = namedPath ?? `storage/production${name === 'primary' ? '' : `_${name}`}.sqlite3`;
+    const because = `${DATABASES} ${namedPath === null ? 'names no file for' : 'names'} the database ${name}`;
     // Active Storage files and further databases end up in the same directory.
-    if (path.startsWith('storage/')) directory('storage', because, named === null);
+    if (path.startsWith('storage/')) addDirectory('storage', because, namedPath === null);
     else withStore(state, { kind: 'sqlite', path: posix.basename(path), mount: path }, because);
-    if (named !== null) continue;
+    if (namedPath !== null) continue;
     state.variables.push({ name: urlVariable(entry), value: `sqlite3:${path}`, why: because });
   }
-  if (databases.length === 0 && branchesOf(facts) !== null) {
+
+  if (databases.length === 0 && conditionalSection(facts) !== null) {
     const what = `${DATABASES} chooses its database by conditions, so init cannot tell which one to keep`;
     state.doubts.push({
       what,
@@ -143,7 +149,7 @@ export function railsState(facts: Facts, hasPostgres: boolean): SettingsState & 
   return { ...state, migrates: hasPostgres || (databases.length > 0 && databases.every(isSqlite)) };
 }
 
-function uploadsOf(facts: Facts): string | null {
+function activeStorageRoot(facts: Facts): string | null {
   const name = /active_storage\.service\s*=[^\n]*?[:"'](\w+)["')} ]*\r?$/m.exec(productionSettings(facts))?.[1];
   const { data } = Service.safeParse(yamlOf(facts, 'config/storage.yml')?.[name ?? '']);
   return data?.service === 'Disk' ? inTree(data.root ?? '') : null;

@@ -41,7 +41,9 @@ function settingsWith(facts: Facts, profiles: readonly string[]): SpringSettings
   return new Map(
     files.flatMap((file) =>
       documentsOf(file, textOf(facts, file) ?? '')
-        .filter((all) => all.every(([key, value]) => !key.endsWith('.on-profile') || profiles.includes(value)))
+        .filter((properties) =>
+          properties.every(([key, value]) => !key.endsWith('.on-profile') || profiles.includes(value)),
+        )
         .flat()
         .map(([key, value]) => [
           key.toLowerCase().replaceAll('-', ''),
@@ -57,7 +59,7 @@ function settingsWith(facts: Facts, profiles: readonly string[]): SpringSettings
 
 function documentsOf(file: string, text: string): readonly (readonly Property[])[] {
   // Malformed YAML is skipped here, because `deploymentFiles` reports it.
-  if (!file.endsWith('.properties')) return yamlOrNone(text).map((one) => flattened('', one));
+  if (!file.endsWith('.properties')) return yamlOrNone(text).map((document) => flattened('', document));
   return text
     .split(/^[#!]---\s*$/m)
     .map((part) =>
@@ -78,18 +80,20 @@ export function springState(facts: Facts, settings: SpringSettings): SettingsSta
   const state = emptyState();
   const { value = '', file = '' } = settings.get('spring.datasource.url') ?? {};
   const because = `${file} names it`;
-  const lead = (url: string) => state.variables.push({ name: 'SPRING_DATASOURCE_URL', value: url, why: because });
+  const overrideUrl = (url: string) =>
+    state.variables.push({ name: 'SPRING_DATASOURCE_URL', value: url, why: because });
   const [, sqlite, query = ''] = /^jdbc:sqlite:(?:file:)?([^:?]+)(\?.*)?$/.exec(value) ?? [];
   const [, h2, options = ''] = /^jdbc:h2:(?:file:)?([^:;]+)(;.*)?$/.exec(value) ?? [];
   const mount = posix.normalize(sqlite ?? '');
-  if (declaredOf(facts).volumes.some((one) => !mount.startsWith('/') && mount.startsWith(`${one.value}/`))) {
+  // A relative SQLite file inside a declared volume keeps its path, so the URL needs no override.
+  if (declaredOf(facts).volumes.some((volume) => !mount.startsWith('/') && mount.startsWith(`${volume.value}/`))) {
     withStore(state, { kind: 'sqlite', path: posix.basename(mount), mount }, because);
   } else if (sqlite !== undefined) {
     const { id } = withStore(state, { kind: 'sqlite', path: posix.basename(sqlite) }, because);
-    lead(`jdbc:sqlite:{state-path:${id}}${query}`);
+    overrideUrl(`jdbc:sqlite:{state-path:${id}}${query}`);
   } else if (h2 !== undefined) {
     const { id } = withStore(state, { kind: 'files', path: 'data' }, because);
-    lead(`jdbc:h2:file:{state-path:${id}}/${posix.basename(h2)}${options}`);
+    overrideUrl(`jdbc:h2:file:{state-path:${id}}/${posix.basename(h2)}${options}`);
     state.doubts.push({
       what: 'Idunn copies an H2 database as plain files, so a backup that is taken while it writes may be damaged',
       remedy: 'Rely on the backups of deployments, or take one after idunn down.',
@@ -109,10 +113,10 @@ const UPLOAD_PATH = /^(?:[a-z]:|\.|\/(?:opt|var|srv|home|data|usr|mnt))[/\\].*(?
 /** Proposes a store for the upload directory that a property names, unless the deployment declares volumes. */
 export function springUploads(facts: Facts, settings: SpringSettings): SettingsState {
   const state = emptyState();
-  const found = [...settings].find(([key, { value }]) => UPLOAD_KEY.test(key) || UPLOAD_PATH.test(value));
-  if (found === undefined || declaredOf(facts).volumes.length > 0)
+  const property = [...settings].find(([key, { value }]) => UPLOAD_KEY.test(key) || UPLOAD_PATH.test(value));
+  if (property === undefined || declaredOf(facts).volumes.length > 0)
     return { ...state, doubts: [...uploadDoubts(facts)] };
-  const [key, { value, file, name }] = found;
+  const [key, { value, file, name }] = property;
   const why = `${file} has ${key} = ${value}`;
   const { id } = withStore(state, { kind: 'files', path: 'uploads', guess: why }, why);
   state.variables.push({ name, value: `{state-path:${id}}${value.endsWith('/') ? '/' : ''}`, why });
@@ -139,8 +143,8 @@ export function springSecrets(settings: SpringSettings): readonly AskedVariable[
 export function springDatabase(facts: Facts, settings: SpringSettings, { postgres }: Wishes): FoundDatabase | null {
   const url = settings.get('spring.datasource.url')?.value ?? '';
   // If the URL is a placeholder, the deployment chooses the server. The JDBC driver then shows that it is PostgreSQL.
-  const isOpen = /^(?:jdbc:postgresql:\/\/)?\$\{/.test(url) && findDependency(facts, /^postgresql$/) !== null;
-  const isLocal = isOpen || /^jdbc:postgresql:\/\/(?:127\.0\.0\.1|[^./:]+)[:/]/.test(url);
+  const isPlaceholder = /^(?:jdbc:postgresql:\/\/)?\$\{/.test(url) && findDependency(facts, /^postgresql$/) !== null;
+  const isLocal = isPlaceholder || /^jdbc:postgresql:\/\/(?:127\.0\.0\.1|[^./:]+)[:/]/.test(url);
   if (!(postgres ?? isLocal)) return null;
   const why = 'it overrides that property of spring.datasource';
   const place = `${loginSlot('host')}:${loginSlot('port')}/${loginSlot('database')}`;

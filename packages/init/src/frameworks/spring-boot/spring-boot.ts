@@ -54,7 +54,10 @@ export const springBoot: Framework = {
       guesses: [...state.guesses, ...uploads.guesses],
       doubts: [...state.doubts, ...uploads.doubts],
       postgres,
-      asked: [...asked, ...springSecrets(settings).filter(({ name }) => asked.every((one) => one.name !== name))],
+      asked: [
+        ...asked,
+        ...springSecrets(settings).filter(({ name }) => asked.every((variable) => variable.name !== name)),
+      ],
       variables: [...variables, ...state.variables, ...uploads.variables],
       ...(health === null ? {} : { health }),
       knowsState: state.stores.length + state.doubts.length + uploads.doubts.length > 0,
@@ -63,8 +66,8 @@ export const springBoot: Framework = {
 };
 
 function healthOf(facts: Facts, settings: SpringSettings): { readonly path: string; readonly because: string } | null {
-  const said = (key: string): string | undefined => settings.get(key)?.value.replace(/\/$/, '');
-  const context = said('server.servlet.contextpath') ?? said('spring.webflux.basepath') ?? '';
-  const path = `${context}${said('management.endpoints.web.basepath') ?? '/actuator'}/health`;
+  const pathSetting = (key: string): string | undefined => settings.get(key)?.value.replace(/\/$/, '');
+  const context = pathSetting('server.servlet.contextpath') ?? pathSetting('spring.webflux.basepath') ?? '';
+  const path = `${context}${pathSetting('management.endpoints.web.basepath') ?? '/actuator'}/health`;
   return findDependency(facts, /^spring-boot-starter-actuator$/) && { path, because: 'it has Actuator' };
 }

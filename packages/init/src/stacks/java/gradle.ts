@@ -16,18 +16,18 @@ type GradleProduct = Product & { readonly task: string; readonly project: string
 
 /** Finds the project's task that builds something runnable, and that task's output. */
 function productOfProject(project: string, name: string, script: string): GradleProduct | null {
-  const by = (task: string): string => `the task ${task} of Gradle makes a program that runs`;
+  const reasonFor = (task: string): string => `the task ${task} of Gradle makes a program that runs`;
   const inProject = (task: string) => ({ project, task: `${project.replaceAll('/', ':')}${task}` });
   const libraries = `${project}build/libs`;
   if (/["']org\.springframework\.boot["']|plugins\.spring\.?boot/i.test(script))
-    return { ...oneJar(libraries, '*.jar', by('bootJar')), ...inProject('bootJar') };
+    return { ...oneJar(libraries, '*.jar', reasonFor('bootJar')), ...inProject('bootJar') };
   if (/\.shadow["']/.test(script))
-    return { ...oneJar(libraries, '*-all.jar', by('shadowJar')), ...inProject('shadowJar') };
+    return { ...oneJar(libraries, '*-all.jar', reasonFor('shadowJar')), ...inProject('shadowJar') };
   const module = /\bmainClass(?:Name)?\s*(?:=|\.set\()\s*["']([\w.]+)["']/.exec(script)?.[1];
   if (module === undefined || name === '') return null;
   const service = { path: `bin/${name}`, interpreterArgs: ['-cp', 'lib/*'], module };
   const directory = `${project}build/install/${name}`;
-  return { directory, service, steps: [], because: by('installDist'), ...inProject('installDist') };
+  return { directory, service, steps: [], because: reasonFor('installDist'), ...inProject('installDist') };
 }
 
 /** The product of the root project, else that of the only subproject that has one. */

@@ -13,13 +13,17 @@ const pomOf = (facts: Facts, module = ''): string =>
  * single module can be chosen.
  */
 export function mavenModule(facts: Facts): string | null {
-  const below = (parent: string): string[] =>
+  const modulesBelow = (parent: string): string[] =>
     [...pomOf(facts, parent).matchAll(/<module>\s*(\w[\w/-]*)/g)].flatMap(([, name]) => [
       `${parent}${name}/`,
-      ...below(`${parent}${name}/`),
+      ...modulesBelow(`${parent}${name}/`),
     ]);
-  const runs = ['', ...below('')].filter((one) => !CHORES.test(one) && productOf(facts, one) !== null);
-  const servers = runs.length > 1 ? runs.filter((one) => /(?:server|web|app|api|boot)\w*\/$/.test(one)) : runs;
+  const runnable = ['', ...modulesBelow('')].filter(
+    (module) => !CHORES.test(module) && productOf(facts, module) !== null,
+  );
+  // Among several runnable modules, only those that are named like a server count.
+  const servers =
+    runnable.length > 1 ? runnable.filter((module) => /(?:server|web|app|api|boot)\w*\/$/.test(module)) : runnable;
   return servers.length === 1 ? (servers[0] ?? null) : null;
 }
 
@@ -38,9 +42,9 @@ function productOf(facts: Facts, module = mavenModule(facts)): Product | null {
 function stepsOf(facts: Facts, tests: boolean): StackBuild {
   if (!isTracked(facts, 'pom.xml')) return NO_STEPS;
   const module = mavenModule(facts);
-  const only = module ? ['--projects', module.slice(0, -1), '--also-make'] : [];
+  const moduleFlags = module ? ['--projects', module.slice(0, -1), '--also-make'] : [];
   return {
-    steps: [buildStep('build', ['mvn', ...FLAGS, ...only, ...(tests ? [] : ['-DskipTests']), 'package'])],
+    steps: [buildStep('build', ['mvn', ...FLAGS, ...moduleFlags, ...(tests ? [] : ['-DskipTests']), 'package'])],
     registries: ['repo.maven.apache.org'],
     guesses: [declaredFact('mvn package builds it', 'pom.xml is there')],
     doubts: [],

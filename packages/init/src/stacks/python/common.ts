@@ -17,7 +17,10 @@ const PACKAGES: Readonly<Record<string, string>> = { 'waitress-serve': 'waitress
 /** Programs of packages that are no Python scripts. */
 const BINARIES = /^uwsgi$/;
 
-/** An app in a subfolder may get its packages from the files at the top. They are installed there. */
+/**
+ * The directory in which the packages are installed. For an app in a subfolder that uses the package files at the
+ * repository's top, that is the top.
+ */
 const installedIn = (facts: Facts): string =>
   facts.tracked.some((path) => /^(?:requirements|pyproject|Pipfile|uv\.lock)/.test(path) && liesAtTop(facts, path))
     ? posix.relative(`/${facts.outer?.folder}`, '/')
@@ -26,18 +29,18 @@ const installedIn = (facts: Facts): string =>
 /** What pip, uv and Poetry have in common. `install` makes the steps that fill `place`. */
 export function pythonStack(
   place: Place,
-  own: Pick<Stack, 'programs' | 'isUsed'> & { readonly install: (facts: Facts, tests: boolean) => StackBuild },
+  installer: Pick<Stack, 'programs' | 'isUsed'> & { readonly install: (facts: Facts, tests: boolean) => StackBuild },
 ): Stack {
   return {
     language: 'python',
     manifests: ['requirements.txt', 'pyproject.toml', 'Pipfile'],
     reads: /(?:^|\/)(?:requirements[\w/-]*\.txt|alembic\.ini|Pipfile\.lock)$/,
-    programs: own.programs,
-    isUsed: own.isUsed,
+    programs: installer.programs,
+    isUsed: installer.isUsed,
     nameOf: (facts) => pyprojectOf(facts).project?.name ?? pyprojectOf(facts).tool?.poetry?.name ?? '',
     starts: pythonStarts,
     resolve: (facts, argv, follow) => resolve(facts, place, argv, follow),
-    build: (facts, needs) => build(facts, place, own.install(facts, needs.tests), needs),
+    build: (facts, needs) => build(facts, place, installer.install(facts, needs.tests), needs),
   };
 }
 
@@ -47,19 +50,21 @@ function resolve(facts: Facts, place: Place, argv: readonly string[], follow: Fo
     const command = rest.slice(rest.findIndex((word, at) => at > 0 && !word.startsWith('-')));
     return follow({ argv: command[0]?.endsWith('.py') ? ['python3', ...command] : command, variables: [] });
   }
-  const inside = /^(?:\.\/)?\.?venv\/bin\/(.+)$/.exec(program)?.[1];
-  if (inside !== undefined) return follow({ argv: [inside, ...rest], variables: [] });
+  const venvProgram = /^(?:\.\/)?\.?venv\/bin\/(.+)$/.exec(program)?.[1];
+  if (venvProgram !== undefined) return follow({ argv: [venvProgram, ...rest], variables: [] });
+
   const isModule = /^python[\d.]*$/.test(program) && rest[0] === '-m';
   const [name = '', ...args] = isModule ? rest.slice(1) : argv;
   const [top = ''] = name.split('.');
   const known = [...installed(facts), ...(isModule ? [] : projectScripts(facts))];
   if (isTracked(facts, name) || !known.includes(PACKAGES[name] ?? top.toLowerCase())) return null;
-  const at = posix.join(installedIn(facts), place);
+
+  const packageDirectory = posix.join(installedIn(facts), place);
   // A module's path in a virtual environment depends on Python's version, so pyvenv.cfg stands in for its file.
   const file = place === '.venv' ? 'pyvenv.cfg' : `${name.replaceAll('.', '/')}/__main__.py`;
   const service = isModule
-    ? { path: `${at}/${file}`, interpreterArgs: ['-m'], module: name }
-    : { path: `${at}/bin/${name}` };
+    ? { path: `${packageDirectory}/${file}`, interpreterArgs: ['-m'], module: name }
+    : { path: `${packageDirectory}/bin/${name}` };
   const several = preforks(name, args);
   return {
     ...ALONE,
@@ -113,10 +118,12 @@ if not sys.argv[0].startswith('/usr/bin/'):
 ''')`;
 
 const callsPython = (facts: Facts): boolean =>
-  facts.texts.some((one) => (one.path === 'Procfile' || isShell(one)) && /(?<![\w/.-])python\s/.test(one.text));
+  facts.texts.some(
+    (source) => (source.path === 'Procfile' || isShell(source)) && /(?<![\w/.-])python\s/.test(source.text),
+  );
 
-function build(facts: Facts, kind: Place, own: StackBuild, { commands }: BuildNeeds): StackBuild {
-  const installs = own.steps.some(({ id }) => id === 'install');
+function build(facts: Facts, kind: Place, installBuild: StackBuild, { commands }: BuildNeeds): StackBuild {
+  const installs = installBuild.steps.some(({ id }) => id === 'install');
   const isVenv = kind === '.venv';
   const cwd = installedIn(facts);
   const place = posix.join(cwd, kind);
@@ -132,28 +139,29 @@ function build(facts: Facts, kind: Place, own: StackBuild, { commands }: BuildNe
   // A user base has the same layout as a virtual environment, and works with the interpreter that the binding allows.
   if (isVenv)
     variables.push({ name: 'PYTHONUSERBASE', value: `{artifact:app}/${place}`, why: 'the virtual environment' });
+
   const hasShell = commands.some(({ service, builds = [] }) => isShellName(service.interpreter) || builds.length > 0);
   const forShell = isVenv ? [RELOCATE] : callsPython(facts) ? [PYTHON] : [];
   const isolate = installs ? [buildStep('isolate', ['python3', '-c', isolation(isVenv)])] : [];
-  const steps = [...own.steps, ...isolate, ...(hasShell ? forShell : [])];
+  const steps = [...installBuild.steps, ...isolate, ...(hasShell ? forShell : [])];
   return {
     steps: steps.map((step) => (cwd === '.' ? step : stepIn(cwd, step))),
-    guesses: own.guesses,
-    doubts: [...own.doubts, ...saidOfAdded(facts)],
+    guesses: installBuild.guesses,
+    doubts: [...installBuild.doubts, ...addedPackageDoubts(facts)],
     variables,
     buildVariables: {
       // Makes Python validate compiled files by hash. It would otherwise use modification times, which sealing changes.
       ...(installs ? { SOURCE_DATE_EPOCH: '315532800' } : {}),
       ...(paths.length > 0 ? { PYTHONPATH: paths.join(':') } : {}),
       ...(isVenv ? { PYTHONUSERBASE: place } : {}),
-      ...own.buildVariables,
+      ...installBuild.buildVariables,
     },
     programDirectories: [`${place}/bin`],
     registries: installs ? ['pypi.org', 'files.pythonhosted.org'] : [],
   };
 }
 
-function saidOfAdded(facts: Facts): StackBuild['doubts'] {
+function addedPackageDoubts(facts: Facts): StackBuild['doubts'] {
   const names = addedPackages(facts).map(({ requirement }) => requirement);
   if (names.length === 0) return [];
   return [

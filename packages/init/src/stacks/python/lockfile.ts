@@ -8,7 +8,7 @@ import { pyprojectOf, requirementFiles } from './requirements.ts';
 
 type Tool = 'uv' | 'poetry';
 
-/** The project belongs to the uv workspace at the top. */
+/** Whether the project belongs to a uv workspace at the repository's top. */
 export const isUvMember = (facts: Facts): boolean => liesAtTop(facts, 'uv.lock') && !liesAtTop(facts, 'pyproject.toml');
 
 export const isManagedBy = (facts: Facts, tool: Tool): boolean =>

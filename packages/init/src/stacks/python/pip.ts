@@ -26,20 +26,20 @@ function install(facts: Facts, tests: boolean): StackBuild {
   const [file] = requirementFiles(facts);
   if (installed(facts).length === 0 && !/^\s*[^#\s]/m.test(file?.text ?? '')) return withoutPackages(facts, tests);
   const isPackage = pyprojectOf(facts)['build-system'] !== undefined;
-  const own =
+  const projectArgs =
     file === undefined
       ? isPackage
-        ? ['.', ...productionSets(facts).flatMap((one) => one.requirements)]
+        ? ['.', ...productionSets(facts).flatMap((set) => set.requirements)]
         : projectRequirements(facts)
       : ['-r', file.path];
   const added = addedPackages(facts).map(({ requirement }) => requirement);
-  // If one requirement has a hash, pip rejects every requirement that has none.
-  const isApart = added.length > 0 && file?.text.includes('--hash') === true;
+  // If one requirement has a hash, pip rejects all that have none. The added packages then need a step of their own.
+  const needsSecondStep = added.length > 0 && file?.text.includes('--hash') === true;
   const { cache, guess } = cacheOf(facts);
   return {
     steps: [
-      buildStep('install', [...PIP, ...own, ...(isApart ? [] : added)], cache ? { cache } : {}),
-      ...(isApart ? [buildStep('add', [...PIP, '--upgrade', ...added])] : []),
+      buildStep('install', [...PIP, ...projectArgs, ...(needsSecondStep ? [] : added)], cache ? { cache } : {}),
+      ...(needsSecondStep ? [buildStep('add', [...PIP, '--upgrade', ...added])] : []),
     ],
     guesses: [
       declaredFact(
@@ -48,7 +48,7 @@ function install(facts: Facts, tests: boolean): StackBuild {
       ),
       guess,
     ],
-    doubts: file === undefined && own.length > 0 && !isTracked(facts, 'Pipfile.lock') ? [UNPINNED] : [],
+    doubts: file === undefined && projectArgs.length > 0 && !isTracked(facts, 'Pipfile.lock') ? [UNPINNED] : [],
   };
 }
 

@@ -73,12 +73,12 @@ const prefersLockfile = (facts: Facts): boolean =>
 /** The requirements that pyproject.toml names, in the standard table or in Poetry's. */
 export function projectRequirements(facts: Facts): readonly string[] {
   const { project, tool } = pyprojectOf(facts);
-  const ofPoetry = Object.entries(tool?.poetry?.dependencies ?? {})
+  const poetryRequirements = Object.entries(tool?.poetry?.dependencies ?? {})
     .filter(([name]) => name !== 'python')
     .map(([name, value]) => `${name}[${WithExtras.safeParse(value).data?.extras.join() ?? ''}]`);
-  const more = productionSets(facts).flatMap(({ requirements }) => requirements);
-  const own = [...(project?.dependencies ?? []), ...ofPoetry, ...more];
-  return own.length > 0 ? own : pipenvRequirements(facts);
+  const optional = productionSets(facts).flatMap(({ requirements }) => requirements);
+  const declared = [...(project?.dependencies ?? []), ...poetryRequirements, ...optional];
+  return declared.length > 0 ? declared : pipenvRequirements(facts);
 }
 
 /** The pinned packages of Pipfile.lock, or else the names in the Pipfile. pip installs them. */
@@ -90,28 +90,29 @@ function pipenvRequirements(facts: Facts): readonly string[] {
   return locked.map(([name, { version = '', markers }]) => `${name}${version}${markers ? `; ${markers}` : ''}`);
 }
 
+/** The uv, Poetry and pip install commands of the app's Dockerfile, joined into one text. */
 export const imageInstalls = (facts: Facts): string =>
   usedDockerfile(facts)?.text.replaceAll('\\\n', ' ').match(INSTALLS)?.join(' ') ?? '';
 
 /** The extras and groups that the Dockerfile installs, or whose names say that a server needs them. */
 export function productionSets(facts: Facts) {
   const { project, tool, 'dependency-groups': groups } = pyprojectOf(facts);
-  const ofPoetry = Object.entries(tool?.poetry?.group ?? {}).map(
+  const poetryGroups = Object.entries(tool?.poetry?.group ?? {}).map(
     ([name, { dependencies = {} }]) => [name, Object.keys(dependencies)] as const,
   );
   const installs = imageInstalls(facts);
-  const named = [...installs.matchAll(NAMES_SETS)].flatMap(([, list = '']) => list.split(/\s*,\s*/));
+  const installedSets = [...installs.matchAll(NAMES_SETS)].flatMap(([, list = '']) => list.split(/\s*,\s*/));
   const isNeeded = (kind: string, name: string, list: readonly unknown[]): boolean =>
     /^(?:prod|production|deploy|deployment|server)$/.test(name) ||
-    ((named.includes(name) || installs.includes(`--all-${kind}s`)) &&
+    ((installedSets.includes(name) || installs.includes(`--all-${kind}s`)) &&
       !NEEDS_HEADERS.test(list.join(' ')) &&
-      ![FOR_DEVELOPMENT, FOR_OTHERS].some((one) => one.test(name)));
-  const sets = (kind: 'extra' | 'group', all: readonly (readonly [string, readonly unknown[]])[]) =>
-    all
+      ![FOR_DEVELOPMENT, FOR_OTHERS].some((pattern) => pattern.test(name)));
+  const sets = (kind: 'extra' | 'group', candidates: readonly (readonly [string, readonly unknown[]])[]) =>
+    candidates
       .filter(([name, list]) => isNeeded(kind, name, list))
-      .map(([name, list]) => ({ kind, name, requirements: list.filter((one) => typeof one === 'string') }));
+      .map(([name, list]) => ({ kind, name, requirements: list.filter((entry) => typeof entry === 'string') }));
   const extras = Object.entries(project?.['optional-dependencies'] ?? {});
-  return [...sets('extra', extras), ...sets('group', [...Object.entries(groups ?? {}), ...ofPoetry])];
+  return [...sets('extra', extras), ...sets('group', [...Object.entries(groups ?? {}), ...poetryGroups])];
 }
 
 /** The programs that installing the project itself provides. */

@@ -12,9 +12,9 @@ export const uv = pythonStack('.venv', {
     // because --locked would refuse a lockfile that lacks only the project's own new version.
     const locked = isTracked(facts, 'uv.lock') ? ['--frozen'] : [];
     const member = isUvMember(facts) ? ['--package', pyprojectOf(facts).project?.name ?? ''] : [];
-    const more = productionSets(facts).flatMap(({ kind, name }) => [`--${kind}`, name]);
-    const sync = ['uv', 'sync', ...locked, ...member, '--no-dev', ...more, '--no-editable'] as const;
-    const own = venvSteps(
+    const setFlags = productionSets(facts).flatMap(({ kind, name }) => [`--${kind}`, name]);
+    const sync = ['uv', 'sync', ...locked, ...member, '--no-dev', ...setFlags, '--no-editable'] as const;
+    const venvBuild = venvSteps(
       facts,
       'uv',
       [...sync, '--no-install-project'],
@@ -22,8 +22,8 @@ export const uv = pythonStack('.venv', {
     );
     const isPackage = pyprojectOf(facts)['build-system'] !== undefined;
     return {
-      ...own,
-      steps: [...own.steps, ...(isPackage ? [buildStep('install-project', [...sync, '--inexact'])] : [])],
+      ...venvBuild,
+      steps: [...venvBuild.steps, ...(isPackage ? [buildStep('install-project', [...sync, '--inexact'])] : [])],
       // The packages must fit the interpreter that runs them, so uv may not take one of its own.
       buildVariables: { UV_PYTHON: 'python3', UV_PYTHON_PREFERENCE: 'only-system', UV_COMPILE_BYTECODE: '1' },
     };

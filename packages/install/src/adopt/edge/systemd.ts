@@ -40,8 +40,8 @@ export async function show(unit: UnitName): Promise<Properties> {
 const DROP_IN = 'zz-idunn-adopted.conf';
 
 export function dropInOf(environment: InstallEnvironment, { name, user }: UnitName): string {
-  const own = environment.variable('XDG_CONFIG_HOME') ?? join(environment.home, '.config');
-  return join(user ? join(own, 'systemd/user') : '/etc/systemd/system', `${name}.d`, DROP_IN);
+  const configHome = environment.variable('XDG_CONFIG_HOME') ?? join(environment.home, '.config');
+  return join(user ? join(configHome, 'systemd/user') : '/etc/systemd/system', `${name}.d`, DROP_IN);
 }
 
 export const isBarred = (properties: Properties): boolean =>
@@ -70,6 +70,7 @@ export async function bar(file: string, unit: UnitName, target: string): Promise
   if (!isBarred(await show(unit))) throw new Error(`systemd does not read ${file}`);
 }
 
+/** Undoes `bar`, so that the unit can start again. */
 export async function lift(file: string, unit: UnitName): Promise<void> {
   for (const path of [file, `${file}.next`]) await rm(path, { force: true });
   // The directory stays if it holds the unit's own drop-ins.

@@ -26,37 +26,37 @@ export async function connect(data: ThreadData, thread: URL = storeThread()): Pr
   const ended = new Promise<void>((resolve) => worker.once('exit', () => resolve()));
   const waiting: Waiting[] = [];
   const sent = new Map<number, Waiting>();
-  let carryingOut = false;
-  let gone: string | null = null;
+  let isThreadBusy = false;
+  let whyGone: string | null = null;
   let nextId = 1;
 
   const send = (): void => {
-    if (carryingOut || waiting.length === 0 || gone !== null) return;
+    if (isThreadBusy || waiting.length === 0 || whyGone !== null) return;
     const turn = waiting.splice(0);
-    for (const one of turn) sent.set(one.request.id, one);
-    carryingOut = true;
-    worker.postMessage(turn.map((one) => one.request));
+    for (const pending of turn) sent.set(pending.request.id, pending);
+    isThreadBusy = true;
+    worker.postMessage(turn.map((pending) => pending.request));
   };
 
   const settle = (answer: ThreadAnswer): void => {
-    const one = sent.get(answer.id);
+    const pending = sent.get(answer.id);
     sent.delete(answer.id);
-    if (answer.ok) one?.resolve(answer.value);
-    else one?.reject(new StoreFault(answer.fault.code, answer.fault.message));
+    if (answer.ok) pending?.resolve(answer.value);
+    else pending?.reject(new StoreFault(answer.fault.code, answer.fault.message));
   };
 
   /**
    * Settles all requests when the thread is gone. A commit that was already sent may have taken effect, so its result
    * is `unknown`. All other requests fail.
    */
-  const lose = (because: string): void => {
-    gone = because;
+  const onThreadGone = (because: string): void => {
+    whyGone = because;
     const unknown: CommitResult = { kind: 'unknown', because };
-    for (const one of sent.values()) {
-      if (one.request.name === 'commit') one.resolve(unknown);
-      else one.reject(new StoreFault('store-unreadable', because));
+    for (const pending of sent.values()) {
+      if (pending.request.name === 'commit') pending.resolve(unknown);
+      else pending.reject(new StoreFault('store-unreadable', because));
     }
-    for (const one of waiting) one.reject(new StoreFault('store-write-failed', because));
+    for (const pending of waiting) pending.reject(new StoreFault('store-write-failed', because));
     sent.clear();
     waiting.length = 0;
   };
@@ -71,7 +71,7 @@ export async function connect(data: ThreadData, thread: URL = storeThread()): Pr
           reject(new StoreFault(message.fault.code, message.fault.message));
           break;
         case 'turn':
-          carryingOut = false;
+          isThreadBusy = false;
           message.answers.forEach(settle);
           send();
           break;
@@ -82,11 +82,11 @@ export async function connect(data: ThreadData, thread: URL = storeThread()): Pr
     });
     worker.on('error', (cause) => {
       const because = `The record store's thread failed: ${messageOf(cause)}.`;
-      lose(because);
+      onThreadGone(because);
       reject(new StoreFault('store-unreadable', because, { cause }));
     });
     worker.on('exit', () => {
-      if (gone === null) lose('The record store is closed.');
+      if (whyGone === null) onThreadGone('The record store is closed.');
       reject(new StoreFault('store-unreadable', 'The record store was closed while it was opened.'));
     });
   });
@@ -94,7 +94,7 @@ export async function connect(data: ThreadData, thread: URL = storeThread()): Pr
   return {
     ask: (name, details) =>
       new Promise((resolve, reject) => {
-        if (gone !== null) return reject(new StoreFault('store-write-failed', gone));
+        if (whyGone !== null) return reject(new StoreFault('store-write-failed', whyGone));
         if (waiting.length >= MAX_WAITING) {
           return reject(new StoreFault('store-write-failed', `${MAX_WAITING} operations wait for the record store.`));
         }

@@ -4,7 +4,7 @@ import { StoreFault } from '../port.ts';
 const SQLITE_BUSY = 5;
 const SQLITE_FULL = 13;
 /** PERM, READONLY, IOERR, FULL, CANTOPEN: these point to the disk or its mount, not to damaged records. */
-const OF_THE_DISK: ReadonlySet<number | null> = new Set([3, 8, 10, SQLITE_FULL, 14]);
+const DISK_ERRORS: ReadonlySet<number | null> = new Set([3, 8, 10, SQLITE_FULL, 14]);
 
 /** SQLite's primary result code of an error, or `null` when it is another kind of error. */
 export function resultCodeOf(error: unknown): number | null {
@@ -29,7 +29,7 @@ export function writeFault(cause: unknown): StoreFault {
  * be restored (I10).
  */
 export const openFault = (cause: unknown): StoreFault =>
-  OF_THE_DISK.has(resultCodeOf(cause)) ? writeFault(cause) : readFault(cause);
+  DISK_ERRORS.has(resultCodeOf(cause)) ? writeFault(cause) : readFault(cause);
 
 /** Converts a read error to a `StoreFault`. */
 export function readFault(cause: unknown): StoreFault {

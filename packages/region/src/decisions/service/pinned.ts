@@ -6,13 +6,14 @@ import { FORMAT_2 } from '../../model/member.ts';
 import { type ActionKind, IDLE, type ServiceDecision, troubled, writeClaim } from './action.ts';
 import { known, type ServiceEvidence } from './evidence.ts';
 
-const UNPINNING: readonly ActionKind[] = ['store-package', 'write-mark', 'send', 'flush', 'write-claim'];
+const UNPIN_ACTIONS: readonly ActionKind[] = ['store-package', 'write-mark', 'send', 'flush', 'write-claim'];
 
 /** While its claim is pinned, the home neither starts a release nor gives the service away (R10). */
 export function decidePinned(e: ServiceEvidence, claim: Claim, wanted: Claim['wanted']): ServiceDecision {
   if (e.claim.kind !== 'seen') return IDLE;
   if (claim.wanted !== wanted) return writeClaim(e, claim, { wanted });
-  if (mayUnpin(e, claim)) return UNPINNING.some((kind) => e.resting.includes(kind)) ? IDLE : { kind: 'unpin' };
+  // Unpinning takes several actions, so it waits while any of them is in backoff.
+  if (mayUnpin(e, claim)) return UNPIN_ACTIONS.some((kind) => e.resting.includes(kind)) ? IDLE : { kind: 'unpin' };
   if (known(e.local)?.busy !== false) return IDLE;
   const failover = claim.pinned === null ? 'has no copy to fail over to' : 'would fail over to the data from before it';
   return troubled('copy-pinned', `A migration of ${claim.service} is unfinished. It cannot move, and ${failover}.`);
@@ -54,6 +55,6 @@ export function isAccountedFor(e: ServiceEvidence, { pinned = null }: Claim): bo
 export function withSchemas(e: ServiceEvidence, claim: Claim, release: Claim['release']): Claim {
   const schemas = (e.floor ?? 1) < FORMAT_2 ? undefined : known(e.local)?.schemas;
   if (schemas !== undefined) return { ...claim, schemas };
-  const { schemas: _, ...bare } = claim;
-  return release === claim.release ? claim : bare;
+  const { schemas: _, ...withoutSchemas } = claim;
+  return release === claim.release ? claim : withoutSchemas;
 }

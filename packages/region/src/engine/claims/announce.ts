@@ -26,8 +26,9 @@ export async function announce(
 ): Promise<Announced> {
   const restricted = await context.ports.whyNot('deploy', service);
   if (restricted !== null) return refused(restricted);
-  const able = migrates ? mayPin(context, service) : ok(null);
-  if (!able.ok) return able;
+  const pinAllowed = migrates ? mayPin(context, service) : ok(null);
+  if (!pinAllowed.ok) return pinAllowed;
+
   const stored = await context.ports.packages.store(service, sealed);
   if (!stored.ok) return stored;
   if (standingOf(state.evidence()).kind !== 'here') {
@@ -40,8 +41,10 @@ export async function announce(
     return refused(refusal('claim-not-held', `${service} is ${where}.`));
   }
   const { stamp } = standing;
+
   const withdrawn = await withdrawSilentFailover(context, state, service, stored.value);
   if (!withdrawn.ok) return withdrawn;
+
   if (migrates) {
     // Leave the mark unchanged, because the data does not fit the new release yet. Flush now, so that fewer uploads
     // delay requests later.
@@ -66,8 +69,8 @@ async function withdrawSilentFailover(
   service: string,
   next: StoredPackage,
 ): Promise<Outcome<unknown>> {
-  const { claim: read, tenure } = state.evidence();
-  const mayBeTaken = (known(read) ?? tenure?.claim)?.needs.failsOverOnSilence === true;
+  const { claim: claimEvidence, tenure } = state.evidence();
+  const mayBeTaken = (known(claimEvidence) ?? tenure?.claim)?.needs.failsOverOnSilence === true;
   if (!mayBeTaken || next.needs.failsOverOnSilence === true) return ok(null);
   const held = await heldClaim(state, service);
   if (!held.ok) return held;
@@ -91,10 +94,11 @@ async function claimFirst(
   // A member that has left must not claim. Its name is free, and the next machine with that name would treat the claim
   // as its own from an earlier boot.
   if (peerOf(state.evidence(), me.member)?.member.wanted === 'left') return refused(hasLeft(me.member));
-  const before = known(state.view.claim);
+
+  const previousClaim = known(state.view.claim);
   const { version } = state.view;
-  if (before === null || isRemoved(before)) {
-    const stamp = Math.max((before?.stamp ?? 0) + 1, leastStamp);
+  if (previousClaim === null || isRemoved(previousClaim)) {
+    const stamp = Math.max((previousClaim?.stamp ?? 0) + 1, leastStamp);
     // Mark the data with the stamp first, so that it counts even if the machine dies right after the claim (R7).
     const marked = await state.act({ kind: 'write-mark', mark: { stamp, marker: null, release } }, null);
     if (!marked.ok) return marked;
@@ -115,10 +119,11 @@ async function claimFirst(
     const written = await state.act({ kind: 'write-claim', claim }, version);
     if (!written.ok) return written;
   }
-  const { claim: read, tenure } = state.evidence();
-  const claim = known(read);
-  const isFirst = claim?.source === null && isSameRun(claim.home, me) && tenure?.claim.stamp !== claim.stamp;
-  if (!isFirst) return ok(null);
+  const { claim: claimEvidence, tenure } = state.evidence();
+  const claim = known(claimEvidence);
+  // Record a tenure only for a first claim (it has no source) that names this boot and has no tenure yet.
+  const needsFirstTenure = claim?.source === null && isSameRun(claim.home, me) && tenure?.claim.stamp !== claim.stamp;
+  if (!needsFirstTenure) return ok(null);
   return state.act(
     { kind: 'record', tenure: { schema: 'idunn.tenure/v1', run: me.run, phase: 'serving', claim, ran: false } },
     null,

@@ -16,26 +16,31 @@ import type { ServiceState } from './service-state.ts';
 
 /** Implements `HomePort.pin`. It always writes the claim, so that an earlier write that is still on its way fails. */
 export async function pin(context: ClaimsContext, state: ServiceState, service: string): Promise<Outcome<unknown>> {
-  const able = mayPin(context, service);
-  const held = able.ok ? await heldClaim(state, service) : able;
+  const pinAllowed = mayPin(context, service);
+  const held = pinAllowed.ok ? await heldClaim(state, service) : pinAllowed;
   if (!held.ok) return held;
   const { claim, version } = held.value;
   state.unpinning.reset();
+
   const local = known(state.evidence().local);
-  const isEntering = claim.pinned === null || (claim.source === null && !claim.settled);
-  if (local?.isMigrating === true || (isEntering && local?.writer === undefined)) {
-    return write(context, state, { ...claim, pinned: claim.pinned ?? null }, version);
+  const isEnteringRegion = claim.pinned === null || (claim.source === null && !claim.settled);
+  // Take no new copy in the middle of a migration, or for a new service whose data no release has written. An existing
+  // pin stays, and `null` pins the claim without a copy.
+  if (local?.isMigrating === true || (isEnteringRegion && local?.writer === undefined)) {
+    return saveClaim(context, state, { ...claim, pinned: claim.pinned ?? null }, version);
   }
-  const matched = await matchData(state, claim);
-  return matched.ok ? write(context, state, { ...matched.value.claim, pinned: matched.value.copy }, version) : matched;
+  const matched = await uploadDataAndRelease(state, claim);
+  return matched.ok
+    ? saveClaim(context, state, { ...matched.value.claim, pinned: matched.value.copy }, version)
+    : matched;
 }
 
 /** Waits until the bucket has the migration's result. One write then names the new release and removes the pin. */
 export async function unpin(context: ClaimsContext, state: ServiceState, service: string): Promise<void> {
   const held = await heldClaim(state, service);
   if (!held.ok || !mayUnpin(state.evidence(), held.value.claim)) return;
-  const matched = await matchData(state, held.value.claim, 'after-migration');
-  if (matched.ok) await write(context, state, unpinned(matched.value.claim), held.value.version);
+  const matched = await uploadDataAndRelease(state, held.value.claim, 'after-migration');
+  if (matched.ok) await saveClaim(context, state, unpinned(matched.value.claim), held.value.version);
 }
 
 /** Refuses unless the region has format 2 or later, because an older member could not read a pinned claim. */
@@ -64,39 +69,41 @@ export async function heldClaim(
 ): Promise<Outcome<{ readonly claim: Claim; readonly version: string | null }>> {
   state.localChanged();
   await state.look();
-  const e = state.evidence();
-  if (standingOf(e).kind !== 'here') return refused(refusal('claim-not-held', `${service} is not on this machine.`));
-  if (e.local.kind === 'unknown') return refused(refusal('store-fault', `${e.local.because}.`));
-  if (e.claim.kind === 'seen') return ok({ claim: e.claim.value, version: state.view.version });
+  const evidence = state.evidence();
+  if (standingOf(evidence).kind !== 'here')
+    return refused(refusal('claim-not-held', `${service} is not on this machine.`));
+  if (evidence.local.kind === 'unknown') return refused(refusal('store-fault', `${evidence.local.because}.`));
+  if (evidence.claim.kind === 'seen') return ok({ claim: evidence.claim.value, version: state.view.version });
   return refused(refusal('bucket-unreachable', `The claim of ${service} cannot be read.`));
 }
 
 /** Puts the data and the release that wrote it into the bucket. Returns the copy, and a claim for that release. */
-async function matchData(
+async function uploadDataAndRelease(
   state: ServiceState,
   claim: Claim,
   when?: 'after-migration',
 ): Promise<Outcome<{ claim: Claim; copy: Copy }>> {
-  const e = state.evidence();
-  const writer = known(e.local)?.writer;
-  const stored: Outcome<StoredPackage> = writer === undefined ? ok(claim) : await packageOf(state, writer);
+  const evidence = state.evidence();
+  const writer = known(evidence.local)?.writer;
+  const stored: Outcome<StoredPackage> = writer === undefined ? ok(claim) : await ensurePackageStored(state, writer);
   if (!stored.ok) return stored;
   const { release, needs } = stored.value;
   if (writer !== undefined) {
     const marked = await state.act({ kind: 'write-mark', mark: { stamp: claim.stamp, marker: null, release } }, null);
     if (!marked.ok) return marked;
   }
-  const matching = { ...withRelease(withSchemas(e, claim, release), release), needs };
+
+  const matching = { ...withRelease(withSchemas(evidence, claim, release), release), needs };
   const copy = await flush(state, matching, when);
   return copy.ok ? ok({ claim: matching, copy: copy.value }) : copy;
 }
 
-async function packageOf(state: ServiceState, sealed: SealedRef): Promise<Outcome<StoredPackage>> {
+async function ensurePackageStored(state: ServiceState, sealed: SealedRef): Promise<Outcome<StoredPackage>> {
   const { stored } = state.evidence().memory;
   if (stored?.sealed.release === sealed.release && stored.sealed.plan === sealed.plan) return ok(stored);
   const done = await state.act({ kind: 'store-package', sealed }, null);
   return done.ok ? ok(done.value.stored as StoredPackage) : done;
 }
 
-const write = ({ ports }: ClaimsContext, state: ServiceState, claim: Claim, over: string | null) =>
+const saveClaim = ({ ports }: ClaimsContext, state: ServiceState, claim: Claim, over: string | null) =>
   state.act(writeClaim({ freshId: ports.ids.fresh('write') }, claim, {}), over);

@@ -27,14 +27,14 @@ export class ServiceActor {
   readonly #context: ClaimsContext;
   readonly #service: string;
   readonly #edge: EdgeKeeper;
-  #lane: Promise<unknown> = Promise.resolve();
+  #workQueue: Promise<unknown> = Promise.resolve();
   #isQueued = false;
   #fencedStamp: number | null = null;
   #standing = '';
   #timer: { readonly atMs: number; readonly cancel: () => void } | null = null;
   #readAtMs = Number.NEGATIVE_INFINITY;
   #readySinceMs: number | null = null;
-  #leaving: CutTimer | null = null;
+  #cutTimer: CutTimer | null = null;
 
   constructor(context: ClaimsContext, service: string, tenure: Tenure | null) {
     this.#context = context;
@@ -63,8 +63,8 @@ export class ServiceActor {
 
   /** Runs `work` while no action is running. */
   inTurn<T>(work: () => Promise<T>): Promise<T> {
-    const result = this.#lane.then(work);
-    this.#lane = result.catch(() => undefined);
+    const result = this.#workQueue.then(work);
+    this.#workQueue = result.catch(() => undefined);
     return result;
   }
 
@@ -78,42 +78,44 @@ export class ServiceActor {
     for (let count = 0; count < ACTIONS_IN_A_ROW; count += 1) {
       await this.state.look();
       if (this.#context.isStopped()) return;
-      const e = { ...this.state.evidence(), freshId: ports.ids.fresh('write') };
+      const evidence = { ...this.state.evidence(), freshId: ports.ids.fresh('write') };
       const { version } = this.state.view;
-      const decision = decideService(e);
-      this.#publish(e);
+      const decision = decideService(evidence);
+      this.#publish(evidence);
       this.trouble = decision.kind === 'idle' ? decision.trouble : undefined;
       if (decision.kind === 'idle') return;
       // The router must know of the move before it loses or gains a member.
       if (decision.kind === 'leave' || decision.kind === 'arrive') await this.#edge.keep(undefined);
-      if (decision.kind === 'leave' && e.tenure?.phase === 'leaving') {
+      if (decision.kind === 'leave' && evidence.tenure?.phase === 'leaving') {
         await ports.packages.handOver?.(this.#service);
-        this.#leaving = new CutTimer(e.tenure.claim.stamp, ports.clock.monotonicMs());
+        this.#cutTimer = new CutTimer(evidence.tenure.claim.stamp, ports.clock.monotonicMs());
       }
       if (decision.kind === 'unpin') await unpin(this.#context, this.state, this.#service);
       else await this.state.act(decision, version);
     }
   }
 
-  #publish(e: ServiceEvidence): void {
-    const claim = known(e.claim);
-    const standing = canonicalJson(standingOf(e));
+  #publish(evidence: ServiceEvidence): void {
+    const claim = known(evidence.claim);
+    const standing = canonicalJson(standingOf(evidence));
     if (standing !== this.#standing) {
       this.#standing = standing;
       this.#context.standingChanged(this.#service);
     }
-    this.#fenceAtOnce(e);
-    if (e.sending !== null && claim !== null && claim.next !== null) this.#context.ports.copies.hasten?.(this.#service);
-    void this.#edge.keep(claim === null ? undefined : edgeOf(claim, e.peers));
+
+    this.#fenceAtOnce(evidence);
+    if (evidence.sending !== null && claim !== null && claim.next !== null)
+      this.#context.ports.copies.hasten?.(this.#service);
+    void this.#edge.keep(claim === null ? undefined : edgeOf(claim, evidence.peers));
     if (claim !== null) void this.#timeCut(claim);
-    this.#schedule(e);
+    this.#schedule(evidence);
     this.#context.reportChanged();
   }
 
   /** A home that lost its claim stops its program at once, before any queued action or record write. */
-  #fenceAtOnce(e: ServiceEvidence): void {
-    const live = liveTenure(e);
-    if (live === null || live.claim.stamp === this.#fencedStamp || !isDeposed(e, live)) return;
+  #fenceAtOnce(evidence: ServiceEvidence): void {
+    const live = liveTenure(evidence);
+    if (live === null || live.claim.stamp === this.#fencedStamp || !isDeposed(evidence, live)) return;
     this.#fencedStamp = live.claim.stamp;
     const tryAgain = (): void => {
       this.#fencedStamp = null;
@@ -121,31 +123,34 @@ export class ServiceActor {
     this.#context.ports.services.leave(this.#service).then((left) => left.ok || tryAgain(), tryAgain);
   }
 
+  /** Once a move away from this machine is over, records how long it interrupted the service. */
   async #timeCut(claim: Claim): Promise<void> {
     const { clock, services } = this.#context.ports;
-    const leaving = this.#leaving;
-    const cutMs = leaving?.read(claim, clock.monotonicMs()) ?? null;
-    if (leaving === null || cutMs === null) return;
-    this.#leaving = null;
+    const cutTimer = this.#cutTimer;
+    const cutMs = cutTimer?.read(claim, clock.monotonicMs()) ?? null;
+    if (cutTimer === null || cutMs === null) return;
+    this.#cutTimer = null;
     const counts = await services.switchReport(this.#service).catch(() => null);
     const { held, failed } = counts?.kind === 'seen' ? counts.value : { held: null, failed: null };
-    this.cut = { service: this.#service, stamp: leaving.stamp, cutMs, held, failed };
+    this.cut = { service: this.#service, stamp: cutTimer.stamp, cutMs, held, failed };
     this.#context.reportChanged();
   }
 
   /** One timer covers both the next read of the claim and the end of a backoff. */
-  #schedule(e: ServiceEvidence): void {
+  #schedule(evidence: ServiceEvidence): void {
     const { clock, timers } = this.#context.ports;
     const nowMs = clock.monotonicMs();
-    this.#readySinceMs = followedOf(e)?.state === 'ready' ? (this.#readySinceMs ?? nowMs) : null;
-    const asked = readEveryMs(e, nowMs - (this.#readySinceMs ?? nowMs)) ?? Number.POSITIVE_INFINITY;
-    const everyMs = this.state.view.isUnsure ? Math.min(asked, UNSURE_READ_MS) : asked;
+    this.#readySinceMs = followedOf(evidence)?.state === 'ready' ? (this.#readySinceMs ?? nowMs) : null;
+    const wantedEveryMs = readEveryMs(evidence, nowMs - (this.#readySinceMs ?? nowMs)) ?? Number.POSITIVE_INFINITY;
+    const everyMs = this.state.view.isUnsure ? Math.min(wantedEveryMs, UNSURE_READ_MS) : wantedEveryMs;
     if (everyMs < Number.POSITIVE_INFINITY && nowMs >= this.#readAtMs + everyMs) {
       this.#readAtMs = nowMs;
       this.state.view.read().catch(() => undefined);
     }
+
     const readInMs = everyMs < Number.POSITIVE_INFINITY ? this.#readAtMs + everyMs - nowMs : everyMs;
     const atMs = nowMs + Math.max(1, Math.min(readInMs, this.state.restEndsInMs() ?? Number.POSITIVE_INFINITY));
+    // Keep the running timer if it fires soon enough.
     if (atMs >= (this.#timer?.atMs ?? Number.POSITIVE_INFINITY)) return;
     this.#timer?.cancel();
     const cancel = timers.after(atMs - nowMs, () => {

@@ -33,7 +33,8 @@ export class ServiceState {
   #mark: Evidence<Mark> = UNSEEN;
   #stale = { local: true, mark: true };
   #memory = NO_MEMORY;
-  #take: { readonly stamp: number; readonly atMs: number } | null = null;
+  /** When this daemon last tried to write a claim with a new stamp. An arrival's duration counts from then. */
+  #lastTake: { readonly stamp: number; readonly atMs: number } | null = null;
   readonly #restUntilMs = new Map<ActionKind, number>();
   readonly #context: ClaimsContext;
   readonly #service: string;
@@ -105,18 +106,20 @@ export class ServiceState {
     const { ports } = this.#context;
     const stamp = known(this.view.claim)?.stamp;
     if (action.kind === 'write-claim' && action.claim.stamp !== stamp) {
-      this.#take = { stamp: action.claim.stamp, atMs: ports.clock.monotonicMs() };
+      this.#lastTake = { stamp: action.claim.stamp, atMs: ports.clock.monotonicMs() };
     }
+
     const outcome = await this.#perform(action, over);
-    const isCurrent = stamp === undefined || stamp === known(this.view.claim)?.stamp;
+    const isSameStamp = stamp === undefined || stamp === known(this.view.claim)?.stamp;
     if (outcome.ok) this.#succeeded(action, outcome.value);
-    else if (isCurrent) {
+    else if (isSameStamp) {
       this.#memory = afterFailure(this.#memory, action, outcome.refusal);
-      const forMs = restMs(action.kind, this.#memory.failed[action.kind]?.count ?? 1);
-      this.#restUntilMs.set(action.kind, ports.clock.monotonicMs() + forMs);
+      const backoffMs = restMs(action.kind, this.#memory.failed[action.kind]?.count ?? 1);
+      this.#restUntilMs.set(action.kind, ports.clock.monotonicMs() + backoffMs);
     }
     // An action's result under one stamp does not apply to the next.
-    if (!isCurrent) this.#memory = forNewStamp(this.#memory);
+    if (!isSameStamp) this.#memory = forNewStamp(this.#memory);
+
     if (['arrive', 'leave', 'prepare'].includes(action.kind)) this.#stale.local = true;
     const mayChangeMark = ['write-mark', 'install', 'finish'].includes(action.kind) && !outcome.ok;
     if (mayChangeMark || action.kind === 'set-aside' || action.kind === 'prepare') this.#stale.mark = true;
@@ -126,8 +129,8 @@ export class ServiceState {
   /** The time until the first action in backoff may be retried, or `null` if there is none. */
   restEndsInMs(): number | null {
     const nowMs = this.#context.ports.clock.monotonicMs();
-    const ahead = [...this.#restUntilMs.values()].filter((untilMs) => untilMs > nowMs);
-    return ahead.length === 0 ? null : Math.min(...ahead) - nowMs;
+    const backoffEnds = [...this.#restUntilMs.values()].filter((untilMs) => untilMs > nowMs);
+    return backoffEnds.length === 0 ? null : Math.min(...backoffEnds) - nowMs;
   }
 
   async #perform(action: ServiceAction, over: string | null): Promise<Outcome<ActionResult>> {
@@ -145,9 +148,9 @@ export class ServiceState {
   }
 
   #succeeded(action: ServiceAction, result: ActionResult): void {
-    const take = action.kind === 'arrive' && action.stamp === this.#take?.stamp ? this.#take : null;
-    const took = take === null ? {} : { arrivalMs: this.#context.ports.clock.monotonicMs() - take.atMs };
-    this.#memory = afterSuccess(this.#memory, action, { ...result, ...took });
+    const take = action.kind === 'arrive' && action.stamp === this.#lastTake?.stamp ? this.#lastTake : null;
+    const timing = take === null ? {} : { arrivalMs: this.#context.ports.clock.monotonicMs() - take.atMs };
+    this.#memory = afterSuccess(this.#memory, action, { ...result, ...timing });
     if (action.kind === 'write-mark' || action.kind === 'finish') this.#mark = seen(action.mark);
     if (result.installed !== undefined) this.#mark = seen(result.installed.mark);
     if (action.kind !== 'record') return;
@@ -170,7 +173,9 @@ export class ServiceState {
       this.#memory = claim.source === null ? NO_MEMORY : forNewStamp(this.#memory);
       this.#restUntilMs.clear();
     }
-    // If this boot takes the claim, it continues with `install`, which reads the mark itself.
+
+    // Read the mark again for a first claim, or one that names an earlier boot of this machine. A claim that this boot
+    // takes needs no such read, because `install` follows and reads the mark itself.
     const isEarlierRun = claim?.home?.member === this.#context.me.member && claim.home.run !== this.#context.me.run;
     if (isEarlierRun || claim?.source === null) this.#stale.mark = true;
     for (const event of claim === null ? [] : eventsOfClaim(this.#context.me, before, claim)) this.#context.tell(event);

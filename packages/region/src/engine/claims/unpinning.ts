@@ -37,8 +37,8 @@ export class Unpinning {
    */
   async flush(release: Digest, withinMs: number): Promise<Outcome<Copy>> {
     const { copies, timers } = this.#ports;
-    const known = this.#upload?.release === release ? this.#upload : null;
-    const upload = known ?? { release, done: copies.flush(this.#service, UPLOAD_MS) };
+    const runningUpload = this.#upload?.release === release ? this.#upload : null;
+    const upload = runningUpload ?? { release, done: copies.flush(this.#service, UPLOAD_MS) };
     this.#upload = upload;
     const flushed = await within(timers, withinMs, upload.done);
     if (flushed !== 'late') this.#upload = null;

@@ -24,7 +24,7 @@ type Commands = Pick<
   'drain' | 'endDrain' | 'move' | 'rebalance' | 'endFacts' | 'declareEnded' | 'leave' | 'beginUpdate' | 'raiseFloor'
 >;
 
-const no = (code: Code, reason: string): Outcome<never> => refused(refusal(code, reason));
+const refuse = (code: Code, reason: string): Outcome<never> => refused(refusal(code, reason));
 
 /** Changes a member's record, and makes every member reread it. */
 export async function changeMember(
@@ -32,8 +32,8 @@ export async function changeMember(
   name: string,
   change: (member: RegionMember) => Outcome<RegionMember>,
 ): Promise<Outcome<RegionMember>> {
-  const changed = await changeRecord(ports, KEYS.member(name), memberSchema, (found) =>
-    found === null ? refused(noSuchMember(name)) : change(found),
+  const changed = await changeRecord(ports, KEYS.member(name), memberSchema, (stored) =>
+    stored === null ? refused(noSuchMember(name)) : change(stored),
   );
   if (!changed.ok) return changed;
   await announceChange(ports);
@@ -52,7 +52,7 @@ export function regionCommands(parts: CommandParts): Commands {
   const { ports, members, claims } = parts;
 
   /** Rereads the bucket, so that a command never decides on stale data. */
-  async function read(): Promise<Outcome<readonly SeenMember[]>> {
+  async function readPeers(): Promise<Outcome<readonly SeenMember[]>> {
     const answers = await Promise.all([members.refresh(), claims.refresh()]);
     const barred = members.reader.refusal;
     if (barred !== null) return refused(barred);
@@ -61,13 +61,13 @@ export function regionCommands(parts: CommandParts): Commands {
   }
 
   async function readMember(name: string): Promise<Outcome<SeenMember>> {
-    const peers = await read();
+    const peers = await readPeers();
     if (!peers.ok) return peers;
     const peer = peers.value.find(({ member }) => member.name === name);
     return peer === undefined ? refused(noSuchMember(name)) : ok(peer);
   }
 
-  const want = (name: string, wanted: RegionMember['wanted']): Promise<Outcome<RegionMember>> =>
+  const setWanted = (name: string, wanted: RegionMember['wanted']): Promise<Outcome<RegionMember>> =>
     changeMember(parts, name, (member) => {
       if (member.wanted === wanted && member.isSpare === undefined) return ok(member);
       return member.wanted === 'left' ? refused(hasLeft(name)) : ok(withWanted(member, wanted));
@@ -80,68 +80,74 @@ export function regionCommands(parts: CommandParts): Commands {
       .map(({ service }) => service)
       .sort();
 
-  const runsOf = ({ member }: SeenMember): string[] => unprovenRuns(member, claims.all(), members.reader.ends());
+  const runsWithoutProof = ({ member }: SeenMember): string[] =>
+    unprovenRuns(member, claims.all(), members.reader.ends());
 
   return {
     async drain(machine) {
       const peer = await readMember(machine);
       if (!peer.ok) return peer;
       const moves = planDrain(machine, members.peers(), claims.all());
-      const wanted = await want(machine, 'draining');
+      const wanted = await setWanted(machine, 'draining');
       return wanted.ok ? ok(moves) : wanted;
     },
 
     async endDrain(machine) {
       const peer = await readMember(machine);
-      const wanted = peer.ok ? await want(machine, 'active') : peer;
+      const wanted = peer.ok ? await setWanted(machine, 'active') : peer;
       return wanted.ok ? ok('active') : wanted;
     },
 
     async move(service, to) {
-      const peers = await read();
+      const peers = await readPeers();
       if (!peers.ok) return peers;
-      const claim = claims.all().find((one) => one.service === service && one.wanted !== 'removed');
-      if (claim === undefined) return no('service-unclaimed', `The region has no service ${service}.`);
+      const claim = claims.all().find((candidate) => candidate.service === service && candidate.wanted !== 'removed');
+      if (claim === undefined) return refuse('service-unclaimed', `The region has no service ${service}.`);
       if (to !== null && !peers.value.some(({ member }) => member.name === to)) return refused(noSuchMember(to));
+
       const home = peers.value.find(({ member }) => member.name === claim.home?.member);
-      const cannot = (why: string): Outcome<never> => no('move-impossible', `${service} cannot move: ${why}.`);
+      const cannot = (why: string): Outcome<never> => refuse('move-impossible', `${service} cannot move: ${why}.`);
       if (claim.wanted === 'held') return cannot('it is on hold');
       if (home === undefined) return cannot('it is moving already');
       const from = home.member.name;
+      // A move to the current home cancels the pending request to move.
       if (to === from && wishFor(claim, peers.value) !== undefined) {
         const withdrawn = await changeMember(parts, from, (member) =>
           ok({ ...member, moves: member.moves.filter((wish) => wish.service !== service) }),
         );
         return withdrawn.ok ? ok({ service, stamp: claim.stamp, from, to }) : withdrawn;
       }
+
       if (!isAlive(home)) return cannot(`its machine ${from} is silent`);
       if (home.beat?.offer.updating === true) return cannot(`its machine ${from} is being updated`);
-      const nowhere = whyNowhere(claim, to, peers.value, claims.all());
-      if (nowhere !== null) return cannot(nowhere);
+      const noDestination = whyNowhere(claim, to, peers.value, claims.all());
+      if (noDestination !== null) return cannot(noDestination);
+
       const best = to ?? claim.next ?? choose(claim, peers.value, claims.all())[0] ?? null;
-      const wished = await wishMoves(parts, from, [{ service, stamp: claim.stamp, to }]);
-      return wished.ok ? ok({ service, stamp: claim.stamp, from, to: best }) : wished;
+      const requested = await wishMoves(parts, from, [{ service, stamp: claim.stamp, to }]);
+      return requested.ok ? ok({ service, stamp: claim.stamp, from, to: best }) : requested;
     },
 
     async rebalance({ dryRun }) {
-      const peers = await read();
+      const peers = await readPeers();
       if (!peers.ok) return peers;
       const moves: readonly PlannedMove[] = planRebalance(peers.value, claims.all());
       if (dryRun) return ok(moves);
-      if (await ports.machine.isFrozen()) return no('rebalance-frozen', `${members.self} is frozen, so nothing moves.`);
+      if (await ports.machine.isFrozen())
+        return refuse('rebalance-frozen', `${members.self} is frozen, so nothing moves.`);
       for (const [from, wishes] of Map.groupBy(moves, (move) => move.from)) {
-        const wished = await wishMoves(parts, from, wishes);
-        if (!wished.ok) return wished;
+        const requested = await wishMoves(parts, from, wishes);
+        if (!requested.ok) return requested;
       }
       return ok(moves);
     },
 
     async endFacts(machine) {
-      if (machine === members.self) return no('machine-alive', `${machine} is this machine, and it runs.`);
+      if (machine === members.self) return refuse('machine-alive', `${machine} is this machine, and it runs.`);
       const peer = await readMember(machine);
       if (!peer.ok) return peer;
       const { member, beat, silentMs } = peer.value;
-      const runs = runsOf(peer.value);
+      const runs = runsWithoutProof(peer.value);
       return ok({
         machine,
         runs,
@@ -153,15 +159,16 @@ export function regionCommands(parts: CommandParts): Commands {
     },
 
     async declareEnded({ machine, runs, beat }, by) {
-      if (machine === members.self) return no('machine-alive', `${machine} is this machine, and it runs.`);
+      if (machine === members.self) return refuse('machine-alive', `${machine} is this machine, and it runs.`);
       const peer = await readMember(machine);
       if (!peer.ok) return peer;
-      const open = runsOf(peer.value);
-      if ((peer.value.beat?.write ?? null) !== beat || open.some((run) => !runs.includes(run))) {
-        return no('machine-alive', `${machine} has given a sign of life since those facts were read.`);
+      const unproven = runsWithoutProof(peer.value);
+      // A new heartbeat or a new boot since `endFacts` shows that the machine is not off.
+      if ((peer.value.beat?.write ?? null) !== beat || unproven.some((run) => !runs.includes(run))) {
+        return refuse('machine-alive', `${machine} has given a sign of life since those facts were read.`);
       }
       const ended = { how: 'person', seenMs: ports.clock.wallMs(), by } as const;
-      const written = await writeProofs(ports, { machine, runs: open, ended });
+      const written = await writeProofs(ports, { machine, runs: unproven, ended });
       await members.refresh();
       return written;
     },
@@ -170,18 +177,18 @@ export function regionCommands(parts: CommandParts): Commands {
       const peer = await readMember(machine);
       if (!peer.ok) return peer;
       const coming = claims.all().filter(({ next, wanted }) => next === machine && wanted !== 'removed');
-      const held = [...servicesOn(machine, runsOf(peer.value)), ...coming.map(({ service }) => service)];
-      if (held.length > 0) return no('member-has-services', `${machine} still has ${held.join(', ')}.`);
-      const wanted = await want(machine, 'left');
+      const remaining = [...servicesOn(machine, runsWithoutProof(peer.value)), ...coming.map(({ service }) => service)];
+      if (remaining.length > 0) return refuse('member-has-services', `${machine} still has ${remaining.join(', ')}.`);
+      const wanted = await setWanted(machine, 'left');
       return wanted.ok ? ok('left') : wanted;
     },
 
     async raiseFloor() {
-      const peers = await read();
+      const peers = await readPeers();
       if (!peers.ok) return peers;
       // An older daemon that starts after this read stops taking part once it reads the record.
-      const raised = await changeRecord(ports, KEYS.region, regionSchema, (found) =>
-        withRaisedFloor(found, members.peers()),
+      const raised = await changeRecord(ports, KEYS.region, regionSchema, (stored) =>
+        withRaisedFloor(stored, members.peers()),
       );
       if (!raised.ok) return raised;
       await members.refresh();
@@ -192,7 +199,7 @@ export function regionCommands(parts: CommandParts): Commands {
       // Do not await between the check and setting the flag. The claims' engine runs in this process, and reads the
       // flag first.
       const moving = claims.moving();
-      if (moving.length > 0) return no('move-open', `${moving.join(', ')} is moving to or from ${members.self}.`);
+      if (moving.length > 0) return refuse('move-open', `${moving.join(', ')} is moving to or from ${members.self}.`);
       members.beater.isUpdating = true;
       void members.beatNow();
       return ok('begun');

@@ -1,3 +1,6 @@
+// Obtains end proofs for silent members. A member first records a question in the bucket. The member that holds the
+// question then asks the provider's driver whether the machine is off.
+
 import { type Outcome, ok } from '@idunn/kernel';
 import { type EndQuestion, questionToAsk } from '../../decisions/silence.ts';
 import { type EndRecord, endedSchema } from '../../model/ended.ts';
@@ -24,16 +27,21 @@ export interface SeenEnd {
 }
 
 /**
- * Writes the end proof for each run, keeping any existing one. The member's own run is first in the list, but is
- * written last. Its proof makes the machine show as ended, after which a service that still waited for another run's
+ * Writes an end proof for each run that has none. The run in the member's record comes first in `runs`, but is written
+ * last, because its proof makes the machine show as ended. From then on, a service that still waited for another run's
  * proof would raise no incident.
  */
 export async function writeProofs(ports: ChangePorts, { machine, runs, ended }: SeenEnd): Promise<Outcome<'ended'>> {
   for (const run of runs.toReversed()) {
-    const written = await changeRecord<EndRecord>(ports, KEYS.ended({ member: machine, run }), endedSchema, (found) => {
-      const asked = found?.asked ?? { by: ended.by, atMs: ended.seenMs };
-      return ok(found?.ended ? found : { schema: 'idunn.ended/v1', write: '', member: machine, run, asked, ended });
-    });
+    const written = await changeRecord<EndRecord>(
+      ports,
+      KEYS.ended({ member: machine, run }),
+      endedSchema,
+      (stored) => {
+        const asked = stored?.asked ?? { by: ended.by, atMs: ended.seenMs };
+        return ok(stored?.ended ? stored : { schema: 'idunn.ended/v1', write: '', member: machine, run, asked, ended });
+      },
+    );
     if (!written.ok) return written;
   }
   await announceChange(ports);
@@ -64,7 +72,7 @@ export class EndAsker {
     this.#members = members;
     this.#options = options;
     this.#emit = emit;
-    const rounds = [() => this.#askRouters(), () => this.#pursue()];
+    const rounds = [() => this.#askRouters(), () => this.#proveEnd()];
     this.#loops = rounds.map((round) => regionLoop(ports.timers, () => round().then(() => EVERY_MS)));
   }
 
@@ -94,8 +102,8 @@ export class EndAsker {
         return isHome || (member.wanted !== 'left' && !ended);
       })
       .map(({ member }) => member);
-    for (const known of [this.#routers, this.failures]) {
-      for (const name of known.keys()) if (!silent.some((member) => member.name === name)) known.delete(name);
+    for (const byMachine of [this.#routers, this.failures]) {
+      for (const name of byMachine.keys()) if (!silent.some((member) => member.name === name)) byMachine.delete(name);
     }
     await Promise.all(silent.map(({ name, address }) => this.#askRouter(name, address)));
   }
@@ -104,10 +112,13 @@ export class EndAsker {
     const { clock, traffic } = this.#ports;
     const fromMs = clock.monotonicMs();
     const answers = await routerAnswers(traffic, name, address);
-    const own = this.#members.own();
+    const localMember = this.#members.own();
     // Queries go through this machine's router. While that is down, the other router was not asked, so it does not
     // count as quiet (I10).
-    if (!answers && (own === undefined || !(await routerAnswers(traffic, own.name, own.address)))) {
+    if (
+      !answers &&
+      (localMember === undefined || !(await routerAnswers(traffic, localMember.name, localMember.address)))
+    ) {
       this.#routers.delete(name);
       return;
     }
@@ -139,7 +150,7 @@ export class EndAsker {
     });
   }
 
-  async #pursue(): Promise<void> {
+  async #proveEnd(): Promise<void> {
     const { clock } = this.#ports;
     const question = this.#unwritten === null ? await this.#holdQuestion() : null;
     const driver = this.#options.end?.driver;
@@ -154,6 +165,7 @@ export class EndAsker {
         this.failures.set(member.name, { because, atMs: clock.monotonicMs() });
       }
     }
+
     if (this.#unwritten === null || !(await writeProofs(this.#ports, this.#unwritten)).ok) return;
     this.#unwritten = null;
     await this.#members.refresh();
@@ -165,16 +177,17 @@ export class EndAsker {
     const question = this.#question();
     if (question === null) return null;
     if (!question.isHeld) await this.#writeQuestion(question);
+
     const { name, address } = question.member;
     const fromMs = clock.monotonicMs();
     await this.#askRouter(name, address);
     const [isRead] = await Promise.all([this.#members.refresh(), this.#members.beatNow()]);
-    const again = this.#question();
+    const rechecked = this.#question();
     const isFresh = isRead && clock.monotonicMs() - fromMs <= FRESH_CHECK_MS;
-    return isFresh && again?.isHeld === true && again.member.name === name ? again : null;
+    return isFresh && rechecked?.isHeld === true && rechecked.member.name === name ? rechecked : null;
   }
 
-  /** The next listing shows who won, so a lost reply need not be resolved here. */
+  /** Tries to become the holder of the question. The next listing shows who won, so a lost reply is ignored here. */
   async #writeQuestion({ member, run, open }: EndQuestion): Promise<void> {
     const { bucket, clock, ids } = this.#ports;
     const about = { member: member.name, run };

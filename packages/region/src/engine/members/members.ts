@@ -33,8 +33,8 @@ export class Members implements Roster {
   #proofs: ReadonlySet<string> | null = null;
   #isStarted = false;
   #mustList = false;
-  /** The last round that listed on demand, and in which every request was answered. */
-  #wholeRound = 0;
+  /** The number of the last round that served a `refresh` and got an answer to every request. */
+  #lastFullRound = 0;
   #rounds = 0;
   #routerPeers = '';
 
@@ -66,10 +66,10 @@ export class Members implements Roster {
 
   /** Reads members, ends and beats now. False when the bucket did not answer. */
   async refresh(): Promise<boolean> {
-    const before = this.#rounds;
+    const roundsBefore = this.#rounds;
     this.#mustList = true;
     await this.#reading.run();
-    return this.#wholeRound > before;
+    return this.#lastFullRound > roundsBefore;
   }
 
   beatNow(): Promise<void> {
@@ -89,6 +89,9 @@ export class Members implements Roster {
     return this.reader.members().find(({ name }) => name === this.self);
   }
 
+  /**
+   * The members whose heartbeats tell nothing now. This machine is one if its beats and its bucket are both unsteady.
+   */
   unread(): ReadonlySet<string> {
     const names = this.reader.members().flatMap((member) => (this.#isWatched(member) ? [member.name] : []));
     const unread = names.filter((name) => this.reader.isUnread(name));
@@ -100,6 +103,7 @@ export class Members implements Roster {
     return this.reader.members().map((member) => {
       const seen = { ...this.reader.seen(member), doubt: this.group?.doubtOf(member) };
       if (member.name !== this.self || accepted === null) return seen;
+      // For this machine, add the local changes that no beat has carried to the bucket yet.
       const beat = { ...accepted.beat, ...report, offer: { ...accepted.beat.offer, updating: isUpdating } };
       return { ...seen, beat, silentMs: this.#ports.clock.monotonicMs() - accepted.atMs };
     });
@@ -113,8 +117,9 @@ export class Members implements Roster {
     return this.reader.proofOf(run);
   }
 
+  /** How long a member has been silent. Only the time in which this machine's own beats were steady counts. */
   missedForMs(name: string): number {
-    const member = this.reader.members().find((one) => one.name === name);
+    const member = this.reader.members().find((candidate) => candidate.name === name);
     if (member === undefined || name === this.self || this.reader.isUnread(name)) return 0;
     return Math.min(this.reader.seen(member).silentMs, this.beater.steadyMs());
   }
@@ -134,10 +139,10 @@ export class Members implements Roster {
   }
 
   know(claims: readonly Claim[]): void {
-    const before = canonicalJson(this.#asked());
+    const needsBefore = canonicalJson(this.#claimedNeeds());
     this.claims = claims;
     // Beat now: until the next beat, this member appears to have whatever a new claim needs.
-    if (canonicalJson(this.#asked()) !== before) void this.beatNow();
+    if (canonicalJson(this.#claimedNeeds()) !== needsBefore) void this.beatNow();
   }
 
   subscribe(listener: () => void): void {
@@ -148,19 +153,19 @@ export class Members implements Roster {
     return { member: this.self, run: this.#ports.clock.bootId };
   }
 
-  #asked(): Pick<Needs, 'interpreters' | 'users'> {
-    const all = (part: 'interpreters' | 'users'): string[] =>
+  #claimedNeeds(): Pick<Needs, 'interpreters' | 'users'> {
+    const neededNames = (part: 'interpreters' | 'users'): string[] =>
       [...new Set(this.claims.flatMap(({ needs, wanted }) => (wanted === 'removed' ? [] : needs[part])))].sort();
-    return { interpreters: all('interpreters'), users: all('users') };
+    return { interpreters: neededNames('interpreters'), users: neededNames('users') };
   }
 
   /** A member that left matters only while a claim names it. */
-  #belongs({ name, wanted }: RegionMember): boolean {
+  #matters({ name, wanted }: RegionMember): boolean {
     return wanted !== 'left' || this.claims.some((claim) => claim.home?.member === name && claim.wanted !== 'removed');
   }
 
   #isWatched(member: RegionMember): boolean {
-    return member.name !== this.self && this.#belongs(member);
+    return member.name !== this.self && this.#matters(member);
   }
 
   async #read(): Promise<number> {
@@ -170,24 +175,26 @@ export class Members implements Roster {
     const wasRead = this.reader.isRead;
     const fromMs = clock.monotonicMs();
     this.#mustList = false;
-    const isWhole = await this.reader.read(mustList, (member) => this.#isWatched(member));
+
+    const allAnswered = await this.reader.read(mustList, (member) => this.#isWatched(member));
     if (!this.#isStarted) return READ_EVERY_MS;
-    if (isWhole && mustList) this.#wholeRound = round;
+    if (allAnswered && mustList) this.#lastFullRound = round;
+
     const ended = this.reader.end(this.#ownRun())?.record.ended;
     if (ended) await this.beater.displace(`This boot of ${this.self} was declared ended by ${ended.by}, but it runs.`);
     if (!wasRead && this.reader.isRead) void this.beatNow();
     if (this.reader.isRead) void this.#tellRouter();
-    this.#tell();
+    this.#notify();
     return Math.max(READ_EVERY_MS / 10, fromMs + READ_EVERY_MS - clock.monotonicMs());
   }
 
   async #beat(): Promise<number> {
-    const before = this.standing();
+    const standingBefore = this.standing();
     // A run counts as present only after checking that there is no end proof for it.
-    if (!this.reader.isRead || this.reader.refusal !== null || before === 'displaced') return BEAT_EVERY_MS;
-    const pauseMs = await this.beater.beat(this.#asked());
-    if (this.standing() === 'displaced') this.#tell();
-    else if (this.standing() !== before) void this.refresh();
+    if (!this.reader.isRead || this.reader.refusal !== null || standingBefore === 'displaced') return BEAT_EVERY_MS;
+    const pauseMs = await this.beater.beat(this.#claimedNeeds());
+    if (this.standing() === 'displaced') this.#notify();
+    else if (this.standing() !== standingBefore) void this.refresh();
     return pauseMs;
   }
 
@@ -202,7 +209,7 @@ export class Members implements Roster {
     if (!(await this.#ports.traffic.setPeers(peers)).ok) this.#routerPeers = '';
   }
 
-  #tell(): void {
+  #notify(): void {
     if (!this.#isStarted) return;
     for (const event of [...this.#changedStates(), ...this.#newProofs()]) this.#emit(event);
     for (const listener of this.#listeners) listener();
@@ -213,14 +220,14 @@ export class Members implements Roster {
     return this.peers().flatMap((peer): MemberEvent[] => {
       const machine = peer.member.name;
       const state = machine === this.self ? this.standing() : machineState(peer, unread);
-      const before = this.#states.get(machine);
-      const belongs = this.#belongs(peer.member);
-      if (!belongs) this.#states.delete(machine);
-      if (state === 'unknown' || state === before || !belongs) return [];
+      const previousState = this.#states.get(machine);
+      const matters = this.#matters(peer.member);
+      if (!matters) this.#states.delete(machine);
+      if (state === 'unknown' || state === previousState || !matters) return [];
       this.#states.set(machine, state);
       if (state === 'displaced') return [{ event: 'displaced', machine }];
-      if (state === 'silent' && before === 'alive') return [{ event: 'machine-silent', machine }];
-      return state === 'alive' && (before === 'silent' || before === 'ended')
+      if (state === 'silent' && previousState === 'alive') return [{ event: 'machine-silent', machine }];
+      return state === 'alive' && (previousState === 'silent' || previousState === 'ended')
         ? [{ event: 'machine-back', machine }]
         : [];
     });
@@ -228,11 +235,11 @@ export class Members implements Roster {
 
   #newProofs(): readonly MemberEvent[] {
     if (!this.reader.isRead) return [];
-    const before = this.#proofs;
+    const knownWrites = this.#proofs;
     const records = this.reader.ends().map(({ record }) => record);
     this.#proofs = new Set(records.map(({ write }) => write));
     return records.flatMap(({ write, member, run, ended }) =>
-      before === null || before.has(write) || ended === null
+      knownWrites === null || knownWrites.has(write) || ended === null
         ? []
         : [{ event: 'machine-ended', machine: member, run, ended }],
     );

@@ -46,7 +46,7 @@ export class RegionReader {
   readonly #clock: Clock;
   readonly #members;
   readonly #ends;
-  readonly #heard = new Map<string, Heard>();
+  readonly #beats = new Map<string, Heard>();
   readonly #unreadableBeats = new Set<string>();
   #listed: { readonly version: string; readonly atMs: number } | null = null;
 
@@ -65,18 +65,18 @@ export class RegionReader {
   }
 
   seen(member: RegionMember): SeenMember {
-    const heard = this.#heard.get(member.name);
+    const lastBeat = this.#beats.get(member.name);
     return {
       member,
-      beat: heard?.beat ?? null,
-      silentMs: heard === undefined ? 0 : this.#clock.monotonicMs() - heard.changedMs,
+      beat: lastBeat?.beat ?? null,
+      silentMs: lastBeat === undefined ? 0 : this.#clock.monotonicMs() - lastBeat.changedMs,
       ended: this.proofOf({ member: member.name, run: member.run }) !== null,
     };
   }
 
   isUnread(name: string): boolean {
-    const [heard, nowMs] = [this.#heard.get(name), this.#clock.monotonicMs()];
-    return heard === undefined || nowMs - heard.readMs > UNREAD_MS || nowMs < heard.excusedUntilMs;
+    const [lastBeat, nowMs] = [this.#beats.get(name), this.#clock.monotonicMs()];
+    return lastBeat === undefined || nowMs - lastBeat.readMs > UNREAD_MS || nowMs < lastBeat.excusedUntilMs;
   }
 
   unreadable(): readonly string[] {
@@ -96,12 +96,12 @@ export class RegionReader {
   ends(): readonly KnownEnd[] {
     return this.#ends.entries().map(({ record, readMs, wasThere }) => {
       // For a record older than this daemon, only the wall clock gives its age. It only decides when to ask (R9).
-      const byWallMs = wasThere ? this.#clock.wallMs() - (record.ended?.seenMs ?? record.asked.atMs) : 0;
-      return { record, ageMs: Math.max(this.#clock.monotonicMs() - readMs, byWallMs) };
+      const wallAgeMs = wasThere ? this.#clock.wallMs() - (record.ended?.seenMs ?? record.asked.atMs) : 0;
+      return { record, ageMs: Math.max(this.#clock.monotonicMs() - readMs, wallAgeMs) };
     });
   }
 
-  /** One read of the region's record, and one of each beat that `isWatched`. False when a request failed. */
+  /** Reads the region's record, and the beat of each watched member. Returns `false` if a request failed. */
   async read(mustList: boolean, isWatched: (member: RegionMember) => boolean): Promise<boolean> {
     const isListed = await this.#readRegion(mustList, isWatched);
     const watched = this.members().filter(isWatched);
@@ -131,9 +131,10 @@ export class RegionReader {
       .some(({ member, silentMs, ended }) => member.wanted === 'active' && silentMs >= FRESH_BEAT_MS && !ended);
     const everyMs = isAnySilent ? LIST_IN_SILENCE_EVERY_MS : LIST_EVERY_MS;
     if (!mustList && this.#listed?.version === version && atMs - this.#listed.atMs < everyMs) return true;
+
     const listed = await Promise.all([this.#members.read(), this.#ends.read()]);
     this.#listed = listed.includes(false) ? null : { version, atMs };
-    for (const name of this.#heard.keys()) if (!this.#members.get(KEYS.member(name))) this.#heard.delete(name);
+    for (const name of this.#beats.keys()) if (!this.#members.get(KEYS.member(name))) this.#beats.delete(name);
     this.isRead ||= this.#listed !== null;
     return this.#listed !== null;
   }
@@ -143,18 +144,19 @@ export class RegionReader {
     const object = await this.#bucket.get(key);
     if (object.kind === 'unknown') return false;
     const read = object.kind === 'seen' ? openRecord(key, object.value, beatSchema) : object;
-    // The bucket did answer. Only this member is unknown, so its end is not requested and it gets no service.
+    // An unreadable beat is no failed request. Only this member becomes unknown, so nobody asks for its end proof or
+    // gives it a service.
     if (read.kind === 'unknown') {
       this.#unreadableBeats.add(key);
       return true;
     }
     this.#unreadableBeats.delete(key);
     const beat = read.kind === 'seen' ? read.value.record : null;
-    this.#heard.set(name, this.#hear(this.#heard.get(name), beat, run));
+    this.#beats.set(name, this.#updateBeat(this.#beats.get(name), beat, run));
     return true;
   }
 
-  #hear(last: Heard | undefined, beat: Beat | null, run: string): Heard {
+  #updateBeat(last: Heard | undefined, beat: Beat | null, run: string): Heard {
     const readMs = this.#clock.monotonicMs();
     const fresh = { beat, run, changedMs: readMs, readMs, excusedUntilMs: readMs };
     // Date the first beat that is read by its wall-clock time, so that a machine that died long ago does not look fresh
@@ -163,6 +165,8 @@ export class RegionReader {
       return { ...fresh, changedMs: readMs - Math.max(0, beat === null ? 0 : this.#clock.wallMs() - beat.atMs) };
     }
     if (last.beat?.write !== beat?.write || last.run !== run) return fresh;
+
+    // The beat was fresh at the last read, and then this machine read nothing for a while. See `EXCUSED_MS`.
     const fellSilentUnread = readMs - last.readMs > UNREAD_MS && last.readMs - last.changedMs < FRESH_BEAT_MS;
     return { ...last, readMs, excusedUntilMs: fellSilentUnread ? readMs + EXCUSED_MS : last.excusedUntilMs };
   }

@@ -36,10 +36,10 @@ export class Upkeep {
   readonly #options: RegionOptions;
   readonly #emit: (event: MemberEvent) => void;
   /** The conditions that held in the last round, and since when. */
-  #since = new Map<string, number>();
-  #holding = new Map<string, number>();
+  #lastRoundSince = new Map<string, number>();
+  #thisRoundSince = new Map<string, number>();
   readonly #scaledMs = new Map<string, number>();
-  /** The members that have been on standby, as last read. */
+  /** The members that the Auto Scaling group has had on standby, as last read from the bucket. */
   #standbys: readonly string[] = [];
 
   constructor(parts: CommandParts, options: RegionOptions, emit: (event: MemberEvent) => void) {
@@ -50,7 +50,7 @@ export class Upkeep {
 
   async round(): Promise<void> {
     const { members } = this.#parts;
-    [this.#since, this.#holding] = [this.#holding, new Map()];
+    [this.#lastRoundSince, this.#thisRoundSince] = [this.#thisRoundSince, new Map()];
     if (members.standing() !== 'present' || members.unread().size > 0 || members.beater.isUpdating) return;
     await this.#dropMoves();
     if (this.#options.rebalance === 'auto') await this.#rebalance();
@@ -60,30 +60,30 @@ export class Upkeep {
     if (this.#options.end?.driver.how === 'aws-ec2') await this.#forget();
   }
 
-  /** For how long a condition has held in every round. */
+  /** Notes that a condition is true in this round, and returns for how long it has been true without a break. */
   #heldMs(condition: string): number {
     const nowMs = this.#parts.ports.clock.monotonicMs();
-    const sinceMs = this.#since.get(condition) ?? nowMs;
-    this.#holding.set(condition, sinceMs);
+    const sinceMs = this.#lastRoundSince.get(condition) ?? nowMs;
+    this.#thisRoundSince.set(condition, sinceMs);
     return nowMs - sinceMs;
   }
 
   async #dropMoves(): Promise<void> {
     const { members } = this.#parts;
     const [peers, claims] = [members.peers(), members.claims];
-    const nameOf = ({ service, stamp, to }: MoveWish): string => `move ${service} ${stamp} ${to}`;
+    const wishKey = ({ service, stamp, to }: MoveWish): string => `move ${service} ${stamp} ${to}`;
     const wishes = peers.find(({ member }) => member.name === members.self)?.member.moves ?? [];
     const stale = wishes.filter((wish) => {
       const claim = claims.find(({ service }) => service === wish.service);
       if (claim === undefined) return false;
       if (claim.stamp > wish.stamp || claim.wanted === 'held') return true;
       const isStuck = claim.next === null && whyNowhere(claim, wish.to, peers, claims) !== null;
-      return isStuck && this.#heldMs(nameOf(wish)) >= HOPELESS_MS;
+      return isStuck && this.#heldMs(wishKey(wish)) >= HOPELESS_MS;
     });
     if (stale.length === 0) return;
-    const names = new Set(stale.map(nameOf));
+    const names = new Set(stale.map(wishKey));
     await changeMember(this.#parts, members.self, (member) =>
-      ok({ ...member, moves: member.moves.filter((wish) => !names.has(nameOf(wish))) }),
+      ok({ ...member, moves: member.moves.filter((wish) => !names.has(wishKey(wish))) }),
     );
   }
 
@@ -96,6 +96,7 @@ export class Upkeep {
     const [peers, claims] = [members.peers(), members.claims];
     const running = claims.filter(({ wanted }) => wanted === 'running');
     if (running.some((claim) => claim.next !== null || claim.home === null || wishFor(claim, peers))) return;
+    // Each move raises a stamp. That changes the sum in the condition's name, and so restarts the wait.
     const stamps = claims.reduce((sum, { stamp }) => sum + stamp, 0);
     if (this.#heldMs(`calm ${stamps}`) < REBALANCE_EVERY_MS) return;
     const [move] = planRebalance(peers, claims, AUTO_REBALANCE_GAP);
@@ -104,11 +105,11 @@ export class Upkeep {
   }
 
   /** Changes what is wanted of a member, unless its record has changed since the decision. True if this call did it. */
-  async #want({ name, write }: RegionMember, wanted: RegionMember['wanted'], isSpare = false): Promise<boolean> {
+  async #setWanted({ name, write }: RegionMember, wanted: RegionMember['wanted'], isSpare = false): Promise<boolean> {
     let isUnchanged = false;
-    const changed = await changeMember(this.#parts, name, (found) => {
-      isUnchanged = found.write === write;
-      return ok(isUnchanged ? { ...withWanted(found, wanted), ...(isSpare && { isSpare }) } : found);
+    const changed = await changeMember(this.#parts, name, (stored) => {
+      isUnchanged = stored.write === write;
+      return ok(isUnchanged ? { ...withWanted(stored, wanted), ...(isSpare && { isSpare }) } : stored);
     });
     return changed.ok && isUnchanged;
   }
@@ -125,7 +126,7 @@ export class Upkeep {
       const detail = `${machine} ${doubt?.because}.`;
       // Mark a standby as spare, so that scaling ends its drain once it is back.
       const isSpare = doubt?.kind === 'standby';
-      if (await this.#want(member, 'draining', isSpare)) this.#emit({ event: 'machine-drained', machine, detail });
+      if (await this.#setWanted(member, 'draining', isSpare)) this.#emit({ event: 'machine-drained', machine, detail });
     }
   }
 
@@ -135,10 +136,10 @@ export class Upkeep {
    */
   async #changeStandbys(add: readonly string[], drop: readonly string[]): Promise<Outcome<unknown>> {
     const { members, ports } = this.#parts;
-    const changed = await changeRecord(ports, KEYS.standbys, standbysSchema, (found) => {
-      const before = found?.members ?? [];
+    const changed = await changeRecord(ports, KEYS.standbys, standbysSchema, (stored) => {
+      const before = stored?.members ?? [];
       const isSame = add.every((name) => before.includes(name)) && !drop.some((name) => before.includes(name));
-      if (found !== null && isSame) return ok(found);
+      if (stored !== null && isSame) return ok(stored);
       const names = members.peers().map(({ member }) => member.name);
       const after = names.filter((name) => [...before, ...add].includes(name) && !drop.includes(name));
       return ok({ schema: 'idunn.standbys/v1', write: '', members: after } as const);
@@ -149,32 +150,34 @@ export class Upkeep {
 
   async #forget(): Promise<void> {
     const { members, claims, ports } = this.#parts;
-    const next = (): ForgetStep | null =>
+    const nextStep = (): ForgetStep | null =>
       members.reader.unreadable().length > 0 ? null : forgetStep(members.peers(), claims.all(), members.reader.ends());
-    if (next() === null) return;
+    if (nextStep() === null) return;
     // Read the bucket again: the local copy may lack a claim that the machine took just before it ended.
     const isRead = (await members.refresh()) && (await claims.refresh());
-    const step = isRead ? next() : null;
+    const step = isRead ? nextStep() : null;
     if (step?.step === 'delete') {
       for (const key of step.keys) if (!(await ports.bucket.remove([key])).ok) return;
-    } else if (step !== null && (await this.#want(step.member, 'left'))) {
+    } else if (step !== null && (await this.#setWanted(step.member, 'left'))) {
       this.#emit({ event: 'machine-forgotten', machine: step.member.name });
     }
   }
 
   async #scale(driver: Scale | MachineGroup, least: number): Promise<void> {
     const { members, ports } = this.#parts;
-    const next = (): ScaleStep | null =>
+    const nextStep = (): ScaleStep | null =>
       scaleStep(members.self, least, members.peers(), members.claims, this.#standbys);
     // Read the standbys again before deciding about a spare machine. Another member may have added one, or dropped its
     // own name before it drained itself.
-    const isAboutSpare = 'survey' in driver && ['drain', 'keep', 'shrink'].includes(next()?.step ?? '');
+    const isAboutSpare = 'survey' in driver && ['drain', 'keep', 'shrink'].includes(nextStep()?.step ?? '');
     if (isAboutSpare && !(await this.#changeStandbys([], [])).ok) return;
-    const step = next();
+
+    const step = nextStep();
     if (step === null) {
       this.scaleRefusal = null;
       return;
     }
+
     const machine = step.step === 'grow' ? members.self : step.machine;
     const name = `${step.step} ${machine}`;
     const isDue = this.#heldMs(name) >= (step.step === 'drain' ? SPARE_AFTER_MS : SCALE_AFTER_MS);
@@ -182,6 +185,7 @@ export class Upkeep {
     for (const [old, atMs] of this.#scaledMs) if (nowMs - atMs >= SCALE_AGAIN_MS) this.#scaledMs.delete(old);
     if (!isDue || this.#scaledMs.has(name)) return;
     if ((step.step === 'drain' || step.step === 'shrink') && (await ports.machine.isFrozen())) return;
+
     this.#scaledMs.set(name, nowMs);
     const done = await this.#carryOut(step, driver);
     this.scaleRefusal = done.ok ? null : done.refusal;
@@ -199,15 +203,17 @@ export class Upkeep {
           const dropped = await this.#changeStandbys([], [step.machine]);
           if (!dropped.ok) return dropped;
         }
-        return change((one) => (one.wanted === 'active' ? { ...one, wanted: 'draining', isSpare: true } : one));
+        return change((current) =>
+          current.wanted === 'active' ? { ...current, wanted: 'draining', isSpare: true } : current,
+        );
       case 'keep':
-        return change((one) => (one.isSpare === true ? withWanted(one, 'active') : one));
+        return change((current) => (current.isSpare === true ? withWanted(current, 'active') : current));
       case 'shrink': {
         const spare = peers.find(({ member }) => member.name === step.machine);
         // An instance passes requests on until it is terminated, so it stays a member until that is proven.
         if ('survey' in driver) return spare ? driver.shrink(spare.member) : refused(noSuchMember(step.machine));
-        const asked = await driver.shrink(step.machine);
-        return asked.ok ? change((one) => withWanted(one, 'left')) : asked;
+        const shrunk = await driver.shrink(step.machine);
+        return shrunk.ok ? change((current) => withWanted(current, 'left')) : shrunk;
       }
     }
   }

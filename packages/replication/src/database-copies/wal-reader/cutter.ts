@@ -81,11 +81,12 @@ export class Cutter {
     const database = await this.open();
     if (database === null) await this.#cutNothing(fullAt, untilMs);
     else {
-      let ending: (() => void) | null = database.read();
+      let endSpareRead: (() => void) | null = database.read();
       try {
         const index = await readIndex(database.files);
         await this.#spool(database, index, fullAt, untilMs);
-        [ending, this.#endReading] = [this.#endReading, ending];
+        // Keep the new read transaction, and let `finally` end the old one. They overlap, so the log stays protected.
+        [endSpareRead, this.#endReading] = [this.#endReading, endSpareRead];
         this.index = index;
         this.#isUnbroken = true;
       } catch (error) {
@@ -93,8 +94,8 @@ export class Cutter {
         throw error;
       } finally {
         this.percent = null;
-        ending?.();
-        if (this.cursor.log === null) this.#letLogGo(database);
+        endSpareRead?.();
+        if (this.cursor.log === null) this.#releaseLog(database);
       }
     }
     this.untilMs = untilMs;
@@ -104,7 +105,7 @@ export class Cutter {
    * Ends our read transaction, so that the log does not keep growing while a full copy cannot be made. The full copy
    * needs none of the old frames.
    */
-  #letLogGo(database: OpenDatabase): void {
+  #releaseLog(database: OpenDatabase): void {
     this.#endReading?.();
     this.#endReading = null;
     this.#isUnbroken = false;
@@ -113,20 +114,23 @@ export class Cutter {
 
   async #spool(database: OpenDatabase, index: LogIndex, fullAt: number | null, untilMs: number): Promise<void> {
     const { files, inode } = database;
-    const after = await this.#framesCut(database, index);
-    if (after === index.frames) {
+    const framesCut = await this.#framesCut(database, index);
+    if (framesCut === index.frames) {
       if (this.cursor.log?.salts !== index.salts) await this.move({ log: placeOf(index) });
       return;
     }
-    if (after === null && this.cursor.log !== null) await this.move({ log: null });
-    const to = after === null ? fullAt : this.cursor.position + 1;
+
+    // If commits may have been missed, write a full piece. `log: null` remembers that need if this attempt fails.
+    if (framesCut === null && this.cursor.log !== null) await this.move({ log: null });
+    const to = framesCut === null ? fullAt : this.cursor.position + 1;
     if (to === null) throw new Error('it needs a full copy');
-    const head = { from: after === null ? 0 : to - 1, to, pageBytes: index.pageBytes, pages: index.pages, untilMs };
-    const pages = after === null ? this.#counted(allPages(files, index), index) : changedPages(files, index, after);
+    const head = { from: framesCut === null ? 0 : to - 1, to, pageBytes: index.pageBytes, pages: index.pages, untilMs };
+    const pages =
+      framesCut === null ? this.#withProgress(allPages(files, index), index) : changedPages(files, index, framesCut);
     // Sync the data locally before it is uploaded, so that a power cut cannot leave the database behind its copy (R7).
-    const synced = [files.log, ...(after === null ? [files.database] : [])].map((file) => file.datasync());
+    const synced = [files.log, ...(framesCut === null ? [files.database] : [])].map((file) => file.datasync());
     const done = await Promise.allSettled([writePiece(spooled(this.#place.directory, head), head, pages), ...synced]);
-    for (const each of done) if (each.status === 'rejected') throw each.reason;
+    for (const result of done) if (result.status === 'rejected') throw result.reason;
     await this.move({ position: to, inode, log: placeOf(index) });
     this.changedMs = this.#clock.monotonicMs();
   }
@@ -135,6 +139,7 @@ export class Cutter {
   async #framesCut({ files, inode }: OpenDatabase, index: LogIndex): Promise<number | null> {
     const { log } = this.cursor;
     if (log === null || this.cursor.inode !== inode) return null;
+    // New salts mean that SQLite restarted the log. Only an unbroken read proves that no commit was missed.
     if (log.salts !== index.salts) return this.#isUnbroken ? 0 : null;
     if (log.frames > index.frames) return null;
     return (this.#isUnbroken && log.frames === 0) || (await holds(files, log, index.pageBytes)) ? log.frames : null;
@@ -153,7 +158,7 @@ export class Cutter {
     await this.move({ position: fullAt, log: { salts: '', frames: 0, checksum: '' } });
   }
 
-  async *#counted(pages: Pages, index: LogIndex): Pages {
+  async *#withProgress(pages: Pages, index: LogIndex): Pages {
     let count = 0;
     for await (const batch of pages) {
       this.#signal.throwIfAborted();
@@ -170,7 +175,7 @@ export class Cutter {
     this.#endReading = null;
     this.#isUnbroken = false;
     // On failure, close anyway. SQLite then treats the log as it would without us.
-    if (database !== null && index !== null) await this.#takeLogAlong(database, index).catch(() => {});
+    if (database !== null && index !== null) await this.#emptyOrphanedLog(database, index).catch(() => {});
     await database?.close();
   }
 
@@ -179,7 +184,7 @@ export class Cutter {
    * would apply the log to the next file at that path. A commit after the last cut may belong to that file, and then
    * the log is kept.
    */
-  async #takeLogAlong(database: OpenDatabase, last: LogIndex): Promise<void> {
+  async #emptyOrphanedLog(database: OpenDatabase, last: LogIndex): Promise<void> {
     if (database.isCurrent || isThere(join(this.#place.root, RESTORING))) return;
     const { salts, frames } = await readIndex(database.files);
     if (salts === last.salts && frames === last.frames && database.hasLeftLog) database.emptyLog();

@@ -25,22 +25,23 @@ export async function tidyLog(cutter: Cutter, limitBytes: number, timers: Timers
   if (isLong || index.frames - index.copiedBack >= CHECKPOINT_FRAMES) database.checkpoint();
   // A long read by the program pins the log, so blocking the writers would not help.
   if (!isLong || (await readIndex(database.files)).copiedBack === index.copiedBack) return false;
-  if (!(await holdWriters(database, timers))) return false;
-  const letGo = (): void => {
+
+  if (!(await blockWriters(database, timers))) return false;
+  const unblockWriters = (): void => {
     if (database.keeper.isOpen && database.keeper.isTransaction) database.keeper.exec('ROLLBACK');
   };
-  const withdraw = timers.after(HOLD.mostMs, letGo);
+  const cancelTimer = timers.after(HOLD.mostMs, unblockWriters);
   try {
-    const held = await readIndex(database.files);
-    if ((held.frames - held.copiedBack) * held.pageBytes > HOLD.mostBytes) return false;
+    const lockedIndex = await readIndex(database.files);
+    if ((lockedIndex.frames - lockedIndex.copiedBack) * lockedIndex.pageBytes > HOLD.mostBytes) return false;
     await cutter.cut(null);
     database.checkpoint();
     // Cut again to replace our read transaction with one that began after the checkpoint, and so does not pin the log.
     await cutter.cut(null);
     return true;
   } finally {
-    withdraw();
-    letGo();
+    cancelTimer();
+    unblockWriters();
   }
 }
 
@@ -52,7 +53,7 @@ export async function settleLog(cutter: Cutter): Promise<void> {
   await cutter.cut(null);
 }
 
-async function holdWriters({ keeper }: OpenDatabase, timers: Timers): Promise<boolean> {
+async function blockWriters({ keeper }: OpenDatabase, timers: Timers): Promise<boolean> {
   for (let tries = 0; tries < LOCK.tries; tries++) {
     try {
       keeper.exec('BEGIN IMMEDIATE');

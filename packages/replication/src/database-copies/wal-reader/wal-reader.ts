@@ -34,7 +34,7 @@ export class WalReader {
   readonly #ending = new AbortController();
   #cutter: Cutter | null = null;
   #cutting: { readonly order: CutOrder; readonly answer: Promise<CutAnswer> } | null = null;
-  #last: { readonly atMs: number; readonly logLimitBytes: number } | null = null;
+  #lastOrder: { readonly atMs: number; readonly logLimitBytes: number } | null = null;
   #heldMs = Number.NEGATIVE_INFINITY;
 
   constructor(place: HeldStore, clock: Clock, timers: Timers, spoolLimitBytes: number = SPOOL_LIMIT_BYTES) {
@@ -42,7 +42,7 @@ export class WalReader {
     this.#place = place;
     this.#clock = clock;
     this.#timers = timers;
-    void this.#keepAlone();
+    void this.#cutWithoutOrders();
   }
 
   isAt({ root, path }: HeldStore): boolean {
@@ -50,11 +50,11 @@ export class WalReader {
   }
 
   async hold(order: HoldOrder): Promise<{ readonly base: StorePosition | null }> {
-    const known = this.#cutter?.cursor;
+    const cursor = this.#cutter?.cursor;
     // Reply without queueing, because a full copy may block the queue for minutes.
-    if (known?.stamp === order.stamp && this.#cutter?.database !== null) return { base: known.base };
+    if (cursor?.stamp === order.stamp && this.#cutter?.database !== null) return { base: cursor.base };
     return this.#inTurn(async () => {
-      const cutter = await this.#under(order);
+      const cutter = await this.#cutterFor(order);
       // If the database cannot be opened, the first cut reports why.
       await cutter.open().catch(() => {});
       return { base: cutter.cursor.base };
@@ -62,7 +62,7 @@ export class WalReader {
   }
 
   async cut(order: CutOrder): Promise<CutAnswer> {
-    this.#last = { atMs: this.#clock.monotonicMs(), logLimitBytes: order.logLimitBytes };
+    this.#lastOrder = { atMs: this.#clock.monotonicMs(), logLimitBytes: order.logLimitBytes };
     const earlier = this.#cutting?.order;
     const done = (): void => {
       this.#cutting = null;
@@ -75,18 +75,20 @@ export class WalReader {
     if (earlier === undefined || answer.kind !== 'cut') return answer;
     // Reuse the earlier cut's result. If every cut is slow and each order waited for its own, nothing would be
     // uploaded.
-    const fits = earlier.stamp === order.stamp && earlier.stored === order.stored && earlier.highest === order.highest;
-    return fits && answer.waiting.length > 0 ? { ...answer, isEarlier: true } : this.cut(order);
+    const isSameOrder =
+      earlier.stamp === order.stamp && earlier.stored === order.stored && earlier.highest === order.highest;
+    return isSameOrder && answer.waiting.length > 0 ? { ...answer, isEarlier: true } : this.cut(order);
   }
 
   async #cut(order: CutOrder): Promise<CutAnswer> {
     const { directory } = this.#place;
     const { stored, highest } = order;
-    const cutter = await this.#under(order);
+    const cutter = await this.#cutterFor(order);
     const before = cutter.cursor.position;
     await pruneSpool(directory, stored, before);
-    const leadsOn = before >= highest && (await waitingIn(directory, stored, before)) !== null;
-    if (!leadsOn && cutter.cursor.log !== null) await cutter.move({ log: null });
+    // The spooled pieces must continue the bucket's without a gap. Otherwise `log: null` forces a full copy.
+    const continuesBucket = before >= highest && (await waitingIn(directory, stored, before)) !== null;
+    if (!continuesBucket && cutter.cursor.log !== null) await cutter.move({ log: null });
     if (cutter.cursor.log === null) await pruneSpool(directory, 0, 0);
     await cutter.cut(Math.max(before, highest) + 1);
     const { position } = cutter.cursor;
@@ -107,7 +109,7 @@ export class WalReader {
   /** Cuts continue during the snapshot, whose own read transaction preserves the pages. */
   async snapshot(order: HoldOrder, file: string): Promise<{ readonly position: number } | null> {
     const begun = await this.#inTurn(async () => {
-      const cutter = await this.#under(order);
+      const cutter = await this.#cutterFor(order);
       const database = await cutter.open();
       if (database === null) return null;
       const end = database.read();
@@ -125,7 +127,7 @@ export class WalReader {
   }
 
   renew(order: HoldOrder): Promise<void> {
-    return this.#inTurn(async () => (await this.#under(order)).move({ log: null }));
+    return this.#inTurn(async () => (await this.#cutterFor(order)).move({ log: null }));
   }
 
   release(forget: boolean): Promise<void> {
@@ -142,27 +144,28 @@ export class WalReader {
    * The cutter, with a cursor for the order's stamp. The cursor continues if its pieces follow on from the order's
    * source, and is reset otherwise.
    */
-  async #under({ stamp, source }: HoldOrder): Promise<Cutter> {
+  async #cutterFor({ stamp, source }: HoldOrder): Promise<Cutter> {
     const { directory } = this.#place;
-    const none = { stamp: 0, position: 0, base: null, inode: null, log: null };
+    const emptyCursor = { stamp: 0, position: 0, base: null, inode: null, log: null };
     if (this.#cutter === null) {
-      const found: Cursor = (await readCursor(directory)) ?? none;
-      await pruneSpool(directory, 0, found.boot === this.#clock.bootId ? found.position : 0);
-      this.#cutter = new Cutter(this.#place, found, this.#clock, this.#ending.signal);
+      const storedCursor: Cursor = (await readCursor(directory)) ?? emptyCursor;
+      // Keep the spooled pieces only if this boot wrote them.
+      await pruneSpool(directory, 0, storedCursor.boot === this.#clock.bootId ? storedCursor.position : 0);
+      this.#cutter = new Cutter(this.#place, storedCursor, this.#clock, this.#ending.signal);
     }
     const { cursor } = this.#cutter;
     if (cursor.stamp === stamp) return this.#cutter;
-    const goesOn = source?.stamp === cursor.stamp && source.position <= cursor.position && cursor.log !== null;
-    await pruneSpool(directory, source?.position ?? 0, goesOn ? cursor.position : 0);
-    await this.#cutter.move(goesOn ? { stamp, base: source } : { ...none, stamp });
+    const continuesSource = source?.stamp === cursor.stamp && source.position <= cursor.position && cursor.log !== null;
+    await pruneSpool(directory, source?.position ?? 0, continuesSource ? cursor.position : 0);
+    await this.#cutter.move(continuesSource ? { stamp, base: source } : { ...emptyCursor, stamp });
     return this.#cutter;
   }
 
   async #tidy(): Promise<void> {
-    if (this.#cutter === null || this.#last === null) return;
+    if (this.#cutter === null || this.#lastOrder === null) return;
     if (this.#clock.monotonicMs() - this.#cutter.changedMs >= QUIET_MS) return settleLog(this.#cutter);
     const mayHold = this.#clock.monotonicMs() - this.#heldMs >= HOLD_EVERY_MS;
-    const limitBytes = mayHold ? this.#last.logLimitBytes : Number.POSITIVE_INFINITY;
+    const limitBytes = mayHold ? this.#lastOrder.logLimitBytes : Number.POSITIVE_INFINITY;
     if (await tidyLog(this.#cutter, limitBytes, this.#timers)) this.#heldMs = this.#clock.monotonicMs();
   }
 
@@ -179,13 +182,13 @@ export class WalReader {
     await dropPieces(files);
   }
 
-  async #keepAlone(): Promise<void> {
+  async #cutWithoutOrders(): Promise<void> {
     const { signal } = this.#ending;
     while (!signal.aborted) {
       await pause(this.#timers, ALONE_MS, signal);
       await this.#inTurn(() => this.#limitSpool()).catch(() => {});
-      if (this.#last !== null && this.#clock.monotonicMs() - this.#last.atMs < ALONE_MS) continue;
-      this.#last ??= { atMs: Number.NEGATIVE_INFINITY, logLimitBytes: LOG_LIMIT_BYTES };
+      if (this.#lastOrder !== null && this.#clock.monotonicMs() - this.#lastOrder.atMs < ALONE_MS) continue;
+      this.#lastOrder ??= { atMs: Number.NEGATIVE_INFINITY, logLimitBytes: LOG_LIMIT_BYTES };
       // Ignore errors here. The next order hits the same error and reports it.
       await this.#inTurn(async () => {
         await this.#cutter?.cut(null);

@@ -22,14 +22,14 @@ export interface Counts {
 
 export function countsOf(facts: readonly Dated[]): Counts {
   const claims = facts.flatMap((fact) => (fact.kind === 'claim' && fact.claim.home !== null ? [fact.claim] : []));
-  const taken = [...new Map(claims.map((claim) => [`${claim.service}/${claim.stamp}`, claim])).values()];
-  const by = (how: string): number => taken.filter(({ source }) => source?.how === how).length;
+  const claimPerStamp = [...new Map(claims.map((claim) => [`${claim.service}/${claim.stamp}`, claim])).values()];
+  const countTakes = (how: string): number => claimPerStamp.filter(({ source }) => source?.how === how).length;
   return {
     writes: facts.filter(({ kind }) => kind === 'wrote' || kind === 'committed').length,
-    moves: by('released'),
-    failovers: by('ended') + by('fenced'),
-    reboots: by('rebooted'),
-    losses: taken.filter((claim) => claim.losses.at(-1)?.stamp === claim.stamp - 1).length,
+    moves: countTakes('released'),
+    failovers: countTakes('ended') + countTakes('fenced'),
+    reboots: countTakes('rebooted'),
+    losses: claimPerStamp.filter((claim) => claim.losses.at(-1)?.stamp === claim.stamp - 1).length,
   };
 }
 
@@ -39,18 +39,18 @@ export function* check(world: RegionWorld, { services, server }: RegionScenario)
   for (const fact of facts) if (fact.kind === 'fault') yield { of: 'fault', atMs: fact.atMs, detail: fact.detail };
   for (const fact of facts) if (fact.kind === 'misfit') yield { of: 'fits', atMs: fact.atMs, detail: fact.detail };
   for (const service of Object.keys(services)) {
-    const own = facts.filter((fact) => !('service' in fact) || fact.service === service);
-    const found = [
+    const serviceFacts = facts.filter((fact) => !('service' in fact) || fact.service === service);
+    const violationsByChecker = [
       // With failover on silence, the old home may still run its program. `lateWrites` checks that it commits nothing.
-      server === 'silence' ? [] : oneWriter(own),
-      lateWrites(own),
-      takes(own),
-      wishes(own),
-      revocations(own),
-      onePath(own),
-      ...(server === undefined ? [sources(own), losses(own, world.weather.skewMs)] : []),
+      server === 'silence' ? [] : oneWriter(serviceFacts),
+      lateWrites(serviceFacts),
+      takes(serviceFacts),
+      wishes(serviceFacts),
+      revocations(serviceFacts),
+      onePath(serviceFacts),
+      ...(server === undefined ? [sources(serviceFacts), losses(serviceFacts, world.weather.skewMs)] : []),
     ];
-    for (const violation of found.flatMap((some) => [...some])) {
+    for (const violation of violationsByChecker.flatMap((violations) => [...violations])) {
       yield { ...violation, detail: `${service}: ${violation.detail}` };
     }
   }

@@ -17,14 +17,19 @@ export function* sources(facts: readonly Dated[]): Iterable<RegionViolation> {
     if (fact.kind === 'uploaded') uploads.set(`${fact.stamp}:${fact.position}`, fact.data);
     if (claim === null || (fact.kind !== 'installed' && fact.kind !== 'started')) continue;
     const { atMs, data } = fact;
-    const who = nameOf(fact.run);
+    const runName = nameOf(fact.run);
     const copy = claim.source?.copy ?? null;
-    const named = copy === null ? undefined : uploads.get(`${copy.stamp}:${Object.values(copy.positions).join()}`);
-    if (fact.kind === 'installed' && fact.fetched && data !== named) {
-      yield { of: 'exact-source', atMs, detail: `${who} fetched ${data?.length} commits, not ${named?.length}` };
+    const claimedCopy =
+      copy === null ? undefined : uploads.get(`${copy.stamp}:${Object.values(copy.positions).join()}`);
+    if (fact.kind === 'installed' && fact.fetched && data !== claimedCopy) {
+      yield {
+        of: 'exact-source',
+        atMs,
+        detail: `${runName} fetched ${data?.length} commits, not ${claimedCopy?.length}`,
+      };
     }
-    if (fact.kind === 'started' && (data?.mark?.stamp !== claim.stamp || (named && !holds(data, named)))) {
-      yield { of: 'no-stale-data', atMs, detail: `${who} starts on data that is not that of stamp ${claim.stamp}` };
+    if (fact.kind === 'started' && (data?.mark?.stamp !== claim.stamp || (claimedCopy && !holds(data, claimedCopy)))) {
+      yield { of: 'no-stale-data', atMs, detail: `${runName} starts on data that is not that of stamp ${claim.stamp}` };
     }
   }
 }
@@ -36,13 +41,13 @@ export function* sources(facts: readonly Dated[]): Iterable<RegionViolation> {
  * region.
  */
 export function* losses(facts: readonly Dated[], skewMs: number): Iterable<RegionViolation> {
-  const said: readonly Loss[] = facts.flatMap((fact) => (fact.kind === 'claim' ? fact.claim.losses : []));
-  const ended = new Set<string>();
+  const reportedLosses: readonly Loss[] = facts.flatMap((fact) => (fact.kind === 'claim' ? fact.claim.losses : []));
+  const endedRuns = new Set<string>();
   const dropped = new Set<Write>();
   const uploaded = new Set<Commit>();
   let removedStamp = 0;
   let writes: Write[] = [];
-  let atHome: Commit | null = null;
+  let homeData: Commit | null = null;
   let released: Commit | null = null;
   let copied: Commit | null = null;
   let pinned: Claim['pinned'];
@@ -57,20 +62,22 @@ export function* losses(facts: readonly Dated[], skewMs: number): Iterable<Regio
       if (pinned === null && !fact.claim.settled) copied = null;
       ({ pinned } = fact.claim);
     }
+
     if (fact.kind === 'wrote') writes.push(fact);
     if (fact.kind === 'uploaded') uploaded.add(fact.data);
-    if (fact.kind === 'wrote' || fact.kind === 'installed') atHome = fact.data;
-    if (fact.kind === 'run-ended') ended.add(nameOf(fact.run));
-    if (fact.kind === 'claim' && fact.claim.home === null) released = atHome;
+    if (fact.kind === 'wrote' || fact.kind === 'installed') homeData = fact.data;
+    if (fact.kind === 'run-ended') endedRuns.add(nameOf(fact.run));
+    if (fact.kind === 'claim' && fact.claim.home === null) released = homeData;
     if (fact.kind === 'claim' && fact.claim.wanted === 'removed') {
       [writes, released, copied, removedStamp] = [[], null, null, fact.claim.stamp];
     }
-    if (fact.kind === 'uploaded' && fact.stamp > removedStamp && !ended.has(nameOf(fact.run))) {
+    if (fact.kind === 'uploaded' && fact.stamp > removedStamp && !endedRuns.has(nameOf(fact.run))) {
       if (fact.data.length > (copied?.length ?? 0)) copied = fact.data;
     }
+
     if (fact.kind === 'fell-behind') {
-      const own = writes.filter(({ run }) => run.run === fact.run.run);
-      for (const write of own) if (write.data.length > (fact.data?.length ?? 0)) dropped.add(write);
+      const writesOfRun = writes.filter(({ run }) => run.run === fact.run.run);
+      for (const write of writesOfRun) if (write.data.length > (fact.data?.length ?? 0)) dropped.add(write);
     }
     if (fact.kind === 'installed' && !fact.fetched) {
       writes = writes.filter((write) => !dropped.has(write) || write.run.member !== fact.run.member);
@@ -78,19 +85,24 @@ export function* losses(facts: readonly Dated[], skewMs: number): Iterable<Regio
     if (fact.kind === 'discarded' && !uploaded.has(fact.data)) {
       yield { of: 'loss-kept', atMs: fact.atMs, detail: `${nameOf(fact.run)} discards data that the bucket never had` };
     }
+
+    // Everything above only tracks what the next start must have, or checks a discard. The rest judges a start.
     if (fact.kind !== 'started') continue;
     const { atMs } = fact;
-    const who = nameOf(fact.run);
-    const has = commitsOf(fact.data);
-    if (released !== null && !has.has(released))
-      yield { of: 'released', atMs, detail: `${who} lacks what was released` };
-    if (copied !== null && !has.has(copied)) yield { of: 'copied', atMs, detail: `${who} lacks what the bucket had` };
-    const unsaid = writes.filter((write) => !has.has(write.data) && !said.some((loss) => covers(loss, write, skewMs)));
-    if (unsaid[0] !== undefined) {
-      const detail = `${unsaid.length} writes of ${nameOf(unsaid[0].run)} from ${unsaid[0].atMs} ms on are lost unsaid`;
+    const runName = nameOf(fact.run);
+    const commits = commitsOf(fact.data);
+    if (released !== null && !commits.has(released))
+      yield { of: 'released', atMs, detail: `${runName} lacks what was released` };
+    if (copied !== null && !commits.has(copied))
+      yield { of: 'copied', atMs, detail: `${runName} lacks what the bucket had` };
+    const unreported = writes.filter(
+      (write) => !commits.has(write.data) && !reportedLosses.some((loss) => covers(loss, write, skewMs)),
+    );
+    if (unreported[0] !== undefined) {
+      const detail = `${unreported.length} writes of ${nameOf(unreported[0].run)} from ${unreported[0].atMs} ms on are lost unsaid`;
       yield { of: 'loss-said', atMs, detail };
     }
-    writes = writes.filter((write) => has.has(write.data));
+    writes = writes.filter((write) => commits.has(write.data));
   }
 }
 

@@ -6,8 +6,8 @@ import type { RegionViolation } from './violation.ts';
 export function* amiss(world: RegionWorld, service: string): Iterable<RegionViolation> {
   const atMs = world.time.nowMs;
   const claim = world.store.claims.get(service);
-  const live = world.machines.filter(({ isOn }) => isOn);
-  const home = live.find(({ run }) => isSameRun(run, claim?.home ?? null));
+  const machinesOn = world.machines.filter(({ isOn }) => isOn);
+  const home = machinesOn.find(({ run }) => isSameRun(run, claim?.home ?? null));
   if (claim === undefined || home?.programs.get(service)?.isReady !== true) {
     yield { of: 'somewhere', atMs, detail: `${service} runs nowhere` };
     return;
@@ -18,20 +18,22 @@ export function* amiss(world: RegionWorld, service: string): Iterable<RegionViol
   if (claim.release !== home.disk.targets.get(service)?.admitted?.release) {
     yield { of: 'somewhere', atMs, detail: `the claim of ${service} names another release than is admitted` };
   }
-  if (live.some(({ disk }) => disk.revoked.has(claim.release))) {
+  if (machinesOn.some(({ disk }) => disk.revoked.has(claim.release))) {
     yield { of: 'revoked', atMs, detail: `${service} serves a release that a member has revoked` };
   }
+
   const copier = home.copiers.get(service);
   if (world.server !== null && !isSameRun(world.server.databaseOf(service).holder, home.run)) {
     yield { of: 'somewhere', atMs, detail: `${service} is locked out of its database` };
   }
-  if (live.some((other) => other !== home && other.programs.has(service))) {
+  if (machinesOn.some((other) => other !== home && other.programs.has(service))) {
     yield { of: 'one-home', atMs, detail: `${service} still runs on a former home` };
   }
   if (world.server === null && (copier?.stamp !== claim.stamp || copier.sent === null)) {
     yield { of: 'copied', atMs, detail: `${service} is not being copied` };
   }
-  for (const { name, router } of live) {
+
+  for (const { name, router } of machinesOn) {
     const edge = router.edges.get(service);
     if (edge?.stamp === claim.stamp && edge.home?.member === home.name && !edge.moving) continue;
     yield { of: 'newest-served', atMs, detail: `${name} has ${JSON.stringify(edge)} at stamp ${claim.stamp}` };

@@ -34,8 +34,8 @@ export function* takes(facts: readonly Dated[]): Iterable<RegionViolation> {
       if (!ended.has(nameOf(fact.of))) yield { of: 'proof', atMs: fact.atMs, detail: `${nameOf(fact.of)} still runs` };
     }
     if (fact.kind !== 'claim') continue;
-    const wrong = whyNot(before, fact.claim, fact.by, { ended, proven });
-    if (wrong !== null) yield { of: 'take', atMs: fact.atMs, detail: `${nameOf(fact.by)} ${wrong}` };
+    const reason = whyNot(before, fact.claim, fact.by, { ended, proven });
+    if (reason !== null) yield { of: 'take', atMs: fact.atMs, detail: `${nameOf(fact.by)} ${reason}` };
     before = fact.claim;
   }
 }
@@ -52,6 +52,8 @@ export function whyNot(
   if (after.stamp === before.stamp) return isSameRun(before.home, by) ? null : 'changes a claim that is not its own';
   if (after.stamp !== before.stamp + 1) return `goes from stamp ${before.stamp} to ${after.stamp}`;
   if (before.home === null) return null;
+
+  // From here on, the writer takes the claim from a home that has not released it.
   const home = nameOf(before.home);
   const isFenceEnough = before.needs.failsOverOnSilence && before.wanted === 'running' && before.pinned === undefined;
   if (isFenceEnough && after.source?.how === 'fenced') return null;

@@ -9,15 +9,17 @@ import type { RegionViolation } from './violation.ts';
  */
 export function* wishes(facts: readonly Dated[]): Iterable<RegionViolation> {
   let wanted: 'running' | 'down' | 'removed' = 'removed';
-  let wishedOn: string | null = null;
+  /** The boot that accepted the last request. It is `null` if that request may be lost, and nothing is checked then. */
+  let requestedOn: string | null = null;
   let claim: Claim | null = null;
   /** The last deployed release, and those that may have written since. */
   let releases: Digest[] = [];
   for (const fact of facts) {
-    const broken = (detail: string): RegionViolation => ({ of: 'as-asked', atMs: fact.atMs, detail });
-    if (fact.kind === 'down' || fact.kind === 'removed') [wanted, wishedOn] = [fact.kind, nameOf(fact.run)];
+    const violation = (detail: string): RegionViolation => ({ of: 'as-asked', atMs: fact.atMs, detail });
+    if (fact.kind === 'down' || fact.kind === 'removed') [wanted, requestedOn] = [fact.kind, nameOf(fact.run)];
     if (fact.kind === 'handover') releases.push(fact.release);
-    if (fact.kind === 'deployed') [wanted, wishedOn, releases] = ['running', nameOf(fact.run), [fact.release]];
+    if (fact.kind === 'deployed') [wanted, requestedOn, releases] = ['running', nameOf(fact.run), [fact.release]];
+
     const isTakenAway =
       fact.kind === 'claim' && fact.claim.source?.how === 'fenced' && fact.claim.stamp !== claim?.stamp;
     if (fact.kind === 'claim') claim = fact.claim;
@@ -25,22 +27,23 @@ export function* wishes(facts: readonly Dated[]): Iterable<RegionViolation> {
     // so it is not checked.
     if (
       isTakenAway ||
-      (wishedOn !== null && claim?.source?.how === 'fenced' && claim.home && wishedOn !== nameOf(claim.home))
+      (requestedOn !== null && claim?.source?.how === 'fenced' && claim.home && requestedOn !== nameOf(claim.home))
     ) {
-      wishedOn = null;
+      requestedOn = null;
     }
     if (fact.kind === 'run-ended' && claim?.home?.run === fact.run.run) {
       // The home's last writes may be lost, including the mark that names its release. So any release may start next.
       releases = [];
-      if (claim.wanted !== wanted) wishedOn = null;
+      if (claim.wanted !== wanted) requestedOn = null;
     }
-    if (wishedOn === null) continue;
+
+    if (requestedOn === null) continue;
     if (fact.kind === 'claim' && fact.claim.wanted === 'removed' && wanted !== 'removed') {
-      yield broken(`${nameOf(fact.by)} removes it unasked`);
+      yield violation(`${nameOf(fact.by)} removes it unasked`);
     }
     if (fact.kind !== 'arrived') continue;
-    if (wanted !== 'running') yield broken(`${nameOf(fact.run)} starts it, although it is ${wanted}`);
+    if (wanted !== 'running') yield violation(`${nameOf(fact.run)} starts it, although it is ${wanted}`);
     if (releases.length > 0 && !releases.includes(fact.release))
-      yield broken(`${nameOf(fact.run)} starts an old release`);
+      yield violation(`${nameOf(fact.run)} starts an old release`);
   }
 }

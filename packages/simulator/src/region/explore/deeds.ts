@@ -24,12 +24,12 @@ export class BrokenPromise extends Error {
   }
 }
 
-const copyOf = (state: ExploredState, stamp: number): Copy | null => {
+const newestCopy = (state: ExploredState, stamp: number): Copy | null => {
   const db = state.uploads[stamp]?.length;
   return db === undefined ? null : { stamp, positions: { db }, untilMs: 0 };
 };
 
-const fetched = (state: ExploredState, copy: Copy | null): ExploredData | undefined =>
+const dataOfCopy = (state: ExploredState, copy: Copy | null): ExploredData | undefined =>
   copy === null ? undefined : state.uploads[copy.stamp]?.[(Object.values(copy.positions)[0] ?? 0) - 1];
 
 export const isUploaded = (state: ExploredState, { copier, data }: ExploredMember): boolean =>
@@ -58,6 +58,8 @@ export function start(state: ExploredState, member: ExploredMember): void {
   if (data?.mark.stamp !== state.claim.stamp) throw new BrokenPromise('no-stale-data', `${name} starts on other data`);
   if (!data.rows.startsWith(state.safe))
     throw new BrokenPromise('copied', `${name} has ${data.rows}, not ${state.safe}`);
+
+  // Each start writes one row, which is a letter of its own. So a prefix test shows whether any row was lost.
   member.data = { ...data, rows: data.rows + String.fromCodePoint(65 + state.starts) };
   state.starts += 1;
   member.isSynced = false;
@@ -70,16 +72,16 @@ export function land(state: ExploredState, by: Run, claim: Claim): void {
   const home = before.home === null ? [] : [nameOf(before.home)];
   const isAlive = state.members.some((member) => member.isOn && isSameRun(runOf(member), before.home));
   const isProven = state.proven.includes(before.home?.run ?? '');
-  const wrong = whyNot(before, claim, by, {
+  const reason = whyNot(before, claim, by, {
     ended: new Set(isAlive ? [] : home),
     proven: new Set(isProven ? home : []),
   });
-  if (wrong !== null) throw new BrokenPromise('take', `${nameOf(by)} ${wrong}`);
+  if (reason !== null) throw new BrokenPromise('take', `${nameOf(by)} ${reason}`);
   if (state.members.some((member) => member.isRunning && !isSameRun(runOf(member), claim.home))) {
     throw new BrokenPromise('one-home', 'the claim leaves a run whose program writes');
   }
   const rows = state.members.find(({ name }) => name === by.member)?.data?.rows;
-  if (claim.home === null && fetched(state, claim.source?.copy ?? null)?.rows !== rows) {
+  if (claim.home === null && dataOfCopy(state, claim.source?.copy ?? null)?.rows !== rows) {
     throw new BrokenPromise('released', `${by.member} releases less than it has`);
   }
   state.claim = claim;
@@ -102,8 +104,8 @@ export function perform(state: ExploredState, member: ExploredMember, action: Se
       member.tenure = action.tenure;
       return {};
     case 'survey': {
-      const newest = copyOf(state, action.stamp);
-      const reaches = action.own && member.data?.rows.startsWith(fetched(state, newest)?.rows ?? '') === true;
+      const newest = newestCopy(state, action.stamp);
+      const reaches = action.own && member.data?.rows.startsWith(dataOfCopy(state, newest)?.rows ?? '') === true;
       return { survey: { newest, reaches } };
     }
     case 'write-mark':
@@ -127,7 +129,7 @@ export function perform(state: ExploredState, member: ExploredMember, action: Se
       place(member, { rows: member.data?.rows ?? '', mark: action.mark });
       upload(state, member);
       member.copier = null;
-      const copy = copyOf(state, action.mark.stamp);
+      const copy = newestCopy(state, action.mark.stamp);
       return copy === null ? null : { copy };
     }
     case 'halt':
@@ -154,10 +156,10 @@ function install(state: ExploredState, member: ExploredMember, request: InstallR
   const { stamp, copy, marker, released, release } = request;
   const local = member.data;
   if (local?.mark.stamp === stamp) return { installed: { mark: local.mark, bytes: 0, fetched: false } };
-  const isOwn = marker !== null && local?.mark.marker === marker;
-  const source = isOwn ? local : fetched(state, copy);
+  const canUseLocal = marker !== null && local?.mark.marker === marker;
+  const source = canUseLocal ? local : dataOfCopy(state, copy);
   if (source === undefined || (released && source.mark.marker !== marker)) return null;
   const mark = { stamp, marker: null, release };
   place(member, { rows: source.rows, mark });
-  return { installed: { mark, bytes: 0, fetched: !isOwn } };
+  return { installed: { mark, bytes: 0, fetched: !canUseLocal } };
 }

@@ -13,8 +13,14 @@ export function evidenceOf(state: ExploredState, member: ExploredMember, freshId
   const { claim, tenure, data, local, copier } = member;
   const home = claim?.home ?? null;
   const admitted = { plan: RELEASE, release: RELEASE };
-  const sent = copier === null ? 0 : (state.uploads[copier]?.length ?? 0);
-  const sending = { whole: sent > 0, percent: null, positions: { db: sent }, untilMs: null, problem: null };
+  const uploadCount = copier === null ? 0 : (state.uploads[copier]?.length ?? 0);
+  const sending = {
+    whole: uploadCount > 0,
+    percent: null,
+    positions: { db: uploadCount },
+    untilMs: null,
+    problem: null,
+  };
   const isNext = claim !== null && claim.next === member.name;
   return {
     me: runOf(member),

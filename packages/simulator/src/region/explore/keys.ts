@@ -22,6 +22,7 @@ export class StateKeys {
     const add = (value: object | null): void => {
       const part = value === null ? null : this.#partOf(value);
       words.push(part?.shape ?? null);
+      // An id enters the key as its number in order of appearance.
       for (const id of part?.ids ?? []) words.push(ids.includes(id) ? ids.indexOf(id) : ids.push(id) - 1);
     };
     for (const value of [claim, late, budget, state.lateUploads]) add(value);
@@ -30,24 +31,26 @@ export class StateKeys {
       words.push(member.boot, member.isOn, isSynced, member.local, member.isRunning, member.copier);
       for (const value of [member.tenure, member.data, member.claim, member.memory]) add(value);
     }
-    const known = [claim, ...members.flatMap((member) => member.claim ?? [])];
-    for (const one of known) words.push(state.moveOf === one.stamp, state.proven.includes(one.home?.run ?? ''));
-    for (const stamp of readable(known)) add(state.uploads[stamp] ?? null);
+
+    const knownClaims = [claim, ...members.flatMap((member) => member.claim ?? [])];
+    for (const knownClaim of knownClaims)
+      words.push(state.moveOf === knownClaim.stamp, state.proven.includes(knownClaim.home?.run ?? ''));
+    for (const stamp of readableStamps(knownClaims)) add(state.uploads[stamp] ?? null);
     return words.join();
   }
 
   #partOf(value: object): Part {
-    const known = this.#parts.get(value);
-    if (known !== undefined) return known;
+    const cached = this.#parts.get(value);
+    if (cached !== undefined) return cached;
     const text = canonicalJson(value);
-    const bare = text.replaceAll(ID, '#');
-    const part = { shape: this.#shapes.get(bare) ?? this.#shapes.size, ids: text.match(ID) ?? [] };
-    this.#shapes.set(bare, part.shape);
+    const withoutIds = text.replaceAll(ID, '#');
+    const part = { shape: this.#shapes.get(withoutIds) ?? this.#shapes.size, ids: text.match(ID) ?? [] };
+    this.#shapes.set(withoutIds, part.shape);
     this.#parts.set(value, part);
     return part;
   }
 }
 
 /** The stamps whose paths somebody may still read. */
-const readable = (claims: readonly Claim[]): ReadonlySet<number> =>
+const readableStamps = (claims: readonly Claim[]): ReadonlySet<number> =>
   new Set(claims.flatMap(({ stamp, source }) => [stamp, source?.copy?.stamp ?? stamp]));

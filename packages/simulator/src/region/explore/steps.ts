@@ -32,14 +32,18 @@ export function* stepsOf(
 ): Iterable<MemberStep> {
   const { run } = runOf(member);
   for (const late of state.late.filter(({ by }) => by.member === member.name)) {
-    yield { name: 'a late write lands', take: (s) => land(s, late.by, late.claim) };
+    yield { name: 'a late write lands', take: (nextState) => land(nextState, late.by, late.claim) };
   }
   const { home } = state.claim;
   if (home?.member === member.name && (!member.isOn || home.run !== run) && !state.proven.includes(home.run)) {
-    yield { name: 'its end is proven', take: (s) => (s.proven = [...s.proven, home.run]) };
+    yield { name: 'its end is proven', take: (nextState) => (nextState.proven = [...nextState.proven, home.run]) };
   }
   if (member.name === 'a' && state.lateUploads.length > 0) yield { name: 'a late upload lands', take: landUpload };
-  if (!member.isOn) return yield { name: 'boots', take: (_, m) => Object.assign(m, { isOn: true, boot: m.boot + 1 }) };
+  if (!member.isOn)
+    return yield {
+      name: 'boots',
+      take: (_, nextMember) => Object.assign(nextMember, { isOn: true, boot: nextMember.boot + 1 }),
+    };
 
   const evidence = evidenceOf(state, member, freshId);
   if (member.claim?.write !== state.claim.write) yield { name: 'reads the claim', take: learn };
@@ -49,59 +53,70 @@ export function* stepsOf(
   }
   const decision = decide(evidence);
   // No explored service migrates, so there is nothing to unpin.
-  if (decision.kind !== 'idle' && decision.kind !== 'unpin') yield* waysOf(state, member, decision);
+  if (decision.kind !== 'idle' && decision.kind !== 'unpin') yield* actionOutcomes(state, member, decision);
   if (home?.run === run && state.claim.settled && state.moveOf !== state.claim.stamp) {
-    yield { name: 'is asked to move it', spends: 'moves', take: (s) => (s.moveOf = s.claim.stamp) };
+    yield {
+      name: 'is asked to move it',
+      spends: 'moves',
+      take: (nextState) => (nextState.moveOf = nextState.claim.stamp),
+    };
   }
-  yield { name: 'its daemon dies', spends: 'deaths', take: (_, m) => forget(m) };
+  yield { name: 'its daemon dies', spends: 'deaths', take: (_, nextMember) => forget(nextMember) };
   yield* powerCuts(state, member);
 }
 
-function* waysOf(state: ExploredState, member: ExploredMember, action: ServiceAction): Iterable<MemberStep> {
+function* actionOutcomes(state: ExploredState, member: ExploredMember, action: ServiceAction): Iterable<MemberStep> {
   const name = action.kind === 'record' ? `record ${action.tenure.phase}` : action.kind;
-  const fail = (m: ExploredMember): void => {
-    const count = m.memory.failed[action.kind]?.count ?? 0;
-    if (count < FAILURES_LIMIT && action.kind !== 'write-claim') m.memory = afterFailure(m.memory, action, REFUSED);
+  const fail = (nextMember: ExploredMember): void => {
+    const count = nextMember.memory.failed[action.kind]?.count ?? 0;
+    if (count < FAILURES_LIMIT && action.kind !== 'write-claim')
+      nextMember.memory = afterFailure(nextMember.memory, action, REFUSED);
   };
-  const act = (s: ExploredState, m: ExploredMember): void => {
-    const result = perform(s, m, action);
-    if (result === null) fail(m);
-    else m.memory = { ...afterSuccess(m.memory, action, result), prepared: null };
+  const act = (nextState: ExploredState, nextMember: ExploredMember): void => {
+    const result = perform(nextState, nextMember, action);
+    if (result === null) fail(nextMember);
+    else nextMember.memory = { ...afterSuccess(nextMember.memory, action, result), prepared: null };
   };
   yield { name, take: act };
   if (action.kind === 'write-claim' && member.claim?.write === state.claim.write) {
     const late = { by: runOf(member), claim: action.claim };
-    yield { name: `${name}, unanswered`, spends: 'lostAnswers', take: (s) => (s.late = [...s.late, late]) };
+    yield {
+      name: `${name}, unanswered`,
+      spends: 'lostAnswers',
+      take: (nextState) => (nextState.late = [...nextState.late, late]),
+    };
   }
   if (action.kind === 'finish') {
-    const take = (_: ExploredState, m: ExploredMember): void => {
-      place(m, { rows: m.data?.rows ?? '', mark: action.mark });
-      m.copier = null;
-      fail(m);
+    const take = (_: ExploredState, nextMember: ExploredMember): void => {
+      place(nextMember, { rows: nextMember.data?.rows ?? '', mark: action.mark });
+      nextMember.copier = null;
+      fail(nextMember);
     };
     yield { name: `${name} fails`, spends: 'failures', take };
   }
   if (action.kind === 'arrive' && !member.isRunning) {
-    const take = (s: ExploredState, m: ExploredMember): void => {
-      start(s, m);
-      m.isRunning = false;
-      fail(m);
+    const take = (nextState: ExploredState, nextMember: ExploredMember): void => {
+      start(nextState, nextMember);
+      nextMember.isRunning = false;
+      fail(nextMember);
     };
     yield { name: `${name} fails`, spends: 'failures', take };
   }
 }
 
+/** Yields each way to lose power: an upload in flight may land later, and an unsynced last row may be lost. */
 function* powerCuts(state: ExploredState, member: ExploredMember): Iterable<MemberStep> {
   const { copier, data } = member;
-  const onItsWay = copier === null || data === null || isUploaded(state, member) ? [] : [{ stamp: copier, data }];
-  for (const late of [[], ...onItsWay.map((one) => [one])]) {
+  const uploadsInFlight =
+    copier === null || data === null || isUploaded(state, member) ? [] : [{ stamp: copier, data }];
+  for (const late of [[], ...uploadsInFlight.map((inFlight) => [inFlight])]) {
     for (const isBehind of member.isSynced ? [false] : [false, true]) {
       const name = `loses power${isBehind ? ' and its last row' : ''}${late.length > 0 ? ' amid an upload' : ''}`;
-      const take = (s: ExploredState, m: ExploredMember): void => {
-        forget(m);
-        place(m, isBehind && data !== null ? { ...data, rows: data.rows.slice(0, -1) } : data);
-        Object.assign(m, { isOn: false, isRunning: false, copier: null });
-        s.lateUploads = [...s.lateUploads, ...late];
+      const take = (nextState: ExploredState, nextMember: ExploredMember): void => {
+        forget(nextMember);
+        place(nextMember, isBehind && data !== null ? { ...data, rows: data.rows.slice(0, -1) } : data);
+        Object.assign(nextMember, { isOn: false, isRunning: false, copier: null });
+        nextState.lateUploads = [...nextState.lateUploads, ...late];
       };
       yield { name, spends: 'powerCuts', take };
     }

@@ -12,17 +12,18 @@ export function startCopier(machine: SimulatedMachine, service: string, stamp: n
   const { world, run } = machine;
   const copier: Copier = { stamp, sent: null, isFlushing: false };
   const isListed = (): boolean => machine.copiers.get(service) === copier;
-  const again = (): void => void machine.after(copier.isFlushing ? SETTLE_MS : COPY_EVERY_MS, look);
+  const scheduleNext = (): void => void machine.after(copier.isFlushing ? SETTLE_MS : COPY_EVERY_MS, uploadIfChanged);
 
-  function look(): void {
+  function uploadIfChanged(): void {
     if (!isListed()) return;
     const data = machine.dataOf(service);
     const untilMs = machine.wallMs();
-    if (data === null || !world.reachesBucket(machine) || machine.faults['no-flush'] > 0) return again();
+    if (data === null || !world.reachesBucket(machine) || machine.faults['no-flush'] > 0) return scheduleNext();
     if (copier.sent?.data === data) {
       copier.sent = { ...copier.sent, untilMs };
-      return again();
+      return scheduleNext();
     }
+
     const upload = { position: world.nextPosition(), data, untilMs };
     const usualMs = world.dice.hits(world.weather.late) ? world.dice.between(500, LATEST_MS) : wayMs(world);
     world.time.after(machine.faults['late-uploads'] > 0 ? LATEST_MS : usualMs, () => {
@@ -31,10 +32,13 @@ export function startCopier(machine: SimulatedMachine, service: string, stamp: n
       const isFirst = copier.sent === null;
       copier.sent = upload;
       if (isFirst) onWhole();
-      again();
+      scheduleNext();
     });
   }
 
   machine.copiers.set(service, copier);
-  machine.after(world.store.uploads(service, stamp).length === 0 ? world.weather.firstCopyMs : SETTLE_MS, look);
+  machine.after(
+    world.store.uploads(service, stamp).length === 0 ? world.weather.firstCopyMs : SETTLE_MS,
+    uploadIfChanged,
+  );
 }

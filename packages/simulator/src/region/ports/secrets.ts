@@ -10,20 +10,22 @@ export const SECRET = 'token';
 export function exchangeSecrets(life: DaemonLife): void {
   const { world, disk, name } = life.machine;
   for (const [service, { home }] of world.reachesBucket(life.machine) ? world.store.claims : []) {
-    const own = disk.secrets.get(service) ?? { stored: new Set<string>(), known: null };
-    disk.secrets.set(service, own);
-    const sent = world.store.secrets.get(service);
-    if (sent !== undefined && sent !== own.known) {
-      const copies = own.known === null ? [] : storedNames(own.known);
-      for (const dropped of secretsToDrop(sent, copies, [SECRET])) own.stored.delete(dropped);
-      for (const received of storedNames(sent)) own.stored.add(received);
-      own.known = sent;
+    const local = disk.secrets.get(service) ?? { stored: new Set<string>(), known: null };
+    disk.secrets.set(service, local);
+    const inBucket = world.store.secrets.get(service);
+    if (inBucket !== undefined && inBucket !== local.known) {
+      const copies = local.known === null ? [] : storedNames(local.known);
+      for (const dropped of secretsToDrop(inBucket, copies, [SECRET])) local.stored.delete(dropped);
+      for (const received of storedNames(inBucket)) local.stored.add(received);
+      local.known = inBucket;
     }
+
+    // Every machine receives the secrets, but only the home sends them.
     if (home?.member !== name) continue;
-    const secrets = [...own.stored].map((one) => ({ name: one, isStored: true }));
-    const next: SentSecrets = { secrets, removed: removedSecrets(own.known ? [own.known] : [], [...own.stored]) };
+    const secrets = [...local.stored].map((secretName) => ({ name: secretName, isStored: true }));
+    const next: SentSecrets = { secrets, removed: removedSecrets(local.known ? [local.known] : [], [...local.stored]) };
     world.store.secrets.set(service, next);
-    own.known = next;
+    local.known = next;
   }
   life.after(EXCHANGE_EVERY_MS, () => exchangeSecrets(life));
 }

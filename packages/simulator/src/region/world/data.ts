@@ -21,16 +21,16 @@ export const committed = (before: Commit | null, mark: Mark | null = before?.mar
 
 /** The database as it was when it had `length` commits. */
 export function asOf(data: Commit | null, length: number): Commit | null {
-  let at = data;
-  while (at !== null && at.length > length) at = at.before;
-  return at;
+  let current = data;
+  while (current !== null && current.length > length) current = current.before;
+  return current;
 }
 
 export const holds = (data: Commit | null, commit: Commit): boolean => asOf(data, commit.length) === commit;
 
 /** Every commit of a database. */
 export function commitsOf(data: Commit | null): ReadonlySet<Commit> {
-  const all = new Set<Commit>();
-  for (let at = data; at !== null; at = at.before) all.add(at);
-  return all;
+  const commits = new Set<Commit>();
+  for (let current = data; current !== null; current = current.before) commits.add(current);
+  return commits;
 }

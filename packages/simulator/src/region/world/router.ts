@@ -15,7 +15,7 @@ interface Host {
 }
 
 /** The most times that a request is forwarded: to the home that the first router knows, and once more from there. */
-const PASSES = 2;
+const FORWARDS_LIMIT = 2;
 
 /** One machine's router for one boot. */
 export class SimulatedRouter {
@@ -57,15 +57,17 @@ export class SimulatedRouter {
   }
 
   /** A client's write. Returns how many times it was forwarded, or `null` if no program took it. */
-  request(service: string, passes = 0): number | null {
+  request(service: string, forwards = 0): number | null {
     const machine = this.#machine;
     if (!machine.isOn || machine.isPaused) return null;
     const home = this.edges.get(service)?.home;
     if (home !== undefined && home !== null && home.member !== machine.name) {
-      return passes < PASSES ? (this.reach(home.address)?.router.request(service, passes + 1) ?? null) : null;
+      return forwards < FORWARDS_LIMIT
+        ? (this.reach(home.address)?.router.request(service, forwards + 1) ?? null)
+        : null;
     }
     if (machine.programs.get(service)?.isReady !== true) return null;
     machine.write(service);
-    return passes;
+    return forwards;
   }
 }

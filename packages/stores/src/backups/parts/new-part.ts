@@ -22,30 +22,32 @@ import {
 } from './scan.ts';
 import { type IndexEntry, keepOnly, readShared, type SharedPart, type Stamp, sealOf, writeIndex } from './shared.ts';
 
-const CHOSEN = 'chosen.json';
+const CHOICE_FILE = 'chosen.json';
 const clock = systemClock();
 const buffer = Buffer.allocUnsafe(1_048_576);
 
-/** An entry of the state that a part seems to hold. */
-interface Held extends ScannedEntry {
+/** An entry of the state that looks like one in a part's index. Their contents may still differ. */
+interface IndexedEntry extends ScannedEntry {
   readonly part: SharedPart;
   readonly entry: IndexEntry;
 }
 
 /**
- * Chooses the entries of a new part, and drops the parts that it replaces. `changed`: `work` has the listing to copy.
- * `unchanged`: the parts can stay as they are. `none`: the state is too small to need any.
+ * Chooses the entries of a new part, and drops the parts that it replaces. Returns `changed` after it has written the
+ * listing to copy into `work`, `unchanged` if nothing needs copying, and `none` if the state is too small to need
+ * parts.
  */
 export async function planPart({ state, shared, work }: PartsOrders): Promise<'changed' | 'unchanged' | 'none'> {
   const parts = isThere(shared) ? readShared(shared) : [];
   const { held, fresh } = survey(state, parts);
-  const doubted = held.filter(({ stamp, entry }) => !isSame(stamp, entry[1]));
-  const differing = new Set(await differingOf(state, doubted));
-  const uses: PartUse<SharedPart, Held>[] = parts.map((part) => ({
+  const restamped = held.filter(({ stamp, entry }) => !isSame(stamp, entry[1]));
+  const differing = new Set(await withChangedContent(state, restamped));
+  const uses: PartUse<SharedPart, IndexedEntry>[] = parts.map((part) => ({
     part,
     stamps: part.entries.map(([, stamp]) => stamp),
-    used: held.filter((one) => one.part === part && !differing.has(one)),
+    used: held.filter((scanned) => scanned.part === part && !differing.has(scanned)),
   }));
+
   const chosen = choose(uses, [...fresh, ...differing]);
   if (chosen === null) return removeTree(shared).then(() => 'none');
   if (!isThere(shared)) mkdirSync(shared, { mode: 0o700 });
@@ -53,32 +55,39 @@ export async function planPart({ state, shared, work }: PartsOrders): Promise<'c
     shared,
     chosen.kept.map(({ part }) => part),
   );
+
+  // Record the new stamps of files whose content proved unchanged, so that they are not read again next time.
   for (const { part, used } of chosen.kept) {
-    const renewed = new Map(used.filter((one) => !isSame(one.stamp, one.entry[1])).map((one) => [one.path, one.stamp]));
+    const renewed = new Map(
+      used
+        .filter((scanned) => !isSame(scanned.stamp, scanned.entry[1]))
+        .map((scanned) => [scanned.path, scanned.stamp]),
+    );
     if (renewed.size === 0) continue;
     const entries = part.entries.map(([path, stamp, digest]): IndexEntry => [path, renewed.get(path) ?? stamp, digest]);
     await writeIndex(shared, { ...part, entries });
   }
+
   if (chosen.copied.length === 0) return 'unchanged';
-  await settle(state, chosen.copied);
+  await waitForStableStamps(state, chosen.copied);
   const sequence = (parts[0]?.sequence ?? 0) + 1;
   const stamps = chosen.copied.map(({ path, stamp }) => [path, stamp]);
-  writeFileSync(join(work, CHOSEN), JSON.stringify({ sequence, stamps }));
+  writeFileSync(join(work, CHOICE_FILE), JSON.stringify({ sequence, stamps }));
   writeFileSync(join(work, LISTING), JSON.stringify(selectionOf(state, chosen.copied).listing));
   return 'changed';
 }
 
-function survey(state: ScannedState, parts: readonly SharedPart[]): { held: Held[]; fresh: ScannedEntry[] } {
-  const known = new Map<string, Pick<Held, 'part' | 'entry'>>();
-  for (const part of parts.toReversed()) for (const entry of part.entries) known.set(entry[0], { part, entry });
-  const held: Held[] = [];
+function survey(state: ScannedState, parts: readonly SharedPart[]): { held: IndexedEntry[]; fresh: ScannedEntry[] } {
+  const indexByPath = new Map<string, Pick<IndexedEntry, 'part' | 'entry'>>();
+  for (const part of parts.toReversed()) for (const entry of part.entries) indexByPath.set(entry[0], { part, entry });
+  const held: IndexedEntry[] = [];
   const fresh: ScannedEntry[] = [];
   scan(state, {
     plain(path, stamp, name) {
       // Skip a file whose ctime lies in the future, because a later write could get that same ctime.
       if (stamp[4] > clock.wallMs() + 1) return;
-      const before = known.get(path);
-      if (before !== undefined && looksAlike(stamp, before.entry[1])) held.push({ path, stamp, ...before });
+      const indexed = indexByPath.get(path);
+      if (indexed !== undefined && looksAlike(stamp, indexed.entry[1])) held.push({ path, stamp, ...indexed });
       else if (isDirectory(stamp) || !isDatabase({ name, isForeign: false })) fresh.push({ path, stamp });
     },
     other: () => {},
@@ -90,19 +99,22 @@ function survey(state: ScannedState, parts: readonly SharedPart[]): { held: Held
  * Compares by content the files of which only inode or ctime differs. Two alternating users cause that at each
  * deployment, and so does a restore.
  */
-async function differingOf(state: ScannedState, doubted: readonly Held[]): Promise<readonly Held[]> {
-  if (doubted.length === 0) return [];
-  await settle(state, doubted);
-  const differing = new Map(doubted.map((one) => [one.path, one]));
-  const { listing } = selectionOf(state, doubted);
+async function withChangedContent(
+  state: ScannedState,
+  restamped: readonly IndexedEntry[],
+): Promise<readonly IndexedEntry[]> {
+  if (restamped.length === 0) return [];
+  await waitForStableStamps(state, restamped);
+  const differing = new Map(restamped.map((scanned) => [scanned.path, scanned]));
+  const { listing } = selectionOf(state, restamped);
   const stampOf = stampsOf(state);
   for (const store of fileStores(state.stores)) {
     using top = pinDirectory(state.root, store.path);
     for (const { name, path } of top === null ? [] : walk(top, undefined, onlyIn(store.path, listing))) {
-      const one = differing.get(`${store.path}/${path}`);
-      using file = one === undefined ? null : pinFile(name);
-      if (one === undefined || file === null || !isSame(stampOf(file.status), one.stamp)) continue;
-      if (digestOf(file.path) === one.entry[2]) differing.delete(one.path);
+      const scanned = differing.get(`${store.path}/${path}`);
+      using file = scanned === undefined ? null : pinFile(name);
+      if (scanned === undefined || file === null || !isSame(stampOf(file.status), scanned.stamp)) continue;
+      if (digestOf(file.path) === scanned.entry[2]) differing.delete(scanned.path);
     }
   }
   return [...differing.values()];
@@ -112,12 +124,12 @@ async function differingOf(state: ScannedState, doubted: readonly Held[]): Promi
  * Waits until any write to one of the files would give it a new ctime. Bytes that are read later then match their
  * stamp.
  */
-async function settle({ root, stores }: ScannedState, files: readonly ScannedEntry[]): Promise<void> {
+async function waitForStableStamps({ root, stores }: ScannedState, files: readonly ScannedEntry[]): Promise<void> {
   const waitMs = settledAtMs(files) - clock.wallMs();
   if (waitMs > 0) await new Promise<void>((resolve) => void systemTimers.after(waitMs, resolve));
-  // A write through mapped memory moves the ctime only if the page was clean.
-  const tops = fileStores(stores).map(({ path }) => join(root, path));
-  execFileSync('sync', ['-f', root, ...tops.filter(isThere)], { env: { PATH: '/usr/bin:/bin' } });
+  // Flush the dirty pages, because a write through mapped memory moves the ctime only if the page was clean.
+  const storePaths = fileStores(stores).map(({ path }) => join(root, path));
+  execFileSync('sync', ['-f', root, ...storePaths.filter(isThere)], { env: { PATH: '/usr/bin:/bin' } });
 }
 
 function selectionOf({ stores }: ScannedState, entries: readonly ScannedEntry[]): ChosenEntries {
@@ -128,7 +140,7 @@ function selectionOf({ stores }: ScannedState, entries: readonly ScannedEntry[])
 
 /** Packs and verifies the copy of what `planPart` chose, and then gives the part its index. */
 export async function packPart({ state, shared, work }: PartsOrders, copy: string, name: string): Promise<void> {
-  const chosen = JSON.parse(readFileSync(join(work, CHOSEN), 'utf8')) as {
+  const chosen = JSON.parse(readFileSync(join(work, CHOICE_FILE), 'utf8')) as {
     sequence: number;
     stamps: [string, Stamp][];
   };
@@ -136,6 +148,7 @@ export async function packPart({ state, shared, work }: PartsOrders, copy: strin
   const stampOf = stampsOf(state);
   const archive = join(shared, name);
   const { digest, holeBytes = 0 } = await writePart(copy, archive, new Date(clock.wallMs()).toISOString());
+
   const entries: IndexEntry[] = [];
   using top = pinDirectory(copy, '.');
   if (top === null) throw new Error(`${copy} has gone`);

@@ -1,3 +1,5 @@
+// The directory of archives, called parts, that several backups share by hard links. Each part has an index.
+
 import { lutimesSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseJsonOrNull, replaceFile } from '@idunn/kernel';
@@ -5,7 +7,10 @@ import { parseJsonOrNull, replaceFile } from '@idunn/kernel';
 const INDEX_SCHEMA = 'idunn.backup-part-index/v1';
 export const INDEX_ENDING = '.json';
 
-/** What a restore reproduces of an entry, then what tells that its original has not been written since. */
+/**
+ * An entry's metadata. A restore reproduces the mode, size and mtime. The inode and ctime show whether the original has
+ * been written since.
+ */
 export type Stamp = readonly [mode: number, size: number, mtimeMs: number, inode: number, ctimeMs: number];
 
 /** An entry of a part. It is an array because an index of objects takes twice as long to read. */
@@ -28,7 +33,10 @@ export function sealOf(archive: string): string | null {
   return status === undefined ? null : `${status.size} ${status.mtimeMs}`;
 }
 
-/** Keeps later backups from sharing an archive. All its hard links get the new time. */
+/**
+ * Keeps later backups from sharing an archive. It changes the time of all the archive's hard links, so the recorded
+ * seal no longer matches.
+ */
 export function breakSeal(archive: string): void {
   try {
     lutimesSync(archive, 0, 0);
@@ -40,9 +48,9 @@ export function breakSeal(archive: string): void {
 /** Whether each shared archive is the very file that a backup has under its name. False if either cannot be read. */
 export function holdsAllParts(backup: string, shared: string): boolean {
   const isLinked = (name: string): boolean => {
-    const own = statSync(join(shared, name));
-    const its = statSync(join(backup, name));
-    return own.dev === its.dev && own.ino === its.ino;
+    const sharedFile = statSync(join(shared, name));
+    const backupFile = statSync(join(backup, name));
+    return sharedFile.dev === backupFile.dev && sharedFile.ino === backupFile.ino;
   };
   try {
     return readdirSync(shared).every((name) => name.endsWith(INDEX_ENDING) || isLinked(name));
@@ -70,6 +78,6 @@ export async function writeIndex(shared: string, part: SharedPart): Promise<void
 
 /** Deletes all other files. Backups keep their own links to the archives. */
 export function keepOnly(shared: string, parts: readonly SharedPart[]): void {
-  const kept = new Set(parts.flatMap(({ name }) => [name, `${name}${INDEX_ENDING}`]));
-  for (const name of readdirSync(shared)) if (!kept.has(name)) rmSync(join(shared, name));
+  const keptNames = new Set(parts.flatMap(({ name }) => [name, `${name}${INDEX_ENDING}`]));
+  for (const name of readdirSync(shared)) if (!keptNames.has(name)) rmSync(join(shared, name));
 }

@@ -98,6 +98,7 @@ class TrialCopier {
         if (emptied.length > 0) this.#leftOut.push(`${path} had its schema and small tables, but no rows of ${tables}`);
         return true;
       }
+      // The database cannot be trimmed. It is copied whole, unless a strict limit or the free space forbids that.
       if (this.#exceeds(bytes) || this.#copiedBytes + bytes > this.#roomBytes) {
         this.#leftOut.push(`${path} was missing`);
         return false;
@@ -111,21 +112,23 @@ class TrialCopier {
   async files(store: string): Promise<void> {
     using top = pinDirectory(this.#orders.from, store);
     if (top === null) return;
-    const found = survey(top, this.#orders);
+    const surveyed = survey(top, this.#orders);
     this.makeDirectory(store);
-    for (const path of found.databases) await this.database(join(store, path), false);
-    const inside = [...this.#databases].filter((path) => path.startsWith(`${store}/`));
-    const own = inside.flatMap((path) => ['', ...SIDE_FILES].map((side) => `${path}${side}`));
-    if (found.isLarge && this.#mayOverlay(store, found)) {
-      this.#overlays.push({ store, masked: own.map((path) => path.slice(store.length + 1)) });
+    for (const path of surveyed.databases) await this.database(join(store, path), false);
+
+    const databasesInStore = [...this.#databases].filter((path) => path.startsWith(`${store}/`));
+    const databaseFiles = databasesInStore.flatMap((path) => ['', ...SIDE_FILES].map((side) => `${path}${side}`));
+    if (surveyed.isLarge && this.#mayOverlay(store, surveyed)) {
+      this.#overlays.push({ store, masked: databaseFiles.map((path) => path.slice(store.length + 1)) });
       return;
     }
+
     const orders = { ...this.#orders, limitBytes: Number.MAX_SAFE_INTEGER };
-    const taken = new Set(own);
+    const alreadyHandled = new Set(databaseFiles);
     let entries = 0;
     let isWhole = true;
     const select = (path: string, status: Stats): EntryChoice => {
-      if (taken.has(path)) return 'skip';
+      if (alreadyHandled.has(path)) return 'skip';
       const bytes = status.isFile() ? roomOf(status) : 0;
       if (++entries <= ENTRIES_LIMIT && bytes <= Math.max(0, this.#leftBytes)) {
         this.#copiedBytes += bytes;
@@ -144,12 +147,13 @@ class TrialCopier {
    */
   #mayOverlay(store: string, { owners }: FilesSurvey): boolean {
     const { stores = [], owner = '' } = this.#trial.overlay ?? {};
-    return stores.includes(store) && [...owners].every((one) => `${one}:`.startsWith(owner));
+    return stores.includes(store) && [...owners].every((fileOwner) => `${fileOwner}:`.startsWith(owner));
   }
 
+  /** Whether a strict limit is exceeded, by these bytes or earlier. It records the first excess for `finish`. */
   #exceeds(bytes: number): boolean {
-    const sum = this.#copiedBytes + bytes;
-    if (this.#trial.isLimitStrict && sum > this.#orders.limitBytes) this.#excessBytes ??= sum;
+    const totalBytes = this.#copiedBytes + bytes;
+    if (this.#trial.isLimitStrict && totalBytes > this.#orders.limitBytes) this.#excessBytes ??= totalBytes;
     return this.#excessBytes !== null;
   }
 

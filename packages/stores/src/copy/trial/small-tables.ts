@@ -6,7 +6,7 @@ import type { SourceFile } from '@idunn/kernel/state-files';
 import { beside, hasSideFile, isEncrypted, isHot, isLogged, pinSource } from '@idunn/kernel/state-files';
 import { pause, staysOpen, versionOf } from '../catch-bytes.ts';
 
-/** The most that a small table has. To measure a table, SQLite reads no more rows than this. */
+/** The limits of a small table. To measure a table, SQLite stops reading at the first row beyond the limit. */
 const SMALL = { rows: 10_000, bytes: 4 * 1024 * 1024 } as const;
 /** The attempts to read a database between two transactions, and the pause between them. */
 const ATTEMPTS = 50;
@@ -30,7 +30,7 @@ export async function copySmallTables(from: SourceFile, to: string, limitBytes: 
   if (file === null || from.isForeign || isEncrypted(from)) return null;
   const url = pathToFileURL(ON_WINDOWS ? file.path : readlinkSync(file.path));
   const isWal = isLogged(from);
-  const read = (parameter: string): string[] | null => {
+  const tryRebuild = (parameter: string): string[] | null => {
     try {
       return rebuild(`${url.href}?${parameter}`, to, limitBytes, isWal);
     } catch (error) {
@@ -38,14 +38,16 @@ export async function copySmallTables(from: SourceFile, to: string, limitBytes: 
       return null;
     }
   };
+
   const isQuiet = (): boolean => !hasSideFile(from, '-wal') && !isHot(beside(from, '-journal'));
   for (let attempt = 0; attempt < ATTEMPTS; attempt++) {
     const isOpen = isWal && (await staysOpen(from));
-    const before = versionOf(from);
+    const versionBefore = versionOf(from);
     if (isOpen || isQuiet()) {
-      // A reader would block the writer of a database without a WAL. So it takes no lock, and checks afterwards.
-      const emptied = read(isOpen ? 'mode=ro' : 'immutable=1');
-      const isValid = isOpen || (isQuiet() && versionOf(from) === before);
+      // A reader's lock would block the writer of a database without a WAL. So `immutable` reads without a lock, and
+      // the copy counts only if the file did not change meanwhile.
+      const emptied = tryRebuild(isOpen ? 'mode=ro' : 'immutable=1');
+      const isValid = isOpen || (isQuiet() && versionOf(from) === versionBefore);
       if (isValid && emptied !== null) return emptied;
       rmSync(to, { force: true });
       if (isValid) return null;
@@ -61,59 +63,76 @@ function rebuild(source: string, to: string, limitBytes: number, isWal: boolean)
   copy.exec('PRAGMA journal_mode = OFF; PRAGMA synchronous = OFF; PRAGMA ignore_check_constraints = ON');
   copy.prepare('ATTACH ? AS live').run(source);
   copy.exec('BEGIN');
+
   const entries = copy
     .prepare(`SELECT * FROM live.sqlite_schema WHERE sql NOT NULL AND name NOT GLOB 'sqlite_*' ORDER BY rowid`)
     .all() as unknown as SchemaEntry[];
   const tables = entries.filter(({ type, rootpage }) => type === 'table' && rootpage !== 0);
   const emptied = largeTables(copy, tables, limitBytes);
+
   // A virtual table is broken if only some of its shadow tables have rows, so it starts anew.
-  const shadows = namesOf(copy, `SELECT name FROM pragma_table_list WHERE schema = 'live' AND type = 'shadow'`);
-  const shadowsOf = ({ name }: SchemaEntry): string[] => shadows.filter((one) => one.replace(/_[^_]*$/, '') === name);
-  const anew = entries.filter((one) => one.rootpage === 0 && shadowsOf(one).some((name) => emptied.has(name)));
-  const madeAnew = new Set(anew.flatMap(shadowsOf));
-  for (const { name, sql } of tables.filter((table) => !madeAnew.has(table.name))) {
+  const shadows = queryNames(copy, `SELECT name FROM pragma_table_list WHERE schema = 'live' AND type = 'shadow'`);
+  const shadowsOf = ({ name }: SchemaEntry): string[] =>
+    shadows.filter((candidate) => candidate.replace(/_[^_]*$/, '') === name);
+  const resetVirtualTables = entries.filter(
+    (candidate) => candidate.rootpage === 0 && shadowsOf(candidate).some((name) => emptied.has(name)),
+  );
+  const resetShadows = new Set(resetVirtualTables.flatMap(shadowsOf));
+
+  for (const { name, sql } of tables.filter((table) => !resetShadows.has(table.name))) {
     copy.prepare(sql).run();
     if (!emptied.has(name)) copyRows(copy, name);
   }
-  for (const { sql } of [...entries.filter(({ type }) => type === 'index'), ...anew]) copy.prepare(sql).run();
-  if (namesOf(copy, `SELECT name FROM main.sqlite_schema WHERE name = 'sqlite_sequence'`).length > 0) {
+  for (const { sql } of [...entries.filter(({ type }) => type === 'index'), ...resetVirtualTables])
+    copy.prepare(sql).run();
+  if (queryNames(copy, `SELECT name FROM main.sqlite_schema WHERE name = 'sqlite_sequence'`).length > 0) {
     copy.exec('DELETE FROM main.sqlite_sequence; INSERT INTO main.sqlite_sequence SELECT * FROM live.sqlite_sequence');
   }
   for (const setting of ['user_version', 'application_id']) {
     copy.exec(`PRAGMA main.${setting} = ${Number(copy.prepare(`PRAGMA live.${setting}`).get()?.[setting])}`);
   }
-  // The other entries are only text, which may name a module that this SQLite lacks.
+
+  // Views, triggers and the remaining virtual tables are inserted into the schema as text, because they may name a
+  // module that this SQLite lacks.
   copy.exec('PRAGMA writable_schema = ON');
   const add = copy.prepare(
     'INSERT INTO main.sqlite_schema SELECT * FROM live.sqlite_schema WHERE type = ? AND name = ?',
   );
-  for (const entry of entries) if (entry.rootpage === 0 && !anew.includes(entry)) add.run(entry.type, entry.name);
+  for (const entry of entries)
+    if (entry.rootpage === 0 && !resetVirtualTables.includes(entry)) add.run(entry.type, entry.name);
   copy.exec('COMMIT');
   if (isWal) copy.exec('PRAGMA main.journal_mode = WAL');
-  return [...[...emptied].filter((name) => !madeAnew.has(name)), ...anew.map(({ name }) => name)].toSorted();
+  return [
+    ...[...emptied].filter((name) => !resetShadows.has(name)),
+    ...resetVirtualTables.map(({ name }) => name),
+  ].toSorted();
 }
 
 /** The tables that do not fit, and those whose rows would then break a foreign key. */
 function largeTables(copy: DatabaseSync, tables: readonly SchemaEntry[], limitBytes: number): ReadonlySet<string> {
-  const filled = tables.map(({ name }) => ({ name, bytes: bytesOf(copy, name) })).filter(({ bytes }) => bytes > 0);
+  const nonEmpty = tables
+    .map(({ name }) => ({ name, bytes: measureTable(copy, name) }))
+    .filter(({ bytes }) => bytes > 0);
   const large = new Set<string>();
   let sum = 0;
-  for (const { name, bytes } of filled.toSorted((a, b) => a.bytes - b.bytes)) {
+  for (const { name, bytes } of nonEmpty.toSorted((a, b) => a.bytes - b.bytes)) {
     sum += bytes;
     if (bytes > SMALL.bytes || sum > limitBytes) large.add(name);
   }
-  const refers = copy.prepare(`SELECT 1 FROM pragma_foreign_key_list(?, 'live') WHERE "table" = ? COLLATE NOCASE`);
+  const foreignKeyQuery = copy.prepare(
+    `SELECT 1 FROM pragma_foreign_key_list(?, 'live') WHERE "table" = ? COLLATE NOCASE`,
+  );
   // The loop also visits the tables that it adds.
-  for (const parent of large) for (const { name } of filled) if (refers.get(name, parent)) large.add(name);
+  for (const parent of large) for (const { name } of nonEmpty) if (foreignKeyQuery.get(name, parent)) large.add(name);
   return large;
 }
 
 /** Measures a table. `octet_length` does not read a long value. Each row counts at least one byte. */
-function bytesOf(copy: DatabaseSync, table: string): number {
+function measureTable(copy: DatabaseSync, table: string): number {
   const sums = columnsOf(copy, table).map((column) => `ifnull(octet_length(${column}), 0)`);
   const rows = `SELECT ${sums.join(' + ')} + 1 AS size FROM live.${quoted(table)} LIMIT ${SMALL.rows + 1}`;
-  const found = copy.prepare(`SELECT count(*) AS count, total(size) AS bytes FROM (${rows})`).get();
-  return Number(found?.['count']) > SMALL.rows ? Number.MAX_SAFE_INTEGER : Number(found?.['bytes']);
+  const totals = copy.prepare(`SELECT count(*) AS count, total(size) AS bytes FROM (${rows})`).get();
+  return Number(totals?.['count']) > SMALL.rows ? Number.MAX_SAFE_INTEGER : Number(totals?.['bytes']);
 }
 
 function copyRows(copy: DatabaseSync, table: string): void {
@@ -124,9 +143,9 @@ function copyRows(copy: DatabaseSync, table: string): void {
 
 /** The quoted names of a table's columns, without the generated ones. */
 const columnsOf = (copy: DatabaseSync, table: string): string[] =>
-  namesOf(copy, `SELECT name FROM pragma_table_info(?, 'live')`, table).map(quoted);
+  queryNames(copy, `SELECT name FROM pragma_table_info(?, 'live')`, table).map(quoted);
 
-function namesOf(copy: DatabaseSync, query: string, ...values: readonly string[]): string[] {
+function queryNames(copy: DatabaseSync, query: string, ...values: readonly string[]): string[] {
   const rows = copy.prepare(query).all(...values);
   return rows.map(({ name }) => String(name));
 }

@@ -20,30 +20,35 @@ export interface FilesSurvey {
   readonly databases: readonly string[];
 }
 
-/** Looks at a store of files at a cost that does not grow with it. The upper levels come first. */
+/**
+ * Finds a file store's databases and owners, and whether it is large. The search is breadth first, and stops at the
+ * limits in `SEARCHED`.
+ */
 export function survey(top: SyncPinned, orders: Pick<CopyOrders, 'as' | 'owners'>): FilesSurvey {
   const directories = ['.'];
   const databases = new Set<string>();
   const owners = new Set<string>();
-  let names = 0;
+  let nameCount = 0;
   let bytes = 0;
-  for (const [index, above] of directories.entries()) {
-    if (index >= SEARCHED.directories || names >= SEARCHED.names) break;
-    using directory = pinDirectory(top.path, above);
+  for (const [index, parent] of directories.entries()) {
+    if (index >= SEARCHED.directories || nameCount >= SEARCHED.names) break;
+    using directory = pinDirectory(top.path, parent);
     if (directory === null) continue;
     for (const entry of readdirSync(directory.path, { withFileTypes: true })) {
-      const isFirst = ++names <= SMALL.entries;
-      const status = isFirst ? lstatSync(`${directory.path}/${entry.name}`, { throwIfNoEntry: false }) : undefined;
+      const isAmongFirst = ++nameCount <= SMALL.entries;
+      const status = isAmongFirst ? lstatSync(`${directory.path}/${entry.name}`, { throwIfNoEntry: false }) : undefined;
       if (status !== undefined) owners.add(`${status.uid}:${status.gid}`);
-      if (entry.isDirectory()) directories.push(join(above, entry.name));
-      const isLikely = LOG_NAME.test(entry.name) || (databases.size < IDLE_DATABASES && DATABASE_NAME.test(entry.name));
-      if (!entry.isFile() || !(isFirst || isLikely)) continue;
+      if (entry.isDirectory()) directories.push(join(parent, entry.name));
+
+      const hasDatabaseName =
+        LOG_NAME.test(entry.name) || (databases.size < IDLE_DATABASES && DATABASE_NAME.test(entry.name));
+      if (!entry.isFile() || !(isAmongFirst || hasDatabaseName)) continue;
       const name = entry.name.replace(LOG_NAME, '');
       const file = sourceAt(`${directory.path}/${name}`, orders);
       const isFile = lstatSync(file.name, { throwIfNoEntry: false })?.isFile() === true;
-      if (isFile && isDatabase(file)) databases.add(join(above, name));
+      if (isFile && isDatabase(file)) databases.add(join(parent, name));
       else bytes += status?.size ?? 0;
     }
   }
-  return { isLarge: names > SMALL.entries || bytes > SMALL.bytes, owners, databases: [...databases] };
+  return { isLarge: nameCount > SMALL.entries || bytes > SMALL.bytes, owners, databases: [...databases] };
 }

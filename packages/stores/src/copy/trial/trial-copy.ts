@@ -1,3 +1,5 @@
+// Makes and removes the throwaway copy of a state on which a rehearsal runs.
+
 import { statSync } from 'node:fs';
 import { access, constants, lstat, readlink, realpath, statfs, symlink } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
@@ -14,9 +16,9 @@ import type { OverlayUse } from './fallback.ts';
 import { type ConfinedBy, mayOverlay, mountsBelow, type OverlaidCopy, unmountBelow } from './overlays.ts';
 
 /** The file systems that can share blocks, by the magic of statfs(2): XFS, Btrfs, ZFS and bcachefs. */
-const SHARING = new Set([0x5846_5342, 0x9123_683e, 0x2fc1_2fc1, 0xca45_1a4e]);
+const BLOCK_SHARING_TYPES = new Set([0x5846_5342, 0x9123_683e, 0x2fc1_2fc1, 0xca45_1a4e]);
 /** The name of the directory beside a state root that holds the copies which share its blocks. */
-const BESIDE = '.idunn-rehearsals';
+const COPIES_DIRECTORY = '.idunn-rehearsals';
 /** A link to such a copy. It is made first, so that the next daemon finds the copy (I6). */
 const LINK = 'elsewhere';
 
@@ -64,6 +66,7 @@ async function makeTrialCopy(request: TrialRequest, context: CopyContext): Promi
   const path = join(await placeFor(request), 'state');
   const trial = { isLimitStrict: limitBytes !== DEFAULT_COPY_LIMIT_BYTES, keepsLinks, ...overlayFor(request) };
   const copied = await makeCopy({ state, launch, limitBytes, trial }, path, context);
+
   const failed = (because: string): Outcome<never> =>
     refused(refusal('rehearsal-failed', `The rehearsal of ${target} failed: ${because}.`));
   if (context.signal.aborted) return failed('it was withdrawn');
@@ -82,7 +85,7 @@ async function makeTrialCopy(request: TrialRequest, context: CopyContext): Promi
     case 'copied': {
       const { bytes, overlays = [], leftOut } = copied;
       if (request.runs !== null) await giveTo(path, request.runs);
-      for (const passed of [dirname(path), dirname(dirname(path))]) await letPass(passed);
+      for (const ancestor of [dirname(path), dirname(dirname(path))]) await letPass(ancestor);
       return ok({ path, live: state.root, overlays, bytes, warnings: warningsOf(leftOut) });
     }
   }
@@ -90,25 +93,29 @@ async function makeTrialCopy(request: TrialRequest, context: CopyContext): Promi
 
 const NAMED_STORES = 5;
 const RISK = 'On all the data, a migration may fail, and the pause may be much longer than expected.';
-const FOR_ALL =
+const REMEDY =
   'To rehearse on all of it, raise copy_limit_bytes under [rehearsal] in the binding, and check the free disk space.';
 
 function warningsOf(leftOut: readonly string[] = []): readonly string[] {
   if (leftOut.length === 0) return [];
   const listed = [...leftOut.slice(0, NAMED_STORES), ...(leftOut.length > NAMED_STORES ? ['and so on'] : [])];
-  const what = `The data is too large to copy, so the rehearsal ran on a part of it: ${listed.join('; ')}.`;
-  return [`${what} ${RISK} ${FOR_ALL}`];
+  const summary = `The data is too large to copy, so the rehearsal ran on a part of it: ${listed.join('; ')}.`;
+  return [`${summary} ${RISK} ${REMEDY}`];
 }
 
 function overlayFor({ state, confinement, overlayUse, runs }: TrialRequest): Pick<TrialOrders, 'overlay'> {
   if (!overlayUse.isAllowed || !mayOverlay(confinement)) return {};
-  // An overlay does not show what is mounted inside its store.
-  const plain = state.stores.filter(({ kind, path }) => kind === 'files' && !mountsBelow(join(state.root, path))[0]);
-  // A user namespace knows only its own user and group.
-  const own = process.getuid?.() === 0 ? '' : `${process.getuid?.()}:${process.getgid?.()}:`;
+  // An overlay does not show what is mounted inside its store, so a store with such a mount gets no overlay.
+  const withoutMounts = state.stores.filter(
+    ({ kind, path }) => kind === 'files' && !mountsBelow(join(state.root, path))[0],
+  );
+
+  // `owner` is the prefix that each file's `UID:GID:` must have, and an empty one accepts any file. A daemon that is
+  // not root must own the files, because its user namespace knows only its own user and group.
+  const daemonOwner = process.getuid?.() === 0 ? '' : `${process.getuid?.()}:${process.getgid?.()}:`;
   const isInRange = runs?.range !== undefined && statSync(state.root, { throwIfNoEntry: false })?.gid === runs.gid;
-  const owner = runs === null ? own : isInRange ? '' : `${runs.uid}:`;
-  return { overlay: { stores: plain.map(({ path }) => path), owner } };
+  const owner = runs === null ? daemonOwner : isInRange ? '' : `${runs.uid}:`;
+  return { overlay: { stores: withoutMounts.map(({ path }) => path), owner } };
 }
 
 /**
@@ -117,10 +124,10 @@ function overlayFor({ state, confinement, overlayUse, runs }: TrialRequest): Pic
  */
 async function placeFor({ directory, state }: TrialRequest): Promise<string> {
   await makeDirectory(directory);
-  for (const passed of [dirname(directory), directory]) await letPass(passed);
-  const above = await sharingParentOf(state.root, directory).catch(() => null);
-  if (above === null) return join(directory, 'copy');
-  const place = join(above, BESIDE, basename(directory));
+  for (const ancestor of [dirname(directory), directory]) await letPass(ancestor);
+  const parent = await sharingParentOf(state.root, directory).catch(() => null);
+  if (parent === null) return join(directory, 'copy');
+  const place = join(parent, COPIES_DIRECTORY, basename(directory));
   await symlink(place, join(directory, LINK));
   await makeDirectory(place);
   return place;
@@ -129,25 +136,27 @@ async function placeFor({ directory, state }: TrialRequest): Promise<string> {
 /** The parent of the state root if the copy should lie there, or else `null`. Throws if Idunn cannot write there. */
 async function sharingParentOf(stateRoot: string, directory: string): Promise<string | null> {
   const root = await realpath(stateRoot);
-  if (!SHARING.has((await statfs(root)).type >>> 0)) return null;
-  const own = await lstat(root);
-  const above = await lstat(dirname(root));
-  const usual = await lstat(directory);
+  if (!BLOCK_SHARING_TYPES.has((await statfs(root)).type >>> 0)) return null;
+
+  const rootStatus = await lstat(root);
+  const parentStatus = await lstat(dirname(root));
+  const scratchStatus = await lstat(directory);
   // Another user who may write there could replace the copy with a link.
-  const isTrusted = above.uid === process.getuid?.() && (above.mode & 0o022) === 0;
-  if (own.dev === usual.dev || own.dev !== above.dev || !isTrusted) return null;
+  const isTrusted = parentStatus.uid === process.getuid?.() && (parentStatus.mode & 0o022) === 0;
+  if (rootStatus.dev === scratchStatus.dev || rootStatus.dev !== parentStatus.dev || !isTrusted) return null;
   await access(dirname(root), constants.W_OK);
   return dirname(root);
 }
 
 /** Removes the copy that belongs to a directory, wherever it lies. Call it only when no program runs on it. */
 export async function removeTrialCopy(directory: string): Promise<void> {
-  const elsewhere = await readlink(join(directory, LINK)).catch(() => null);
-  const place = elsewhere ?? join(directory, 'copy');
-  if (elsewhere !== null && place !== join(dirname(dirname(place)), BESIDE, basename(directory))) return;
+  const linkedPlace = await readlink(join(directory, LINK)).catch(() => null);
+  const place = linkedPlace ?? join(directory, 'copy');
+  // Delete nothing if the link leads to a path that `placeFor` would not have chosen.
+  if (linkedPlace !== null && place !== join(dirname(dirname(place)), COPIES_DIRECTORY, basename(directory))) return;
   unmountBelow(place);
   await removeTree(place);
-  if (elsewhere === null) return;
-  await removeEmpty(dirname(elsewhere));
+  if (linkedPlace === null) return;
+  await removeEmpty(dirname(linkedPlace));
   await removeTree(join(directory, LINK));
 }

@@ -19,9 +19,9 @@ export async function definitionOf(source: DumpSource, table: string, columns: r
   const lines = printed.split('\n');
   for (const column of columns) {
     const start = toBytes(`  ${quote(column.name)} `);
-    const at = lines.findIndex((line) => line.startsWith(start));
-    const rest = lines[at]?.slice(start.length);
-    if (rest !== undefined) lines[at] = start + (await exactColumn(source, table, column, rest));
+    const index = lines.findIndex((line) => line.startsWith(start));
+    const rest = lines[index]?.slice(start.length);
+    if (rest !== undefined) lines[index] = start + (await exactColumn(source, table, column, rest));
   }
   return lines.join('\n');
 }
@@ -30,9 +30,11 @@ async function exactColumn(source: DumpSource, table: string, column: DumpColumn
   let exact = printed;
   const members = MEMBERS.exec(printed)?.[0].match(new RegExp(STRING, 'g')) ?? [];
   if (members.some((member) => member.includes('?'))) {
-    const numbers = members.map((_, at) => (column.type === 'set' ? `1 << ${at}` : `${at + 1}`));
-    exact = exact.replace(MEMBERS, (await stored(source, table, column, numbers)).map(hexLiteral).join());
+    // Select each member by its number: a bit in a SET, or a position from 1 in an ENUM.
+    const numbers = members.map((_, index) => (column.type === 'set' ? `1 << ${index}` : `${index + 1}`));
+    exact = exact.replace(MEMBERS, (await storedValues(source, table, column, numbers)).map(hexLiteral).join());
   }
+
   const [, , value] = DEFAULT.exec(exact) ?? [];
   const literal = value && (await exactDefault(source, table, column, value));
   return literal ? exact.replace(DEFAULT, (_, before: string) => before + literal) : exact;
@@ -47,7 +49,7 @@ async function exactDefault(source: DumpSource, table: string, column: DumpColum
   }
   // The default of a long type is an expression, which the server prints as it is.
   if (!printed.includes('?') || /text|blob/.test(column.type)) return printed;
-  const [bytes] = await stored(source, table, column, ['DEFAULT']);
+  const [bytes] = await storedValues(source, table, column, ['DEFAULT']);
   return `_${column.charset ?? 'binary'} ${hexLiteral(bytes)}`;
 }
 
@@ -62,10 +64,17 @@ async function floatDefault(source: DumpSource, table: string, column: string): 
 }
 
 /** What a temporary copy of the column holds after it is given each of these expressions. */
-async function stored({ session }: DumpSource, table: string, column: DumpColumn, expressions: readonly string[]) {
+async function storedValues(
+  { session }: DumpSource,
+  table: string,
+  column: DumpColumn,
+  expressions: readonly string[],
+) {
   await session.query(`CREATE TEMPORARY TABLE ${PROBE} (n int PRIMARY KEY DEFAULT 0)
     SELECT ${quote(column.name)} AS value FROM ${quote(table)} LIMIT 0`);
-  await session.query(`INSERT INTO ${PROBE} (n, value) VALUES ${expressions.map((one, n) => `(${n}, ${one})`).join()}`);
+  await session.query(
+    `INSERT INTO ${PROBE} (n, value) VALUES ${expressions.map((expression, n) => `(${n}, ${expression})`).join()}`,
+  );
   const rows = await allRows(session, `SELECT value FROM ${PROBE} ORDER BY n`);
   await session.query(`DROP TEMPORARY TABLE ${PROBE}`);
   return rows.flat();

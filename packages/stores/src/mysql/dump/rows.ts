@@ -9,7 +9,7 @@ import { type DumpColumn, literalOf, selected } from './values.ts';
 
 type Column = Pick<DumpColumn, 'name' | 'kind'>;
 
-/** The tables of these engines show rows that lie elsewhere. A load would double them. */
+/** These storage engines show rows that are stored elsewhere. The dump skips them, because a load would double them. */
 const BORROWING_ENGINES = /^(?:MRG_|FEDERATED|CONNECT|OQGRAPH|SPIDER|SPHINX)/i;
 /** The server makes a temporary table for each TIMESTAMP inside JSON, so a statement with those stays short. */
 const WITH_TABLES_BYTES = 16_384;
@@ -20,31 +20,35 @@ export interface RowChoice {
   readonly withoutHistory?: boolean;
 }
 
-/** Yields the statements that fill a table, as byte strings. It notes the count, and what would not come back. */
+/**
+ * Yields the statements that fill a table, as byte strings. It records in `source` the number of rows, and whatever a
+ * load would not restore exactly.
+ */
 export async function* rowsOf(
   source: DumpSource,
   { name, type, engine }: Pick<MysqlTable, 'name' | 'type' | 'engine'>,
-  all: readonly DumpColumn[],
+  allColumns: readonly DumpColumn[],
   { where = 'TRUE', withoutHistory = false }: RowChoice = {},
 ): AsyncGenerator<string> {
   if (BORROWING_ENGINES.test(engine ?? '')) return;
-  await checkGenerated(source, name, all);
-  const columns: Column[] = all.filter(({ generated }) => generated === null);
-  const period = type === 'SYSTEM VERSIONED' && !withoutHistory ? periodOf(source, name, all) : null;
+  await checkGenerated(source, name, allColumns);
+  const columns: Column[] = allColumns.filter(({ generated }) => generated === null);
+  const period = type === 'SYSTEM VERSIONED' && !withoutHistory ? periodOf(source, name, allColumns) : null;
   if (period !== null) {
     yield 'SET system_versioning_insert_history = 1';
     columns.push(period.start);
-    // The end of a current row is the last TIMESTAMP, which differs between versions of the server.
-    const ended = `FOR SYSTEM_TIME ALL WHERE ${quote(period.end.name)} < '2038-01-19' AND (${where})`;
-    yield* inserts(source, name, [...columns, period.end], ended);
+    // A current row ends at the largest TIMESTAMP, which differs between versions of the server. So only past versions
+    // of a row are dumped with their end.
+    const pastVersions = `FOR SYSTEM_TIME ALL WHERE ${quote(period.end.name)} < '2038-01-19' AND (${where})`;
+    yield* inserts(source, name, [...columns, period.end], pastVersions);
   }
   source.rows.set(name, yield* inserts(source, name, columns, `WHERE ${where}`));
 }
 
 /** The columns that date a version of a row. `null` if a load could not write them. */
-function periodOf(source: DumpSource, table: string, all: readonly DumpColumn[]) {
+function periodOf(source: DumpSource, table: string, allColumns: readonly DumpColumn[]) {
   const column = (edge: string): Column =>
-    all.find(({ generated }) => generated === `ROW ${edge}`) ?? { name: `ROW_${edge}`, kind: 'text' };
+    allColumns.find(({ generated }) => generated === `ROW ${edge}`) ?? { name: `ROW_${edge}`, kind: 'text' };
   const period = { start: column('START'), end: column('END') };
   if (source.loadsHistory && period.start.kind === 'text') return period;
   const remedy = 'A history needs MariaDB 10.11 or newer, secure_timestamp = NO, and versions by TIMESTAMP.';
@@ -56,10 +60,14 @@ function periodOf(source: DumpSource, table: string, all: readonly DumpColumn[])
  * Notes the generated columns that a load would change. A load computes them anew in UTC, but the stored values may
  * stem from another time zone.
  */
-async function checkGenerated(source: DumpSource, table: string, all: readonly DumpColumn[]): Promise<void> {
-  const zoned = ['unixtime(', ...all.flatMap(({ name, type }) => (type === 'timestamp' ? quote(name) : []))];
-  for (const { name, generated, extra } of all) {
-    if (generated === null || !extra.includes('STORED') || !zoned.some((one) => generated.includes(one))) continue;
+async function checkGenerated(source: DumpSource, table: string, allColumns: readonly DumpColumn[]): Promise<void> {
+  const zoneDependent = [
+    'unixtime(',
+    ...allColumns.flatMap(({ name, type }) => (type === 'timestamp' ? quote(name) : [])),
+  ];
+  for (const { name, generated, extra } of allColumns) {
+    if (generated === null || !extra.includes('STORED') || !zoneDependent.some((term) => generated.includes(term)))
+      continue;
     const expression = source.isMariadb ? generated : generated.replace(/\\(.)/g, '$1');
     const query = `SELECT 1 FROM ${quote(table)} WHERE NOT (${quote(name)} <=> (${expression})) LIMIT 1`;
     if ((await source.session.query(query)).length === 0) continue;
@@ -76,20 +84,22 @@ async function* inserts(
   clause: string,
 ): AsyncGenerator<string, number> {
   const head = toBytes(`INSERT INTO ${quote(table)} (${columns.map(({ name }) => quote(name)).join(', ')}) VALUES\n`);
-  const documents = [...columns.entries()].filter(([, { kind }]) => kind === 'json');
-  const types = documents.map(([, { name }]) => jsonTypesOf(`${quote(table)}.${quote(name)}`));
+  const jsonColumns = [...columns.entries()].filter(([, { kind }]) => kind === 'json');
+  const types = jsonColumns.map(([, { name }]) => jsonTypesOf(`${quote(table)}.${quote(name)}`));
   const query = `SELECT ${[...columns.map(selected), ...types].join(', ') || '1'} FROM ${quote(table)} ${clause}`;
+
   const inexactColumns = new Set<string>();
   let count = 0;
   let neededBytes = 0;
-  let waiting = '';
+  let pendingRows = '';
   function flush(): string {
-    const statement = head + waiting;
+    const statement = head + pendingRows;
     // A packet has a few bytes beside its statement.
     neededBytes = Math.max(neededBytes, statement.length + SHORT_BYTES);
-    waiting = '';
+    pendingRows = '';
     return statement;
   }
+
   for await (const batch of source.session.rawRows(query)) {
     count += batch.length;
     for (const row of batch) {
@@ -98,17 +108,25 @@ async function* inserts(
       const values = isLarge
         ? yield* sendAhead(columns, row)
         : columns.map(({ kind }, at) => literalOf(kind, row[at] ?? null));
-      for (const [n, [at, { name }]] of documents.entries()) {
-        const json = exactJson(values[at] ?? '', row[at]?.toString('latin1') ?? '', String(row[columns.length + n]));
+
+      // The query selects the types of each JSON column after the table's own columns.
+      for (const [jsonIndex, [at, { name }]] of jsonColumns.entries()) {
+        const json = exactJson(
+          values[at] ?? '',
+          row[at]?.toString('latin1') ?? '',
+          String(row[columns.length + jsonIndex]),
+        );
         values[at] = json.sql;
         if (!json.isExact) inexactColumns.add(name);
       }
-      waiting += `${waiting && ',\n'}(${values.join()})`;
-      const hasTables = documents.some(([at]) => values[at]?.includes('JSON_TABLE('));
-      if (isLarge || waiting.length > (hasTables ? WITH_TABLES_BYTES : PIECE_BYTES)) yield flush();
+
+      pendingRows += `${pendingRows && ',\n'}(${values.join()})`;
+      const hasTables = jsonColumns.some(([at]) => values[at]?.includes('JSON_TABLE('));
+      if (isLarge || pendingRows.length > (hasTables ? WITH_TABLES_BYTES : PIECE_BYTES)) yield flush();
     }
   }
-  if (waiting !== '') yield flush();
+
+  if (pendingRows !== '') yield flush();
   if (neededBytes > source.packetBytes) source.inexact.push(tooLarge(table, neededBytes));
   for (const column of inexactColumns) source.inexact.push(typesInJson(table, column));
   return count;

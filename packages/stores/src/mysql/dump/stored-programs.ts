@@ -28,13 +28,15 @@ export async function* programsOf(
     const [, mode, ...rest] = await firstRow(source, `SHOW CREATE ${kind} ${quote(name)}`);
     const [zone, printed, charset = '', collation, createdUnder = ''] = kind === 'EVENT' ? rest : ['+00:00', ...rest];
     if (!printed) throw new Error(`the administrator may not read the ${kind.toLowerCase()} ${name}`);
+
     yield `SET sql_mode = '${mode}', time_zone = '${zone}', NAMES utf8mb4`;
     yield toBytes(`DROP ${kind} IF EXISTS ${quote(name)}`);
     yield `SET character_set_client = ${charset}, collation_connection = ${collation}`;
     if (createdUnder !== databaseCollation) yield collate(createdUnder);
-    const statement = await inCharset(source, printed, kind, charset);
-    const text = paused.some((event) => event.name === name) ? resumed(statement) : statement;
-    // A body has semicolons, and may end in a comment.
+
+    const statement = await inClientCharset(source, printed, kind, charset);
+    const text = paused.some((event) => event.name === name) ? withEventEnabled(statement) : statement;
+    // A body has semicolons, so it needs another delimiter. That gets its own line, as the body may end in a comment.
     yield `DELIMITER ;;\n${text}\n;;\nDELIMITER `;
     if (createdUnder !== databaseCollation) yield collate(databaseCollation);
   }
@@ -44,7 +46,7 @@ export async function* programsOf(
  * Converts the head of a stored program to its client's character set. The server prints the head in UTF-8, and the
  * rest as the client sent it.
  */
-async function inCharset(source: DumpSource, statement: string, kind: string, charset: string): Promise<string> {
+async function inClientCharset(source: DumpSource, statement: string, kind: string, charset: string): Promise<string> {
   const [head = ''] = /^.*?(?:[`"]\(| FOR EACH ROW | DO )/.exec(statement) ?? [];
   // MariaDB mixes the two character sets only in an event.
   if (charset.startsWith('utf8') || (source.isMariadb && kind !== 'EVENT')) return statement;
@@ -56,7 +58,7 @@ async function inCharset(source: DumpSource, statement: string, kind: string, ch
  * Enables a paused event in its statement. A one-time event that came due during the pause gets a new time, because the
  * server would drop it without running it.
  */
-const resumed = (event: string): string =>
+const withEventEnabled = (event: string): string =>
   event
     .replace(/(?<=ON SCHEDULE AT )'[^']+'/, 'GREATEST(TIMESTAMP $&, NOW() + INTERVAL 2 SECOND)')
     .replace(/(?<= PRESERVE )DISABLE ON (?:SLAVE|REPLICA)/, 'ENABLE');

@@ -43,7 +43,7 @@ export interface Filled {
  * The settings of a load's session. Its commits need not wait for the disk, because the swap's commit makes them
  * durable.
  */
-const SESSION = `SET statement_timeout = '6h'; SET lock_timeout = 0; SET idle_in_transaction_session_timeout = 0;
+const SESSION_SETTINGS = `SET statement_timeout = '6h'; SET lock_timeout = 0; SET idle_in_transaction_session_timeout = 0;
   SET idle_session_timeout = 0; SET synchronous_commit = off; SET client_min_messages = warning;
   SELECT set_config(name, '0', false) FROM pg_settings WHERE name = 'transaction_timeout'`;
 /** A bare COMMIT would silently roll back a transaction in which a statement has failed. */
@@ -88,16 +88,18 @@ export async function fillDatabase(dump: Dump, to: NewDatabase): Promise<Outcome
   const grantees = await applySettings(dump.outline, to, losses);
   // Only a new session gets the settings that were just applied.
   using session = await openByteSession(to.loader, to.signal);
-  await session.run(SESSION);
+  await session.run(SESSION_SETTINGS);
+
   const load = new Load(session, to, grantees, losses);
   let database: string | null = null;
   for await (const statement of dump.statements()) {
     database = connectsTo(statement.text) ?? database;
-    // Before its first `\connect`, a dump sets the encoding.
+    // Run only the chosen database's statements, and each SET before the first `\connect`, where the encoding is set.
     const isChosen = database === dump.outline.name || (database === null && statement.text.startsWith('SET '));
-    const taken = isChosen ? await load.take(statement, dump.outline) : null;
-    if (taken?.ok === false) return taken;
+    const outcome = isChosen ? await load.take(statement, dump.outline) : null;
+    if (outcome?.ok === false) return outcome;
   }
+
   const denied = await load.finish();
   if (grantees.isImport && dump.outline.objectOwners.size > 1)
     for (const role of dump.outline.objectOwners) losses.add(`What these roles owned now belongs to ${to.owner}`, role);
@@ -107,22 +109,29 @@ export async function fillDatabase(dump: Dump, to: NewDatabase): Promise<Outcome
 }
 
 /**
- * Gives the new database the dump's settings. Those of an imported owner were the program's, and so become the
- * database's.
+ * Gives the new database the dump's settings. In an import, the old owner's role settings applied to the program, so
+ * they become settings of the database.
  */
 async function applySettings(outline: Outline, to: NewDatabase, losses: Losses): Promise<Grantees> {
   using session = await openByteSession(to.loader, to.signal);
   const grantees = new Grantees(outline, to.owner, await session.ask('SELECT rolname FROM pg_roles'));
   // In a search path, `$user` meant the schema with the old owner's name.
-  const home = grantees.isImport ? outline.schemas.find((name) => grantees.isOwner(name)) : undefined;
-  const usual = home === undefined ? [] : [{ role: null, name: 'search_path', value: "'$user', public" }];
-  for (const { role, name, value: given } of [...usual, ...outline.settings]) {
-    const value = home && name === 'search_path' ? given.replace(/(['"])\$user\1/, () => identifier(home)) : given;
+  const ownerSchema = grantees.isImport ? outline.schemas.find((name) => grantees.isOwner(name)) : undefined;
+  const defaultSettings =
+    ownerSchema === undefined ? [] : [{ role: null, name: 'search_path', value: "'$user', public" }];
+  for (const { role, name, value: dumpedValue } of [...defaultSettings, ...outline.settings]) {
+    const value =
+      ownerSchema && name === 'search_path'
+        ? dumpedValue.replace(/(['"])\$user\1/, () => identifier(ownerSchema))
+        : dumpedValue;
     if (role !== null && !grantees.isImport) continue;
-    const lose = (): void =>
+    const noteLeftOut = (): void =>
       losses.add('These settings were left out', `${unquoted(name)}${role ? ` of ${role}` : ''}`);
-    if (NEVER_SET.test(name) || (role !== null && !grantees.isOwner(role))) lose();
-    else await session.run(`ALTER DATABASE ${identifier(to.database)} SET ${name} TO ${value}`).catch(ifAnswered(lose));
+    if (NEVER_SET.test(name) || (role !== null && !grantees.isOwner(role))) noteLeftOut();
+    else
+      await session
+        .run(`ALTER DATABASE ${identifier(to.database)} SET ${name} TO ${value}`)
+        .catch(ifAnswered(noteLeftOut));
   }
   return grantees;
 }
@@ -177,24 +186,28 @@ class Load {
   async #run(statement: Statement): Promise<void> {
     const text = /^CREATE POLICY/i.test(statement.text) ? this.#grantees.translate(statement.text) : statement.text;
     if (text === null) return;
-    const retry = async (first: SqlError): Promise<void> => {
-      if (!hasSqlState(first, NO_PRIVILEGE, ...UNDEFINED)) throw first;
-      await this.#runAsProgram(text).catch((second: unknown) => {
-        throw hasSqlState(second, '25P02') ? first : second;
+
+    const retry = async (firstError: SqlError): Promise<void> => {
+      if (!hasSqlState(firstError, NO_PRIVILEGE, ...UNDEFINED)) throw firstError;
+      await this.#runAsProgram(text).catch((retryError: unknown) => {
+        // 25P02 only says that the first error has aborted the transaction, so the first error is reported.
+        throw hasSqlState(retryError, '25P02') ? firstError : retryError;
       });
     };
+
     const giveUp = (error: SqlError): void => {
       const isDenied = hasSqlState(error, NO_PRIVILEGE);
-      // A template brings schemas, and extensions with their sequences.
+      // The template may have brought this schema (42P06), or an extension with its sequences, so nothing is lost.
       if (hasSqlState(error, '42P06') || (isDenied && /^COMMENT ON SCHEMA |^SELECT pg_catalog.setval/.test(text)))
         return;
       if (text.startsWith('REFRESH '))
         return this.#losses.add(UNFILLED, text.replace('REFRESH MATERIALIZED VIEW ', ''));
+      // The statement may refer to an object that was left out earlier.
       const isOrphan = this.#hasLeftOut && hasSqlState(error, ...UNDEFINED);
       if (isOrphan && /^(?:COMMENT|ALTER (?:EVENT|PUBLICATION|FOREIGN)) /.test(text)) return;
       const holdsNothing = /^CREATE (?:OR REPLACE )?(?:FUNCTION|VIEW) /.test(text) && (isDenied || isOrphan);
       if (!holdsNothing && !DISPENSABLE.test(text))
-        throw new Error(`${nameOf(statement, readable)}: ${causeOf(error)}`);
+        throw new Error(`${describeStatement(statement, readable)}: ${causeOf(error)}`);
       this.#leaveOut(statement);
     };
     await this.#session.run(text).catch(ifAnswered(retry)).catch(ifAnswered(giveUp));
@@ -206,20 +219,20 @@ class Load {
 
   #leaveOut(statement: Statement): void {
     this.#hasLeftOut = true;
-    this.#losses.add('Idunn could not create these, so they were left out', nameOf(statement));
+    this.#losses.add('Idunn could not create these, so they were left out', describeStatement(statement));
   }
 
   /**
-   * Loads a table's rows, with the wide search path at once. Checks and generated columns run during a COPY, which
-   * cannot be tried twice.
+   * Loads a table's rows. It uses the wide search path from the start, because checks and generated columns run during
+   * a COPY, and a COPY cannot be tried twice.
    */
   async #copy(text: string, rows: AsyncIterable<string>): Promise<void> {
     await this.#session.run(`${WIDE_PATH}; ${text}`, rows).catch(
       ifAnswered(async (error) => {
         const table = new RegExp(String.raw`^COPY\s+(${NAME}(?:\.${NAME})?)`, 'i').exec(text)?.[1] ?? '';
-        const isExtensions = `SELECT 1 FROM pg_depend WHERE deptype = 'e' AND classid = 'pg_class'::regclass
+        const extensionTableQuery = `SELECT 1 FROM pg_depend WHERE deptype = 'e' AND classid = 'pg_class'::regclass
           AND objid = to_regclass($name$${table}$name$) AND NOT has_table_privilege(objid, 'INSERT')`;
-        if (!hasSqlState(error, NO_PRIVILEGE) || (await this.#session.ask(isExtensions)).length === 0)
+        if (!hasSqlState(error, NO_PRIVILEGE) || (await this.#session.ask(extensionTableQuery)).length === 0)
           throw new Error(`the rows of ${readable(table)}: ${causeOf(error)}`);
         // The dump has only the rows that were added to the extension's own, and mostly none.
         const added: string[] = [];
@@ -263,6 +276,8 @@ class Load {
   }
 }
 
-/** Names a statement for a message. It never shows all of it, because it may hold rows or a password. */
-const nameOf = ({ entry, text }: Statement, shown = (bytes: string): string => bytes): string =>
+/**
+ * Names a statement for a message. The name is only its heading or first words: the rest may hold rows or a password.
+ */
+const describeStatement = ({ entry, text }: Statement, shown = (bytes: string): string => bytes): string =>
   shown(entry ? entry.replace(' - ', ' ').trim() : (/^(?:[^\s'(]+\s*){1,4}/.exec(text)?.[0].trim() ?? ''));

@@ -19,7 +19,7 @@ const LOGIN = /^_[0-9a-f]{16}(?:_\d+)?$/;
 export class Grantees {
   /** The roles that this server lacks. */
   readonly absent = new Set<string>();
-  /** Whether the dump is of another database than the owner's. All its owners then become this one. */
+  /** Whether the dumped database had another owner than this one. This owner then replaces all the dump's owners. */
   readonly isImport: boolean;
   readonly #outline: Outline;
   readonly #owner: string;
@@ -46,7 +46,7 @@ export class Grantees {
   translate(statement: string): string | null {
     const [, head, roles = '', tail] = (/^CREATE/i.test(statement) ? POLICY : PRIVILEGE).exec(statement) ?? [];
     if (head === undefined) return statement;
-    const kept = (roles.match(new RegExp(NAME, 'g')) ?? []).flatMap((name) => {
+    const translatedRoles = (roles.match(new RegExp(NAME, 'g')) ?? []).flatMap((name) => {
       const role = unquoted(name);
       if (this.isOwner(role)) return [identifier(this.#owner)];
       if (this.isLogin(role)) return [];
@@ -54,7 +54,9 @@ export class Grantees {
       this.absent.add(role);
       return [];
     });
-    return kept.length === 0 ? null : `${this.#withCreator(head, roles)}${kept.join(', ')}${tail}`;
+    return translatedRoles.length === 0
+      ? null
+      : `${this.#withCreator(head, roles)}${translatedRoles.join(', ')}${tail}`;
   }
 
   /**
@@ -66,8 +68,8 @@ export class Grantees {
     return head.replace(DEFAULTS, (whole, name: string) => {
       const role = unquoted(name);
       const isCreator = objectOwners.size === 0 ? role === owner : objectOwners.has(role);
-      const follows = this.isImport && (isCreator || (roles === 'PUBLIC' && head.endsWith(' FROM ')));
-      return follows ? `ALTER DEFAULT PRIVILEGES FOR ROLE ${identifier(this.#owner)}` : whole;
+      const passesToOwner = this.isImport && (isCreator || (roles === 'PUBLIC' && head.endsWith(' FROM ')));
+      return passesToOwner ? `ALTER DEFAULT PRIVILEGES FOR ROLE ${identifier(this.#owner)}` : whole;
     });
   }
 }

@@ -32,7 +32,7 @@ const ORIGIN = /\b(ENCODING|LOCALE_PROVIDER|(?:ICU_|BUILTIN_)?LOCALE|LC_COLLATE|
 /** The meta-commands that only steer psql itself. */
 const HARMLESS = /^\\(?:(?:un)?restrict|encoding|echo|set\s+ON_ERROR_STOP|timing)\b/;
 
-/** The database to which a statement turns, if it is a `\connect`. */
+/** The database that a `\connect` switches to, or `undefined` for any other statement. */
 export function connectsTo(text: string): string | undefined {
   const [, quoted, name] = CONNECT.exec(text) ?? [];
   // Unlike SQL, psql keeps the case of this name.
@@ -45,16 +45,16 @@ export function connectsTo(text: string): string | undefined {
  */
 export async function outlineOf(statements: AsyncIterable<Statement>, wanted: string): Promise<Outline> {
   const outlines = new Map<string | null, Outline>();
-  const of = (name: string | null): Outline => {
+  const outlineFor = (name: string | null): Outline => {
     const outline = outlines.get(name) ?? emptyOutline(name);
     outlines.set(name, outline);
     return outline;
   };
-  const ofRoles: Outline['settings'] = [];
-  let current = of(null);
+  const roleSettings: Outline['settings'] = [];
+  let current = outlineFor(null);
   for await (const { text } of statements) {
-    const next = connectsTo(text);
-    if (next !== undefined) current = of(next);
+    const nextDatabase = connectsTo(text);
+    if (nextDatabase !== undefined) current = outlineFor(nextDatabase);
     else if (text.startsWith('\\') && !HARMLESS.test(text))
       throw new Error(`it has psql’s command ${readable(/^\S{1,20}/.exec(text)?.[0] ?? '')}, and Idunn runs only SQL`);
     noteObject(current, text);
@@ -62,23 +62,23 @@ export async function outlineOf(statements: AsyncIterable<Statement>, wanted: st
     const [, created, options = ''] = CREATED.exec(text) ?? [];
     if (created) {
       const pairs = [...options.matchAll(ORIGIN)].map((match) => match.slice(1));
-      of(unquoted(created)).origin = Object.fromEntries(pairs);
+      outlineFor(unquoted(created)).origin = Object.fromEntries(pairs);
     }
 
     const [, owned, owner] = OWNED.exec(text) ?? [];
-    if (owned && owner) of(unquoted(owned)).owner = unquoted(owner);
+    if (owned && owner) outlineFor(unquoted(owned)).owner = unquoted(owner);
     else noteObjectOwner(current, text);
 
     const [, role, database, name, value = ''] = SETTING.exec(text) ?? [];
-    const settings = database ? of(unquoted(database)).settings : ofRoles;
+    const settings = database ? outlineFor(unquoted(database)).settings : roleSettings;
     if (name) settings.push({ role: role ? unquoted(role) : null, name, value });
   }
 
   const chosen = chooseDatabase([...outlines.values()], wanted) ?? current;
-  const general = chosen.settings.filter(({ role }) => !role);
-  const special = chosen.settings.filter(({ role }) => role);
+  const databaseSettings = chosen.settings.filter(({ role }) => !role);
+  const roleInDatabaseSettings = chosen.settings.filter(({ role }) => role);
   // This is the order in which the server lets one setting override another.
-  return { ...chosen, settings: [...general, ...ofRoles, ...special] };
+  return { ...chosen, settings: [...databaseSettings, ...roleSettings, ...roleInDatabaseSettings] };
 }
 
 const emptyOutline = (name: string | null): Outline => ({
@@ -109,11 +109,11 @@ function noteObjectOwner(outline: Outline, text: string): void {
 
 /** Chooses among the databases that have tables. Throws if there are several and none is named like `wanted`. */
 function chooseDatabase(outlines: readonly Outline[], wanted: string): Outline | undefined {
-  const used = outlines.filter(({ name, hasTables }) => hasTables && name !== 'template1');
-  const named = used.find(({ name }) => name?.replaceAll('_', '-') === wanted.replaceAll('_', '-'));
-  if (used.length > 1 && named === undefined) {
-    const names = readable(used.map(({ name }) => name ?? 'an unnamed one').join(', '));
+  const withTables = outlines.filter(({ name, hasTables }) => hasTables && name !== 'template1');
+  const matching = withTables.find(({ name }) => name?.replaceAll('_', '-') === wanted.replaceAll('_', '-'));
+  if (withTables.length > 1 && matching === undefined) {
+    const names = readable(withTables.map(({ name }) => name ?? 'an unnamed one').join(', '));
     throw new Error(`it holds several databases (${names}) and none is named ${wanted}, so dump only one, by pg_dump`);
   }
-  return named ?? used[0];
+  return matching ?? withTables[0];
 }

@@ -24,7 +24,7 @@ export class Rights {
   readonly #losses: Losses;
   readonly #owners: string[] = [];
   readonly #privileges: string[] = [];
-  /** Those of `#owners` whose object acts as its owner. */
+  /** The statements in `#owners` whose view or function runs with its owner's rights. */
   readonly #actors = new Set<string>();
   #isAfterActor = false;
 
@@ -35,7 +35,10 @@ export class Rights {
     this.#losses = losses;
   }
 
-  /** Sees each statement of the dump's database `name`. Returns whether it has kept this one for later. */
+  /**
+   * Call this for each statement of the dumped database `name`. It returns true for one about owners or privileges,
+   * which the caller must not run.
+   */
   defer(text: string, name: string | null): boolean {
     if (this.#isAfterActor && OWNER_TO.test(text)) this.#actors.add(text);
     this.#isAfterActor = ACTS_AS_OWNER.test(text);
@@ -63,34 +66,38 @@ export class Rights {
       .flatMap((text) => this.#grantees.translate(text) ?? [])
       .map((text) => (Number(version) < 170_000 ? text.replace(/,MAINTAIN\b/, '') : text));
     let isDenied = false;
-    // A new owner needs its privileges on the schema.
+
+    // Statements about schemas run first, because an object's new owner needs its privileges on the schema.
     const rank = (text: string): number => (/^(?:ALTER|(?:GRANT|REVOKE) [A-Z, ]+ ON) SCHEMA /.test(text) ? 0 : 1);
     const rights = [...owners, ...privileges].toSorted((a, b) => rank(a) - rank(b));
-    const closed = new Set<string>();
-    for (const text of this.#grantees.isImport ? ofMinorOwners(this.#owners) : []) await this.#close(text, closed);
+
+    const closedObjects = new Set<string>();
+    for (const text of this.#grantees.isImport ? minorityOwnerStatements(this.#owners) : [])
+      await this.#close(text, closedObjects);
     for (const text of rights) {
-      if (closed.has(/^GRANT .*? ON (.*) TO /s.exec(text)?.[1] ?? '')) continue;
+      if (closedObjects.has(/^GRANT .*? ON (.*) TO /s.exec(text)?.[1] ?? '')) continue;
       const deny = async (error: SqlError): Promise<void> => {
         isDenied = true;
         this.#nameDenied(text, error, hasLeftOut);
-        await this.#close(text, closed);
+        await this.#close(text, closedObjects);
       };
       await this.#session.run(text).catch(ifAnswered(deny));
     }
-    const reopened = [...closed]
-      .filter((one) => !one.startsWith('TABLE '))
-      .map((one) => `GRANT ALL ON ${one} TO PUBLIC`);
+
+    const reopened = [...closedObjects]
+      .filter((object) => !object.startsWith('TABLE '))
+      .map((object) => `GRANT ALL ON ${object} TO PUBLIC`);
     return { isDenied, statements: [...reopened, ...rights] };
   }
 
   /**
-   * Closes a view or function to other roles. With the database's owner in place of its own, it might show more than it
-   * did.
+   * Closes a view or function to other roles. It now runs with the rights of the database's owner, so it might show
+   * more than it did under its original owner.
    */
-  async #close(ownerStatement: string, closed: Set<string>): Promise<void> {
+  async #close(ownerStatement: string, closedObjects: Set<string>): Promise<void> {
     if (!this.#actors.has(ownerStatement)) return;
     const object = (OWNER_TO.exec(ownerStatement)?.[1] ?? '').replace(/^(?:MATERIALIZED )?VIEW /, 'TABLE ');
-    closed.add(object);
+    closedObjects.add(object);
     await this.#session.run(`REVOKE ALL ON ${object} FROM PUBLIC`).catch(ifAnswered(() => {}));
     this.#losses.add(
       `These now act as ${this.#to.owner}, so no other role may use them`,
@@ -101,8 +108,8 @@ export class Rights {
   #nameDenied(text: string, error: SqlError, hasLeftOut: boolean): void {
     const [, object, role] = OWNER_TO.exec(text) ?? [];
     // The template decides who owns the schema `public`, and `openPublicSchema` has let the owner in.
-    const isOwners = text.startsWith('GRANT') && text.endsWith(` TO ${identifier(this.#to.owner)}`);
-    if (object === 'SCHEMA public' || isOwners || (hasLeftOut && hasSqlState(error, ...UNDEFINED))) return;
+    const isGrantToOwner = text.startsWith('GRANT') && text.endsWith(` TO ${identifier(this.#to.owner)}`);
+    if (object === 'SCHEMA public' || isGrantToOwner || (hasLeftOut && hasSqlState(error, ...UNDEFINED))) return;
     if (object !== undefined) this.#losses.add(`These now belong to ${this.#to.owner}`, `${object} (of ${role})`);
     else if (!/^REVOKE/i.test(text)) this.#losses.add('Idunn could not repeat these statements', text);
     else if (!hasSqlState(error, NO_PRIVILEGE, NOT_REVOKED, ...UNDEFINED)) throw error;
@@ -111,7 +118,7 @@ export class Rights {
 }
 
 /** The statements that name another owner than that of most objects. */
-function ofMinorOwners(statements: readonly string[]): readonly string[] {
+function minorityOwnerStatements(statements: readonly string[]): readonly string[] {
   const byOwner = Map.groupBy(statements, (text) => OWNER_TO.exec(text)?.[2]);
   return [...byOwner.values()]
     .toSorted((a, b) => b.length - a.length)

@@ -13,7 +13,9 @@ export interface Statement {
 /** A pattern for an identifier. */
 export const NAME = String.raw`(?:(?:"[^"]*")+|[\w$\x80-\xff]+)`;
 export const unquoted = (name: string): string =>
-  name.startsWith('"') ? name.slice(1, -1).replaceAll('""', '"') : name.replace(/[A-Z]/g, (one) => one.toLowerCase());
+  name.startsWith('"')
+    ? name.slice(1, -1).replaceAll('""', '"')
+    : name.replace(/[A-Z]/g, (letter) => letter.toLowerCase());
 /** A pattern for the statements that begin in one of these ways. A space stands for any white space. */
 export const anyOf = (...starts: readonly string[]): RegExp =>
   new RegExp(`^(?:${starts.join('|').replaceAll(' ', '\\s+')})`, 'is');
@@ -36,12 +38,14 @@ export async function* statementsOf(chunks: AsyncIterable<Buffer>): AsyncGenerat
     const comment = splitter.isBetween ? line : '';
     const banner = BANNER.exec(comment);
     const heading = HEADING.exec(comment);
+    // `pg_dump` writes a banner at its start and at its end. An unmatched one shows that the file was cut off.
     if (banner !== null) openDumps += banner[1] === undefined ? 1 : -1;
     if (banner !== null) entry = banner[1] === undefined ? '' : null;
     if (heading !== null) entry = `${heading[2]} ${heading[3]} ${heading[1]} `;
     for (const text of splitter.split(line)) {
       input.isInRows = /^COPY\s.*\sFROM\s+stdin\b/is.test(text);
       yield { text, entry, ...(input.isInRows && { rows: input.rows() }) };
+      // Skip the rows that the caller did not read.
       for await (const _ of input.rows());
     }
   }
@@ -51,16 +55,20 @@ export async function* statementsOf(chunks: AsyncIterable<Buffer>): AsyncGenerat
   for (const text of last) yield { text, entry };
 }
 
-/** Drops a byte order mark. A terminal, as of `docker exec -t`, has turned every LF into CRLF, also inside strings. */
+/**
+ * Decodes the chunks, and drops a byte order mark. If the first line ends in CRLF, every CRLF becomes LF again: a
+ * terminal, as with `docker exec -t`, converts every LF, even inside strings.
+ */
 async function* textsOf(chunks: AsyncIterable<Buffer>): AsyncGenerator<string> {
   let hasCrlf: boolean | undefined;
-  let held = '';
+  let pendingCr = '';
   for await (const chunk of chunks) {
-    let text = held + chunk.toString('latin1');
+    let text = pendingCr + chunk.toString('latin1');
     if (hasCrlf === undefined) text = text.replace(/^\xef\xbb\xbf/, '');
     if (text.includes('\n')) hasCrlf ??= /^[^\n]*\r\n/.test(text);
-    held = text.endsWith('\r') ? '\r' : '';
-    if (held !== '') text = text.slice(0, -1);
+    // A CR at the end waits for the next chunk, which may begin with its LF.
+    pendingCr = text.endsWith('\r') ? '\r' : '';
+    if (pendingCr !== '') text = text.slice(0, -1);
     yield hasCrlf ? text.replaceAll('\r\n', '\n') : text;
   }
   yield '\n';
@@ -128,7 +136,7 @@ class Splitter {
 
   /** Takes a line, and returns the statements that end in it, without their comments. */
   split(line: string): readonly string[] {
-    const ended: string[] = [];
+    const statements: string[] = [];
     for (let at = 0; at < line.length; ) {
       if (this.#open.length > 0) {
         at = this.#close(line, at);
@@ -138,11 +146,11 @@ class Splitter {
       const { 0: token, index } = TOKEN.exec(line) ?? { 0: '', index: line.length };
       this.#add(line.slice(at, index));
       at = token === '--' || token === '\\' ? line.length : index + token.length;
-      if (token === '\\') ended.push(line.slice(index, -1));
-      else if (token === ';' && this.#depth + this.#blocks === 0) ended.push(...this.#end());
+      if (token === '\\') statements.push(line.slice(index, -1));
+      else if (token === ';' && this.#depth + this.#blocks === 0) statements.push(...this.#end());
       else this.#follow(token);
     }
-    return ended;
+    return statements;
   }
 
   #add(text: string): void {
@@ -159,14 +167,14 @@ class Splitter {
     this.#lastWord = word || this.#lastWord;
   }
 
-  /** Reads on in a quote or a comment, and returns how far. */
+  /** Reads on inside a quote or a comment, and returns the position at which to continue. */
   #close(line: string, at: number): number {
     const opener = this.#open.at(-1) ?? '';
     const marks = /^e'$/i.test(opener) ? /\\.|''|'/gs : opener === '/*' ? /\/\*|\*\//g : null;
     if (marks !== null) marks.lastIndex = at;
-    const found = marks === null ? { 0: opener, index: line.indexOf(opener, at) } : marks.exec(line);
-    const mark = found !== null && found.index >= 0 ? found[0] : '';
-    const next = found !== null && mark !== '' ? found.index + mark.length : line.length;
+    const match = marks === null ? { 0: opener, index: line.indexOf(opener, at) } : marks.exec(line);
+    const mark = match !== null && match.index >= 0 ? match[0] : '';
+    const next = match !== null && mark !== '' ? match.index + mark.length : line.length;
     if (opener !== '/*') this.#text += line.slice(at, next);
     if (mark === '/*') this.#open.push(mark);
     else if (mark === opener || mark === "'" || mark === '*/') this.#open.pop();

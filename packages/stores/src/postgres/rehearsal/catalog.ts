@@ -2,11 +2,12 @@ import { type Catalog, catalogSchema } from '../../server/catalog.ts';
 import type { Session } from '../port.ts';
 
 /** An SQL condition that an object is the program's: not built in, not temporary, and no part of an extension. */
-const isOwn = (alias: string, namespace: string): string => `${alias}.oid >= 16384
+const belongsToProgram = (alias: string, namespace: string): string => `${alias}.oid >= 16384
   AND ${namespace}::regnamespace::text !~ '^pg_'
   AND NOT EXISTS (SELECT FROM pg_depend WHERE classid = ${alias}.tableoid AND objid = ${alias}.oid AND deptype = 'e')`;
 
-const list = (query: string): string => `(SELECT coalesce(json_agg(entry ORDER BY name), '[]') FROM (${query}) entry)`;
+const asJsonArray = (query: string): string =>
+  `(SELECT coalesce(json_agg(entry ORDER BY name), '[]') FROM (${query}) entry)`;
 
 const COLUMNS = `SELECT attname AS name, format_type(atttypid, atttypmod) AS type, attnotnull AS "notNull",
     CASE WHEN attidentity <> '' THEN 'identity' ELSE pg_get_expr(adbin, adrelid) END AS "default"
@@ -30,7 +31,7 @@ const CONSTRAINTS = `SELECT conname AS name, pg_get_constraintdef(c.oid) AS defi
     AND NOT EXISTS (SELECT FROM pg_constraint WHERE conrelid = r.oid AND conindid = indexrelid AND contype <> 'f')`;
 
 /** Lists tables and views, but no partitions. A program uses those through their parent, so they may come and go. */
-const TABLES = `SELECT r.oid::regclass::text AS name, ${list(COLUMNS)} AS columns, ${list(CONSTRAINTS)} AS constraints,
+const TABLES = `SELECT r.oid::regclass::text AS name, ${asJsonArray(COLUMNS)} AS columns, ${asJsonArray(CONSTRAINTS)} AS constraints,
     CASE WHEN relkind IN ('v', 'm') THEN 'view' ELSE 'table' END AS kind
   FROM relation r WHERE relkind IN ('r', 'p', 'f', 'v', 'm') AND NOT relispartition`;
 
@@ -42,16 +43,16 @@ const OTHERS = `SELECT 'index ' || oid::regclass AS name, md5(pg_get_indexdef(oi
   UNION ALL SELECT 'view ' || oid::regclass, md5(pg_get_viewdef(oid)) FROM relation WHERE relkind IN ('v', 'm')
   UNION ALL SELECT 'partition ' || oid::regclass, '' FROM relation WHERE relispartition AND relkind IN ('r', 'p')
   UNION ALL SELECT 'function ' || p.oid::regprocedure, md5(pg_get_functiondef(p.oid))
-    FROM pg_proc p WHERE prokind <> 'a' AND ${isOwn('p', 'pronamespace')}
+    FROM pg_proc p WHERE prokind <> 'a' AND ${belongsToProgram('p', 'pronamespace')}
   UNION ALL SELECT 'trigger ' || tgname || ' on ' || tgrelid::regclass, md5(pg_get_triggerdef(oid))
     FROM pg_trigger WHERE NOT tgisinternal AND tgparentid = 0
   UNION ALL SELECT 'policy ' || policyname || ' on ' || tablename, md5(concat(cmd, qual, with_check)) FROM pg_policies
   UNION ALL SELECT 'extension ' || extname, extversion FROM pg_extension`;
 
 const CATALOG = `WITH relation AS (
-    SELECT oid, relkind, relispartition FROM pg_class c WHERE ${isOwn('c', 'relnamespace')})
-  SELECT 'idunn.postgres-catalog/v1' AS schema, ${list(TABLES)} AS tables, ${list(ENUMS)} AS enums,
-    ${list(OTHERS)} AS others`;
+    SELECT oid, relkind, relispartition FROM pg_class c WHERE ${belongsToProgram('c', 'relnamespace')})
+  SELECT 'idunn.postgres-catalog/v1' AS schema, ${asJsonArray(TABLES)} AS tables, ${asJsonArray(ENUMS)} AS enums,
+    ${asJsonArray(OTHERS)} AS others`;
 
 /**
  * Reads a database's schema. Names in the schema `public` are given without it. Leaves the session with only

@@ -19,8 +19,8 @@ const FILE_COPY_BYTES = 64 * 1024 * 1024;
 const COST = { fixedMs: 200, bytesPerMs: 150_000 } as const;
 const SIGNAL_AGAIN_MS = 200;
 const DISK_FULL = '53100';
-const SURVEY = { answerLimitMs: 30_000 } as const;
-const COPYING = { answerLimitMs: 3_600_000 } as const;
+const SURVEY_LIMIT = { answerLimitMs: 30_000 } as const;
+const COPY_LIMIT = { answerLimitMs: 3_600_000 } as const;
 
 /**
  * The way back from a migration of one database. A clone from inside the pause is exact, and a rename brings it back.
@@ -37,41 +37,44 @@ export class DatabaseUndo {
     this.#timers = deps.timers;
   }
 
-  /** What an undo would meet now, and how long `prepare` will take. It changes nothing. */
+  /** Finds what would block an undo now, what it would lose, and how long `prepare` will take. It changes nothing. */
   outlook(): Promise<Outcome<UndoOutlook & { readonly prepareMs: number }>> {
-    return this.#inDatabase(SURVEY, async (session) => {
-      const found = await surveyUndo(session, this.#state, this.#timers);
-      const { obstacles, losses, unchecked } = found.mayClone ? found : await this.#byDump(session, found);
-      const prepareMs = Math.ceil(COST.fixedMs + found.bytes / COST.bytesPerMs);
+    return this.#inDatabase(SURVEY_LIMIT, async (session) => {
+      const survey = await surveyUndo(session, this.#state, this.#timers);
+      const { obstacles, losses, unchecked } = survey.mayClone ? survey : await this.#byDump(session, survey);
+      const prepareMs = Math.ceil(COST.fixedMs + survey.bytes / COST.bytesPerMs);
       return { obstacles, losses, ...(unchecked && { unchecked }), prepareMs };
     });
   }
 
-  /** Clones the database, while every role is locked out. Returns what an undo would meet. */
+  /** Clones the database, while every role is locked out. Returns what would block an undo, and what it would lose. */
   async prepare(grant: string): Promise<Outcome<UndoOutlook>> {
-    const found = await this.#inDatabase(SURVEY, (session) => surveyUndo(session, this.#state, this.#timers));
-    const url = found.ok ? await this.#servers.adminUrl(this.#state) : found;
+    const survey = await this.#inDatabase(SURVEY_LIMIT, (session) => surveyUndo(session, this.#state, this.#timers));
+    const url = survey.ok ? await this.#servers.adminUrl(this.#state) : survey;
     if (!url.ok) return url;
-    if (!found.ok) return found;
-    const { mayClone, bytes, ...outlook } = found.value;
-    const keep = (side: 'undo' | 'settings'): Promise<void> =>
-      inSession(url.value, (session) => this.#keep(session, url.value, { side, grant, bytes }), COPYING);
+    if (!survey.ok) return survey;
+
+    const { mayClone, bytes, ...outlook } = survey.value;
+    const makeSideDatabase = (side: 'undo' | 'settings'): Promise<void> =>
+      inSession(url.value, (session) => this.#keep(session, url.value, { side, grant, bytes }), COPY_LIMIT);
+    // `failure` is `null` if the clone was made, `undefined` if none was tried, and otherwise the error.
     const failure = mayClone
-      ? await keep('undo').then(
+      ? await makeSideDatabase('undo').then(
           () => null,
           (error: unknown) => error,
         )
       : undefined;
     if (failure === null) return ok(outlook);
+
     const obstacles = hasSqlState(failure, DISK_FULL) ? [noRoom(`${messageOf(failure)}.`)] : outlook.obstacles;
     // A dump cannot bring back the database's own settings and privileges, which the migration may change too.
-    if (!obstacles.some(({ code }) => code === 'backup-no-space')) await keep('settings').catch(() => {});
-    return this.#inDatabase(SURVEY, (session) => this.#byDump(session, { ...outlook, obstacles }));
+    if (!obstacles.some(({ code }) => code === 'backup-no-space')) await makeSideDatabase('settings').catch(() => {});
+    return this.#inDatabase(SURVEY_LIMIT, (session) => this.#byDump(session, { ...outlook, obstacles }));
   }
 
   /** Takes the database's fingerprint, which is valid only while no role can write. */
   fingerprint(): Promise<Outcome<DatabaseFingerprint>> {
-    return this.#inDatabase(COPYING, (session) => fingerprintDatabase(session, databaseOf(this.#state)));
+    return this.#inDatabase(COPY_LIMIT, (session) => fingerprintDatabase(session, databaseOf(this.#state)));
   }
 
   /** Drops what `prepare` made for a grant, or for every grant. */
@@ -82,7 +85,7 @@ export class DatabaseUndo {
       if (grant === undefined) return dropSides(session, state, ['undo', 'settings']);
       for (const side of ['undo', 'settings'] as const) await dropSide(session, sideDatabaseOf(state, side, grant));
     };
-    return url.ok ? orRefusal(() => inSession(url.value, drop, COPYING).then(ok)) : url;
+    return url.ok ? orRefusal(() => inSession(url.value, drop, COPY_LIMIT).then(ok)) : url;
   }
 
   /** Makes the side database for an undo. It gets its name last, so one that a crash left unfinished is never used. */
@@ -102,16 +105,19 @@ export class DatabaseUndo {
   }
 
   async #clone(session: Session, url: string, name: string, bytes: number): Promise<void> {
-    const own = databaseOf(this.#state);
+    const liveName = databaseOf(this.#state);
     const strategy = bytes > FILE_COPY_BYTES && (await majorOf(session)) >= 15 ? 'STRATEGY FILE_COPY' : '';
-    const options = `TEMPLATE ${identifier(own)} OWNER ${identifier(own)} ALLOW_CONNECTIONS false ${strategy}`;
+    const options = `TEMPLATE ${identifier(liveName)} OWNER ${identifier(liveName)} ALLOW_CONNECTIONS false ${strategy}`;
     const done = new AbortController();
-    // A pool connects again at once. The statement holds new logins back, and waits five seconds for the others.
+    // End the sessions a second time, because a pool reconnects at once. By then CREATE DATABASE holds new logins back,
+    // and it waits five seconds for the existing sessions to end.
     const signalling = pause(this.#timers, SIGNAL_AGAIN_MS, done.signal)
-      .then(() => (done.signal.aborted ? null : inSession(url, (other) => signalSessions(other, own), SURVEY)))
+      .then(() =>
+        done.signal.aborted ? null : inSession(url, (other) => signalSessions(other, liveName), SURVEY_LIMIT),
+      )
       .catch(() => {});
     try {
-      await signalSessions(session, own);
+      await signalSessions(session, liveName);
       await session.query(`CREATE DATABASE ${identifier(name)} ${options}`);
     } finally {
       done.abort();
@@ -119,11 +125,11 @@ export class DatabaseUndo {
     }
   }
 
-  /** Adds what only a clone would bring back. */
-  async #byDump<Found extends UndoOutlook>(session: Session, found: Found): Promise<Found> {
+  /** Adds the losses and obstacles of an undo that has no clone, and must load the dump. */
+  async #byDump<Survey extends UndoOutlook>(session: Session, survey: Survey): Promise<Survey> {
     const extension = await whyExtensionLost(this.#servers, this.#state);
-    const losses = [...new Set([...found.losses, ...(await lostByDump(session))])];
-    return { ...found, losses, obstacles: [...found.obstacles, ...(extension === null ? [] : [extension])] };
+    const losses = [...new Set([...survey.losses, ...(await lostByDump(session))])];
+    return { ...survey, losses, obstacles: [...survey.obstacles, ...(extension === null ? [] : [extension])] };
   }
 
   async #inDatabase<T>(

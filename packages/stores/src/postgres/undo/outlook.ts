@@ -28,43 +28,48 @@ interface DatabaseOutlook extends UndoOutlook {
 
 const mib = (bytes: number): string => `${Math.ceil(bytes / MIB)} MiB`;
 
-/** What an undo needs, by a clone or by the dump: both end in a rename. `session` is in the state's database. */
+/**
+ * Checks what any undo needs. Both a clone and a loaded dump are a second database that is renamed into place.
+ * `session` must be connected to the state's database.
+ */
 export async function surveyUndo(session: Session, state: StateContract, timers: Timers): Promise<DatabaseOutlook> {
-  const own = databaseOf(state);
+  const database = databaseOf(state);
   await session.query('SET ROLE NONE; SET search_path = pg_catalog');
-  const [size] = await session.query<{ bytes: number }>('SELECT pg_database_size($1)::float8 AS bytes', [own]);
+  const [size] = await session.query<{ bytes: number }>('SELECT pg_database_size($1)::float8 AS bytes', [database]);
   const bytes = size?.bytes ?? 0;
   const isEmpty = (await session.query(OWN_OBJECTS)).length === 0;
-  const needed = bytes + Math.min(bytes, WAL_BYTES) + SPARE_BYTES;
-  const free = await freeBytesOfServer(session);
-  const hidden = await whyRowsHidden(session);
+
+  const neededBytes = bytes + Math.min(bytes, WAL_BYTES) + SPARE_BYTES;
+  const freeBytes = await freeBytesOfServer(session);
+  const hiddenRows = await whyRowsHidden(session);
   const obstacles = [
-    ...(hidden === null ? [] : [hidden]),
-    ...(free !== null && free < needed
-      ? [noRoom(`A second copy of ${own} needs ${mib(needed)}, and the server has ${mib(free)} free.`)]
+    ...(hiddenRows === null ? [] : [hiddenRows]),
+    ...(freeBytes !== null && freeBytes < neededBytes
+      ? [noRoom(`A second copy of ${database} needs ${mib(neededBytes)}, and the server has ${mib(freeBytes)} free.`)]
       : []),
-    ...(await lastingSessions(session, own, timers)),
+    ...(await lastingSessions(session, database, timers)),
   ];
-  const isUnchecked = free === null && bytes > SPARE_BYTES;
-  const losses = [...(await lostBySwap(session, own)), ...(await lostSettings(session, own))];
+
+  const isUnchecked = freeBytes === null && bytes > SPARE_BYTES;
+  const losses = [...(await lostBySwap(session, database)), ...(await lostSettings(session, database))];
   return {
     obstacles,
     losses,
-    ...(isUnchecked && { unchecked: `${mib(needed)} free on the server, for a second copy of ${own}` }),
+    ...(isUnchecked && { unchecked: `${mib(neededBytes)} free on the server, for a second copy of ${database}` }),
     bytes,
-    mayClone: !isEmpty && obstacles.length === 0 && (free !== null || bytes <= UNSEEN_LIMIT_BYTES),
+    mayClone: !isEmpty && obstacles.length === 0 && (freeBytes !== null || bytes <= UNSEEN_LIMIT_BYTES),
   };
 }
 
 async function lastingSessions(session: Session, database: string, timers: Timers): Promise<readonly Refusal[]> {
-  const first = await foreignRolesIn(session, database);
-  if (first.length === 0) return [];
+  const earlierRoles = await foreignRolesIn(session, database);
+  if (earlierRoles.length === 0) return [];
   await pause(timers, BRIEF_SESSION_MS);
-  const roles = (await foreignRolesIn(session, database)).filter((role) => first.includes(role));
+  const roles = (await foreignRolesIn(session, database)).filter((role) => earlierRoles.includes(role));
   if (roles.length === 0) return [];
-  const [me] = await session.query<{ name: string }>('SELECT session_user AS name');
+  const [admin] = await session.query<{ name: string }>('SELECT session_user AS name');
   const reason = `${database} has sessions that Idunn may not end, of: ${roles.join(', ')}.`;
-  const grant = `GRANT pg_signal_backend TO ${identifier(me?.name ?? '')}`;
+  const grant = `GRANT pg_signal_backend TO ${identifier(admin?.name ?? '')}`;
   const remedy = `Close them for this deployment. Unless they are a superuser's, let Idunn end them: ${grant}.`;
   return [refusal('postgres-busy', reason, { remedy })];
 }

@@ -20,11 +20,11 @@ const isFromEmptyStart = ({ kind, contentBytes, migratedBy }: Origin): boolean =
 
 /** Picks the backups from deployment attempts before the service first went live. `all` must be newest first. */
 export function ofFirstAttempts<T extends Origin>(all: readonly T[]): readonly T[] {
-  const isAttempt = (one: T): boolean =>
-    !one.isUploaded && (isFromEmptyStart(one) || (one.kind === 'replaced' && one.afterFailure === true));
-  const oldest = all.slice(all.findLastIndex((one) => !isAttempt(one)) + 1);
-  const lastStart = oldest.findIndex(isFromEmptyStart);
-  return lastStart === -1 ? [] : oldest.slice(lastStart);
+  const isAttempt = (backup: T): boolean =>
+    !backup.isUploaded && (isFromEmptyStart(backup) || (backup.kind === 'replaced' && backup.afterFailure === true));
+  const earliestAttempts = all.slice(all.findLastIndex((backup) => !isAttempt(backup)) + 1);
+  const lastStart = earliestAttempts.findIndex(isFromEmptyStart);
+  return lastStart === -1 ? [] : earliestAttempts.slice(lastStart);
 }
 
 /**

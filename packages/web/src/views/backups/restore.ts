@@ -26,10 +26,15 @@ export async function checkRestore({ status, backup, withCode }: Restore): Promi
   const { target, admitted } = status;
   const chosen = { target, file: idOf(backup) };
   const isOtherCode = !withCode && admitted !== null && codeVersionOf(admitted) !== backup.revision;
-  const tried = isOtherCode ? await post<BackupTrial>('/v1/backups/try', chosen) : null;
-  if (tried?.ok === false && tried.refusal.code === 'daemon-unreachable') return tried;
-  return tried?.ok && (tried.value.outcome === 'failed' || tried.value.commit !== (admitted && codeVersionOf(admitted)))
-    ? declined(`The live code does not run on this backup. ${tried.value.reason ?? ''}`, 'Go back to its code too.')
+  const liveCodeRun = isOtherCode ? await post<BackupTrial>('/v1/backups/try', chosen) : null;
+  if (liveCodeRun?.ok === false && liveCodeRun.refusal.code === 'daemon-unreachable') return liveCodeRun;
+  // Refuse if the run on the backup failed, or if it used another commit than the live one.
+  return liveCodeRun?.ok &&
+    (liveCodeRun.value.outcome === 'failed' || liveCodeRun.value.commit !== (admitted && codeVersionOf(admitted)))
+    ? declined(
+        `The live code does not run on this backup. ${liveCodeRun.value.reason ?? ''}`,
+        'Go back to its code too.',
+      )
     : { ok: true, value: null };
 }
 
@@ -40,12 +45,13 @@ export async function restore(
 ): Promise<TaskState> {
   const { target } = status;
   report(`Restoring ${target}…`);
-  const along = { ...(withCode && { withCode }), ...(withParts && { withParts }) };
-  const restored = await runCommand({ kind: 'restore', target, file: idOf(backup), ...along });
+  const options = { ...(withCode && { withCode }), ...(withParts && { withParts }) };
+  const restored = await runCommand({ kind: 'restore', target, file: idOf(backup), ...options });
   if (!restored.ok) {
     const text = restored.isOpen ? 'The timeline will show how the restore ends.' : 'The data was not restored.';
     return { ...restored, tone: 'bad', text };
   }
+
   const { phases, result, followedBy, parts = [] } = restored.value;
   for (const part of parts) {
     const ended = await awaitTransaction(part.transaction);
@@ -53,17 +59,19 @@ export async function restore(
     const text = `${target} is restored, but ${part.target} ${ended.isOpen ? 'may not be' : 'is not'}.`;
     return { ...ended, tone: 'bad', text };
   }
-  const isKept = namesReplacedBackup(phases.at(-1)?.note ?? '');
-  const undo = isKept ? 'To undo this, restore the newest backup “Before a restore”.' : phases.at(-1)?.note;
+
+  const hasUndoBackup = namesReplacedBackup(phases.at(-1)?.note ?? '');
+  const undo = hasUndoBackup ? 'To undo this, restore the newest backup “Before a restore”.' : phases.at(-1)?.note;
   const notes = [undo, ...(result?.warnings ?? [])].join(' ');
   if (followedBy === undefined) return { tone: 'good', text: `The data is restored. ${notes}` };
+
   const commit = commitText({ commit: backup.revision });
   report(`Deploying ${commit} on the restored data…`);
-  const up = await awaitTransaction(followedBy);
-  if (up.ok) return { tone: 'good', text: `The data is restored, and ${commit} is live. ${notes}` };
+  const deployment = await awaitTransaction(followedBy);
+  if (deployment.ok) return { tone: 'good', text: `The data is restored, and ${commit} is live. ${notes}` };
   return {
-    ...up,
+    ...deployment,
     tone: 'bad',
-    text: `The data is restored. ${target} ${up.isOpen ? 'may be' : 'is'} down until you deploy ${commit}. ${notes}`,
+    text: `The data is restored. ${target} ${deployment.isOpen ? 'may be' : 'is'} down until you deploy ${commit}. ${notes}`,
   };
 }

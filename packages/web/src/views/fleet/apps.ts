@@ -19,14 +19,16 @@ export const isFailing = ({ health }: TargetStatus): boolean => FAILING.includes
 /** Groups parts and previews under their apps. If the user cannot see the app, its part or preview is listed alone. */
 export function appsOf(services: readonly TargetStatus[], region?: RegionAnswer): ListedApp[] {
   const names = new Set(services.map(({ target }) => target));
-  const inside = Map.groupBy(services, ({ partOf, previewOf }) =>
+  const byOwner = Map.groupBy(services, ({ partOf, previewOf }) =>
     [partOf, previewOf].find((owner) => owner !== undefined && names.has(owner)),
   );
-  const claims = new Map(region?.services.map((one) => [one.service, one]));
+  const claims = new Map(region?.services.map((service) => [service.service, service]));
   const appOf = (status: TargetStatus): ListedApp => {
-    const own = inside.get(status.target) ?? [];
-    const parts = own.filter(({ partOf }) => partOf === status.target);
-    const previews = own.filter(({ partOf }) => !partOf).map((one) => ({ ...one, health: appOf(one).health }));
+    const children = byOwner.get(status.target) ?? [];
+    const parts = children.filter(({ partOf }) => partOf === status.target);
+    const previews = children
+      .filter(({ partOf }) => !partOf)
+      .map((service) => ({ ...service, health: appOf(service).health }));
     const claim = status.away && claims.get(status.target);
     if (region && claim?.home && claim.home !== region.machine) {
       const { health, word } = serviceStanding(claim, region);
@@ -35,7 +37,8 @@ export function appsOf(services: readonly TargetStatus[], region?: RegionAnswer)
     const isDegraded = ['healthy', 'asleep'].includes(status.health) && parts.some(isFailing);
     return { status, health: isDegraded ? 'degraded' : status.health, parts, previews };
   };
-  return (inside.get(undefined) ?? []).map(appOf);
+  // The key `undefined` groups the services that have no visible owner.
+  return (byOwner.get(undefined) ?? []).map(appOf);
 }
 
 /**

@@ -33,10 +33,10 @@ export type Ahead = ReadonlyMap<string, readonly string[]>;
 
 export function aheadIn(batches: FleetStatus['batches'] = []): Ahead {
   const entries = batches.flatMap(({ state, targets }) => {
-    const open = new Set(targets.filter((one) => one.state !== 'ended').map(({ target }) => target));
+    const unfinished = new Set(targets.filter((step) => step.state !== 'ended').map(({ target }) => target));
     return targets
-      .filter((one) => state === 'running' && one.state === 'waiting' && one.kind === 'up')
-      .map(({ target, after }) => [target, after.filter((other) => open.has(other))] as const);
+      .filter((step) => state === 'running' && step.state === 'waiting' && step.kind === 'up')
+      .map(({ target, after }) => [target, after.filter((other) => unfinished.has(other))] as const);
   });
   return new Map(entries.filter(([, others]) => others.length > 0));
 }
@@ -54,7 +54,8 @@ function needsAttention(status: TargetStatus, ahead: Ahead): boolean {
 
 function rankOf({ status, health, parts }: ListedApp, ahead: Ahead): number {
   const rank = status.target === OBSERVER && health === 'healthy' ? HEALTHS.length : HEALTHS.indexOf(health);
-  const isMarked = [status, ...parts].some((one) => needsAttention(one, ahead));
+  const isMarked = [status, ...parts].some((service) => needsAttention(service, ahead));
+  // An app that needs attention sorts before every healthy one.
   return isMarked ? Math.min(rank, HEALTHS.indexOf('healthy') - 0.5) : rank;
 }
 
@@ -89,9 +90,9 @@ export function relationsOf(
   wanted: readonly TargetStatus[],
   limit: number,
 ): Relations {
-  const place = new Map(wanted.map(({ target }, index) => [target, index]));
-  const placeOf = ({ dependent, provider }: Relation): number =>
-    Math.min(place.get(dependent) ?? place.size, place.get(provider) ?? place.size);
+  const priorities = new Map(wanted.map(({ target }, index) => [target, index]));
+  const priorityOf = ({ dependent, provider }: Relation): number =>
+    Math.min(priorities.get(dependent) ?? priorities.size, priorities.get(provider) ?? priorities.size);
   // The graph omits dependencies within one app, because the app's card already shows its parts.
   const owners = new Map(targets.map(({ target, partOf }) => [target, partOf ?? target]));
   const all = targets
@@ -107,8 +108,8 @@ export function relationsOf(
         .map((provider) => ({ dependent, provider, kind: 'waits for', ready: true })),
     ])
     .filter(({ dependent, provider }) => owners.get(dependent) !== owners.get(provider))
-    .filter((relation) => placeOf(relation) < place.size)
-    .sort((one, other) => placeOf(one) - placeOf(other));
+    .filter((relation) => priorityOf(relation) < priorities.size)
+    .sort((one, other) => priorityOf(one) - priorityOf(other));
   const shown = all.slice(0, limit);
   // Sort independently of health, so that the graph's layout stays stable.
   shown.sort((one, other) => (one.dependent + one.provider < other.dependent + other.provider ? -1 : 1));

@@ -18,23 +18,26 @@ const versionOf = ({ transaction, admitted, static: site, asked, failed }: Targe
  */
 export function useSummaries(services: readonly TargetStatus[]): ReadonlyMap<string, ServiceSummary | null> {
   const [summaries, setSummaries] = useState<ReadonlyMap<string, ServiceSummary | null>>(new Map());
-  const [answered, setAnswered] = useState('');
+  const [answeredKey, setAnsweredKey] = useState('');
   const isAsking = useRef(false);
   const isStale = useIsStale();
   const targets = services.map(({ target }) => target).join();
-  const wanted = [useReadingTurn(), targets, ...services.map(versionOf)].join();
+  const requestKey = [useReadingTurn(), targets, ...services.map(versionOf)].join();
   useEffect(() => {
-    if (isAsking.current || isStale || wanted === answered || targets === '') return;
+    if (isAsking.current || isStale || requestKey === answeredKey || targets === '') return;
     isAsking.current = true;
     void (async () => {
       const answer = await get<Summaries>(`/v1/summaries?targets=${targets}`);
-      const read = answer.ok ? answer.value.services : [];
-      setSummaries(new Map(services.map(({ target }) => [target, read.find((one) => one.target === target) ?? null])));
+      const received = answer.ok ? answer.value.services : [];
+      setSummaries(
+        new Map(services.map(({ target }) => [target, received.find((summary) => summary.target === target) ?? null])),
+      );
       after(PAUSE_MS, () => {
         isAsking.current = false;
-        setAnswered(wanted);
+        // This runs the effect again, which asks once more if the key has changed meanwhile.
+        setAnsweredKey(requestKey);
       });
     })();
-  }, [wanted, answered, isStale]);
+  }, [requestKey, answeredKey, isStale]);
   return summaries;
 }

@@ -10,10 +10,12 @@ export const keyOf = ({ subject, code, detail }: OpenIncident): string => `${sub
  * likeliest cause of the others.
  */
 export function openOnes(live: readonly OpenIncident[], recorded: readonly OpenIncident[]): readonly OpenIncident[] {
-  const shown = new Set(live.map(({ subject, code }) => `${subject} ${code}`));
-  const all = [...live, ...recorded.filter(({ subject, code }) => !shown.has(`${subject} ${code}`))];
-  const order = ({ subject, since }: OpenIncident): string => `${subject === '_fleet' ? 0 : 1} ${since}`;
-  return [...new Map(all.map((one) => [keyOf(one), one])).values()].sort((a, b) => order(a).localeCompare(order(b)));
+  const liveKeys = new Set(live.map(({ subject, code }) => `${subject} ${code}`));
+  const all = [...live, ...recorded.filter(({ subject, code }) => !liveKeys.has(`${subject} ${code}`))];
+  const sortKey = ({ subject, since }: OpenIncident): string => `${subject === '_fleet' ? 0 : 1} ${since}`;
+  return [...new Map(all.map((incident) => [keyOf(incident), incident])).values()].sort((a, b) =>
+    sortKey(a).localeCompare(sortKey(b)),
+  );
 }
 
 /**
@@ -23,9 +25,9 @@ export function openOnes(live: readonly OpenIncident[], recorded: readonly OpenI
 export const remedyOf = ({ code, remedy }: OpenIncident, hold: TargetStatus['hold'] | undefined): string =>
   code === 'continuity-held' && hold ? hold.clearedBy : remedy;
 
-const OF_TARGET = /^(?:logs|restart|rollback|up|down|remove|backup|inspect|history)$/;
-const OF_ID = /^(?:expire|cancel|certificate renew)$/;
-const OF_FLEET = /^(?:doctor|status|certificate list)$/;
+const TARGET_COMMANDS = /^(?:logs|restart|rollback|up|down|remove|backup|inspect|history)$/;
+const ID_COMMANDS = /^(?:expire|cancel|certificate renew)$/;
+const FLEET_COMMANDS = /^(?:doctor|status|certificate list)$/;
 /** The command, the word after it, and its options with their placeholders. */
 const NAMED =
   /\bidunn ((?:certificate )?[a-z]+)(?: (\w(?:[\w:.-]*\w)?))?((?: --[a-z-]+(?: [A-Z]{3,}| [0-9a-f]{12,})?)*)/g;
@@ -35,11 +37,11 @@ const CHAIN = /: idunn [^&]* && .*/;
 /** The commands that a remedy names, with the subject filled in. A command that would lack an argument is omitted. */
 export function commandsIn(remedy: string, subject: string, isTarget: (word: string) => boolean): readonly string[] {
   const lines = [...remedy.replace(CHAIN, '').matchAll(NAMED)].flatMap(([, verb = '', next = '', options = '']) => {
-    if (OF_FLEET.test(verb)) return `idunn ${verb}`;
-    if (OF_ID.test(verb)) return /^tx-|^batch:|\./.test(next) ? `idunn ${verb} ${next}` : [];
+    if (FLEET_COMMANDS.test(verb)) return `idunn ${verb}`;
+    if (ID_COMMANDS.test(verb)) return /^tx-|^batch:|\./.test(next) ? `idunn ${verb} ${next}` : [];
     // In "idunn up publishes the route" the next word is not a target.
     const target = isTarget(next) ? next : subject;
-    return OF_TARGET.test(verb) && isTarget(target) ? `idunn ${verb} ${target}${options}` : [];
+    return TARGET_COMMANDS.test(verb) && isTarget(target) ? `idunn ${verb} ${target}${options}` : [];
   });
   return [...new Set(lines)];
 }

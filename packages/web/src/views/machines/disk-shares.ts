@@ -8,8 +8,11 @@ export type DiskShare = Pick<Content, 'bytes' | 'isPartial'>;
 export const APP_KINDS = ['data', 'backups', 'builds', 'logs'] as const;
 
 export function shareOf(contents: readonly Content[], kind?: Content['kind']): DiskShare {
-  const own = contents.filter((one) => kind === undefined || one.kind === kind);
-  return { bytes: own.reduce((sum, { bytes }) => sum + bytes, 0), isPartial: own.some(({ isPartial }) => isPartial) };
+  const matching = contents.filter((content) => kind === undefined || content.kind === kind);
+  return {
+    bytes: matching.reduce((sum, { bytes }) => sum + bytes, 0),
+    isPartial: matching.some(({ isPartial }) => isPartial),
+  };
 }
 
 /**
@@ -17,18 +20,18 @@ export function shareOf(contents: readonly Content[], kind?: Content['kind']): D
  * which happens when files share blocks.
  */
 export function sharesByKind({ contents, totalBytes, freeBytes }: MeasuredDisk) {
-  const known = ([...APP_KINDS, 'images', 'build-cache'] as const).map((kind) => ({
+  const measured = ([...APP_KINDS, 'images', 'build-cache'] as const).map((kind) => ({
     kind,
     ...shareOf(contents, kind),
   }));
   const rest = { kind: 'rest' as const, bytes: totalBytes - freeBytes - shareOf(contents).bytes, isPartial: false };
-  return [...known, rest].filter(({ bytes, isPartial }) => bytes > 0 || isPartial);
+  return [...measured, rest].filter(({ bytes, isPartial }) => bytes > 0 || isPartial);
 }
 
 /** The disk's usage by app, including its parts and previews, largest first. An `app` of `null` is Idunn itself. */
 export function sharesByApp({ contents }: MeasuredDisk, appOf: (target: string) => string) {
   const owned = contents.filter(({ kind }) => APP_KINDS.some((one) => one === kind));
   return [...Map.groupBy(owned, ({ target }) => target && appOf(target))]
-    .map(([app, own]) => ({ app, contents: own, total: shareOf(own) }))
+    .map(([app, appContents]) => ({ app, contents: appContents, total: shareOf(appContents) }))
     .sort((one, other) => other.total.bytes - one.total.bytes);
 }

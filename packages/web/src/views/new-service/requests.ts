@@ -24,9 +24,9 @@ export async function checkForm(
   fields: FormData,
   onLook: (look: RepositoryLook) => void,
 ): Promise<Answer<CheckedSource>> {
-  const read = wishesOf(fields);
-  if (!read.ok) return read;
-  const wishes = read.value;
+  const parsed = wishesOf(fields);
+  if (!parsed.ok) return parsed;
+  const wishes = parsed.value;
   const {
     target,
     health,
@@ -44,21 +44,24 @@ export async function checkForm(
     health,
     website: textIn(fields, 'website') || undefined,
   };
+
   if (textIn(fields, 'from') === 'compose') {
     const texts = { text: fields.get('text') as string, envText: textIn(fields, 'envText') || undefined };
     return checkProject({ ...project, ...texts, target: target ?? '' });
   }
+
   if (image === undefined) {
     const look = await post<RepositoryLook>('/v1/services/look', repository);
     if (!look.ok) return look;
-    const isChosen = (one: readonly string[]): boolean => JSON.stringify(one) === fields.get('files');
+    const isChosen = (choice: readonly string[]): boolean => JSON.stringify(choice) === fields.get('files');
     // Only a recipe uses a start command or a store. If the user gave either, default to no compose files.
-    const usual = (wishes.start ?? wishes.store) ? [] : look.value.files;
-    const files = [[], ...look.value.choices].find(isChosen) ?? usual;
+    const defaultFiles = (wishes.start ?? wishes.store) ? [] : look.value.files;
+    const files = [[], ...look.value.choices].find(isChosen) ?? defaultFiles;
     onLook({ ...look.value, files });
     if (files.length > 0)
       return checkProject({ ...project, target: target ?? look.value.target, repository: { ...repository, files } });
   }
+
   const draft = await post<ServiceDraft>('/v1/services/draft', wishes);
   if (draft.ok && draft.value.asProject)
     return checkProject({ ...project, ...draft.value.asProject, target: draft.value.target });

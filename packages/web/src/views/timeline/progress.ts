@@ -19,11 +19,11 @@ export function withEvent(tx: TransactionAnswer, event: EventAnswer): Transactio
   if (event.event === 'outcome') return { ...tx, result: event, since: event.at, waitingOn: null };
   if (event.event !== 'phase') return tx;
   const { phase, at, tookMs, note } = event;
-  const known = tx.phases.findIndex((one) => one.phase === phase);
-  const before = tx.phases[known];
-  if (before === undefined) {
+  const index = tx.phases.findIndex((entry) => entry.phase === phase);
+  const existing = tx.phases[index];
+  if (existing === undefined) {
     return { ...tx, phase, since: at, waitingOn: null, phases: [...tx.phases, { phase, at, tookMs, note }] };
   }
-  const line = { ...before, tookMs: tookMs ?? before.tookMs, note: note ?? before.note };
-  return { ...tx, phases: tx.phases.with(known, line) };
+  const merged = { ...existing, tookMs: tookMs ?? existing.tookMs, note: note ?? existing.note };
+  return { ...tx, phases: tx.phases.with(index, merged) };
 }

@@ -11,10 +11,10 @@ const LATER: TaskState = { tone: 'warn', text: 'Saved, and not live yet. The nex
 
 export const variablesTask = (target: string): string => `variables ${target}`;
 
-const outcomeOf = (ended: Answer<unknown>): TaskState =>
-  ended.ok
+const toTaskState = (result: Answer<unknown>): TaskState =>
+  result.ok
     ? { tone: 'good', text: 'The change is live.' }
-    : { ...ended, tone: 'bad', text: 'Saved, but not live. Correct it or change it back, or the next start uses it.' };
+    : { ...result, tone: 'bad', text: 'Saved, but not live. Correct it or change it back, or the next start uses it.' };
 
 export async function saveVariables(target: string, request: ChangeVariablesRequest): Promise<Answer<unknown>> {
   const save = () => post<VariableChanges>(`/v1/targets/${target}/variables`, request);
@@ -23,14 +23,15 @@ export async function saveVariables(target: string, request: ChangeVariablesRequ
     const remedy = 'Try again when that has ended, or untick “Apply now”.';
     return saved.refusal.code === 'deployment-under-way' ? { ok: false, refusal: { ...saved.refusal, remedy } } : saved;
   }
+
   // Deploys the saved change. After `state-changed`, another command may have deployed a newer commit. Saving again
   // changes nothing, but returns that commit and fresh preconditions for the next attempt.
   async function deploy({ ref, expect }: VariableChanges, attempt = 1): Promise<TaskState> {
     if (ref === null || !request.deploys) return LATER;
-    const ended = await runCommand({ kind: 'up', target, ref, expect });
-    if (ended.ok || ended.refusal.code !== 'state-changed' || attempt === DEPLOY_ATTEMPTS) return outcomeOf(ended);
-    const again = await save();
-    return again.ok ? deploy(again.value, attempt + 1) : outcomeOf(again);
+    const result = await runCommand({ kind: 'up', target, ref, expect });
+    if (result.ok || result.refusal.code !== 'state-changed' || attempt === DEPLOY_ATTEMPTS) return toTaskState(result);
+    const savedAgain = await save();
+    return savedAgain.ok ? deploy(savedAgain.value, attempt + 1) : toTaskState(savedAgain);
   }
   startTask(variablesTask(target), async (report) => {
     report(STARTING);
@@ -52,7 +53,9 @@ export async function saveSecret(
   if (!saved.ok) return saved;
   startTask(variablesTask(target), async (report) => {
     report(STARTING);
-    return restarts && saved.value.changes[0]?.inUse ? outcomeOf(await runCommand({ kind: 'restart', target })) : LATER;
+    return restarts && saved.value.changes[0]?.inUse
+      ? toTaskState(await runCommand({ kind: 'restart', target }))
+      : LATER;
   });
   return saved;
 }

@@ -21,21 +21,23 @@ export function rowsOf(
   const rows = new Map<string, VariableRow>();
   const unset = plan?.ok === false ? missingVariablesOf(plan.refusal) : [];
   for (const name of unset) rows.set(name, { name, kind: 'new', state: 'missing' });
-  const others = new Set(secrets);
+
+  const unmatchedSecrets = new Set(secrets);
   for (const { name, setting, state, locked } of variables) {
     // Skip a variable without a setting if it is already listed as missing, or is locked. An example is PATH, which
     // Idunn adds for the languages that it installs.
     if (setting === null && (locked || rows.has(name))) continue;
-    const secret = secrets.find((one) => setting?.kind === 'secret' && one.name === setting.value);
-    if (secret) others.delete(secret);
+    const secret = secrets.find((stored) => setting?.kind === 'secret' && stored.name === setting.value);
+    if (secret) unmatchedSecrets.delete(secret);
     const isMissing = secret?.state === 'missing' && state !== 'not-asked';
     const value = setting?.kind === 'text' ? setting.value : undefined;
     rows.set(name, { name, kind: setting?.kind ?? 'new', value, state: isMissing ? 'missing' : state, locked });
   }
-  const rest = [...others].map(
-    ({ state, ...one }): VariableRow =>
-      state === 'unused' ? { ...one, kind: state, state: 'not-asked' } : { ...one, kind: 'file', state },
+
+  const secretRows = [...unmatchedSecrets].map(
+    ({ state, ...stored }): VariableRow =>
+      state === 'unused' ? { ...stored, kind: state, state: 'not-asked' } : { ...stored, kind: 'file', state },
   );
   const rank = ({ state, locked }: VariableRow): number => (state === 'missing' ? 0 : locked ? 2 : 1);
-  return [...rows.values(), ...rest].toSorted((a, b) => rank(a) - rank(b));
+  return [...rows.values(), ...secretRows].toSorted((a, b) => rank(a) - rank(b));
 }

@@ -29,14 +29,14 @@ export async function whyUnsynced(
   const read = await within(context.machine.timers, SYNC_MS, region.syncRestrictions());
   if (read === 'late') return refusal('bucket-unreachable', "The region's bucket did not answer.");
   if (!read.ok) return read.refusal;
-  // A daemon that has just started would otherwise take the members that it has not read for none (I10).
+  // A daemon that has just started has not read the members yet, and must not conclude that there are none (I10).
   if (region.members().length === 0) return refusal('bucket-unreachable', "The region's members are not read yet.");
   return read.value.unsent ?? names.flatMap((name) => read.value.behind.get(name) ?? [])[0] ?? null;
 }
 
 /**
- * Calls the other members at once. One that has ended reads the restrictions before it takes a service again, so it
- * counts only if it has services outside the region.
+ * Calls the other members in parallel. A member that has ended reads the restrictions before it takes a service again,
+ * so it is skipped unless it may have services outside the region.
  */
 export function askOthers<T>(asking: RegionAsker, call: (member: string) => Promise<Outcome<T>>, waitMs = 0) {
   const others = asking.region
@@ -53,7 +53,7 @@ export function askOthers<T>(asking: RegionAsker, call: (member: string) => Prom
   );
 }
 
-/** A member that is away catches up by itself, but one with an older Idunn needs the operator. */
+/** Says why a member did not confirm. Only an outdated member needs a remedy: an absent one catches up by itself. */
 export const whyUnasked = ({ code, reason, remedy }: Refusal): string =>
   code === 'member-too-old' ? `${reason} ${remedy}` : reason;
 
@@ -93,12 +93,12 @@ export async function setMaintenance(
 ): Promise<Outcome<RouteMaintenance>> {
   const { region, by } = asking;
   if (!isRegional(asking, service)) return keeper.setMaintenance(service, on, by);
-  // Only a member that has seen maintenance can end it.
+  // Sync with the bucket first, because a member can end only a maintenance that it has seen.
   await whyUnsynced(asking);
-  const unkept = on ? whyNoMaintenance(service, region.view().floor) : null;
-  if (unkept !== null) return refused(unkept);
+  const unsupported = on ? whyNoMaintenance(service, region.view().floor) : null;
+  if (unsupported !== null) return refused(unsupported);
   const isAway = region.home.standing(service).kind === 'elsewhere';
-  const claim = region.claims().find((one) => one.service === service);
+  const claim = region.claims().find((candidate) => candidate.service === service);
   const route = isAway && claim !== undefined ? await packages.routeOf(service, claim.release) : ok(undefined);
   const set = route.ok ? await keeper.setMaintenance(service, on, by, route.value) : route;
   if (!set.ok) return set;

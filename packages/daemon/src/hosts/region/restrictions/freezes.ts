@@ -23,7 +23,7 @@ export async function freezeEntries(
   const { state } = context.directories;
   const read = (file: string, target: string, ownerUid = context.machine.user.uid) =>
     readStop({ file, kind: 'freeze', target, ownerUid });
-  // A directory that cannot be listed stops deployments by itself, and must not stop a failover (I8).
+  // Ignore a directory that cannot be listed. It already stops deployments, and must not stop a failover (I8).
   const files = await sortedNamesIn(dirname(stopFile(state, 'freeze', WHOLE_FLEET))).catch((): string[] => []);
   const entries: OwnEntry[] = [];
   for (const target of [WHOLE_FLEET, ...services]) {
@@ -31,19 +31,24 @@ export async function freezeEntries(
     if (files.includes(`${target}.json`) || (name in shared && (await hasObserver(context)))) {
       entries.push(await fileEntry(name, file, async () => restrictionOf(await read(file, target))));
     }
+
     const steward = context.fleet.last.fleet.bindings.get(target)?.binding.steward;
     if (steward === undefined) continue;
     const account = await uidOf(steward.user);
-    const own = account.kind === 'seen' ? await read(steward.store, target, account.value) : absent;
-    if (own.kind === 'unknown') continue;
-    const copy = stewardCopyFile(state, target, own);
-    const newest = () => read(copy, target).then((copied) => restrictionOf(copied.kind === 'absent' ? own : copied));
+    const stewardFreeze = account.kind === 'seen' ? await read(steward.store, target, account.value) : absent;
+    if (stewardFreeze.kind === 'unknown') continue;
+    const copy = stewardCopyFile(state, target, stewardFreeze);
+    const newest = () =>
+      read(copy, target).then((copied) => restrictionOf(copied.kind === 'absent' ? stewardFreeze : copied));
     entries.push(await fileEntry(`steward/${target}`, copy, newest));
   }
   return entries;
 }
 
-/** The fleet's freeze would stop a new machine from deploying its observer, without which it can take over nothing. */
+/**
+ * A new machine adopts a shared freeze only once it has its observer. The fleet's freeze would block the observer's
+ * deployment, and without an observer the machine can take over nothing.
+ */
 const hasObserver = async ({ store }: DaemonContext): Promise<boolean> =>
   (await admittedOf(store, OBSERVER_TARGET)) !== null;
 

@@ -9,7 +9,10 @@ import { SharedPolicies } from './policies.ts';
 
 const BUILD = 'build/';
 
-/** False for a removed service, and for one whose name belongs to a service outside the region here. */
+/**
+ * Whether this machine shares a service's restrictions with the region. It does not if the service was removed, or if a
+ * local service outside the region has the same name.
+ */
 export function isShared(
   { fleet }: DaemonContext,
   { service, wanted }: Pick<Claim, 'service'> & Partial<Claim>,
@@ -18,7 +21,7 @@ export function isShared(
   return wanted !== 'removed' && (bound === undefined || bound.binding.region !== undefined);
 }
 
-/** Gives the region the records and files that this machine's engine obeys, inside a region as outside one. */
+/** Gives the region access to this machine's restrictions: the same records and files that its engine always obeys. */
 export function ownRestrictions(
   { context, engine, drivers }: Pick<RegionDeps, 'context' | 'engine' | 'drivers'>,
   self: string,
@@ -31,9 +34,9 @@ export function ownRestrictions(
       const live = claims().filter((claim) => isShared(context, claim));
       const services = live.map(({ service }) => service);
       // The removal of a service ends its maintenance, and the other members must hear of that.
-      const ever = claims().flatMap(({ service }) => (isShared(context, { service }) ? service : []));
+      const includingRemoved = claims().flatMap(({ service }) => (isShared(context, { service }) ? service : []));
       return [
-        ...maintenanceEntries(drivers.routeSettings, ever, shared),
+        ...maintenanceEntries(drivers.routeSettings, includingRemoved, shared),
         ...(await policies.entries(live, shared)),
         ...(await freezeEntries(context, services, shared)),
         ...(await buildEntries(engine.releases, shared)),
@@ -42,16 +45,16 @@ export function ownRestrictions(
     async whyNot(step, service, read) {
       // A freeze stops deployments only (I8).
       const needed = step === 'deploy' ? freezesOf(service) : step === 'take' ? [maintenanceName(service)] : [];
-      // The record of a build that is being replaced here waits for that deployment, so it must not block it.
+      // A build that is being replaced here gets its record only after that deployment, so it must not block it.
       const replaced = step === 'take' ? [] : await namesBeingReplaced(engine.releases);
       for (const [name, why] of read.behind) {
         if (name.startsWith(BUILD) ? !replaced.includes(name) : needed.includes(name)) return why;
       }
       if (step === 'deploy') {
-        const unkept = drivers.routeSettings.maintenanceOf(service) && whyNoMaintenance(service, floor());
-        return unkept ?? policies.whyNotDeploy(service, read);
+        const unsupported = drivers.routeSettings.maintenanceOf(service) && whyNoMaintenance(service, floor());
+        return unsupported ?? policies.whyNotDeploy(service, read);
       }
-      const claim = claims().find((one) => one.service === service);
+      const claim = claims().find((candidate) => candidate.service === service);
       return step === 'take' && claim !== undefined ? policies.whyNotTake(claim, read) : null;
     },
   };
@@ -63,21 +66,24 @@ const namesBeingReplaced = async (releases: ReleasesApi): Promise<readonly strin
     .map(({ build }) => BUILD + build);
 
 async function buildEntries(releases: ReleasesApi, shared: SharedRestrictions): Promise<readonly OwnEntry[]> {
-  const named = Object.keys(shared)
+  const sharedBuilds = Object.keys(shared)
     .flatMap((name) => (name.startsWith(BUILD) ? name.slice(BUILD.length) : []))
     .filter(isDigest);
-  const records = new Map((await releases.records(named)).map((record) => [record.build, record]));
-  return [...new Set([...named, ...records.keys()])].map((build) => {
+  const records = new Map((await releases.records(sharedBuilds)).map((record) => [record.build, record]));
+  return [...new Set([...sharedBuilds, ...records.keys()])].map((build) => {
     const record = records.get(build) ?? null;
     return {
       name: BUILD + build,
       found: record === null ? absent : seen(restrictionOf(record)),
-      replace: async (text) => releases.adopt(releaseSchema.parse(JSON.parse(text)), (own) => own === record),
+      replace: async (text) => releases.adopt(releaseSchema.parse(JSON.parse(text)), (current) => current === record),
     };
   });
 }
 
-/** A replacement is the work of one machine, so it is left out. The operator's word is stricter than a tenant's. */
+/**
+ * Converts a build's record to a shared restriction. `replacing` is left out, because it concerns only one machine. The
+ * operator's decision counts as stricter than a tenant's.
+ */
 function restrictionOf({ replacing: _replacing, ...record }: ReleaseRecord): RestrictionState {
   const byOperator = Number(record.tenant === 'local');
   const strictness = { admitted: 0, retired: 1 + byOperator, revoked: 3 + byOperator }[record.state];

@@ -24,30 +24,33 @@ export class SharedPolicies {
   }
 
   async entries(claims: readonly Claim[], shared: SharedRestrictions): Promise<readonly OwnEntry[]> {
-    const named = new Map<string, BindingDocument>();
+    const bindingsByPolicy = new Map<string, BindingDocument>();
     for (const claim of claims) {
       for (const bound of [this.#bindingOf(claim.service), await this.#deployedBinding(claim)]) {
         if (bound?.binding.policy === undefined) continue;
-        // The first version comes from a home, because another member's file may be an old copy.
-        if (nameOf(bound) in shared || claim.home?.member === this.#self) named.set(nameOf(bound), bound);
+        // Only a service's home may share a policy for the first time, because another member's file may be outdated.
+        if (restrictionName(bound) in shared || claim.home?.member === this.#self)
+          bindingsByPolicy.set(restrictionName(bound), bound);
       }
     }
     return Promise.all(
-      [...named].map(([name, bound]) => fileEntry(name, this.#fileOf(bound), () => this.#settled(bound, shared))),
+      [...bindingsByPolicy].map(([name, bound]) =>
+        fileEntry(name, this.#fileOf(bound), () => this.#settled(bound, shared)),
+      ),
     );
   }
 
   whyNotDeploy(service: string, { shared, behind }: RestrictionsRead): Refusal | null {
     const bound = this.#bindingOf(service);
-    if (bound?.binding.policy === undefined || trustIn(shared[nameOf(bound)]) === undefined) return null;
-    return behind.get(nameOf(bound)) ?? null;
+    if (bound?.binding.policy === undefined || trustIn(shared[restrictionName(bound)]) === undefined) return null;
+    return behind.get(restrictionName(bound)) ?? null;
   }
 
   /** Only `lapsed = "stop"` can forbid a build that runs already, so no other known policy delays a take (I9). */
   async whyNotTake(claim: Claim, { shared, behind }: RestrictionsRead): Promise<Refusal | null> {
     const bound = await this.#deployedBinding(claim);
     if (bound?.binding.policy === undefined) return null;
-    const [name, { policy }] = [nameOf(bound), bound.binding];
+    const [name, { policy }] = [restrictionName(bound), bound.binding];
     const lacks = (what: string): Refusal =>
       refusal(
         'restrictions-unshared',
@@ -88,7 +91,7 @@ export class SharedPolicies {
   }
 
   async #settled(bound: BindingDocument, shared: SharedRestrictions): Promise<Evidence<RestrictionState>> {
-    const [name, first] = [nameOf(bound), await this.#read(bound)];
+    const [name, first] = [restrictionName(bound), await this.#read(bound)];
     if (first.kind !== 'seen') return first;
     const { text } = first.value;
     if (text !== shared[name]?.text && text !== this.#texts.get(name)) {
@@ -101,9 +104,9 @@ export class SharedPolicies {
   }
 }
 
-const nameOf = ({ binding }: BindingDocument): string => `policy/${binding.policy}`;
+const restrictionName = ({ binding }: BindingDocument): string => `policy/${binding.policy}`;
 
-/** A policy that only a newer Idunn can read may forbid anything (I10). */
+/** Reads a policy's trust rules. One that only a newer Idunn can parse may forbid anything, so assume `stop` (I10). */
 function trustIn(policy: RestrictionState | undefined): TrustPolicy | undefined {
   if (policy === undefined) return undefined;
   const parsed = parsePolicy(policy.text, 'shared.toml');

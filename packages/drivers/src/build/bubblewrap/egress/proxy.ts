@@ -19,7 +19,7 @@ const SILENCE_MS = 120_000;
 const CONNECT_MS = 30_000;
 const HEADERS_LIMIT_BYTES = 16_384;
 /** Maximum number of distinct refusals that are logged for a step. */
-const TOLD_LIMIT = 100;
+const LOGGED_LIMIT = 100;
 const PREVIEW_RULE = ': the name has no address, or is no public host or mirror that a preview may use';
 
 export interface Egress {
@@ -61,6 +61,7 @@ export async function openEgress(
   };
 }
 
+/** Decides how to connect to a destination. Resolves to `null` if the profile does not allow it. */
 type FindWay = (destination: Destination, scheme: 'http' | 'https') => Promise<EgressWay | null>;
 
 class Proxy {
@@ -106,6 +107,7 @@ class Proxy {
       inside.end(`HTTP/1.1 403 Forbidden\r\ncontent-type: text/plain\r\nconnection: close\r\n\r\n${why}\n`);
       return;
     }
+
     const join = (): void => {
       inside.write('HTTP/1.1 200 Connection Established\r\n\r\n');
       if (head.length > 0) outside.write(head);
@@ -129,6 +131,7 @@ class Proxy {
       response.writeHead(403, { 'content-type': 'text/plain', connection: 'close' }).end(`${why}\n`);
       return;
     }
+
     const { 'proxy-connection': _, 'proxy-authorization': __, connection: ___, ...headers } = request.headers;
     const host = destination.port === 80 ? destination.host : placeOf(destination);
     const outgoing = httpRequest(
@@ -172,24 +175,26 @@ class Proxy {
     for (const socket of this.#outside) socket.destroy();
   }
 
-  #whyNot(destination: Destination | null, way: EgressWay | null, asked: string): string | null {
+  /** Returns and logs the reason to refuse a connection. Returns `null` if the connection is allowed. */
+  #whyNot(destination: Destination | null, way: EgressWay | null, requestedUrl: string): string | null {
     const { name, connections, maxBytes, preview } = this.#profile;
-    const why = (): string | null => {
-      if (destination === null) return `network ${name}: ${asked.slice(0, 200)} is neither host:port nor an http URL`;
+    const findReason = (): string | null => {
+      if (destination === null)
+        return `network ${name}: ${requestedUrl.slice(0, 200)} is neither host:port nor an http URL`;
       if (way === null) return `network ${name} does not allow ${placeOf(destination)}${preview ? PREVIEW_RULE : ''}`;
       if (this.#outside.size >= connections) return `network ${name}: ${connections} connections are open already`;
       return this.#bytes > maxBytes ? `network ${name}: its ${maxBytes} bytes are used up` : null;
     };
-    const because = why();
-    if (because !== null) {
-      this.refusal = `${because.charAt(0).toUpperCase()}${because.slice(1)}.`;
-      this.#tell(because);
+    const reason = findReason();
+    if (reason !== null) {
+      this.refusal = `${reason.charAt(0).toUpperCase()}${reason.slice(1)}.`;
+      this.#tell(reason);
     }
-    return because;
+    return reason;
   }
 
   #tell(text: string): void {
-    if (this.#reported.has(text) || this.#reported.size >= TOLD_LIMIT) return;
+    if (this.#reported.has(text) || this.#reported.size >= LOGGED_LIMIT) return;
     this.#reported.add(text);
     this.#line(text);
   }

@@ -4,13 +4,15 @@ import { type Destination, placeOf } from './destination.ts';
 
 /** The operator's proxy for a destination, by the usual variables. `null` means a direct connection. */
 export function upstreamOf(environment: Readonly<Record<string, string>>, scheme: string, host: string): URL | null {
-  const read = (name: string): string => environment[name] || environment[name.toUpperCase()] || '';
+  const variable = (name: string): string => environment[name] || environment[name.toUpperCase()] || '';
   const exempt =
-    read('no_proxy')
+    variable('no_proxy')
       .toLowerCase()
       .match(/[^\s,]+/g) ?? [];
-  if (exempt.some((one) => one === '*' || `.${host}`.endsWith(`.${one.replace(/^\*?\.|:\d+$/g, '')}`))) return null;
-  const text = read(`${scheme}_proxy`) || read('all_proxy');
+  // An entry matches the host and its subdomains. A leading `.` or `*.`, and a port, are ignored.
+  if (exempt.some((entry) => entry === '*' || `.${host}`.endsWith(`.${entry.replace(/^\*?\.|:\d+$/g, '')}`)))
+    return null;
+  const text = variable(`${scheme}_proxy`) || variable('all_proxy');
   const url = URL.parse(text.includes('://') ? text : `http://${text}`);
   return url?.protocol === 'http:' ? url : null;
 }

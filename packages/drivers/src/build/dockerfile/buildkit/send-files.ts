@@ -17,9 +17,11 @@ export async function* sendFiles(
   fill: (add: AddEntry) => Promise<void>,
   requests: AsyncIterable<Buffer>,
 ): AsyncGenerator<Buffer> {
-  const entries = await listed(fill);
-  for (const entry of entries) yield encode({ [PACKET.type]: TYPE.stat, [PACKET.stat]: statOf(entry) });
+  const entries = await sortedEntries(fill);
+  for (const entry of entries) yield encode({ [PACKET.type]: TYPE.stat, [PACKET.stat]: encodeStat(entry) });
+  // A packet without a stat ends the listing.
   yield encode({ [PACKET.type]: TYPE.stat });
+
   for await (const request of requests) {
     const fields = new Map(fieldsOf(request));
     if (fields.get(PACKET.type) !== TYPE.request) break;
@@ -27,7 +29,7 @@ export async function* sendFiles(
     const content = entries[id]?.[1] ?? '';
     const packet = { [PACKET.type]: TYPE.data, [PACKET.id]: id };
     const chunks = (typeof content === 'string' ? [Buffer.from(content)] : content) as AsyncIterable<Buffer>;
-    // A packet without data ends the file.
+    // Skip empty chunks, because a packet without data ends the file.
     for await (const chunk of chunks) if (chunk.length > 0) yield encode({ ...packet, [PACKET.data]: chunk });
     yield encode(packet);
   }
@@ -35,7 +37,7 @@ export async function* sendFiles(
 }
 
 /** BuildKit needs each directory directly before its content, and names in the order of their bytes. */
-async function listed(fill: (add: AddEntry) => Promise<void>): Promise<readonly Entry[]> {
+async function sortedEntries(fill: (add: AddEntry) => Promise<void>): Promise<readonly Entry[]> {
   const entries = new Map<string, Entry>();
   await fill(async (header, content) => {
     entries.set(header.name, [header, content]);
@@ -49,7 +51,7 @@ async function listed(fill: (add: AddEntry) => Promise<void>): Promise<readonly 
     .map(({ entry }) => entry);
 }
 
-function statOf([{ name, type, mode = 0o644, size, mtime, linkname }, content]: Entry): Buffer {
+function encodeStat([{ name, type, mode = 0o644, size, mtime, linkname }, content]: Entry): Buffer {
   const text = typeof content === 'string' ? content : '';
   return encode({
     [STAT.path]: name,

@@ -25,20 +25,20 @@ export const encode = (fields: MessageFields): Buffer =>
 
 /** Reads a message that has only varints and length-delimited fields. */
 export function* fieldsOf(bytes: Buffer): Generator<[number, Buffer | number]> {
-  let at = 0;
+  let offset = 0;
   const nextVarint = (): number => {
     let value = 0;
     for (let factor = 1, byte = 128; byte >= 128; factor *= 128) {
-      byte = bytes[at++] ?? 0;
+      byte = bytes[offset++] ?? 0;
       value += (byte % 128) * factor;
     }
     return value;
   };
-  while (at < bytes.length) {
+  while (offset < bytes.length) {
     const [key, value] = [nextVarint(), nextVarint()];
     const isBytes = key % 8 === LENGTH_DELIMITED;
-    yield [key >> 3, isBytes ? bytes.subarray(at, at + value) : value];
-    if (isBytes) at += value;
+    yield [key >> 3, isBytes ? bytes.subarray(offset, offset + value) : value];
+    if (isBytes) offset += value;
   }
 }
 
@@ -49,13 +49,13 @@ export function framed(message: Buffer): Buffer {
 }
 
 export async function* unframed(chunks: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
-  let held = Buffer.alloc(0);
+  let buffered = Buffer.alloc(0);
   for await (const chunk of chunks) {
-    held = Buffer.concat([held, chunk]);
-    while (held.length >= PREFIX_BYTES && held.length >= PREFIX_BYTES + held.readUInt32BE(1)) {
-      const end = PREFIX_BYTES + held.readUInt32BE(1);
-      yield held.subarray(PREFIX_BYTES, end);
-      held = held.subarray(end);
+    buffered = Buffer.concat([buffered, chunk]);
+    while (buffered.length >= PREFIX_BYTES && buffered.length >= PREFIX_BYTES + buffered.readUInt32BE(1)) {
+      const end = PREFIX_BYTES + buffered.readUInt32BE(1);
+      yield buffered.subarray(PREFIX_BYTES, end);
+      buffered = buffered.subarray(end);
     }
   }
 }

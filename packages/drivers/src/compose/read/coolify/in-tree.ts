@@ -8,7 +8,7 @@ import { trackedAt, trackedText } from '../tree.ts';
 import type { CoolifyTemplate } from './template.ts';
 
 /** The signs of a Coolify template. A file without any of them is not parsed. */
-const SIGNS = /SERVICE_[A-Z\d]+_|exclude_from_hc|is_?[dD]irectory|\bcontent:|^# slogan: /m;
+const TEMPLATE_SIGNS = /SERVICE_[A-Z\d]+_|exclude_from_hc|is_?[dD]irectory|\bcontent:|^# slogan: /m;
 /**
  * The size limit of a template, which the daemon parses in its own process. The largest real one has a third of this.
  */
@@ -23,19 +23,23 @@ type Files = Pick<ProjectFiles, 'files'>;
 export async function templateIn(tree: string, { files }: Files): Promise<CoolifyTemplate | null> {
   const textAt = (path: string): string => Object(trackedText(tree, path)).text ?? '';
   const texts = new Map(files.map((path) => [path, textAt(path)]));
-  const whole = [...texts.values()].join('\n');
-  if (whole.length > TEXT_LIMIT_CHARACTERS || !SIGNS.test(whole)) return null;
+  const joinedText = [...texts.values()].join('\n');
+  if (joinedText.length > TEXT_LIMIT_CHARACTERS || !TEMPLATE_SIGNS.test(joinedText)) return null;
+
   const dotEnv = textAt(join(dirname(files[0] ?? ''), '.env'));
   const key = digestJson([[...texts], dotEnv]);
-  const known = templates.get(key);
-  if (known !== undefined) return known;
+  const cached = templates.get(key);
+  if (cached !== undefined) return cached;
   const assigned = new Set(Array.from(dotEnv.matchAll(/^(?:export +)?(\w+) *= *\S/gm), ([, name]) => name));
   const template = (await import('./template.ts')).parseTemplate(texts, (name) => assigned.has(name));
   keepNewest(templates, key, template, TEMPLATES_REMEMBERED);
   return template;
 }
 
-/** Adds each `content` to a staged tree, where it then counts as a tracked file. A file of the commit wins. */
+/**
+ * Writes each mount's inline `content` into a staged tree, where it counts as a tracked file. If the commit already has
+ * that file, it is left as it is.
+ */
 export async function writeContents(tree: string, project: Files): Promise<Outcome<'written'>> {
   for (const [source, text] of (await templateIn(tree, project))?.contents ?? []) {
     const path = join(dirname(project.files[0] ?? ''), source);

@@ -1,4 +1,4 @@
-// What Coolify adds to each template, as a compose file that overrides it. Pure.
+// Generates a compose override file with the settings that Coolify adds to each template. Pure.
 import { addressVariableOf } from '@idunn/config';
 import { tableOf } from '../grants/findings.ts';
 import type { TemplateService } from './service.ts';
@@ -7,15 +7,17 @@ import type { TemplateService } from './service.ts';
 export const TEMPLATE_ENV_FILE = '/.idunn/template.env';
 
 export function overrideFor(services: readonly TemplateService[], declaredVolumes: readonly string[]): object {
-  const awaited = services
+  const oneOffs = services
     .flatMap(({ written }) => Object.entries(tableOf(written['depends_on'])))
-    .flatMap(([name, how]) => (tableOf(how)['condition'] === 'service_completed_successfully' ? name : []));
+    .flatMap(([name, dependency]) =>
+      tableOf(dependency)['condition'] === 'service_completed_successfully' ? name : [],
+    );
   // Several files may each have a part of one service.
   const additions = Array.from(
     Map.groupBy(services, ({ name }) => name),
     ([name, parts]) => {
       const has = (key: string): boolean => parts.some(({ written }) => Boolean(written[key]));
-      const keepsRunning = !has('restart') && !has('exclude_from_hc') && !awaited.includes(name);
+      const keepsRunning = !has('restart') && !has('exclude_from_hc') && !oneOffs.includes(name);
       const environment = new Map(parts.flatMap((part) => part.environment));
       const addition = {
         env_file: [TEMPLATE_ENV_FILE],
@@ -26,12 +28,15 @@ export function overrideFor(services: readonly TemplateService[], declaredVolume
       return [name, addition];
     },
   );
-  const undeclared = services.flatMap((one) => one.namedVolumes).filter((name) => !declaredVolumes.includes(name));
+  const undeclared = services
+    .flatMap((service) => service.namedVolumes)
+    .filter((name) => !declaredVolumes.includes(name));
   return { services: Object.fromEntries(additions), volumes: Object.fromEntries(undeclared.map((name) => [name, {}])) };
 }
 
 /**
- * Fills in a value as Coolify does. An empty value means the variable of that name. A site's path means its address.
+ * Fills in a value as Coolify does. An empty value becomes a reference to the variable of the same name. For a site's
+ * variable, an empty value or a path becomes a reference to the site's address.
  */
 function filledIn(name: string, value: string | null): readonly (readonly [string, string])[] {
   const site = addressVariableOf(name);

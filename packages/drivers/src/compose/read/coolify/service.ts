@@ -1,4 +1,4 @@
-// What Coolify reads in one service of a template, before any interpolation. Pure.
+// Reads the variables, volumes and inline files of one service of a Coolify template, before interpolation. Pure.
 import { itemsOf, tableOf } from '../grants/findings.ts';
 
 type Written = Readonly<Record<string, unknown>>;
@@ -17,7 +17,7 @@ const VOLUME_NAME = /^\w[\w.-]*$/;
 
 export function serviceOf(name: string, written: Written): TemplateService {
   const mounts = itemsOf(written['volumes'] ?? []).map(
-    (one): Written => (typeof one === 'string' ? { source: /^([^:]*):/.exec(one)?.[1] } : tableOf(one)),
+    (mount): Written => (typeof mount === 'string' ? { source: /^([^:]*):/.exec(mount)?.[1] } : tableOf(mount)),
   );
   return {
     name,

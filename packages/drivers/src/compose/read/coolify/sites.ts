@@ -1,4 +1,5 @@
-// The containers for which a template asks a domain, by a key `SERVICE_URL_*` or `SERVICE_FQDN_*`. Pure.
+// Finds a Coolify template's sites: the containers that ask for a domain by a variable `SERVICE_URL_*` or
+// `SERVICE_FQDN_*`. Pure.
 import { addressVariableOf } from '@idunn/config';
 import type { TemplateService } from './service.ts';
 
@@ -38,21 +39,25 @@ export function sitesOf(
       return variable === null ? [] : { ...variable, service, path };
     }),
   );
+
   // A variable that is only referred to also declares a site, if its label matches a service's name.
   const referred = names.flatMap((name) => {
     const variable = addressVariableOf(name);
-    const service = services.find((one) => labelOf(one.name) === variable?.label)?.name;
+    const service = services.find((candidate) => labelOf(candidate.name) === variable?.label)?.name;
     if (variable === null || service === undefined) return [];
     return declared.some(({ label }) => label === variable.label) ? [] : { ...variable, service, path: '' };
   });
-  const all = [...declared, ...referred];
-  const isAlone = new Set(all.map(({ service }) => service)).size === 1;
+
+  const allSites = [...declared, ...referred];
+  const hasOneService = new Set(allSites.map(({ service }) => service)).size === 1;
   const portOf = (service: string): number | null =>
-    all.find((one) => one.service === service && one.port !== null)?.port ?? (isAlone ? mainPort : null);
+    allSites.find((site) => site.service === service && site.port !== null)?.port ?? (hasOneService ? mainPort : null);
+
   const proxies = services.filter(({ written }) => PROXY_IMAGE.test(String(written['image']))).map(({ name }) => name);
+  // Prefer a site without a path, then a reverse proxy, then a site on the main port.
   const rank = ({ service, path, port }: TemplateSite): number =>
     4 * Number(path !== '') + 2 * Number(!proxies.includes(service)) + Number(port !== mainPort);
-  return all
+  return allSites
     .map((site) => ({ ...site, port: site.port ?? portOf(site.service) }))
     .toSorted((one, other) => rank(one) - rank(other));
 }

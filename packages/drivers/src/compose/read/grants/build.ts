@@ -23,7 +23,7 @@ const IMAGE = /^(?:docker-image:\/\/|service:)/;
 export const TEMPLATE = /[$%]\{/;
 const KEYS_WITH_PATHS = ['context', 'dockerfile', 'additional_contexts', 'cache_from', 'secrets'];
 
-const source: GrantRule = (value, who, trackedAt) => {
+const sourceRule: GrantRule = (value, who, trackedAt) => {
   const text = textOf(value);
   if (text.startsWith('oci-layout://')) return named('build', 'reads the machine’s')(value, who, trackedAt);
   if (REMOTE.test(text)) {
@@ -37,16 +37,16 @@ const source: GrantRule = (value, who, trackedAt) => {
   return [{ fault: `${who} needs files beside the repository, and Idunn has only the commit.` }];
 };
 
-const imageOrSource: GrantRule = (value, ...rest) => (IMAGE.test(textOf(value)) ? [] : source(value, ...rest));
+const imageOrSource: GrantRule = (value, ...rest) => (IMAGE.test(textOf(value)) ? [] : sourceRule(value, ...rest));
 
-const options = byRules(
+const optionRules = byRules(
   {
     ...harmless(
       `args dockerfile dockerfile_inline extra_hosts no_cache no_cache_filter platforms provenance pull sbom secrets
       shm_size tags target ulimits`,
     ),
     labels,
-    context: source,
+    context: sourceRule,
     additional_contexts: (value, ...rest) => each(imageOrSource)(Object.values(tableOf(value)), ...rest),
     network: (value, who) =>
       /^(?:default|none)$/.test(textOf(value))
@@ -55,15 +55,15 @@ const options = byRules(
     privileged: (_, who) => [{ grant: 'build:privileged', because: `${who} is privileged` }],
     entitlements: each(named('build', 'has the entitlement')),
     ssh: (_, who) => [{ grant: 'build:ssh', because: `${who} uses the machine’s SSH agent or keys` }],
-    cache_from: each((value, who) => (isRegistryCache(textOf(value)) ? [] : [cache('from', who)])),
-    cache_to: each((value, who) => (textOf(value) === 'type=inline' ? [] : [cache('to', who)])),
+    cache_from: each((value, who) => (isRegistryCache(textOf(value)) ? [] : [cacheNeed('from', who)])),
+    cache_to: each((value, who) => (textOf(value) === 'type=inline' ? [] : [cacheNeed('to', who)])),
   },
   'build.',
 );
 
 const isRegistryCache = (text: string): boolean => /^(?:[^=,]+|type=registry,ref=[^=,"]+)$/.test(text);
 
-const cache = (way: 'from' | 'to', who: string) => ({
+const cacheNeed = (way: 'from' | 'to', who: string) => ({
   grant: `build:cache-${way}`,
   because: `${who} ${way === 'from' ? 'reads' : 'writes'} a cache outside the engine`,
 });
@@ -77,7 +77,7 @@ export const build: GrantRule = (value, service, trackedAt) => {
   const isLocal = dockerfile !== undefined && (textOf(dockerfile).startsWith('/') || !REMOTE.test(textOf(context)));
   const file = resolve('/', typeof context === 'string' ? context : '', String(dockerfile));
   const isInContext = file.startsWith(`${String(context)}/`) && placeOfPath(file).kind !== 'tree';
-  return [...options(value, who, trackedAt), ...(isLocal && !isInContext ? source(file, who, trackedAt) : [])];
+  return [...optionRules(value, who, trackedAt), ...(isLocal && !isInContext ? sourceRule(file, who, trackedAt) : [])];
 };
 
 /**
@@ -89,7 +89,9 @@ export const buildSecretFaults = ({ services, secrets = {} }: ComposeModel): rea
     .flatMap((service) => itemsOf(service.build?.['secrets'] ?? []).map(tableOf))
     .flatMap(({ source: name, target }) => {
       const texts = [target, secrets[textOf(name)]?.file].map(textOf);
-      const odd = texts.map((text) => /[,"\r\n]/.exec(text) ?? TEMPLATE.exec(text)).find(Boolean)?.[0];
-      if (odd === undefined) return [];
-      return { fault: `The build secret ${textOf(name)} has ${JSON.stringify(odd)} in its file or target. Rename it.` };
+      const forbidden = texts.map((text) => /[,"\r\n]/.exec(text) ?? TEMPLATE.exec(text)).find(Boolean)?.[0];
+      if (forbidden === undefined) return [];
+      return {
+        fault: `The build secret ${textOf(name)} has ${JSON.stringify(forbidden)} in its file or target. Rename it.`,
+      };
     });

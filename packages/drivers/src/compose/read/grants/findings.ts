@@ -7,13 +7,13 @@ import type { Tracked } from '../tree.ts';
 /** Something in a model that reaches the machine. */
 export interface GrantNeed {
   readonly grant: string;
-  /** Who asks for what, without a full stop. */
+  /** A sentence without its full stop that says which part of the project asks for what. */
   readonly because: string;
   /** Other grants that allow it too. */
   readonly alternatives?: readonly string[];
-  /** Clients can reach a container this way, past the route (P6). */
+  /** Set if the grant lets clients reach a container without passing the route (P6). */
   readonly bypassesRoute?: true;
-  /** Where containers may then keep data that no backup holds. */
+  /** A place where the grant lets containers keep data that is in no backup. */
   readonly unprotected?: string;
 }
 

@@ -1,4 +1,4 @@
-// Checks a compose file against the binding's grants. It gets nothing of the machine that is not granted (I11).
+// Checks a compose file against the binding's grants, so that a project reaches only what is granted (I11).
 import { type Refusal, refusal } from '@idunn/kernel';
 import type { ProjectGrant } from '@idunn/release';
 import type { ComposeModel } from '../../model.ts';
@@ -33,27 +33,28 @@ export interface GrantJudgement {
 
 export function judgeModel(written: ComposeModel, { grants, trackedAt, isReplaced }: Terms): GrantJudgement {
   const findings = [ROOT, ...project(written, 'the project', trackedAt), ...buildSecretFaults(written)];
-  const needs = findings.filter((one) => 'grant' in one);
+  const needs = findings.filter((finding) => 'grant' in finding);
   const grantFor = ({ grant, alternatives = [] }: GrantNeed) =>
-    [grant, ...alternatives].find((one) => grants.includes(one));
+    [grant, ...alternatives].find((candidate) => grants.includes(candidate));
   const ports = publicationsOf(written)
-    .filter((one) => one.published !== null && !isReplaced(one))
-    .map((asked) => ({ asked, open: openedBy(asked, grants) }));
+    .filter((port) => port.published !== null && !isReplaced(port))
+    .map((publication) => ({ asked: publication, open: openedBy(publication, grants) }));
   const missing = [
     ...needs.filter((need) => grantFor(need) === undefined).map(({ grant, because }) => ({ grant, because })),
-    ...portNeeds(ports.flatMap(({ asked, open }) => (open === null ? [asked] : []))),
+    ...portNeeds(ports.flatMap(({ asked: publication, open }) => (open === null ? [publication] : []))),
   ];
+
   const count = Object.keys(written.services).length;
   return {
     model: asGranted(written, grants),
     faults: distinct([
       ...(count > SERVICE_LIMIT ? [`The project has ${count} services, and the limit is ${SERVICE_LIMIT}.`] : []),
-      ...findings.flatMap((one) => ('fault' in one ? one.fault : [])),
+      ...findings.flatMap((finding) => ('fault' in finding ? finding.fault : [])),
     ]),
-    missing: [...Map.groupBy(missing, ({ grant }) => grant).values()].flatMap((same) => same.slice(0, 1)),
+    missing: [...Map.groupBy(missing, ({ grant }) => grant).values()].flatMap((duplicates) => duplicates.slice(0, 1)),
     used: distinct([...needs.map(grantFor), ...ports.map(({ open }) => open?.grant)]).toSorted(),
-    opened: ports.flatMap(({ asked, open }) =>
-      open ? { ...asked, host: open.host, isNarrowed: open.host !== asked.host } : [],
+    opened: ports.flatMap(({ asked: publication, open }) =>
+      open ? { ...publication, host: open.host, isNarrowed: open.host !== publication.host } : [],
     ),
     unprotected: distinct(needs.map(({ unprotected }) => unprotected)),
     bypassesRoute: ports.length > 0 || needs.some(({ bypassesRoute }) => bypassesRoute),
@@ -69,31 +70,32 @@ function asGranted(written: ComposeModel, grants: readonly string[]): ComposeMod
     // Drop a provider service. It has no image, and Compose would run its program on the machine.
     if (service['provider'] !== undefined) delete model.services[name];
     service.ports &&= service.ports.flatMap((port) => {
-      const asked = publicationOf(name, port);
+      const publication = publicationOf(name, port);
       // Lower-case the protocol. Any port that is not exactly `tcp` is left to Docker, which would publish `TCP` too.
-      const protocol = port.protocol !== undefined && { protocol: asked.protocol };
-      if (asked.protocol === 'tcp') return asked.published === null ? [] : [{ ...port, ...protocol }];
-      const open = asked.published === null ? null : openedBy(asked, grants);
-      const address = open?.host !== asked.host && { host_ip: open?.host };
-      return open === null ? [] : [{ ...port, ...protocol, published: String(asked.published), ...address }];
+      const protocol = port.protocol !== undefined && { protocol: publication.protocol };
+      if (publication.protocol === 'tcp') return publication.published === null ? [] : [{ ...port, ...protocol }];
+      const open = publication.published === null ? null : openedBy(publication, grants);
+      const address = open?.host !== publication.host && { host_ip: open?.host };
+      return open === null ? [] : [{ ...port, ...protocol, published: String(publication.published), ...address }];
     });
   }
   return model;
 }
 
-const asWord = (text: string): string => (/^[\w@%+=:,./-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`);
+const shellQuoted = (text: string): string =>
+  /^[\w@%+=:,./-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`;
 
 /** Names every fault, or else every missing grant with the command that gives them. */
 export function whyRefused(target: string, { faults, missing }: GrantJudgement): Refusal | null {
   if (faults.length > 0) return refusal('compose-invalid', faults.map(capitalized).join(' '));
   if (missing.length === 0) return null;
-  const asked = missing.map(({ because }) => because).join('; ');
-  const options = missing.map(({ grant }) => `--grant ${asWord(grant)}`).join(' ');
-  const narrower = missing.flatMap((one) => one.narrower ?? []);
-  const local =
+  const reasons = missing.map(({ because }) => because).join('; ');
+  const options = missing.map(({ grant }) => `--grant ${shellQuoted(grant)}`).join(' ');
+  const narrower = missing.flatMap((need) => need.narrower ?? []);
+  const loopbackHint =
     narrower.length === 0 ? '' : `To keep a port on this machine, grant ${narrower.join(' and ')} instead. `;
-  return refusal('compose-not-granted', `The binding of ${target} does not grant this: ${asked}.`, {
-    remedy: `${local}If you trust the compose file, run idunn up ${target} ${options}`,
+  return refusal('compose-not-granted', `The binding of ${target} does not grant this: ${reasons}.`, {
+    remedy: `${loopbackHint}If you trust the compose file, run idunn up ${target} ${options}`,
     detail: { grants: missing.map(({ grant }) => grant) },
   });
 }

@@ -37,7 +37,7 @@ export const publicationsOf = ({ services }: ComposeModel): readonly Publication
     mode === 'host' ? [] : ports.map((port) => publicationOf(name, port)),
   );
 
-function grantOf(host: string, from: number, to: number, protocol: string): string {
+function formatGrant(host: string, from: number, to: number, protocol: string): string {
   const address = host.includes(':') ? `[${host}]` : host;
   return `port:${address}:${from === to ? from : `${from}-${to}`}${protocol === 'tcp' ? '' : `/${protocol}`}`;
 }
@@ -49,16 +49,20 @@ export function openedBy(
   { host, published, protocol }: Publication,
   grants: readonly string[],
 ): { readonly grant: string; readonly host: string } | null {
-  const on = (address: string): string | undefined =>
+  const grantAt = (address: string): string | undefined =>
     grants.find((grant) => {
-      const [, granted, from, to = from, kind = 'tcp'] = GRANT.exec(grant) ?? [];
+      const [, grantedHost, from, to = from, kind = 'tcp'] = GRANT.exec(grant) ?? [];
       return (
-        granted === address && kind === protocol && Number(from) <= Number(published) && Number(published) <= Number(to)
+        grantedHost === address &&
+        kind === protocol &&
+        Number(from) <= Number(published) &&
+        Number(published) <= Number(to)
       );
     });
-  const asWritten = on(host) ?? on(EVERY_ADDRESS);
+  const asWritten = grantAt(host) ?? grantAt(EVERY_ADDRESS);
   if (asWritten !== undefined) return { grant: asWritten, host };
-  const narrowed = host === EVERY_ADDRESS ? on(LOOPBACK) : undefined;
+  // If a port asks for every address and only loopback is granted, the port listens on loopback.
+  const narrowed = host === EVERY_ADDRESS ? grantAt(LOOPBACK) : undefined;
   return narrowed === undefined ? null : { grant: narrowed, host: LOOPBACK };
 }
 
@@ -77,8 +81,8 @@ export function portNeeds(
       const range = from === to ? `port ${from}` : `ports ${from} to ${to}`;
       const what = protocol === 'tcp' ? range : `${protocol.toUpperCase()} ${range}`;
       return {
-        grant: grantOf(host, from, to, protocol),
-        ...(host === EVERY_ADDRESS && { narrower: grantOf(LOOPBACK, from, to, protocol) }),
+        grant: formatGrant(host, from, to, protocol),
+        ...(host === EVERY_ADDRESS && { narrower: formatGrant(LOOPBACK, from, to, protocol) }),
         because: `${service} publishes ${what} ${host === EVERY_ADDRESS ? 'to every address' : `on ${host}`}`,
       };
     });

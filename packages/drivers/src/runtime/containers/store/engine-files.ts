@@ -42,20 +42,21 @@ const partSchema = z.object({
 export async function engineFiles(root: string, id: Digest): Promise<readonly ArchiveFile[] | null> {
   const config = join(root, 'image/overlay2/imagedb/content/sha256', hexOf(id));
   if (existsSync(config)) return unpackedFiles(id, await readFile(config), (_, chain) => dockerLayer(root, chain));
-  const ofPodman = join(root, 'overlay-images', hexOf(id), `=${Buffer.from(id).toString('base64')}`);
-  if (existsSync(ofPodman)) return unpackedFiles(id, await readFile(ofPodman), (layer) => podmanLayer(root, layer));
+  const podmanConfig = join(root, 'overlay-images', hexOf(id), `=${Buffer.from(id).toString('base64')}`);
+  if (existsSync(podmanConfig))
+    return unpackedFiles(id, await readFile(podmanConfig), (layer) => podmanLayer(root, layer));
   const stores = [join(root, 'containerd/daemon', CONTENT), join(CONTAINERD, CONTENT)];
   const blobs = stores.find((directory) => existsSync(join(directory, hexOf(id))));
   return blobs === undefined ? null : containerdFiles(blobs, id);
 }
 
-const document = (name: string, value: unknown): ArchiveFile => {
+const jsonFile = (name: string, value: unknown): ArchiveFile => {
   const bytes = Buffer.from(JSON.stringify(value));
   return { name, digest: digestBytes(bytes), content: () => [bytes] };
 };
 
 const manifestOf = (config: Digest, layers: readonly Digest[]): ArchiveFile =>
-  document('manifest.json', [{ Config: blobName(config), Layers: layers.map(blobName) }]);
+  jsonFile('manifest.json', [{ Config: blobName(config), Layers: layers.map(blobName) }]);
 
 /** The archive's files, from a store of unpacked layers. `chain` identifies a layer together with those below it. */
 function unpackedFiles(
@@ -83,8 +84,10 @@ async function* dockerLayer(root: string, chain: Digest): AsyncGenerator<Buffer>
 }
 
 async function* podmanLayer(root: string, layer: Digest): AsyncGenerator<Buffer> {
-  const all = podmanLayersSchema.parse(JSON.parse(await readFile(join(root, 'overlay-layers/layers.json'), 'utf8')));
-  const id = all.find((one) => one['diff-digest'] === layer)?.id;
+  const records = podmanLayersSchema.parse(
+    JSON.parse(await readFile(join(root, 'overlay-layers/layers.json'), 'utf8')),
+  );
+  const id = records.find((record) => record['diff-digest'] === layer)?.id;
   if (id === undefined) throw new Error(`Podman lists no layer ${layer}`);
   yield* layerTar(join(root, 'overlay', id, 'diff'), join(root, 'overlay-layers', `${id}.tar-split.gz`));
 }
@@ -93,10 +96,10 @@ async function* podmanLayer(root: string, layer: Digest): AsyncGenerator<Buffer>
 async function* layerTar(unpacked: string, splitFile: string): AsyncGenerator<Buffer> {
   // The callback ignores an error, because the loop receives it.
   const split = pipeline(fileChunks(splitFile), createGunzip(), () => {}).setEncoding('utf8');
-  let held = '';
+  let partialLine = '';
   for await (const text of split) {
-    const lines = (held + text).split('\n');
-    held = lines.pop() ?? '';
+    const lines = (partialLine + text).split('\n');
+    partialLine = lines.pop() ?? '';
     for (const line of lines) {
       const { type, name, name_raw: raw = '', size, payload } = partSchema.parse(JSON.parse(line));
       if (type === 2) yield Buffer.from(payload ?? '', 'base64');
@@ -109,33 +112,33 @@ async function* layerTar(unpacked: string, splitFile: string): AsyncGenerator<Bu
 /** Reads only a regular file. The image chose the path, and must not make the daemon read a pipe or a device. */
 async function* contentOf(path: string, size: number): AsyncGenerator<Buffer> {
   await giveWay();
-  const found = lstatSync(path);
-  if (!found.isFile() || found.size !== size) throw new Error(`${path} is not the file of its layer`);
+  const stats = lstatSync(path);
+  if (!stats.isFile() || stats.size !== size) throw new Error(`${path} is not the file of its layer`);
   if (size <= SMALL_FILE_BYTES) yield readFileSync(path);
   else yield* fileChunks(path, { highWaterMark: READ_BYTES });
 }
 
 /** The archive's files, from containerd's store. An image's id there is the digest of a manifest or of an index. */
 async function containerdFiles(blobs: string, id: Digest): Promise<readonly ArchiveFile[]> {
-  const pathOf = (one: Digest): string => join(blobs, hexOf(one));
+  const pathOf = (blob: Digest): string => join(blobs, hexOf(blob));
   const top = await readFile(pathOf(id));
   const { mediaType, manifests } = documentSchema.parse(JSON.parse(top.toString()));
   // An index may list platforms that were never pulled, so missing manifests are skipped.
-  const documents = [id, ...manifests.map((one) => one.digest).filter((one) => existsSync(pathOf(one)))];
-  const all = new Set(documents);
+  const documents = [id, ...manifests.map((blob) => blob.digest).filter((blob) => existsSync(pathOf(blob)))];
+  const blobDigests = new Set(documents);
   const images: ArchiveFile[] = [];
-  for (const one of documents) {
-    const { config, layers } = documentSchema.parse(JSON.parse(await readFile(pathOf(one), 'utf8')));
-    for (const part of config === undefined ? layers : [config, ...layers]) all.add(part.digest);
+  for (const blob of documents) {
+    const { config, layers } = documentSchema.parse(JSON.parse(await readFile(pathOf(blob), 'utf8')));
+    for (const part of config === undefined ? layers : [config, ...layers]) blobDigests.add(part.digest);
     const digests = layers.map((layer) => layer.digest);
     if (config !== undefined) images.push(manifestOf(config.digest, digests));
   }
-  const content = (one: Digest) => () => fileChunks(pathOf(one), { highWaterMark: READ_BYTES });
+  const content = (blob: Digest) => () => fileChunks(pathOf(blob), { highWaterMark: READ_BYTES });
   return [
-    ...[...all].map((one) => ({ name: blobName(one), digest: one, content: content(one) })),
+    ...[...blobDigests].map((blob) => ({ name: blobName(blob), digest: blob, content: content(blob) })),
     // An index lists the image before its attestations.
     ...images.slice(0, 1),
-    document('oci-layout', { imageLayoutVersion: '1.0.0' }),
-    document('index.json', { schemaVersion: 2, manifests: [{ mediaType, digest: id, size: top.length }] }),
+    jsonFile('oci-layout', { imageLayoutVersion: '1.0.0' }),
+    jsonFile('index.json', { schemaVersion: 2, manifests: [{ mediaType, digest: id, size: top.length }] }),
   ];
 }

@@ -78,15 +78,16 @@ export async function startCommand(
   const { run, target, state, withLease, terminal } = request;
   const { activation } = request.activation;
   const files = processFiles(options.roots.runtime, activation);
-  const main = readTicket(files);
-  if (request.psql) return startClient(request, (main !== 'damaged' && main?.runs) || null, context, undo);
+  const ticket = readTicket(files);
+  if (request.psql) return startClient(request, (ticket !== 'damaged' && ticket?.runs) || null, context, undo);
+
   const notServing = refused(refusal('exec-not-serving', `${target} is not running.`));
-  if (main === null || main === 'damaged' || statusOf(main, files, machine.from) !== 'running') return notServing;
-  const isolated = main.manager === undefined ? ok(false) : await (await context.managed()).isolates(main.manager);
+  if (ticket === null || ticket === 'damaged' || statusOf(ticket, files, machine.from) !== 'running') return notServing;
+  const isolated = ticket.manager === undefined ? ok(false) : await (await context.managed()).isolates(ticket.manager);
   if (!isolated.ok) return isolated;
   // A manager that isolates its processes makes the state read-only itself. Otherwise bubblewrap does.
   const isJoined = withLease || isolated.value;
-  const runs = main.runs ?? null;
+  const runs = ticket.runs ?? null;
   const prepared = await prepareCommand(request, context);
   if (!prepared.ok) return prepared;
   const confined = isJoined ? ok(null) : await confine(prepared.value, context, files.directory, runs, undo);
@@ -99,19 +100,23 @@ export async function startCommand(
   const keeper = await startKeeper({ groups: groupsOf(context, run, activation), databases, directories, runs });
   if (!keeper.ok) return keeper;
   undo.push(keeper.value.dismiss);
-  if (context.isStopping(activation) || statusOf(main, files, machine.from) !== 'running') return notServing;
-  const isManaged = isJoined && main.manager !== undefined;
+  if (context.isStopping(activation) || statusOf(ticket, files, machine.from) !== 'running') return notServing;
+
+  const isManaged = isJoined && ticket.manager !== undefined;
   if (isManaged) await makeDirectory(joinedDirectory(files));
-  const size = isManaged && !isolated.value ? null : terminal;
+  // Use a terminal if one is wanted and possible. Otherwise use fifos under a manager, or else pipes.
+  const terminalSize = isManaged && !isolated.value ? null : terminal;
   const streams =
-    (size && openTerminal(size, runs, options.timers)) ??
+    (terminalSize && openTerminal(terminalSize, runs, options.timers)) ??
     (isManaged ? await openFifos(join(joinedDirectory(files), run)) : openPipes(runs));
   undo.push(() => streams.close());
+
   const { stdio, paths } = streams;
-  const how = isManaged && paths !== undefined ? { attached: { streams: paths, isReadOnly: !withLease } } : { stdio };
+  const streamOptions =
+    isManaged && paths !== undefined ? { attached: { streams: paths, isReadOnly: !withLease } } : { stdio };
   const started =
     confined.value === null
-      ? await joinTree({ ...prepared.value, name: run, ...how }, context)
+      ? await joinTree({ ...prepared.value, name: run, ...streamOptions }, context)
       : await startSandboxed(
           run,
           request.launch,
@@ -119,6 +124,7 @@ export async function startCommand(
           context,
         );
   if (!started.ok) return started;
+
   const identity = isManaged ? readProcess(joinedFiles(files, run)) : null;
   const unified = machine.hierarchies.find(({ name }) => name === 'unified');
   if (identity !== 'damaged' && identity?.controlGroup && unified) {
@@ -147,13 +153,13 @@ async function startClient(
   return started.ok ? ok({ ...started.value, streams, isJoined: withLease }) : started;
 }
 
-/** The start of the activation's program, with the command in its place. */
+/** Builds the activation's start request, with the operator's command in place of the service's program. */
 async function prepareCommand(request: ExecOrders, context: ExecContext): Promise<Outcome<StartRequest>> {
   const { options } = context;
-  const named = await withDynamicUsers(context, request, request.release);
-  if (!named.ok) return named;
+  const withUsers = await withDynamicUsers(context, request, request.release);
+  if (!withUsers.ok) return withUsers;
   const log = logPathIn(options.roots.logs, request.target, request.activation.activation);
-  const filled = await prepareStart(options, { ...named.value, requestId: request.run, start: 'overlapping' }, log);
+  const filled = await prepareStart(options, { ...withUsers.value, requestId: request.run, start: 'overlapping' }, log);
   if (!filled.ok) return filled;
   const prepared = request.withLease
     ? await withHolderLogin(filled.value, options)
@@ -180,14 +186,15 @@ async function confine(
     const files = await isolatedFiles(request, runs, options);
     if (!files.ok) return files;
     const pid = servicePid(request, options);
-    const opened = pid.ok ? networkOf(pid.value) : pid;
-    if (!opened.ok) return opened;
-    undo.push(() => opened.value[Symbol.dispose]());
+    const network = pid.ok ? networkOf(pid.value) : pid;
+    if (!network.ok) return network;
+    undo.push(() => network.value[Symbol.dispose]());
     // The stores' real paths are not mounted, because the service could link a store to any directory.
     const paths = [request.state?.root ?? [], directory].flat().flatMap(namesOf);
     const words = await readOnlyWords(bubblewrap, paths, runs, { ...files.value, namespaces: ['ipc'] });
-    return words.ok ? ok([...opened.value.words(), ...words.value]) : words;
+    return words.ok ? ok([...network.value.words(), ...words.value]) : words;
   }
+
   const view = await prepareView(request, runs, options);
   if (!view.ok) return view;
   const mounts = [WHOLE_MACHINE, ...sandboxMounts(view.value)];

@@ -37,13 +37,18 @@ if (runs !== null) {
   process.setegid?.(runs.gid);
   process.seteuid?.(runs.uid);
 }
-const found = await Promise.all(orders.directories.map((directory) => databasesBelow(directory, SEARCHED_FILES)));
-const held = [...orders.databases, ...found.flat()].filter((file) => existsSync(file)).map(holdOpen);
+const discoveredDatabases = await Promise.all(
+  orders.directories.map((directory) => databasesBelow(directory, SEARCHED_FILES)),
+);
+const connections = [...orders.databases, ...discoveredDatabases.flat()]
+  .filter((file) => existsSync(file))
+  .map(holdOpen);
 if (runs !== null) process.seteuid?.(0);
 process.stdout.on('error', () => {}).write('ready\n');
 
-const managed = await text(process.stdin).catch(() => '');
-for (const database of held) database?.close();
+// Wait until the pipe closes. For a command under a manager, the daemon has written its control group into it.
+const managedGroup = await text(process.stdin).catch(() => '');
+for (const database of connections) database?.close();
 const [{ systemTimers }, { endGroups }] = await Promise.all([import('@idunn/kernel'), import('./start-watchdog.ts')]);
 const { unified, legacy } = orders.groups;
-await endGroups({ unified: managed === '' ? unified : [...unified, managed], legacy }, systemTimers);
+await endGroups({ unified: managedGroup === '' ? unified : [...unified, managedGroup], legacy }, systemTimers);

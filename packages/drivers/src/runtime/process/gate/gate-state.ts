@@ -22,11 +22,12 @@ export async function gateStateOf(
 ): Promise<Evidence<{ readonly standing: GateState; readonly words: readonly string[] }>> {
   const words = await readArgv(pid);
   if (words.length === 0 || words[0] === SETPRIV || words[0] === NSENTER) return unknown(BECOMING);
-  const argv = digestJson(words);
+  const argvDigest = digestJson(words);
   const { gate } = ticket;
   if (gate === undefined) return seen({ standing: 'program', words });
-  if (gate.passing === argv) return unknown(BECOMING);
-  if (gate.launcher.argv !== argv) return seen({ standing: 'program', words });
+  // `passing` is the digest of the wrapper's argv. The wrapper runs between the launcher and the program.
+  if (gate.passing === argvDigest) return unknown(BECOMING);
+  if (gate.launcher.argv !== argvDigest) return seen({ standing: 'program', words });
   if (!existsSync(files.gate)) return unknown('its launcher is on the way to its gate');
   if (existsSync(files.opened)) return unknown(BECOMING);
   return seen({ standing: 'waiting', words });

@@ -32,9 +32,10 @@ export function enterContainer(
   } else takeStreams(streams);
   shareSecrets(`${process.env['IDUNN_ACTIVATION_DIRECTORY']}/secrets`);
   if (portRelay) spawn(portRelay[0], portRelay.slice(1), { stdio: ['ignore', 'ignore', 'inherit'], env: {} });
-  const places = name.includes('/') ? ['.'] : (environment['PATH'] ?? '').split(':');
-  const found = places.map((place) => resolve(place, name)).find(isExecutable);
-  if (found !== undefined) return found;
+
+  const directories = name.includes('/') ? ['.'] : (environment['PATH'] ?? '').split(':');
+  const program = directories.map((place) => resolve(place, name)).find(isExecutable);
+  if (program !== undefined) return program;
   writeSync(2, `idunn: the image has no program ${name} that user ${process.getuid?.()} may execute\n`);
   return process.exit(NOT_FOUND);
 }
@@ -43,9 +44,9 @@ export function enterContainer(
  * Copies the secrets for all of the container's users, because the entrypoint may drop to a user who cannot enter the
  * activation's directory.
  */
-function shareSecrets(own: string): void {
-  for (const name of existsSync(SECRETS_INSIDE) && existsSync(own) ? readdirSync(own) : []) {
-    copyFileSync(`${own}/${name}`, `${SECRETS_INSIDE}/${name}`);
+function shareSecrets(secretsDirectory: string): void {
+  for (const name of existsSync(SECRETS_INSIDE) && existsSync(secretsDirectory) ? readdirSync(secretsDirectory) : []) {
+    copyFileSync(`${secretsDirectory}/${name}`, `${SECRETS_INSIDE}/${name}`);
     chmodSync(`${SECRETS_INSIDE}/${name}`, 0o444);
   }
 }

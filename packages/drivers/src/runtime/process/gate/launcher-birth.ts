@@ -30,7 +30,7 @@ const WITH_PARENT = [SETPRIV, '--pdeathsig=KILL', '--'] as const;
 type Inside = ImagePrograms['inside'];
 
 /** The minimum limits that the launcher needs. It is a small Node program that runs under the program's limits. */
-const LEAST = { memoryBytes: 100_663_296, processes: 10 } as const;
+const MINIMUM_LIMITS = { memoryBytes: 100_663_296, processes: 10 } as const;
 
 /** The launcher's command, and what the ticket records about it. */
 export interface LauncherBirth {
@@ -56,18 +56,19 @@ export async function orderLauncher(
     throw new TypeError('a gated start has its lease in a file');
   const [program = words.argv[0], ...args] = [...wrapper, ...words.argv];
   const { manager, isolated } = request.launch;
-  const relayed = isolated?.relaysPort === true ? request.activation.endpoint?.port : undefined;
-  const port = manager?.driver === 'container' ? (manager.port ?? relayed) : relayed;
+  const relayedPort = isolated?.relaysPort === true ? request.activation.endpoint?.port : undefined;
+  const port = manager?.driver === 'container' ? (manager.port ?? relayedPort) : relayedPort;
   const orders = {
     stateId: state?.stateId ?? '',
     opened: files.opened,
     lease: state === null ? null : leaseFileOf(state),
     ...(port === undefined
       ? {}
-      : { portRelay: [...nodeIn(inside), PORT_RELAY, endpointSocketIn(files.directory), `${port}`] as const }),
+      : { portRelay: [...nodeCommand(inside), PORT_RELAY, endpointSocketIn(files.directory), `${port}`] as const }),
     ...(probe && { probe }),
     argv: [program, ...args] as const,
   };
+
   const launcher = await placeOrders(request, words, files, runs, inside, orders);
   if (!launcher.ok || wrapper.length === 0) return launcher;
   return ok({ ...launcher.value, gate: { ...launcher.value.gate, passing: digestJson(orders.argv) } });
@@ -82,8 +83,8 @@ export function probeOrders(
   const minted = readOwnIfThere(files.probe);
   if (minted === null || server === undefined) return undefined;
   // Only now are the secrets and the image's settings known.
-  const known = { environment: probeEnvironment(environment), cwd };
-  return { ...(JSON.parse(minted) as object), ...known, server: [...server, files.orders] };
+  const lateSettings = { environment: probeEnvironment(environment), cwd };
+  return { ...(JSON.parse(minted) as object), ...lateSettings, server: [...server, files.orders] };
 }
 
 /** Writes the orders of a task in a container, or with a relay to its database. Its launcher waits for no grant. */
@@ -105,27 +106,31 @@ async function placeOrders(
   files: ProcessFiles,
   runs: RunsAs | null,
   inside: Inside | undefined,
-  { portRelay, ...own }: Omit<GateOrders, 'schema' | 'activation' | 'socket' | 'environment'>,
+  { portRelay, ...baseOrders }: Omit<GateOrders, 'schema' | 'activation' | 'socket' | 'environment'>,
 ): Promise<Outcome<LauncherBirth>> {
   const { activation } = request.activation;
   const { memoryBytes, processes } = request.launch.limits;
-  if ((memoryBytes ?? LEAST.memoryBytes) < LEAST.memoryBytes) return tooLittle('memoryBytes', LEAST.memoryBytes);
-  if ((processes ?? LEAST.processes) < LEAST.processes) return tooLittle('processes', LEAST.processes);
+  if ((memoryBytes ?? MINIMUM_LIMITS.memoryBytes) < MINIMUM_LIMITS.memoryBytes)
+    return refuseLowLimit('memoryBytes', MINIMUM_LIMITS.memoryBytes);
+  if ((processes ?? MINIMUM_LIMITS.processes) < MINIMUM_LIMITS.processes)
+    return refuseLowLimit('processes', MINIMUM_LIMITS.processes);
+
   const forwards = forwardsOf(request);
-  const isNative = request.launch.isolated !== undefined && inside === undefined && own.opened !== undefined;
+  const isNative = request.launch.isolated !== undefined && inside === undefined && baseOrders.opened !== undefined;
   const orders: GateOrders = {
     schema: 'idunn.gate-orders/v1',
     activation,
     socket: files.gate,
     ...(inside === undefined ? {} : { log: inside.log }),
-    ...own,
+    ...baseOrders,
     ...(isNative
-      ? nativeHelpers(portRelay, forwards, own.probe, files)
+      ? nativeHelpers(portRelay, forwards, baseOrders.probe, files)
       : relayOrders(portRelay, forwards, files, inside)),
     environment: words.environment,
   };
   await placePrivate(files.orders, `${JSON.stringify(orders)}\n`, runs ?? undefined);
-  const argv = [...nodeIn(inside), LAUNCHER, files.orders] as const;
+
+  const argv = [...nodeCommand(inside), LAUNCHER, files.orders] as const;
   const environment = { IDUNN_ACTIVATION: activation, IDUNN_ACTIVATION_DIRECTORY: files.directory };
   return ok({
     words: { argv, environment, entry: LAUNCHER, cwd: words.cwd },
@@ -141,7 +146,7 @@ function relayOrders(
   inside: Inside | undefined,
 ): Pick<GateOrders, 'portRelay' | 'databaseRelay' | 'forwards'> {
   if (forwards.length === 0) return portRelay === undefined ? {} : { portRelay };
-  const program: LaunchWords['argv'] = portRelay ?? [...nodeIn(inside), '--max-semi-space-size=1', INNER_RELAY];
+  const program: LaunchWords['argv'] = portRelay ?? [...nodeCommand(inside), '--max-semi-space-size=1', INNER_RELAY];
   return { databaseRelay: [...program, files.orders], forwards };
 }
 
@@ -152,7 +157,7 @@ function nativeHelpers(
   probe: GateOrders['probe'],
   { orders }: ProcessFiles,
 ): Pick<GateOrders, 'databaseRelay' | 'forwards' | 'probe'> {
-  const relay = portRelay ? [...portRelay, orders] : [...nodeIn(undefined), INNER_RELAY, orders, 'outlast'];
+  const relay = portRelay ? [...portRelay, orders] : [...nodeCommand(undefined), INNER_RELAY, orders, 'outlast'];
   return {
     ...((portRelay !== undefined || forwards.length > 0) && { databaseRelay: [...WITH_PARENT, ...relay], forwards }),
     ...(probe && { probe: { ...probe, server: [...WITH_PARENT, ...probe.server] } }),
@@ -171,10 +176,10 @@ export async function behindRelay(
   return launcher.ok ? ok(launcher.value.words) : launcher;
 }
 
-const nodeIn = (inside: Inside | undefined) =>
+const nodeCommand = (inside: Inside | undefined) =>
   [...(inside?.node ?? ([process.execPath] as const)), ...NODE_WORDS] as const;
 
-const tooLittle = (limit: keyof typeof LEAST, least: number): Outcome<never> =>
+const refuseLowLimit = (limit: keyof typeof MINIMUM_LIMITS, least: number): Outcome<never> =>
   refused(
     refusal('limit-not-enforceable', `The limit ${limit} is below ${least}: the launcher of a gated start needs it.`, {
       remedy: 'Raise it under [limits] in the binding, or take it out.',

@@ -10,43 +10,47 @@ import { relayLoopback } from '../database-relay/pipe.ts';
  * listens, because a probe treats a connection as a sign of life. Arguments: the socket's path, the port, and the
  * launcher's orders if they have forwards.
  */
-const [socket = '', word, orders] = process.argv.slice(2);
-const port = Number(word);
+const [socket = '', portArgument, orders] = process.argv.slice(2);
+const port = Number(portArgument);
 
-const LOOK_MS = 20;
+const POLL_MS = 20;
 /** A program may open other ports first, so the warning about a wrong port waits for this many checks. */
-const PATIENT_LOOKS = 150;
+const CHECKS_BEFORE_WARNING = 150;
 const BACKLOG = 4_096;
 
 // Ignore SIGTERM to keep forwarding the program's last responses. The relay exits with the container.
 process.on('SIGTERM', () => {});
 
 const forwards = orders === undefined ? [] : await relayLoopback(orders);
-for (;;) await carry(await whenListening());
+for (;;) await forwardConnections(await whenListening());
 
 async function whenListening(): Promise<string> {
-  for (let looks = 0; ; ) {
+  for (let checks = 0; ; ) {
+    // Leave out the ports on which this relay itself listens for its forwards.
     const listeners = listening().filter(
-      (one) => one.port === port || !forwards.some((other) => other.port === one.port),
+      (listener) => listener.port === port || !forwards.some((other) => other.port === listener.port),
     );
-    const own = listeners.find((one) => one.port === port);
-    if (own !== undefined) return own.host;
-    if (listeners.length > 0 && ++looks === PATIENT_LOOKS) {
-      const others = [...new Set(listeners.map((one) => one.port))].join(' and ');
+    const programListener = listeners.find((listener) => listener.port === port);
+    if (programListener !== undefined) return programListener.host;
+    if (listeners.length > 0 && ++checks === CHECKS_BEFORE_WARNING) {
+      const others = [...new Set(listeners.map((listener) => listener.port))].join(' and ');
       console.error(`idunn: the program listens on port ${others}, but service.port in the recipe is ${port}`);
     }
-    await pause(LOOK_MS);
+    await pause(POLL_MS);
   }
 }
 
 function listening(): readonly { readonly host: string; readonly port: number }[] {
-  const rows = (table('tcp') + table('tcp6')).matchAll(/^ *\d+: (\w+):(\w+) \w+:0000 0A /gm);
+  const rows = (readTable('tcp') + readTable('tcp6')).matchAll(/^ *\d+: (\w+):(\w+) \w+:0000 0A /gm);
   // Skip 127.0.0.11, where Docker's resolver listens in every container of a named network.
-  const own = [...rows].filter(([, address]) => address !== '0B00007F');
-  return own.map(([, address = '', hex = '']) => ({ host: hostOf(address), port: Number.parseInt(hex, 16) }));
+  const withoutResolver = [...rows].filter(([, address]) => address !== '0B00007F');
+  return withoutResolver.map(([, address = '', hex = '']) => ({
+    host: hostOf(address),
+    port: Number.parseInt(hex, 16),
+  }));
 }
 
-function table(name: string): string {
+function readTable(name: string): string {
   try {
     return readFileSync(`/proc/net/${name}`, 'latin1');
   } catch {
@@ -63,15 +67,21 @@ function hostOf(address: string): string {
 }
 
 /** Forwards connections from the socket to the program, until the program refuses one. */
-async function carry(host: string): Promise<void> {
+async function forwardConnections(host: string): Promise<void> {
   const { promise: refused, resolve } = Promise.withResolvers<void>();
-  const both = [
+  const loopbackAddresses = [
     { address: '127.0.0.1', family: 4 },
     { address: '::1', family: 6 },
   ];
   const server = createServer({ allowHalfOpen: true }, (outside) => {
     // Resolve localhost ourselves, because an image may have no /etc/hosts.
-    const inside = connect({ host, port, allowHalfOpen: true, noDelay: true, lookup: (_, __, to) => to(null, both) });
+    const inside = connect({
+      host,
+      port,
+      allowHalfOpen: true,
+      noDelay: true,
+      lookup: (_, __, callback) => callback(null, loopbackAddresses),
+    });
     outside.on('error', () => inside.destroy());
     inside.on('error', ({ code }: NodeJS.ErrnoException) => {
       outside.destroy();
@@ -81,10 +91,10 @@ async function carry(host: string): Promise<void> {
   });
   // Listen under a temporary name first. Between bind and listen the kernel refuses connections, which a probe would
   // take for the death of this relay.
-  const unready = `${socket.slice(0, -1)}~`;
-  rmSync(unready, { force: true });
-  await once(server.listen({ path: unready, backlog: BACKLOG }), 'listening');
-  renameSync(unready, socket);
+  const temporarySocket = `${socket.slice(0, -1)}~`;
+  rmSync(temporarySocket, { force: true });
+  await once(server.listen({ path: temporarySocket, backlog: BACKLOG }), 'listening');
+  renameSync(temporarySocket, socket);
   await refused;
   rmSync(socket, { force: true });
   server.close();

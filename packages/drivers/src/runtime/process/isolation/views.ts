@@ -33,7 +33,7 @@ export async function isolatedFiles(
   const files = processFiles(options.roots.runtime, activation);
   const observer = speaksForItself(files) ? options.observerEndpoint(request.target) : null;
   const release = options.artifactFile(request.release, '', '');
-  const shown = [
+  const readablePaths = [
     process.execPath,
     packageOf(LAUNCHER),
     ...(options.probeServer ? ownProgram(options.probeServer, {}).read : []),
@@ -41,11 +41,11 @@ export async function isolatedFiles(
     ...(observer === null ? [] : [dirname(observer.socket)]),
     ...forwardDirectories(request, files),
   ];
-  const own = [files.directory, ...(request.state === null ? [] : [request.state.root])];
+  const writablePaths = [files.directory, ...(request.state === null ? [] : [request.state.root])];
   const mounts = await ownFiles({
-    ...releaseFiles(request.launch, release, shown),
+    ...releaseFiles(request.launch, release, readablePaths),
     hidden: options.hidden?.() ?? [],
-    write: Object.fromEntries(own.map((path) => [path, path])),
+    write: Object.fromEntries(writablePaths.map((path) => [path, path])),
     temporary: await makeTemporary(options.roots, activation),
   });
   // Use the real path: under /proc/PID/root, an absolute link would lead out of the namespace.

@@ -8,7 +8,7 @@ import type { Joining } from '../../supervisor/joining.ts';
  */
 export function fencingJoined(lease: LeasePort, workload: Pick<Joining, 'withoutJoined'>): LeasePort {
   return {
-    // Named one by one, because a spread would lose the methods of a class.
+    // The methods are listed one by one, because a spread would lose the methods of a class.
     prepare: (state) => lease.prepare(state),
     read: (state) => lease.read(state),
     writeNonce: (state, nonce) => lease.writeNonce(state, nonce),
@@ -27,7 +27,7 @@ export function fencingJoined(lease: LeasePort, workload: Pick<Joining, 'without
       // Requests are held meanwhile, so joined processes get only half of the handover's deadline.
       const moved = await workload.withoutJoined(holder, request.deadlineMs / 2, () => lease.swap(state, request));
       if (moved.kind === 'seen') return moved.value;
-      // The lease may still move here, because the database server locks out a process that cannot be killed (P1).
+      // A joined process may have survived. The lease can move anyway if the database server locks it out (P1).
       if (state.fence === 'sessions-ended') return lease.swap(state, request);
       return { kind: 'unknown', because: moved.kind === 'unknown' ? moved.because : 'its joined processes live on' };
     },

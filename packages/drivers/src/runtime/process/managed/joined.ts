@@ -39,6 +39,7 @@ export class ManagedJoins {
     const manager = await this.#processes.names.manager(contract.driver);
     if (!manager.ok) return manager;
     await makeDirectory(joinedDirectory(files));
+
     const { attached } = request;
     const order = { role: 'task', request, files, runs: runs ?? null, ...(attached && { attached }) } as const;
     const launch = await prepareLaunch(manager.value, order, this.#context);
@@ -46,6 +47,7 @@ export class ManagedJoins {
     using prepared = launch.value;
     const { words, marks, start } = prepared;
     const ticket = { ...ticketFor(request, words, machine.from, null, null, null), ...marks, manager: contract };
+
     const started = await this.#processes.start(
       { name, files, ticket, contract },
       { ...start, name, contract },
@@ -61,8 +63,8 @@ export class ManagedJoins {
   }
 
   async find(activation: string, name: string): Promise<Evidence<FoundProcess>> {
-    const one = this.#managed(activation, name);
-    return one === null ? absent : this.#processes.find(one);
+    const managed = this.#managed(activation, name);
+    return managed === null ? absent : this.#processes.find(managed);
   }
 
   /** Returns the first joined process of an activation that is not proven gone. */
@@ -74,35 +76,40 @@ export class ManagedJoins {
     return absent;
   }
 
-  /** An empty name means all joined processes. */
+  /** Stops the named joined process, or all of the activation's joined processes if `name` is empty. */
   async stop(activation: string, name: string, graceMs: number): Promise<StopAnswer> {
     const names =
       name === '' ? await joinedNames(processFiles(this.#context.options.roots.runtime, activation)) : [name];
     const answers = await Promise.all(
-      names.map(async (each): Promise<StopAnswer> => {
-        const found = await this.find(activation, each);
+      names.map(async (joinedName): Promise<StopAnswer> => {
+        const found = await this.find(activation, joinedName);
         if (found.kind === 'unknown') return found;
         const identity = found.kind === 'seen' ? found.value.identity : null;
         // Read the exit before removal: the job history needs it, and the manager forgets it with the name.
-        return this.#processes.stop(`${activation}.${each}`, identity, graceMs, () => this.exit(activation, each));
+        return this.#processes.stop(`${activation}.${joinedName}`, identity, graceMs, () =>
+          this.exit(activation, joinedName),
+        );
       }),
     );
     return answers.find(({ kind }) => kind === 'unknown') ?? answers[0] ?? GONE;
   }
 
   async exit(activation: string, name: string): Promise<Exit | null> {
-    const one = this.#managed(activation, name);
-    return one === null ? null : this.#processes.exit(one.name, one.contract);
+    const managed = this.#managed(activation, name);
+    return managed === null ? null : this.#processes.exit(managed.name, managed.contract);
   }
 
   /**
-   * If the process's ticket is unreadable, use the activation's. The manager and the process record still give the
-   * status.
+   * Describes a joined process from its ticket. If that ticket is damaged, the activation's ticket stands in, because
+   * the manager and the process record still give the status.
    */
   #managed(activation: string, name: string): Managed | null {
     const files = this.#files(activation, name);
-    const own = readTicket(files);
-    const ticket = own === 'damaged' ? readTicket(processFiles(this.#context.options.roots.runtime, activation)) : own;
+    const joinedTicket = readTicket(files);
+    const ticket =
+      joinedTicket === 'damaged'
+        ? readTicket(processFiles(this.#context.options.roots.runtime, activation))
+        : joinedTicket;
     if (ticket === null || ticket === 'damaged' || ticket.manager === undefined) return null;
     return { name: `${activation}.${name}`, files, ticket, contract: ticket.manager };
   }

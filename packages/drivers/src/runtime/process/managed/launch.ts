@@ -40,24 +40,26 @@ export interface ManagedLaunch extends Disposable {
 /** Prepares what a manager needs to start one program of a release. Starts nothing. */
 export async function prepareLaunch(
   manager: ProcessManager,
-  { role, request: asked, files, runs, attached, isolation, wrapper }: LaunchOrder,
+  { role, request: originalRequest, files, runs, attached, isolation, wrapper }: LaunchOrder,
   { options, digests }: Pick<ProcessContext, 'options'> & Partial<Pick<ProcessContext, 'digests'>>,
 ): Promise<Outcome<ManagedLaunch>> {
   const { images, isolates } = manager;
-  const reaching = await withRelays(asked, { files, role, isOffline: isolation?.network === false }, options);
-  if (!reaching.ok) return reaching;
-  const request = reaching.value;
+  const relayed = await withRelays(originalRequest, { files, role, isOffline: isolation?.network === false }, options);
+  if (!relayed.ok) return relayed;
+  const request = relayed.value;
   const program = await (images?.program(request) ?? executed(request.command, digests));
   if (!program.ok) return program;
   const { marks } = program.value;
   const words = (await wrapper?.replace(program.value.words)) ?? program.value.words;
   const binds = isolates ? await bindsFor({ ...request, copy: isolation?.copy ?? undefined }, runs, options) : ok({});
   if (!binds.ok) return binds;
+
   const isGated = request.start === 'gated';
   const needsLauncher = images !== undefined || forwardsOf(request).length > 0;
   const isLaunchedTask = needsLauncher && role === 'task';
-  const server = role === 'service' ? options.probeServer && ownProgram(options.probeServer, manager) : undefined;
-  const probe = probeOrders(words, files, server?.argv);
+  const probeServer = role === 'service' ? options.probeServer && ownProgram(options.probeServer, manager) : undefined;
+  const probe = probeOrders(words, files, probeServer?.argv);
+  // A launcher runs before the program for an image, a forwarded connection, a gate or a probe server.
   const ordered = isLaunchedTask
     ? await orderTask(request, words, files, runs, images?.inside, attached && images?.inside.streams)
     : isGated || needsLauncher || probe !== undefined
@@ -65,16 +67,18 @@ export async function prepareLaunch(
       : ok(null);
   if (!ordered.ok) return ordered;
   const launcher = ordered.value;
+
   const { read, write } = pathsOf(request, program.value.words, launcher?.words ?? null, files, options);
-  const database = isolation !== undefined && images === undefined ? filesToReach(request.login) : [];
-  const more = [
+  const databaseFiles = isolation !== undefined && images === undefined ? filesToReach(request.login) : [];
+  const extraReadPaths = [
     isLaunchedTask ? files.orders : [],
     wrapper?.read ?? [],
-    (probe && server?.read) ?? [],
-    database,
+    (probe && probeServer?.read) ?? [],
+    databaseFiles,
   ].flat();
-  const needed = { read: [...new Set([...read, ...more])], write };
+  const needed = { read: [...new Set([...read, ...extraReadPaths])], write };
   const paths = attached?.isReadOnly === true ? withoutWrites(needed, request.state) : needed;
+
   const opened = isolates ? ok(null) : await namespaceFor(request, runs, options);
   if (!opened.ok) return opened;
   const namespace = opened.value;

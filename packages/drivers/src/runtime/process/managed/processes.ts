@@ -14,7 +14,7 @@ import { hears, isDeaf } from './deaf.ts';
 import { type IdentityContext, identifyManaged } from './identify.ts';
 import { type ManagedNames, unreachable } from './names.ts';
 
-/** One process under a manager: an activation's main process or a joined one. */
+/** One process under a manager: an activation's main process or a joined process. */
 export interface Managed {
   readonly name: string;
   readonly files: ProcessFiles;
@@ -41,15 +41,19 @@ export class ManagedProcesses {
     this.#context = context;
   }
 
-  /** `begin` writes the ticket. Nothing is written earlier, so an unreachable manager leaves no ambiguous state. */
-  async start(one: Managed, start: ManagedStart<ManagerContract>, begin: () => Promise<Outcome<unknown>>) {
-    const { name, contract, ticket } = one;
+  /**
+   * Starts a process and returns its identity. `begin` writes the ticket. Nothing is written before the manager has
+   * answered, so an unreachable manager leaves no ambiguous state.
+   */
+  async start(managed: Managed, start: ManagedStart<ManagerContract>, begin: () => Promise<Outcome<unknown>>) {
+    const { name, contract, ticket } = managed;
     this.names.forgetExit(name);
     const manager = await this.names.manager(contract.driver);
     if (!manager.ok) return manager;
-    const before = await this.names.ask(name, contract);
-    if (before.kind === 'unknown') return unreachable(contract.driver, before.because);
-    if (before.kind === 'seen') return refused(refusal('manager-name-taken', `${contract.driver} knows ${name}.`));
+    const existing = await this.names.ask(name, contract);
+    if (existing.kind === 'unknown') return unreachable(contract.driver, existing.because);
+    if (existing.kind === 'seen') return refused(refusal('manager-name-taken', `${contract.driver} knows ${name}.`));
+
     this.#starting.add(name);
     try {
       const begun = await begin();
@@ -57,55 +61,62 @@ export class ManagedProcesses {
       const { target, activation, bootId, stopSignal } = ticket;
       await this.names.add({ name, contract, target, activation, bootId, stopSignal });
       const started = await manager.value.start(start);
-      const taken = started.ok ? await this.#take(one, started.value, start.request.command.argv[0]) : started;
-      if (taken.ok) return taken;
-      // Query first, to cache the exit before the removal.
+      const identified = started.ok ? await this.#take(managed, started.value, start.request.command.argv[0]) : started;
+      if (identified.ok) return identified;
+      // Ask the manager first. That caches the exit, which the manager forgets at the removal.
       await this.names.ask(name, contract);
       await this.names.remove(name, contract);
-      return taken;
+      return identified;
     } finally {
       this.#starting.delete(name);
     }
   }
 
-  async #take(one: Managed, started: ManagedProcess, program: string): Promise<Outcome<ProcessIdentity>> {
-    const identity = await this.#identify(one, started);
+  /** Identifies and records a process that the manager has just started. Refuses one without its own control group. */
+  async #take(managed: Managed, started: ManagedProcess, program: string): Promise<Outcome<ProcessIdentity>> {
+    const identity = await this.#identify(managed, started);
     if (identity.kind === 'unknown') return notStartable(program, identity.because);
     if (identity.kind === 'absent') {
-      const exit = await this.exit(one.name, one.contract);
+      const exit = await this.exit(managed.name, managed.contract);
       const how = exit === null ? '' : `, with ${exit.signal ?? `code ${exit.code}`}`;
       return notStartable(program, `it ended at once${how}`);
     }
     if (identity.value.controlGroup === null) {
       return refused(refusal('manager-shares-group', `${started.unit} has no control group of its own.`));
     }
-    await recordProcess(one.files, identity.value);
+    await recordProcess(managed.files, identity.value);
     return ok(identity.value);
   }
 
-  /** The manager must report the same pid before and after /proc is read, which rules out a recycled pid. */
-  async #identify(one: Managed, named: ManagedProcess): Promise<Evidence<ProcessIdentity>> {
-    const { name, contract } = one;
-    const identity = await identifyManaged(named, one, this.#context);
+  /**
+   * Identifies the process that the manager reported. The manager must report the same pid before and after /proc is
+   * read, which rules out a recycled pid.
+   */
+  async #identify(managed: Managed, reported: ManagedProcess): Promise<Evidence<ProcessIdentity>> {
+    const { name, contract } = managed;
+    const identity = await identifyManaged(reported, managed, this.#context);
     if (identity.kind !== 'seen') return identity;
     const state = await this.names.ask(name, contract);
     if (state.kind !== 'seen') return state;
     const { value } = state;
-    return value.kind === 'running' && value.pid === named.pid && value.run === named.run ? identity : absent;
+    return value.kind === 'running' && value.pid === reported.pid && value.run === reported.run ? identity : absent;
   }
 
-  /** `absent` means that none of its processes runs and the manager will start none. */
-  async find(one: Managed): Promise<Evidence<FoundProcess>> {
-    const { name, contract, files, ticket } = one;
+  /** Finds a process. `absent` means that nothing of its tree runs, and that the manager will start nothing. */
+  async find(managed: Managed): Promise<Evidence<FoundProcess>> {
+    const { name, contract, files, ticket } = managed;
     if (this.#starting.has(name)) return unknown(`${contract.driver} is starting it`);
     if (ticket.bootId !== this.#context.from.bootId) return absent;
     const identity = readProcess(files);
-    if (identity === null || identity === 'damaged') return this.#turns.take(name, () => this.#findUnrecorded(one));
-    const alive = vital(identity, this.#context.from);
-    if (alive.kind !== 'absent') return alive.kind === 'seen' ? seen({ identity, main: 'alive' }) : alive;
+    if (identity === null || identity === 'damaged') return this.#turns.take(name, () => this.#findUnrecorded(managed));
+
+    const mainAlive = vital(identity, this.#context.from);
+    if (mainAlive.kind !== 'absent') return mainAlive.kind === 'seen' ? seen({ identity, main: 'alive' }) : mainAlive;
     const directory = this.#directory(identity);
-    const living = directory === null ? NO_HIERARCHY : populated(directory);
-    if (living.kind !== 'absent') return living.kind === 'seen' ? seen({ identity, main: 'ended' }) : living;
+    const groupPopulated = directory === null ? NO_HIERARCHY : populated(directory);
+    if (groupPopulated.kind !== 'absent')
+      return groupPopulated.kind === 'seen' ? seen({ identity, main: 'ended' }) : groupPopulated;
+
     if (this.names.read(name) === null) return absent;
     // Someone may have restarted the unit by hand. That run does not count as the activation, but must be stopped with
     // it.
@@ -120,16 +131,16 @@ export class ManagedProcesses {
    * Recovers an interrupted start: adopts the process if it runs, and otherwise removes the unit so that it cannot
    * start later (I1).
    */
-  async #findUnrecorded(one: Managed): Promise<Evidence<FoundProcess>> {
-    const { name, contract } = one;
+  async #findUnrecorded(managed: Managed): Promise<Evidence<FoundProcess>> {
+    const { name, contract } = managed;
     if (this.names.read(name) === null) return absent;
     const state = await this.names.ask(name, contract);
     if (state.kind === 'unknown') return state;
     if (state.kind === 'seen' && state.value.kind === 'running') {
-      const identity = await this.#identify(one, state.value);
+      const identity = await this.#identify(managed, state.value);
       if (identity.kind === 'unknown') return identity;
       if (identity.kind === 'seen' && identity.value.controlGroup !== null) {
-        await recordProcess(one.files, identity.value);
+        await recordProcess(managed.files, identity.value);
         return seen({ identity: identity.value, main: 'alive' });
       }
     }
@@ -155,18 +166,20 @@ export class ManagedProcesses {
     if (directory === null) return NO_HIERARCHY;
     // If the daemon may not signal the processes, the removal below makes the manager stop them.
     const stopSignal = this.names.read(name)?.stopSignal;
+
     const waitMs = isDeaf(identity.pid, directory, stopSignal) ? 0 : graceMs;
     // Signal the first process alone only if it handles the stop signal. A shell without a handler would not pass the
     // signal on, so then the whole group gets SIGTERM.
     const isAskedAlone = stopSignal !== undefined && hears(identity.pid, stopSignal);
-    const ask = isAskedAlone ? () => signal(identity, stopSignal, from) : undefined;
-    const stopped = await stopGroup(directory, waitMs, this.#context, ask).catch(() => null);
+    const signalMain = isAskedAlone ? () => signal(identity, stopSignal, from) : undefined;
+    const stopped = await stopGroup(directory, waitMs, this.#context, signalMain).catch(() => null);
+
     await beforeRemoval?.();
     const removed = await this.#remove(name);
     if (removed.kind !== 'gone') return removed;
-    const left = await whenEmpty(directory, killMs, timers);
-    if (left.kind === 'absent') return stopped?.kind === 'gone' ? stopped : { ...GONE, forced: true };
-    return left.kind === 'unknown' ? left : outlives(name);
+    const survivors = await whenEmpty(directory, killMs, timers);
+    if (survivors.kind === 'absent') return stopped?.kind === 'gone' ? stopped : { ...GONE, forced: true };
+    return survivors.kind === 'unknown' ? survivors : outlives(name);
   }
 
   async #remove(name: string): Promise<StopAnswer> {
@@ -184,8 +197,9 @@ export class ManagedProcesses {
 
   /** Asks the manager how an exited process ended. */
   async exit(name: string, contract: ManagerContract): Promise<Exit | null> {
-    const looks = name.includes('.') ? TASK_EXIT_LOOKS : EXIT_LOOKS;
-    for (let left = looks; left > 0 && this.names.exit(name) === null; left -= 1) {
+    // A joined process is named `ACTIVATION.NAME`.
+    const maxPolls = name.includes('.') ? TASK_EXIT_LOOKS : EXIT_LOOKS;
+    for (let pollsLeft = maxPolls; pollsLeft > 0 && this.names.exit(name) === null; pollsLeft -= 1) {
       const state = await this.names.ask(name, contract);
       if (state.kind !== 'seen' || state.value.kind === 'ended') break;
       await pause(this.#context.timers, EXIT_LOOK_MS);

@@ -27,11 +27,12 @@ export async function inSandbox(
   const { state } = request;
   const writable = await prepareView({ ...request, copy: copy?.path }, runs, options);
   if (!writable.ok) return writable;
-  const running = await executed(request.command);
-  if (!running.ok) return running;
-  const { words } = running.value;
+  const program = await executed(request.command);
+  if (!program.ok) return program;
+  const { words } = program.value;
   const release = options.artifactFile(request.release, '', '');
-  // The tasks of one run share the launcher's orders, so each writes them only when its turn has come.
+
+  // The tasks of one run share one file of launcher orders, so each task writes it only when it starts.
   return ok(async (signal) => {
     const relayed = await withRelays(
       request,
@@ -39,15 +40,18 @@ export async function inSandbox(
       options,
     );
     if (!relayed.ok) return relayed;
-    const first = await behindRelay(relayed.value, words, files, runs);
-    if (!first.ok) return first;
-    const relay = first.value === words ? [] : [process.execPath, packageOf(first.value.entry ?? '')];
-    const shown = [...relay, ...forwardDirectories(relayed.value, files), ...filesToReach(request.login)];
+    const outerCommand = await behindRelay(relayed.value, words, files, runs);
+    if (!outerCommand.ok) return outerCommand;
+    // If a launcher now runs before the program, the sandbox must also show Node and the launcher's package.
+    const relayPaths =
+      outerCommand.value === words ? [] : [process.execPath, packageOf(outerCommand.value.entry ?? '')];
+    const visiblePaths = [...relayPaths, ...forwardDirectories(relayed.value, files), ...filesToReach(request.login)];
     const run = (sandbox: readonly string[]): ReturnType<RunTask> =>
-      runAsChild({ request, files, runs, words: first.value, sandbox }, { options, machine }, signal);
+      runAsChild({ request, files, runs, words: outerCommand.value, sandbox }, { options, machine }, signal);
     if (bubblewrap === null) return withOverlays({ copy }, 'nothing', run);
+
     const isPreview = request.launch.isolated !== undefined;
-    const needed = releaseFiles(request.launch, release, [...shown, files.directory]);
+    const needed = releaseFiles(request.launch, release, [...visiblePaths, files.directory]);
     // A script's first line can name any file, so a preview gets only the binding's interpreters.
     const interpreter = isPreview || words.argv[0].startsWith(release) ? [] : [words.argv[0]];
     const write = { [state.root]: copy?.path ?? state.root };

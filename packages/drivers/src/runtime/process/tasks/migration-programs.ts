@@ -61,7 +61,7 @@ export interface ProgramDeps
   readonly hidden: () => readonly string[];
 }
 
-type Ready = MigrationStep & {
+type PreparedStep = MigrationStep & {
   readonly place: TaskPlace;
   readonly run: RunTask;
   readonly called?: ReadonlySet<string> | undefined;
@@ -76,8 +76,8 @@ export class MigrationPrograms implements MigrationTasks {
   }
 
   async userOf({ plan, release }: Pick<StateChange, 'plan' | 'release'>): Promise<Outcome<RunsAs | null>> {
-    const named = await withDynamicUsers(this.#deps, plan, release);
-    return named.ok ? ok(chooseUser(named.value.launch, plan.state, [])) : named;
+    const planWithUsers = await withDynamicUsers(this.#deps, plan, release);
+    return planWithUsers.ok ? ok(chooseUser(planWithUsers.value.launch, plan.state, [])) : planWithUsers;
   }
 
   async confinementOf({ launch }: Plan): Promise<ConfinedBy> {
@@ -95,25 +95,38 @@ export class MigrationPrograms implements MigrationTasks {
     return steps.ok ? ok({ count: steps.value.length, run: (signal) => this.#run(run, steps.value, signal) }) : steps;
   }
 
-  async #prepare({ id, change, log, copy, database, command: own }: TaskRun): Promise<Outcome<readonly Ready[]>> {
-    if (own === undefined && programStepsOf(change).length === 0) return ok([]);
+  async #prepare({
+    id,
+    change,
+    log,
+    copy,
+    database,
+    command: customCommand,
+  }: TaskRun): Promise<Outcome<readonly PreparedStep[]>> {
+    if (customCommand === undefined && programStepsOf(change).length === 0) return ok([]);
     const { options, machine, digests, directory } = this.#deps;
     const plan = await withDynamicUsers(this.#deps, change.plan, change.release);
     if (!plan.ok) return plan;
-    const steps = own ? [commandStepOf(plan.value, own)] : programStepsOf({ ...change, plan: plan.value });
+    const steps = customCommand
+      ? [commandStepOf(plan.value, customCommand)]
+      : programStepsOf({ ...change, plan: plan.value });
     const { target, launch, transition } = plan.value;
     const state = stateOf(plan.value);
     const runs = chooseUser(launch, state, []);
+
     const opened = await taskManager(launch, options);
     if (!opened.ok) return opened;
     const manager = opened.value;
     const group = groupOf(machine, id);
+    // The place is where `endTask` later finds the processes: under the manager, or else in a control group.
     const place = manager && launch.manager ? { manager: launch.manager } : group === null ? null : { group };
     if (place === null) return refused(refusal('join-needs-control-group', 'A migration needs a control group.'));
+
     const secrets = await gatherSecrets(launch.secrets, options);
     if (!secrets.ok) return secrets;
     const release = await this.#deps.installed(change.release);
     if (!release.ok) return release;
+
     const sandbox = manager ? ok(null) : await this.#deps.sandbox();
     // Probe the sandbox again: if it has broken since it was found, the migration must not be blamed.
     const probed = manager === null && sandbox.ok && copy ? await this.#deps.sandbox({ again: true }) : ok(null);
@@ -121,20 +134,23 @@ export class MigrationPrograms implements MigrationTasks {
     if (!sandbox.ok && launch.writable !== undefined) return unavailable(sandbox.refusal.reason);
     // Only the sandbox keeps a release command from reaching a database server.
     if (!sandbox.ok && (transition?.releaseCommand === true || launch.isolated)) return sandbox;
+
     const files = processFiles(options.roots.runtime, id);
     const temporary = join(directory, id, 'tmp');
-    for (const made of [temporary, dirname(log)]) await makeDirectory(made);
+    for (const path of [temporary, dirname(log)]) await makeDirectory(path);
     await placePrivate(join(directory, id, 'run.json'), JSON.stringify({ ...place, log }));
     const login = database && (await throughLoopback(database, sandbox.ok ? 'own' : 'shared'));
-    const given = [...secrets.value, ...(login ? [loginSecret(login.url)] : [])];
-    const remembered = await rememberSecrets(options, target, id, given);
+    const allSecrets = [...secrets.value, ...(login ? [loginSecret(login.url)] : [])];
+    const remembered = await rememberSecrets(options, target, id, allSecrets);
     if (!remembered.ok) return remembered;
-    await placeSecrets(files, given);
+    await placeSecrets(files, allSecrets);
     if (runs !== null) for (const path of [files.directory, temporary]) await giveTo(path, runs);
     await letPass(dirname(files.directory));
+
     const artifactFile = (artifact: string, path: string) => options.artifactFile(change.release, artifact, path);
     const confined = { bubblewrap: sandbox.ok ? sandbox.value : null, temporary };
     const isOnCopy = copy !== undefined || login?.socket !== undefined;
+    // Only a migration that reaches its database over TCP gets the network, and a preview never does.
     const network = login !== undefined && login.socket === undefined && launch.isolated === undefined;
     const reach = { hidden: this.#deps.hidden(), isOnCopy, network };
     const logLimits = { bytes: launch.limits.logBytes, files: launch.limits.logFiles };
@@ -147,24 +163,34 @@ export class MigrationPrograms implements MigrationTasks {
       log,
       logLimits,
     } as const;
-    const ready: Ready[] = [];
+
+    const ready: PreparedStep[] = [];
     for (const step of steps) {
+      // Without a sandbox, the copy cannot be mounted over the live root. The program gets the copy's own path.
       const isExposed = !sandbox.ok && copy !== undefined;
-      const kept = isExposed ? keptToCopy({ target, state, ...step }, secrets.value, sandbox.refusal.reason) : ok(null);
-      if (!kept.ok) return kept;
-      const shown = { state: isExposed ? { ...state, root: copy.path } : state, activationDirectory: files.directory };
-      const context = { ...shown, launch: step.launch, activation: activationOf(change, id), artifactFile };
+      const keptFromLive = isExposed
+        ? keptToCopy({ target, state, ...step }, secrets.value, sandbox.refusal.reason)
+        : ok(null);
+      if (!keptFromLive.ok) return keptFromLive;
+      const visiblePaths = {
+        state: isExposed ? { ...state, root: copy.path } : state,
+        activationDirectory: files.directory,
+      };
+      const context = { ...visiblePaths, launch: step.launch, activation: activationOf(change, id), artifactFile };
       const filled = launchWords(context);
       if (!filled.ok) return filled;
+
       // An image needs no check here, because it runs by the id that was checked when it was loaded.
       const sealed = manager?.images ? ok(null) : await checkSealed(context, filled.value, release.value, digests);
       const passable = sealed.ok ? await openWay(context, runs) : sealed;
       if (!passable.ok) return passable;
+
       const environment = { ...filled.value.environment, ...variablesOf(launch.secrets, secrets.value) };
-      const words = withCommand(own?.argv, id, step.launch, { ...filled.value, environment });
+      const words = withCommand(customCommand?.argv, id, step.launch, { ...filled.value, environment });
       if (!words.ok) return words;
       const command = words.value;
       const request = withLogin({ ...shared, launch: step.launch, activation: context.activation, command }, login);
+
       // With a database server, the live migration has the network and can reach a hosted Redis. So the run on a copy
       // needs a stand-in for that Redis.
       const replacesHosted = login?.socket !== undefined && confined.bubblewrap !== null;
@@ -175,8 +201,9 @@ export class MigrationPrograms implements MigrationTasks {
       if (!prepared.ok) return prepared;
       ready.push({ ...step, place, run: standIns?.around(prepared.value) ?? prepared.value, called: standIns?.called });
     }
+
     if (!sandbox.ok)
-      say(log, `not confined: it can reach the network and all that its user can. ${sandbox.refusal.reason}`);
+      logLine(log, `not confined: it can reach the network and all that its user can. ${sandbox.refusal.reason}`);
     return ok(ready);
   }
 
@@ -191,20 +218,20 @@ export class MigrationPrograms implements MigrationTasks {
     return ok(underManager(manager, { ...task, role: 'task' }, confinement, this.#deps.options));
   }
 
-  async #run(run: TaskRun, steps: readonly Ready[], signal: AbortSignal): Promise<TasksEnd> {
+  async #run(run: TaskRun, steps: readonly PreparedStep[], signal: AbortSignal): Promise<TasksEnd> {
     for (const step of steps) {
-      say(run.log, `${step.name} begins`);
+      logLine(run.log, `${step.name} begins`);
       const fault = signal.aborted ? 'was withdrawn' : await this.#step(run, step, signal);
-      const left = await endTask(run.id, step.place, this.#deps);
+      const survivors = await endTask(run.id, step.place, this.#deps);
       await this.#closeOutput(run.id);
-      if (fault === null && left === null) continue;
+      if (fault === null && survivors === null) continue;
       const cause = step.called?.size ? `. ${absenceOf(step.called)} Move that call to the service's start` : '';
-      const detail = `${step.name} ${fault ?? `left processes behind: ${left}`}${cause}`;
+      const detail = `${step.name} ${fault ?? `left processes behind: ${survivors}`}${cause}`;
       const output = await this.lastWords(run);
-      say(run.log, detail);
+      logLine(run.log, detail);
       return { outcome: signal.aborted ? 'interrupted' : 'failed', detail: `${detail}${output}` };
     }
-    if (steps.length > 0) say(run.log, 'it has ended');
+    if (steps.length > 0) logLine(run.log, 'it has ended');
     const detail = steps.length === 0 ? 'the service migrates by itself' : 'exit code 0';
     return { outcome: 'succeeded', detail, ...(steps.some(({ called }) => called?.size) && { missedLink: true }) };
   }
@@ -224,13 +251,14 @@ export class MigrationPrograms implements MigrationTasks {
     return wholeLog(log, await this.#redactors().of(id));
   }
 
+  /** Ends a run's processes and removes its files. Returns why processes may remain, or `null` if none does. */
   async end(id: string): Promise<string | null> {
     const { options, directory } = this.#deps;
-    const noted = readOwnIfThere(join(directory, id, 'run.json'));
-    if (noted !== null) {
-      const { log, ...place } = JSON.parse(noted) as TaskPlace & { readonly log: string };
-      const left = await endTask(id, place, this.#deps);
-      if (left !== null) return left;
+    const runJson = readOwnIfThere(join(directory, id, 'run.json'));
+    if (runJson !== null) {
+      const { log, ...place } = JSON.parse(runJson) as TaskPlace & { readonly log: string };
+      const survivors = await endTask(id, place, this.#deps);
+      if (survivors !== null) return survivors;
       await this.#closeOutput(id);
       await scrubLogs(log, await this.#redactors().known(id));
       await this.#redactors().forget(id);
@@ -248,7 +276,7 @@ export class MigrationPrograms implements MigrationTasks {
   /** Returns how the step failed; `null` if it succeeded. */
   async #step(
     { log, command }: TaskRun,
-    { launch, timeoutMs, run }: Ready,
+    { launch, timeoutMs, run }: PreparedStep,
     signal: AbortSignal,
   ): Promise<string | null> {
     const { timers } = this.#deps.options;
@@ -283,7 +311,7 @@ export class MigrationPrograms implements MigrationTasks {
 
 /** The first and last lines of a redacted output, to append to a sentence. */
 export function lastWordsOf(output: string): string {
-  const lines = linesOf(output).filter((line) => !line.startsWith(OURS));
+  const lines = linesOf(output).filter((line) => !line.startsWith(IDUNN_PREFIX));
   if (lines.length === 0) return '';
   const first = firstLinesOf(lines, LAST_LINES);
   const begin = first.length === 0 ? '' : `its first lines:\n${quoted(first)}\n`;
@@ -293,5 +321,5 @@ export function lastWordsOf(output: string): string {
 const quoted = (lines: readonly string[]): string =>
   lines.map((line) => `  | ${line.slice(0, LINE_CHARACTERS).toWellFormed()}`).join('\n');
 
-const OURS = 'idunn: ';
-const say = (log: string, text: string): void => appendFileSync(log, `${OURS}${text}\n`, { mode: 0o600 });
+const IDUNN_PREFIX = 'idunn: ';
+const logLine = (log: string, text: string): void => appendFileSync(log, `${IDUNN_PREFIX}${text}\n`, { mode: 0o600 });

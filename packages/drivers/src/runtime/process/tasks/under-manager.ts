@@ -29,14 +29,14 @@ export function underManager(
   const machine = { directory: join(order.files.own, 'machine'), covered: realPaths([...TEMPORARY, ...hidden]) };
   if (isOverlaid) makeMountPoints(order.request.launch, machine.covered);
   return (signal) =>
-    withOverlays({ copy, ...(isOverlaid && { machine }) }, 'manager', async (_enter, { mounts: shown }) => {
+    withOverlays({ copy, ...(isOverlaid && { machine }) }, 'manager', async (_enter, { mounts }) => {
       const sockets = isOverlaid ? await socketsExcept(ownSocketsOf(order.request)) : [];
-      const masked = shown.filter(({ kind }) => kind === 'cover').map(({ destination }) => destination);
+      const masked = mounts.filter(({ kind }) => kind === 'cover').map(({ destination }) => destination);
       const isolation = {
         copy: copy?.path ?? null,
         network: hasNetwork,
         hidden: [...hidden, ...sockets, ...masked],
-        overlays: shown.filter((one) => one.kind === 'read-only'),
+        overlays: mounts.filter((mount) => mount.kind === 'read-only'),
       };
       return runUnderManager(manager, { ...order, isolation }, options, signal);
     });
@@ -45,7 +45,8 @@ export function underManager(
 /** Creates the missing destinations of the binding's mounts, which systemd cannot do in a read-only overlay. */
 function makeMountPoints({ manager }: LaunchContract, covered: readonly string[]): void {
   for (const { source, destination } of manager && 'mounts' in manager ? manager.mounts : []) {
-    if (existsSync(destination) || !existsSync(source) || covered.some((over) => isBelow(destination, over))) continue;
+    if (existsSync(destination) || !existsSync(source) || covered.some((directory) => isBelow(destination, directory)))
+      continue;
     // If this fails, systemd reports the mount.
     ifAllowed(() => {
       makePassable(isDirectory(source) ? destination : dirname(destination));

@@ -46,22 +46,29 @@ export function sandboxMounts(view: View | null, release?: string): readonly Mou
 }
 
 /**
- * A directory that lacks a mount point or must hold a link is rebuilt from mounts of its entries. `from` is `null` if
- * the release lacks the directory. The paths of `places` are relative to it.
+ * Returns the mounts for the `places` in one directory; their paths are relative to it. If the directory lacks a mount
+ * point or must contain a link, it is covered by an empty one, and its entries are mounted back one by one. `from` is
+ * `null` if the release lacks the directory.
  */
 function directoryMounts(from: string | null, to: string, places: readonly Place[]): readonly ViewMount[] {
   const entries = from === null ? [] : readdirSync(from, { withFileTypes: true });
-  const sealed = new Set(entries.filter((entry) => entry.isDirectory()).map(({ name }) => name));
+  const sealedDirectories = new Set(entries.filter((entry) => entry.isDirectory()).map(({ name }) => name));
   const byName = Map.groupBy(places, ({ path }) => path.split('/', 1)[0] ?? '');
   const placeAt = (name: string): Place | undefined => places.find(({ path }) => path === name);
-  const inside = [...byName].flatMap(([name, below]): readonly ViewMount[] => {
+  const placeMounts = [...byName].flatMap(([name, below]): readonly ViewMount[] => {
     const place = placeAt(name);
     if (place !== undefined) return [{ kind: place.kind, source: place.source, destination: join(to, name) }];
-    const relative = below.map((one) => ({ ...one, path: one.path.slice(name.length + 1) }));
-    return directoryMounts(from !== null && sealed.has(name) ? join(from, name) : null, join(to, name), relative);
+    const relative = below.map((nested) => ({ ...nested, path: nested.path.slice(name.length + 1) }));
+    return directoryMounts(
+      from !== null && sealedDirectories.has(name) ? join(from, name) : null,
+      join(to, name),
+      relative,
+    );
   });
-  if ([...byName.keys()].every((name) => sealed.has(name) && placeAt(name)?.kind !== 'link')) return inside;
-  const kept = entries.flatMap((entry): readonly ViewMount[] => {
+  if ([...byName.keys()].every((name) => sealedDirectories.has(name) && placeAt(name)?.kind !== 'link'))
+    return placeMounts;
+
+  const entryMounts = entries.flatMap((entry): readonly ViewMount[] => {
     const { name, parentPath } = entry;
     if (placeAt(name) !== undefined) return [];
     const [source, destination] = [join(parentPath, name), join(to, name)];
@@ -69,5 +76,5 @@ function directoryMounts(from: string | null, to: string, places: readonly Place
       ? [{ kind: 'link', source: readlinkSync(source), destination }]
       : [{ kind: 'sealed', source, destination }];
   });
-  return [{ kind: 'empty', destination: to }, ...kept, ...inside];
+  return [{ kind: 'empty', destination: to }, ...entryMounts, ...placeMounts];
 }

@@ -75,10 +75,11 @@ export class Migrations implements MigrationPort {
     const { backup, clock, directoryOf, revisionOf, onBackup } = this.#deps;
     const { target, source } = grant.plan;
     return this.#inPause(grant, outer, async (signal) => {
-      const use = this.#grants.read(grant);
-      if (use.backup !== null) return ok(await withSize(use.backup));
-      const why = await this.#whyVoid(grant);
-      if (why !== null) return isVoid(why);
+      const record = this.#grants.read(grant);
+      if (record.backup !== null) return ok(await withSize(record.backup));
+      const voidReason = await this.#whyVoid(grant);
+      if (voidReason !== null) return refuseAsVoid(voidReason);
+
       const directory = await directoryOf(target, grant.backupRoot);
       const revision = grant.revision ?? (await revisionOf?.(target)) ?? source.commit;
       const paused = grant.overlap ? null : await databaseUndoOf(this.#deps, stateOf(grant.plan))?.pauseWriters?.();
@@ -86,25 +87,26 @@ export class Migrations implements MigrationPort {
       const taken = await backUpFor(backup, grant, { id: grant.id, directory, atMs: clock.wallMs(), revision }, signal);
       if (!taken.ok) return taken;
       const { file, manifest } = taken.value;
+
       // The undo is prepared in the state's turn, because a scheduled backup has a session in the database.
       const undo = await backup.inTurn(stateOf(grant.plan).root, () => prepareUndo(this.#deps, grant, manifest));
       if (!undo.ok) return undo;
-      const kept = { file, digest: manifest.digest, ...(undo.value && { undo: undo.value }) };
+      const savedBackup = { file, digest: manifest.digest, ...(undo.value && { undo: undo.value }) };
       const before = grant.overlap ? {} : await fingerprintState(this.#deps, grant.plan);
-      await this.#grants.write(grant, { backup: kept, before });
+      await this.#grants.write(grant, { backup: savedBackup, before });
       onBackup?.(taken.value);
-      return ok({ ...kept, bytes: taken.value.bytes });
+      return ok({ ...savedBackup, bytes: taken.value.bytes });
     });
   }
 
   run(grant: MigrationGrant, outer: AbortSignal): Promise<Outcome<MigrationEnd>> {
     return this.#inPause(grant, outer, async (signal) => {
-      const use = this.#grants.read(grant);
-      if (use.status === 'spent') return this.#endOf(grant);
-      if (use.backup === null && !grant.withoutBackup) return isVoid('no backup was taken for it');
-      const before = use.backup === null ? null : await warningsOf(use.backup);
+      const record = this.#grants.read(grant);
+      if (record.status === 'spent') return this.#endOf(grant);
+      if (record.backup === null && !grant.withoutBackup) return refuseAsVoid('no backup was taken for it');
+      const backupWarnings = record.backup === null ? null : await warningsOf(record.backup);
       // Queue behind other work on the state, so that no backup copies a half-migrated state.
-      return this.#deps.backup.inTurn(stateOf(grant.plan).root, () => this.#runOnce(grant, before, signal));
+      return this.#deps.backup.inTurn(stateOf(grant.plan).root, () => this.#runOnce(grant, backupWarnings, signal));
     });
   }
 
@@ -120,8 +122,8 @@ export class Migrations implements MigrationPort {
   isUnchanged(grant: MigrationGrant): Promise<boolean> {
     return this.#inTurn(grant, null, async () => {
       const { before, status, end } = this.#grants.read(grant);
-      const mayRun = status === 'spent' && end === null;
-      return before !== undefined && !mayRun && isAsBefore(this.#deps, grant.plan, before);
+      const mayStillRun = status === 'spent' && end === null;
+      return before !== undefined && !mayStillRun && isAsBefore(this.#deps, grant.plan, before);
     }).catch(() => false);
   }
 
@@ -134,8 +136,8 @@ export class Migrations implements MigrationPort {
   }
 
   /**
-   * Runs work urgently if visitors wait for it. They do not while the old version still serves, and a preview's work
-   * never goes before a service's.
+   * Runs `act` in the target's turn, and with urgent priority if visitors wait for it. Nobody waits during an overlap,
+   * because the old version still serves. A preview's work is never urgent.
    */
   #inPause<T>(grant: MigrationGrant, outer: AbortSignal, act: (signal: AbortSignal) => Promise<T>): Promise<T> {
     if (grant.overlap || grant.plan.launch.isolated !== undefined) return this.#inTurn(grant, outer, act);
@@ -152,10 +154,10 @@ export class Migrations implements MigrationPort {
     return absent;
   }
 
-  /** Spends the grant and migrates the live state. `before` holds the warnings of the grant's backup, if it has one. */
+  /** Spends the grant and migrates the live state. `backupWarnings` is `null` if the grant has no backup. */
   async #runOnce(
     grant: MigrationGrant,
-    before: readonly string[] | null,
+    backupWarnings: readonly string[] | null,
     signal: AbortSignal,
   ): Promise<Outcome<MigrationEnd>> {
     const { lease, backup, clock } = this.#deps;
@@ -165,16 +167,18 @@ export class Migrations implements MigrationPort {
     if (!user.ok) return user;
     const runs = user.value;
     const context = backup.scratch.contextOf(id, signal);
+
     const beganMs = clock.monotonicMs();
     const steps = await this.#prepare(grant, signal);
     if (!steps.ok) {
       await this.#live.end(id);
       return steps;
     }
+
     await this.#grants.write(grant, { status: 'spent' });
     const failed = (detail: string): TasksEnd => ({ outcome: signal.aborted ? 'interrupted' : 'failed', detail });
-    const warned = (end: TasksEnd, after: readonly string[] = []) => {
-      const warnings = [...new Set([...(before ?? []), ...after])];
+    const withWarnings = (end: TasksEnd, after: readonly string[] = []) => {
+      const warnings = [...new Set([...(backupWarnings ?? []), ...after])];
       return { ...end, ...(warnings.length > 0 && { warnings }) };
     };
     let programMs = 0;
@@ -182,27 +186,33 @@ export class Migrations implements MigrationPort {
       const startedMs = clock.monotonicMs();
       return steps.value.run(signal).finally(() => (programMs = Math.round(clock.monotonicMs() - startedMs)));
     };
+
     const migrate = async (): Promise<TasksEnd> => {
+      // A grant without migrations asks for empty stores. `#close` turns this result into a success if the swap took
+      // place.
       if (grant.migrations.length === 0) return failed((await setAside(this.#deps, grant, signal)) ?? '');
-      if (steps.value.count === 0 || !traitsOf(state).hasFiles) return warned(await runPrograms());
+      if (steps.value.count === 0 || !traitsOf(state).hasFiles) return withWarnings(await runPrograms());
       // The incumbent has the files open and goes on writing, so they are neither handed over nor checked.
-      if (grant.overlap) return warned(await runPrograms());
+      if (grant.overlap) return withWarnings(await runPrograms());
+
       // Close our connections: a migration may need exclusive access, for example to change the page size.
       await lease.release(state);
       const opened = runs === null ? null : await openState(state, runs);
       if (opened?.ok === false) return failed(opened.refusal.reason);
       // Take the fingerprint again, because closing a database may have written its log into it.
-      const known = this.#grants.read(grant).before;
-      if (known !== undefined)
-        await this.#grants.write(grant, { before: { ...known, ...(await fingerprintFiles(plan)) } });
-      const account = await runPrograms();
-      if (account.outcome !== 'succeeded') return account;
-      const found = await checkStores(lease, state, { epoch, runs, wasSound: before?.length === 0 }, context);
-      if ('broken' in found) return failed(`the migration left the stores unusable: ${found.broken}`);
-      return warned(account, found.warnings);
+      const fingerprints = this.#grants.read(grant).before;
+      if (fingerprints !== undefined)
+        await this.#grants.write(grant, { before: { ...fingerprints, ...(await fingerprintFiles(plan)) } });
+
+      const programsEnd = await runPrograms();
+      if (programsEnd.outcome !== 'succeeded') return programsEnd;
+      const checked = await checkStores(lease, state, { epoch, runs, wasSound: backupWarnings?.length === 0 }, context);
+      if ('broken' in checked) return failed(`the migration left the stores unusable: ${checked.broken}`);
+      return withWarnings(programsEnd, checked.warnings);
     };
-    const account = await migrate().catch((error: unknown) => failed(messageOf(error)));
-    return this.#close(grant, { ...account, tookMs: Math.round(clock.monotonicMs() - beganMs), programMs });
+
+    const result = await migrate().catch((error: unknown) => failed(messageOf(error)));
+    return this.#close(grant, { ...result, tookMs: Math.round(clock.monotonicMs() - beganMs), programMs });
   }
 
   /** Does all that can be refused without spending the grant. */
@@ -214,7 +224,7 @@ export class Migrations implements MigrationPort {
     const steps = await this.#live.prepare(run);
     if (!steps.ok) return steps;
     const why = signal.aborted ? 'it was withdrawn' : await this.#whyVoid(grant);
-    if (why !== null) return isVoid(why);
+    if (why !== null) return refuseAsVoid(why);
     const opened = await database?.open();
     return opened?.ok === false ? opened : steps;
   }
@@ -234,19 +244,22 @@ export class Migrations implements MigrationPort {
    * Records the result once no process or session is left and no swap is half done. For a fresh state root, the swap
    * decides the result.
    */
-  async #close(grant: MigrationGrant, known: MigrationEnd): Promise<Outcome<MigrationEnd>> {
+  async #close(grant: MigrationGrant, result: MigrationEnd): Promise<Outcome<MigrationEnd>> {
     const { lease } = this.#deps;
     const database = this.#databaseOf(grant);
     const surviving = await this.#live.end(grant.id);
     const locked = await database?.lockOut();
-    const left = locked?.ok === false ? locked.refusal.reason.replace(/\.$/, '') : surviving;
-    if (left !== null) return refused(refusal('migration-not-ended', `The migration may still write: ${left}.`));
+    const whyMayWrite = locked?.ok === false ? locked.refusal.reason.replace(/\.$/, '') : surviving;
+    if (whyMayWrite !== null)
+      return refused(refusal('migration-not-ended', `The migration may still write: ${whyMayWrite}.`));
+
     const aside = grant.migrations.length === 0 ? await finishAside(lease, grant) : ok(null);
     if (!aside.ok) return aside;
     if (traitsOf(grant.plan.state).hasFiles && !grant.overlap) await this.#closeFiles(grant);
+
     const detail = `the old stores are in ${aside.value}`;
-    const explained = (await database?.explain(known)) ?? known;
-    const end = aside.value === null ? explained : { ...known, outcome: 'succeeded' as const, detail };
+    const explained = (await database?.explain(result)) ?? result;
+    const end = aside.value === null ? explained : { ...result, outcome: 'succeeded' as const, detail };
     await this.#grants.write(grant, { end });
     await database?.forget();
     return ok(end);
@@ -258,7 +271,7 @@ export class Migrations implements MigrationPort {
     const user = await this.#live.userOf({ plan, release });
     // Reopen the databases: a candidate with its own user can read one only while another process has it open.
     await lease.prepare(state);
-    // If closing fails now, it happens before the next start.
+    // If the user's access cannot be revoked now, it is revoked before the next start.
     if (user.ok && user.value !== null) await closeState(state, user.value);
   }
 
@@ -278,12 +291,13 @@ export class Migrations implements MigrationPort {
     return this.#live.logOf(plan.target, id);
   }
 
+  /** Runs the calls for one target one at a time. Both `outer` and `revoke` abort the signal that `act` gets. */
   #inTurn<T>({ id, plan }: MigrationGrant, outer: AbortSignal | null, act: (signal: AbortSignal) => Promise<T>) {
     return this.#turns.take(plan.target, async () => {
-      const own = new AbortController();
-      this.#busy.set(id, own);
+      const revocation = new AbortController();
+      this.#busy.set(id, revocation);
       await this.#swept;
-      return act(AbortSignal.any([own.signal, outer ?? own.signal])).finally(() => this.#busy.delete(id));
+      return act(AbortSignal.any([revocation.signal, outer ?? revocation.signal])).finally(() => this.#busy.delete(id));
     });
   }
 }
@@ -309,5 +323,5 @@ const withSize = (backup: MigrationBackup): Promise<MigrationBackup> =>
     () => backup,
   );
 
-const isVoid = (because: string): Outcome<never> =>
+const refuseAsVoid = (because: string): Outcome<never> =>
   refused(refusal('migration-grant-void', `The migration was not started: ${because}.`));

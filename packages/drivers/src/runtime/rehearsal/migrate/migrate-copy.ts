@@ -31,8 +31,8 @@ export interface CopyRun extends TaskRun {
   /** The check of the copy's SQLite databases gave no warning. */
   readonly wasSound: boolean;
   /**
-   * If this is set, the stores are checked only if the programs changed the copy. It is called then, and its answer
-   * replaces `wasSound`.
+   * With this callback, the stores are checked only if the programs changed the copy. The callback runs before that
+   * check, and its result replaces `wasSound`.
    */
   readonly onChange?: () => Promise<Outcome<boolean>>;
 }
@@ -56,7 +56,7 @@ export async function migrateCopy(
   const { id, change, onChange } = run;
   const copy = run.copy.path;
   const { plan, from: stateSchema } = change;
-  // Without its server, the lease port reads the copy's own row, and not the live server's.
+  // The server is left out, so that the lease port reads the copy's lease row and not the live server's.
   const state = { ...withoutServer(stateOf(plan)), root: copy };
   const context = backup.scratch.contextOf(id, signal);
   const failed = (because: string): Promise<Outcome<never>> => refuseRun(deps, run, state, because, signal);
@@ -94,10 +94,15 @@ export async function migrateCopy(
     const sound = (await onChange?.()) ?? ok(run.wasSound);
     if (!sound.ok) return sound;
     beganMs = clock.monotonicMs() - ranMs;
-    const found = await checkStores(lease, state, { epoch: EPOCH, runs, wasSound: sound.value, isCopy: true }, context);
-    return 'broken' in found
-      ? await failed(`the migration left the stores unusable: ${found.broken}.`)
-      : done(found.rows);
+    const checked = await checkStores(
+      lease,
+      state,
+      { epoch: EPOCH, runs, wasSound: sound.value, isCopy: true },
+      context,
+    );
+    return 'broken' in checked
+      ? await failed(`the migration left the stores unusable: ${checked.broken}.`)
+      : done(checked.rows);
   } finally {
     await lease.release(state);
     await programs.end(id);
@@ -116,9 +121,16 @@ async function refuseRun(
   const { plan } = change;
   const server = serverFor(servers, stateOf(plan));
   const isCommand = plan.transition?.releaseCommand === true && change.migrations.length === 1;
-  const more = { ...(isCommand && { remedy: COMMAND_REMEDY }), ...(server && { remedy: DATABASE_REMEDY }) };
-  const why = refusal('migration-rehearsal-failed', `On a copy of the state of ${plan.target}, ${because}`, more);
-  const shown = signal.aborted ? why : await programs.withOutput(why, run);
-  const remedy = server && (server.remedyFor(shown.reason, state) ?? remedyForMark(shown.reason, plan.target));
-  return refused(remedy ? { ...shown, remedy: shown.remedy.replace(DATABASE_REMEDY, () => remedy) } : shown);
+  const defaultRemedy = { ...(isCommand && { remedy: COMMAND_REMEDY }), ...(server && { remedy: DATABASE_REMEDY }) };
+  const bareRefusal = refusal(
+    'migration-rehearsal-failed',
+    `On a copy of the state of ${plan.target}, ${because}`,
+    defaultRemedy,
+  );
+  const fullRefusal = signal.aborted ? bareRefusal : await programs.withOutput(bareRefusal, run);
+  const remedy =
+    server && (server.remedyFor(fullRefusal.reason, state) ?? remedyForMark(fullRefusal.reason, plan.target));
+  return refused(
+    remedy ? { ...fullRefusal, remedy: fullRefusal.remedy.replace(DATABASE_REMEDY, () => remedy) } : fullRefusal,
+  );
 }

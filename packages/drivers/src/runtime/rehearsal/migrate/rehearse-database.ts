@@ -14,7 +14,9 @@ import { type StartOnCopy, startOnCopy } from './start-on-copy.ts';
 import { checkDatabases } from './stores.ts';
 import { programStepsOf } from './tasks.ts';
 
-/** A rough cost of a backup, which is dumped, compressed and read back. A rehearsal takes none that it could time. */
+/**
+ * Estimates how long a backup takes to dump, compress and read back. This rehearsal takes no backup that it could time.
+ */
 const BACKUP = { fixedMs: 500, bytesPerMs: 40_000 } as const;
 
 /** One try of a change, on one copy of the database and of the files. */
@@ -84,8 +86,8 @@ async function watchAndMigrate(run: DatabaseRun): Promise<Outcome<WatchedMigrati
 }
 
 /**
- * Starts the new build, and compares the copy with what it was before. If the server has a larger copy, this asks for
- * it as soon as the result is seen to depend on the rows.
+ * Starts the new build, and compares the copy with what it was before. If the database has changed and the server can
+ * make a larger copy, this returns `NEEDS_MORE_ROWS`, because the result may depend on the missing rows.
  */
 async function startAndCompare(
   run: DatabaseRun,
@@ -99,29 +101,32 @@ async function startAndCompare(
   const started = await start(run, change);
   if (!started.ok) return started;
   const hasMigrated = await endStart();
-  const { changes: ofServer, breaksOld: inServer, breaksSinceFirst } = await database.compare();
-  const isChanged = ofServer.length > 0 || hasMigrated;
+  const { changes: serverChanges, breaksOld: serverBreaks, breaksSinceFirst } = await database.compare();
+  const isChanged = serverChanges.length > 0 || hasMigrated;
   if (isChanged && hasLarger) return NEEDS_MORE_ROWS;
 
   const { unshared, ...shared } = await compareFiles();
-  const known = [...inServer, ...shared.breaks];
+  const knownBreaks = [...serverBreaks, ...shared.breaks];
   const changesState = changesDatabase || changesFiles || isChanged || shared.isChanged;
-  const breaksOld = changesState && known.length === 0 && unshared === null ? await tryIncumbent(run) : known;
+  // The old build is started only if the state changed and nothing has ruled out an overlap yet.
+  const breaksOld =
+    changesState && knownBreaks.length === 0 && unshared === null ? await tryIncumbent(run) : knownBreaks;
   signal.throwIfAborted();
 
   const state = stateOf(change.plan);
   const { mayOverlap, backsUpEveryRelease } = traitsOf(state);
   const stopsService = breaksOld.length > 0 || unshared !== null || !mayOverlap || change.from !== state.schema;
-  const busy = ofServer.length > 0 && change.incumbent !== undefined && stopsService ? await database.whyBusy() : null;
+  const busy =
+    serverChanges.length > 0 && change.incumbent !== undefined && stopsService ? await database.whyBusy() : null;
   if (busy !== null) return refused(busy);
 
   const isBackedUp = changesState || backsUpEveryRelease;
   const backupMs = BACKUP.fixedMs + (database.liveBytes + files.bytes) / BACKUP.bytesPerMs;
-  const ofChange = changesState
+  const changeWarnings = changesState
     ? [...database.warnings, ...warnOfEmptied([...(await database.emptiedTables()), ...emptied])]
     : [];
-  const ofDatabase = [...ofChange, ...(await database.differences())];
-  const warnings = [...files.warnings, ...ofDatabase, ...started.value.warnings];
+  const databaseWarnings = [...changeWarnings, ...(await database.differences())];
+  const warnings = [...files.warnings, ...databaseWarnings, ...started.value.warnings];
   const breaksNew = await breaksSinceFirst(change.release);
   return ok({
     expectedGapMs: Math.ceil((isBackedUp ? backupMs : 0) + migrationMs + started.value.programMs),
@@ -132,7 +137,7 @@ async function startAndCompare(
       leftOut: bounded(database.leftOut),
       migrationMs,
       changesState,
-      changes: bounded([...ofServer, ...shared.changes]),
+      changes: bounded([...serverChanges, ...shared.changes]),
       breaksOld: bounded(breaksOld),
       breaksNew: change.release === change.incumbent?.release ? [] : bounded(breaksNew),
       ...(unshared !== null && change.incumbent && { unshared: bounded([unshared]).join() }),
@@ -152,24 +157,27 @@ interface Migrated {
 async function migrate({ deps, id, change, database, files, signal, spent }: DatabaseRun): Promise<Outcome<Migrated>> {
   if (programStepsOf(change).length === 0)
     return ok({ migrationMs: 0, changesDatabase: false, changesFiles: false, emptied: [] });
+
   const wasActive = await database.watch('writes-or-reads-left-out');
   const runs = await deps.programs.userOf(change);
   if (!runs.ok) return runs;
-  const how = { runs: runs.value, wasSound: false, isCopy: true };
+  const checkOptions = { runs: runs.value, wasSound: false, isCopy: true };
   const context = deps.backup.scratch.contextOf(id, signal);
-  const checked = await checkDatabases({ ...stateOf(change.plan), root: files.path }, how, context);
+  const checked = await checkDatabases({ ...stateOf(change.plan), root: files.path }, checkOptions, context);
   if ('because' in checked) {
     return refused(
       refusal('rehearsal-failed', `The data of ${change.plan.target} cannot be used: ${checked.because}.`),
     );
   }
   const wasSound = checked.kind === 'copied' && (checked.warnings ?? []).length === 0;
+
   const fingerprint = await fingerprintOf(files.path, undefined, change.isSkippable);
   const log = join(deps.backup.scratch.pathOf(`${id}-files`), 'migration.log');
   const ran = await migrateCopy(deps, { id, change, copy: files, log, wasSound, ...accessOf(database) }, signal);
   if (!ran.ok) return ran;
   spent.programMs += ran.value.programMs;
-  // The real run may change what the copy lacked.
+
+  // An incomplete copy counts as changed, because the real run may change what the copy lacked.
   const changesFiles =
     files.warnings.length > 0 ||
     (change.isSkippable === true && ran.value.missedLink === true) ||
@@ -202,7 +210,9 @@ async function start(
   return started;
 }
 
-/** Starts the old build on the migrated copy, if the two builds could overlap. Returns why it fails. */
+/**
+ * Starts the old build on the migrated copy, if the two builds could overlap. Returns why it fails, or an empty list.
+ */
 async function tryIncumbent(run: DatabaseRun): Promise<readonly string[]> {
   const { plan, incumbent } = run.change;
   if (

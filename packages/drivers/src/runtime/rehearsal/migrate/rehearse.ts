@@ -40,10 +40,13 @@ export async function rehearseChange(
   const state = stateOf(plan);
   const root = inspectRoot(state.root);
   if (!root.ok) return root;
+
   const directory = await deps.directoryOf(target, change.backupRoot);
-  const closed = await access(directory, constants.W_OK).then(() => null, messageOf);
-  if (closed !== null) return refused(refusal('backup-unwritable', `${directory} cannot be written: ${closed}.`));
+  const accessError = await access(directory, constants.W_OK).then(() => null, messageOf);
+  if (accessError !== null)
+    return refused(refusal('backup-unwritable', `${directory} cannot be written: ${accessError}.`));
   await backgroundWork.getStore()?.addDisk(directory);
+
   const server = serverFor(deps.servers, state);
   if (traitsOf(state).comparesEveryRelease) {
     // An earlier deployment may have failed to drop its clone.
@@ -56,11 +59,13 @@ export async function rehearseChange(
     const prepared = await prepareFor(backup, plan, directory, signal);
     return prepared.ok ? withOutlook(deps, change, rehearsed.value) : prepared;
   }
-  const { isSkippable, ...always } = change;
+
+  const { isSkippable, ...unskippable } = change;
   const tried = await rehearseFiles(deps, change, directory, signal);
-  // A skippable change takes its backup while the copy uses the disk. The backup may still fit if it comes first.
+  // A skippable change takes its backup while the copy also occupies the disk. If space ran out, try again with the
+  // backup first.
   const lacksRoom = isSkippable && !tried.ok && tried.refusal.code === 'backup-no-space';
-  return lacksRoom ? rehearseFiles(deps, always, directory, signal) : tried;
+  return lacksRoom ? rehearseFiles(deps, unskippable, directory, signal) : tried;
 }
 
 type TriedBackup = Outcome<{ readonly manifest: BackupManifest; readonly tookMs: number }>;
@@ -83,28 +88,30 @@ async function rehearseFiles(
   const { plan, from } = change;
   const state = stateOf(plan);
   const id = `rehearsal-${randomUUID()}`;
-  const kept = await backup.inTurn(state.root, () => backup.scratch.begin(`${id}-files`));
+  const scratchDirectory = await backup.inTurn(state.root, () => backup.scratch.begin(`${id}-files`));
+
   async function tryBackup(): Promise<TriedBackup> {
     const prepared = await prepareFor(backup, plan, preparedIn, signal);
     if (!prepared.ok) return prepared;
     // The backup needs its own scratch directory, because the copy may be in use under `id`.
-    const names = { id: `${id}-backup`, directory: kept, preparedIn };
+    const names = { id: `${id}-backup`, directory: scratchDirectory, preparedIn };
     const order = { ...names, atMs: clock.wallMs(), revision: plan.source.commit };
     const beganMs = clock.monotonicMs();
     const taken = await backUpFor(backup, { plan, from, keepsSchema: false }, order, signal);
     if (!taken.ok) return taken;
-    // A failed migration is undone by a restore.
+    // A failed migration is undone by a restore, so refuse a state whose files a restore could not move.
     const immovable = whyImmovable(state);
     if (immovable !== null) return refused(immovable);
     return ok({ manifest: taken.value.manifest, tookMs: clock.monotonicMs() - beganMs });
   }
+
   try {
     let taken: Promise<TriedBackup> | undefined;
     const backUp = (): Promise<TriedBackup> => (taken ??= tryBackup());
     // A skippable change needs the backup only once it has changed the copy.
-    const first = change.isSkippable ? null : await backUp();
-    if (first?.ok === false) return first;
-    const log = join(kept, 'migration.log');
+    const earlyBackup = change.isSkippable ? null : await backUp();
+    if (earlyBackup?.ok === false) return earlyBackup;
+    const log = join(scratchDirectory, 'migration.log');
     const isFresh = change.migrations.length === 0;
     return await runOnCopy<FilesRun, CopyMigrated, MigrationRehearsal>(signal, {
       copy: ({ overlayUse }, work) =>
@@ -120,8 +127,8 @@ async function rehearseFiles(
 }
 
 /**
- * Adds what an undo of the migration would meet. Without an incumbent the server is not asked, because nothing stops
- * and the database may not exist yet.
+ * Adds a forecast of how the migration could be undone. Without an incumbent the database server is not asked, because
+ * no service stops and the database may not exist yet.
  */
 async function withOutlook(
   deps: MigrationDeps,
@@ -132,9 +139,9 @@ async function withOutlook(
   const database = databaseUndoOf(deps, state);
   if (database === null) return ok({ ...rehearsed, undo: withFiles(deps, state, null) });
   if (incumbent === undefined) return ok(rehearsed);
-  const found = await database.outlook();
-  if (!found.ok) return found;
-  const { prepareMs, ...outlook } = found.value;
+  const forecast = await database.outlook();
+  if (!forecast.ok) return forecast;
+  const { prepareMs, ...outlook } = forecast.value;
   const undo = withFiles(deps, state, null, outlook);
   return ok({ ...rehearsed, undo, expectedGapMs: rehearsed.expectedGapMs + prepareMs });
 }
@@ -146,10 +153,11 @@ async function migrateFiles(deps: MigrationDeps, run: FilesRun, signal: AbortSig
     const taken = await backUp();
     return taken.ok ? ok(taken.value.manifest.warnings === undefined) : taken;
   };
-  // The real run may change what a copy with warnings lacks.
-  const known = change.isSkippable && copy.warnings.length === 0 ? null : await isSound();
-  if (known?.ok === false) return known;
-  const check = known === null ? { wasSound: false, onChange: isSound } : { wasSound: known.value };
+  // `null` puts off the backup until the copy has changed. A copy with warnings is incomplete and cannot use this
+  // shortcut, because the real run may change what the copy lacks.
+  const soundness = change.isSkippable && copy.warnings.length === 0 ? null : await isSound();
+  if (soundness?.ok === false) return soundness;
+  const check = soundness === null ? { wasSound: false, onChange: isSound } : { wasSound: soundness.value };
   return migrateCopy(deps, { ...run, ...check }, signal);
 }
 
@@ -173,8 +181,8 @@ async function startOnFiles(
   if (taken?.ok === false) return taken;
   // A partial copy may have lacked a table's rows from the start, so it cannot show that the migration emptied it.
   const emptied = emptiedSince((copy.warnings.length === 0 && taken?.value.manifest.rows) || {}, rows);
-  const { programMs, warnings: ofStart, ...replayed } = started.value;
-  const warnings = [...copy.warnings, ...warnOfEmptied(emptied), ...ofStart];
+  const { programMs, warnings: startWarnings, ...replayed } = started.value;
+  const warnings = [...copy.warnings, ...warnOfEmptied(emptied), ...startWarnings];
   return ok({
     ...replayed,
     expectedGapMs: Math.ceil((taken?.value.tookMs ?? 0) + tookMs + programMs),

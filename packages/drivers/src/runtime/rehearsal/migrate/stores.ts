@@ -33,10 +33,12 @@ export async function whyNotFenced(
 ): Promise<string | null> {
   const rows = await lease.read(state);
   if (rows.kind !== 'seen') return rows.kind === 'absent' ? 'the lease row is gone' : rows.because;
-  const other = Object.values(rows.value).find(
+  const mismatch = Object.values(rows.value).find(
     (row) => row.epoch !== epoch || (row.activation !== null && !overlap) || row.stateId !== state.stateId,
   );
-  return other === undefined ? null : `the lease names ${other.activation ?? 'nobody'} under number ${other.epoch}`;
+  return mismatch === undefined
+    ? null
+    : `the lease names ${mismatch.activation ?? 'nobody'} under number ${mismatch.epoch}`;
 }
 
 interface MigratedStores {
@@ -64,23 +66,23 @@ export async function checkStores(
 
 /** Checks the declared databases of a state that no program uses. */
 export async function checkDatabases(
-  { root, stores: all, lease }: StateContract,
+  { root, stores: allStores, lease }: StateContract,
   { runs, wasSound, isCopy }: Omit<MigratedStores, 'epoch'>,
   context: CopyContext,
 ): Promise<CopyAnswer> {
   const sizeOf = (path: string): number => lstatSync(join(root, path), { throwIfNoEntry: false })?.size ?? 0;
-  const stores = all.filter(
+  const stores = allStores.filter(
     ({ kind, path }) => kind === 'sqlite' && !(isCopy && sizeOf(path) > DEFAULT_COPY_LIMIT_BYTES),
   );
   if (stores.length === 0) return { kind: 'copied', bytes: 0 };
-  const known = {
+  const checkOptions = {
     stores,
     carriesLease: lease !== 'file',
     wasSound,
     ...(isCopy && { countsRows: true }),
     ...(runs && { as: runs }),
   };
-  return runCopier({ from: root, to: '', limitBytes: 0, checksOnly: true, ...known }, context);
+  return runCopier({ from: root, to: '', limitBytes: 0, checksOnly: true, ...checkOptions }, context);
 }
 
 /** Checks that the lease is unchanged, and syncs the stores. Returns the problem, or `null`. */
@@ -97,8 +99,8 @@ async function whyUnusable(
   if (isCopy) return null;
   const files = stores.flatMap(({ path }) => [dirname(path), path, ...SIDE_FILES.map((side) => `${path}${side}`)]);
   // One call for the whole file system is far quicker than one for each file of a directory.
-  const isTree = stores.some(({ kind }) => kind === 'files');
-  await syncRemaining(isTree ? ['-f'] : [], files.map((path) => join(root, path)).filter(isThere));
+  const hasFileStore = stores.some(({ kind }) => kind === 'files');
+  await syncRemaining(hasFileStore ? ['-f'] : [], files.map((path) => join(root, path)).filter(isThere));
   return null;
 }
 
@@ -114,6 +116,7 @@ export async function setAside(
   if (immovable !== null) return immovable.reason;
   const claim = await lease.readClaim(state);
   if (claim.kind !== 'seen') return 'the owner claim cannot be read';
+
   const copy = join(await scratch.begin(id), 'state');
   try {
     const orders = { kind: 'rows', copy, state, row: { epoch, stateSchema } } as const;
@@ -125,6 +128,7 @@ export async function setAside(
   } finally {
     await scratch.end(id);
   }
+
   const exchanged = await lease.exchange(state, { id, claim: claim.value, over: null, keepsOld: true });
   return exchanged.ok ? null : exchanged.refusal.reason;
 }

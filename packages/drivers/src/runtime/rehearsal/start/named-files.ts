@@ -8,26 +8,29 @@ import type { RunsAs } from '@idunn/system/user/setpriv';
 const RESOLVER = '/etc/resolv.conf';
 
 /**
- * The plain files that a program's variables name, such as a certificate. It may read them on a copy too, although
- * their directory is hidden. Files in `replaced` directories are left out, because the program has its own of those.
+ * Lists the plain files that a program's variables name, such as a certificate. On a copy the program may still read
+ * them, although their directory is hidden. Files in `replaced` directories are left out, because the program gets its
+ * own version of those directories.
  */
 export function namedFiles(
   environment: LaunchContract['environment'],
   replaced: readonly string[],
   runs: RunsAs | null,
 ): string[] {
-  const own = [...replaced, ...TEMPORARY, '/proc', '/dev'].flatMap(namesOf);
+  const replacedDirectories = [...replaced, ...TEMPORARY, '/proc', '/dev'].flatMap(namesOf);
   const values = Object.values(environment).flatMap((value) => ('literal' in value ? value.literal : []));
   const files = values.filter(isFile).map(namesOf);
-  const outside = files.filter((names) => !names.some((name) => own.some((directory) => isBelow(name, directory))));
-  // A mount leads past closed directories, so the program's user must be able to pass them as they are.
+  const outside = files.filter(
+    (names) => !names.some((name) => replacedDirectories.some((directory) => isBelow(name, directory))),
+  );
+  // A mount would bypass the permissions of the parent directories, so keep only files that the user can reach anyway.
   const reachable = outside.filter((names) => names.every((name) => mayPass(dirname(name), runs)));
   return [...reachable.flat(), ...(isFile(RESOLVER) ? [realpathSync(RESOLVER)] : [])];
 }
 
 /**
- * Whether a variable's value is the path of a file. Only plain characters count, because a systemd unit could not hold
- * every other.
+ * Whether a variable's value is the path of a file. Paths with unusual characters are ignored, because some of those
+ * cannot be written into a systemd unit.
  */
 function isFile(value: string): boolean {
   try {

@@ -1,3 +1,4 @@
+// Says where to search for SQLite databases that a program keeps outside its stores, and words the warnings about them.
 import { posix } from 'node:path';
 import type { LaunchRequest } from '@idunn/authority';
 import { containerOf, type LaunchContract, type StateContract } from '@idunn/config';
@@ -34,33 +35,35 @@ export function strayWarning(file: string, { launch, state, tree }: ProgramView)
   const name = posix.basename(file);
   const id = unusedId(name, state?.stores ?? []);
   const finder = state === null ? 'Idunn' : 'The rehearsal';
-  const say = (stake: string, fields: Readonly<Record<string, string>>, then = ''): string =>
+  const warning = (risk: string, fields: Readonly<Record<string, string>>, nextStep = ''): string =>
     [
-      `${finder} found a SQLite database outside the stores: ${file}. ${stake} To keep it, add to the recipe:`,
+      `${finder} found a SQLite database outside the stores: ${file}. ${risk} To keep it, add to the recipe:`,
       '  [[state.store]]',
       ...Object.entries({ id, ...fields }).map(([key, value]) => `  ${key} = ${JSON.stringify(value)}`),
-      ...(then === '' ? [] : [then]),
+      ...(nextStep === '' ? [] : [nextStep]),
       ...(state === null ? [FIRST_STORE] : []),
     ].join('\n');
-  const inState = state && below(state.root, file);
-  if (inState !== null) return say('No backup holds it.', { kind: 'sqlite', path: inState });
+
+  const inState = state && pathInside(state.root, file);
+  if (inState !== null) return warning('No backup holds it.', { kind: 'sqlite', path: inState });
   const vanishes = 'Its data is lost when the process ends.';
-  const inTree = tree === null ? null : below(tree, file);
+  const inTree = tree === null ? null : pathInside(tree, file);
   if (inTree !== null) {
-    const scratch = launch.writable?.scratch.find((path) => below(path, inTree) !== null) ?? posix.dirname(inTree);
-    const narrow = `Then take "${scratch}" out of service.scratch, and list its other directories instead.`;
-    return say(vanishes, { kind: 'sqlite', path: name, mount: inTree }, narrow);
+    const scratch = launch.writable?.scratch.find((path) => pathInside(path, inTree) !== null) ?? posix.dirname(inTree);
+    const scratchAdvice = `Then take "${scratch}" out of service.scratch, and list its other directories instead.`;
+    return warning(vanishes, { kind: 'sqlite', path: name, mount: inTree }, scratchAdvice);
   }
+
   const sharers = state === null ? 'the old and the new version both' : 'rehearsals';
-  const stake =
+  const outsideRisk =
     launch.program.kind === 'image' ? vanishes : `No backup holds it, and ${sharers} write to the real file.`;
-  const then = `Then give the program its new path, with { slot = "state-path:${id}" } in an argument or a variable.`;
-  return say(stake, { kind: 'sqlite', path: name }, then);
+  const pathAdvice = `Then give the program its new path, with { slot = "state-path:${id}" } in an argument or a variable.`;
+  return warning(outsideRisk, { kind: 'sqlite', path: name }, pathAdvice);
 }
 
 const FIRST_STORE = 'The binding then needs root = "DIRECTORY" under [state]. The new store begins empty.';
 
-const below = (directory: string, file: string): string | null =>
+const pathInside = (directory: string, file: string): string | null =>
   file.startsWith(`${directory}/`) ? file.slice(directory.length + 1) : null;
 
 function unusedId(name: string, stores: StateContract['stores']): string {

@@ -39,7 +39,7 @@ import { withAbsence } from './stand-ins.ts';
 
 /** How long the rehearser itself may take to begin and to end, as a child and under a manager. */
 const REHEARSER_MS = { child: 20_000, managed: 60_000 } as const;
-/** Last lines of the program's log in a refusal. */
+/** How many of the last lines of the program's log a refusal includes. */
 const LAST_LINES = 20;
 
 export interface RehearsalContext {
@@ -48,13 +48,13 @@ export interface RehearsalContext {
   readonly ports: () => Ports;
 }
 
-type Named = Pick<RehearsalRequest, 'target'>;
-type Watched = RehearsalRequest & { readonly progress: ReleaseProgress | undefined };
+type WithTarget = Pick<RehearsalRequest, 'target'>;
+type RequestWithProgress = RehearsalRequest & { readonly progress: ReleaseProgress | undefined };
 
 /** A copy of the state, with all that a start on it needs. */
 interface ReadyCopy extends Pick<Staging, 'place' | 'manager' | 'sandbox' | 'secrets' | 'copy'> {
   /** The request, whose launch names the user that owns the copy. */
-  readonly request: Watched;
+  readonly request: RequestWithProgress;
   /** What the copy lacks. A caller that brings its own copy reports that itself. */
   readonly warnings: readonly string[];
 }
@@ -78,9 +78,13 @@ export class Rehearsals {
   }
 
   /** Rehearses a start, on the request's migrated copy or else on a new one. */
-  async run(asked: RehearsalRequest, signal: AbortSignal, progress?: ReleaseProgress): Promise<Outcome<RehearsalPass>> {
+  async run(
+    originalRequest: RehearsalRequest,
+    signal: AbortSignal,
+    progress?: ReleaseProgress,
+  ): Promise<Outcome<RehearsalPass>> {
     await this.sweep();
-    const request = { ...asked, progress };
+    const request = { ...originalRequest, progress };
     return runOnCopy<ReadyCopy, null, RehearsalPass>(signal, {
       copy: ({ overlayUse }, work) =>
         this.#inPlace(request, (place) => this.#onCopy(request, place, overlayUse, signal, work)),
@@ -101,8 +105,8 @@ export class Rehearsals {
     const shared = { options, machine, manager: manager.value, sandbox: sandbox.value };
     const onEmptyCopy = <T>(overlayUse: OverlayUse, work: WorkOnCopy<EmptyCopy, T>): Promise<Outcome<T>> =>
       this.#inPlace<T>(request.plan, async (place) => {
-        const only = onlyPort(launch.endpoint);
-        const port = only === undefined ? await ports().promise(place.id, launch.endpoint, []) : ok(only);
+        const fixedPort = onlyPort(launch.endpoint);
+        const port = fixedPort === undefined ? await ports().promise(place.id, launch.endpoint, []) : ok(fixedPort);
         if (!port.ok) return port;
         return work(await makeEmptyCopy(request, { ...shared, place, port: port.value }, overlayUse));
       });
@@ -114,8 +118,11 @@ export class Rehearsals {
     });
   }
 
-  /** Gives `work` new directories, and then ends its processes and removes them. A survivor fails the rehearsal. */
-  async #inPlace<T>(request: Named, work: (place: RehearsalPaths) => Promise<Outcome<T>>): Promise<Outcome<T>> {
+  /**
+   * Gives `work` new directories. Afterwards it ends the processes and removes the directories. A process that survives
+   * fails the rehearsal.
+   */
+  async #inPlace<T>(request: WithTarget, work: (place: RehearsalPaths) => Promise<Outcome<T>>): Promise<Outcome<T>> {
     const place = this.#places.of(randomUUID());
     this.#running.add(place.id);
     try {
@@ -124,8 +131,8 @@ export class Rehearsals {
         await this.#end(place);
         throw fault;
       });
-      const left = await this.#end(place);
-      return left === null || !outcome.ok ? outcome : failed(request, left);
+      const whyNotEnded = await this.#end(place);
+      return whyNotEnded === null || !outcome.ok ? outcome : failed(request, whyNotEnded);
     } finally {
       this.#running.delete(place.id);
     }
@@ -135,17 +142,17 @@ export class Rehearsals {
    * Cleans up rehearsals that a crash left: processes first, then copies (I6). Returns the reasons for any that remain.
    */
   async sweep(): Promise<readonly string[]> {
-    const left: string[] = [];
+    const reasons: string[] = [];
     for (const place of await this.#places.all()) {
       const why = this.#running.has(place.id) ? null : await this.#end(place);
-      if (why !== null) left.push(why);
+      if (why !== null) reasons.push(why);
     }
-    return left;
+    return reasons;
   }
 
   /** Checks that the program can be kept from the live state, and then runs `work` on a copy. */
   async #onCopy<T>(
-    request: Watched,
+    request: RequestWithProgress,
     place: RehearsalPaths,
     overlayUse: OverlayUse,
     signal: AbortSignal,
@@ -155,18 +162,20 @@ export class Rehearsals {
     const manager = await taskManager(request.launch, this.#context.options);
     if (!manager.ok) return manager;
     const sandbox = manager.value === null ? await this.#findSandbox() : ok(null);
-    // A manager that runs no tasks requires the sandbox, and so do real requests and previews.
+    // Three cases cannot go without the sandbox: a service whose manager runs no tasks, a replay and a preview.
     if (!sandbox.ok && (request.launch.manager ?? request.replay ?? request.launch.isolated) !== undefined)
       return sandbox;
+
     const reachable = request.replay ? await whatIsReachable(request) : null;
     if (reachable !== null) return refused(refusal('rehearsal-exposed', `the copy could reach ${reachable}.`));
     if (sandbox.ok && manager.value?.images === undefined && !existsSync(request.state.root)) {
       return refused(refusal('state-root-missing', `The data directory ${request.state.root} is not a directory.`));
     }
+
     const secrets = await gatherSecrets(request.launch.secrets, this.#context.options);
     if (!secrets.ok) return secrets;
-    const kept = sandbox.ok ? sandbox : keptToCopy(request, secrets.value, sandbox.refusal.reason);
-    if (!kept.ok) return kept;
+    const keptFromLive = sandbox.ok ? sandbox : keptToCopy(request, secrets.value, sandbox.refusal.reason);
+    if (!keptFromLive.ok) return keptFromLive;
 
     const launch = withOwnerFirst(request.launch, request.state);
     const ready = {
@@ -177,7 +186,8 @@ export class Rehearsals {
       secrets: secrets.value,
     };
     if (request.migrated !== undefined) return work({ ...ready, copy: request.migrated, warnings: [] });
-    const wanted = {
+
+    const copyOrder = {
       target,
       launch,
       state: { ...request.state, root: request.copyOf ?? request.state.root },
@@ -188,7 +198,7 @@ export class Rehearsals {
       directory: place.copies,
     };
     const context = { activation: place.id, timers: this.#context.options.timers, signal };
-    return onTrialCopy(wanted, context, (copy) => work({ ...ready, copy, warnings: copy.warnings }));
+    return onTrialCopy(copyOrder, context, (copy) => work({ ...ready, copy, warnings: copy.warnings }));
   }
 
   /** Starts the program on the copy, and waits for the rehearser's verdict. */
@@ -199,11 +209,12 @@ export class Rehearsals {
     const { options, machine, ports } = this.#context;
     const { endpoint, manager: contract } = request.launch;
     // A pod's program keeps its fixed port, which is free in the container's own network.
-    const ofPod = contract && 'port' in contract && endpoint?.socket !== true ? contract.port : undefined;
+    const podPort = contract && 'port' in contract && endpoint?.socket !== true ? contract.port : undefined;
     const isOffline = (manager ?? sandbox) !== null && request.rehearsal.network !== true;
-    const fixed = ofPod ?? (isOffline ? onlyPort(endpoint) : undefined);
-    const port = fixed === undefined ? await ports().promise(place.id, endpoint, []) : ok(fixed);
+    const fixedPort = podPort ?? (isOffline ? onlyPort(endpoint) : undefined);
+    const port = fixedPort === undefined ? await ports().promise(place.id, endpoint, []) : ok(fixedPort);
     if (!port.ok) return port;
+
     const staged = await stage({
       request:
         sandbox === null
@@ -222,10 +233,11 @@ export class Rehearsals {
     if (!staged.ok) return staged;
 
     const { companions, limits } = request.launch;
-    // The last request may be followed by one more start.
+    // A replay may restart the program after its last request, so allow time for one more start.
     const replayMs = request.replay ? REPLAY_MS + request.rehearsal.timeoutMs : 0;
     const extraMs = replayMs + longestSettleMs(companions) + REHEARSER_MS[manager ? 'managed' : 'child'];
     const limitMs = request.rehearsal.timeoutMs + extraMs;
+
     this.logs.keep(place.log, { bytes: limits.logBytes, files: limits.logFiles });
     const watched = { result: staged.value.result, secrets: place.files.keptSecrets };
     const endReports = reportProbes(watched, options.timers, request.progress);
@@ -233,6 +245,7 @@ export class Rehearsals {
       endReports();
       this.logs.drop(place.log);
     });
+
     if (signal.aborted) return failed(request, WITHDRAWN);
     const verdict = ended.ok ? await this.#verdict(request, place, staged.value) : ended;
     if (verdict.ok || sandbox === null) return verdict;
@@ -250,23 +263,27 @@ export class Rehearsals {
     const result = await readResult(staged.result);
     if (result === null) noteKill('suspected');
     const time = request.timed && result && { programMs: result.programMs };
+    // A pass without a replay and without stray databases needs nothing from the log.
     if (!request.replay && result?.passed === true && result.databases.length === 0)
       return ok(time ? { warnings: [], ...time } : 'passed');
+
     if (request.replay || result?.passed !== true) await closeOutput(place.files, this.#context.options.timers);
     const redactor = await redactorFor(place.files.keptSecrets);
     const lastLines = await tailOf(place.log, LAST_LINES, redactor);
-    const clean = (text: string): string => redactText(redactor, text);
-    const warnings = (result?.databases ?? []).map((file) => clean(strayWarning(file, staged.seen)));
+    const redact = (text: string): string => redactText(redactor, text);
+    const warnings = (result?.databases ?? []).map((file) => redact(strayWarning(file, staged.seen)));
+
     if (result?.pages !== undefined) {
       const pages = withOutput(result.pages, await wholeLog(place.log, redactor));
       return ok({ warnings, pages, ...(time && { ...time, requestsMs: result.requestsMs }) });
     }
-    if (request.replay) return refused(notReplayed(lastLines, clean(result?.said ?? NO_VERDICT)));
+    if (request.replay) return refused(notReplayed(lastLines, redact(result?.said ?? NO_VERDICT)));
     if (result?.passed === true) return ok({ warnings, ...time });
+
     const probe = result && {
-      said: clean(result.said),
+      said: redact(result.said),
       status: result.status,
-      body: result.body && clean(result.body),
+      body: result.body && redact(result.body),
     };
     const detail = {
       ...(probe && { probe }),
@@ -311,11 +328,13 @@ function withCopyWarnings(started: Outcome<RehearsalPass>, warnings: readonly st
 const WITHDRAWN = 'it was withdrawn';
 const NO_VERDICT = 'it ended without a verdict';
 
-const failure = ({ target }: Named, because: string, detail?: Json): Refusal =>
+const failure = ({ target }: WithTarget, because: string, detail?: Json): Refusal =>
   refusal('rehearsal-failed', `The rehearsal of ${target} failed: ${because}.`, detail === undefined ? {} : { detail });
 
-const failed = (request: Named, because: string): Outcome<never> => refused(failure(request, because));
+const failed = (request: WithTarget, because: string): Outcome<never> => refused(failure(request, because));
 
-/** The port of a range that has only one. The live build holds it, but it is free in the rehearsal's own network. */
+/**
+ * The port of a range that has only one. The live build listens on it, but it is free in the rehearsal's own network.
+ */
 const onlyPort = (range: PortRange | null): number | undefined =>
   range !== null && range.fromPort === range.toPort ? range.fromPort : undefined;

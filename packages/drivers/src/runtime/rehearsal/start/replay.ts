@@ -7,7 +7,7 @@ import { firstLinesOf, linesOf } from '../../logs/failure-log.ts';
 const MARK = /idunn: request (\d+)\n/;
 const LAST_LINES = 20;
 const LINE_CHARACTERS = 500;
-/** The output is kept for so many pages, which bounds the answer of an agent. */
+/** Only this many failed pages keep their output, which limits the size of an agent's answer. */
 const PAGES_WITH_OUTPUT = 20;
 
 /**
@@ -24,6 +24,7 @@ export async function whatIsReachable({ launch }: RehearsalRequest): Promise<str
 export function withOutput(pages: readonly ReplayedPage[], log: string): readonly ReplayedPage[] {
   const parts = log.split(MARK);
   const longest = new Map<number, string>();
+  // `split` keeps the captured index, so indexes and outputs alternate.
   for (let at = 1; at < parts.length; at += 2) {
     const [index, text = ''] = [Number(parts[at]), parts[at + 1]];
     if (text.length > (longest.get(index) ?? '').length) longest.set(index, text);
@@ -38,8 +39,8 @@ export function withOutput(pages: readonly ReplayedPage[], log: string): readonl
 }
 
 /** The refusal for a replay whose program did not start. That fails no deployment, so the log is not kept. */
-export function notReplayed(lastLines: readonly string[], said: string): Refusal {
-  const because = lastLines.findLast((line) => /^(?!\s).*(?:error|bwrap)/i.test(line)) ?? said;
+export function notReplayed(lastLines: readonly string[], verdict: string): Refusal {
+  const because = lastLines.findLast((line) => /^(?!\s).*(?:error|bwrap)/i.test(line)) ?? verdict;
   const reason = `the app did not get healthy on a copy, which has no network: ${because}.`;
   return refusal('rehearsal-failed', reason, { detail: { lastLines: [...lastLines] } });
 }

@@ -7,8 +7,8 @@ import { readResult } from './result.ts';
 const EVERY_MS = 3_000;
 
 /**
- * Tells the operator what the health check answers while a rehearsal lasts. The rehearser keeps that beside its
- * result. Returns the function that ends the reports.
+ * Tells the operator what the health check answers during a rehearsal. The rehearser writes the latest answer beside
+ * its result file. Returns the function that ends the reports.
  */
 export function reportProbes(
   files: { readonly result: string; readonly secrets: string },
@@ -16,22 +16,22 @@ export function reportProbes(
   progress: ReleaseProgress | undefined,
 ): () => void {
   let isOver = progress === undefined;
-  let told: string | undefined;
-  const look = async (): Promise<void> => {
-    const said = (await readResult(`${files.result}.so-far`))?.said;
-    if (said === undefined || said === told) return;
-    const text = redactText(await redactorFor(files.secrets), said);
-    // After the end the secrets may be deleted, and the text is then not redacted.
+  let lastReported: string | undefined;
+  const reportIfChanged = async (): Promise<void> => {
+    const answer = (await readResult(`${files.result}.so-far`))?.said;
+    if (answer === undefined || answer === lastReported) return;
+    const text = redactText(await redactorFor(files.secrets), answer);
+    // Report nothing after the end: the secrets may have been deleted, so the text may not be redacted.
     if (!isOver) progress?.({ step: 'health check', text });
-    told = said;
+    lastReported = answer;
   };
-  const later = (): (() => void) =>
+  const scheduleNext = (): (() => void) =>
     timers.after(EVERY_MS, () => {
       // A report is only for display, and the verdict names the last answer anyway.
-      look().catch(() => undefined);
-      cancel = later();
+      reportIfChanged().catch(() => undefined);
+      cancel = scheduleNext();
     });
-  let cancel = later();
+  let cancel = scheduleNext();
   return () => {
     isOver = true;
     cancel();

@@ -101,7 +101,7 @@ export async function stage(staging: Staging): Promise<Outcome<StagedRehearsal>>
   if (probe === null || health.kind !== 'attended') throw new TypeError('only an attended program is rehearsed');
 
   // A manager starts the rehearser as the program's user. Otherwise the rehearser switches the user of each child.
-  const before = manager ? [] : [...userWords(runs), ...openFiles.value];
+  const argvPrefix = manager ? [] : [...userWords(runs), ...openFiles.value];
   const isOffline = (manager ?? sandbox) !== null && request.rehearsal.network !== true;
   const login = request.database && (await throughLoopback(request.database, isOffline ? 'own' : 'shared'));
   await placeSecrets(files, [...staging.secrets, ...(login ? [loginSecret(login.url)] : [])]);
@@ -111,20 +111,20 @@ export async function stage(staging: Staging): Promise<Outcome<StagedRehearsal>>
   await placePrivate(files.launch, '{}\n');
 
   const limits = { ...withRehearser(launch.limits), ...(manager === null && { openFiles: null }) };
-  const asked = { requestId: place.id, target, activation, release, launch: { ...launch, limits }, state };
-  const prepared = await prepareStart(options, { ...asked, start: 'embedded' }, place.log);
+  const launchRequest = { requestId: place.id, target, activation, release, launch: { ...launch, limits }, state };
+  const prepared = await prepareStart(options, { ...launchRequest, start: 'embedded' }, place.log);
   if (!prepared.ok) return prepared;
-  const companions = await companionWords(context, before, (own, [first = '', ...rest]) =>
+  const companions = await companionWords(context, argvPrefix, (companionLaunch, [first = '', ...rest]) =>
     manager?.images?.program({
       ...prepared.value,
-      launch: own,
+      launch: companionLaunch,
       command: { ...prepared.value.command, argv: [first, ...rest] },
     }),
   );
   if (!companions.ok) return companions;
 
   const hasSiblings = request.rehearsal.network === true;
-  // A container may bring a Redis of its own, which needs the port.
+  // A hosted Redis gets no stand-in under a manager, because a container may bring its own Redis on the same port.
   const reach = { isOffline, hasSiblings, replacesHosted: isOffline && manager === null };
   const standIns = await withStandIns(withLogin(prepared.value, login), { role: 'service', files, runs, ...reach });
   const { request: start, called } = standIns;
@@ -138,16 +138,16 @@ export async function stage(staging: Staging): Promise<Outcome<StagedRehearsal>>
   const replace: Replace = async ({ argv, environment, cwd }) => {
     const orders: RehearsalOrders = {
       schema: 'idunn.rehearsal-orders/v1',
-      argv: [...before, ...argv],
+      argv: [...argvPrefix, ...argv],
       environment,
       cwd,
-      companions: companions.value.map((one) => (manager?.images ? { ...one, cwd } : one)),
+      companions: companions.value.map((companion) => (manager?.images ? { ...companion, cwd } : companion)),
       // The rehearser is inside the container already, so it needs no probe server.
       probe:
         probe.kind === 'command'
           ? {
               kind: 'command',
-              argv: [...('socket' in probe ? before : []), ...probe.argv],
+              argv: [...('socket' in probe ? argvPrefix : []), ...probe.argv],
               environment: probeEnvironment(environment),
               cwd,
             }
@@ -170,12 +170,13 @@ export async function stage(staging: Staging): Promise<Outcome<StagedRehearsal>>
       }),
       ...(isRehearsal && { search: searchFor(seen, runs?.uid ?? process.getuid?.() ?? 0) }),
     };
-    // Only a migration of PostgreSQL has the network when it is live.
+    // A live migration has the network only if it uses a database server. Any other must do without a hosted Redis in
+    // the trial too.
     const withoutRedis = standIns.hasHostedRedis && !request.database ? toEmptyRedis(environment, NO_REDIS) : undefined;
     const trial = staging.trial && { ...staging.trial.orders, withoutRedis };
     await placePrivate(ordersFile, JSON.stringify({ ...orders, trial }), (manager && runs) ?? undefined);
-    const marks = { IDUNN_ACTIVATION: place.id, IDUNN_ACTIVATION_DIRECTORY: files.directory };
-    return { argv: [...rehearser.argv, ordersFile], environment: marks, entry: null, cwd };
+    const rehearserVariables = { IDUNN_ACTIVATION: place.id, IDUNN_ACTIVATION_DIRECTORY: files.directory };
+    return { argv: [...rehearser.argv, ordersFile], environment: rehearserVariables, entry: null, cwd };
   };
 
   if (manager === null)
@@ -209,8 +210,8 @@ function inSandbox(staging: Staging, request: StartRequest, runs: RunsAs | null,
     const program = await executed(request.command);
     if (!program.ok) return program;
     // This launcher has the daemon's user, so its orders lie where the program's user cannot change them.
-    const own = { ...files, orders: join(files.own, 'orders.json') };
-    const relayed = await behindRelay(request, await replace(program.value.words), own, null);
+    const launcherFiles = { ...files, orders: join(files.own, 'orders.json') };
+    const relayed = await behindRelay(request, await replace(program.value.words), launcherFiles, null);
     if (!relayed.ok) return relayed;
     const words = relayed.value;
     await placePrivate(group, groupOf(staging.machine, id) ?? '');
@@ -250,12 +251,12 @@ async function sandboxOf(
   { entry, cwd }: LaunchWords,
 ): Promise<TaskSandbox> {
   const { request, place, copy, trial } = staging;
-  const { directory, own } = place.files;
+  const { directory, own: privateDirectory } = place.files;
   const temporary = join(place.directory, 'tmp');
   await makeDirectory(temporary);
   if (runs !== null) await giveTo(temporary, runs);
   const release = staging.options.artifactFile(request.release, '', '');
-  const shown = [
+  const visiblePaths = [
     ...ownProgram(staging.rehearser, {}).read,
     ...(entry ? [...forwardDirectories(start, place.files), packageOf(entry)] : []),
     ...filesToReach(start.login),
@@ -263,9 +264,14 @@ async function sandboxOf(
   ];
   const { hidden, ...reach } = reachOf(staging);
   const files = {
-    ...releaseFiles(request.launch, release, shown),
-    // A service may put its socket into its activation's directory, and the rehearser writes its result to the other.
-    write: { [directory]: directory, [own]: own, [request.state.root]: copy.path, ...trial?.binds },
+    ...releaseFiles(request.launch, release, visiblePaths),
+    // A service may put its socket into `directory`, and the rehearser writes its result into `privateDirectory`.
+    write: {
+      [directory]: directory,
+      [privateDirectory]: privateDirectory,
+      [request.state.root]: copy.path,
+      ...trial?.binds,
+    },
     hidden,
     temporary,
     root: trial?.root,

@@ -5,37 +5,48 @@ import { programStepsOf } from '../migrate/tasks.ts';
 import type { ExplorationOrders } from './orders.ts';
 
 const COMMAND_MS = 60_000;
-/** The release is read-only in a deployment, so Python's compiled files would only hide what matters. */
+/**
+ * Python writes no bytecode in a trial. It cannot do so in a deployment's read-only release, and those files would hide
+ * the writes that matter.
+ */
 const PYTHON = { PYTHONDONTWRITEBYTECODE: { literal: '1' }, PYTHONUNBUFFERED: { literal: '1' } };
 
 type Commands = NonNullable<TryRequest['commands']>;
 
-/** The launch of a trial. Its companions are all the programs but the service, and `roles` tells them apart. */
+/**
+ * Builds the launch of a trial. Migrations, processes and commands all become companions, and `roles` tells them apart.
+ */
 export function trialLaunch(plan: Plan, commands: Commands, resolver: string) {
   const { manager, writable: _writable, companions = [], ...launch } = plan.launch;
-  // Empty stores have no older schema to come from.
+  // Only the migration of every release runs, because empty stores have no older schema to migrate from.
   const migrations = [plan.transition?.everyRelease ?? []].flat();
   const steps = programStepsOf({ plan, migrations }).map(({ name, timeoutMs, launch: { program, args } }) => {
     return { kind: 'migration', name, timeoutMs, program, args } as const;
   });
-  const others = [
+  const sidePrograms = [
     ...steps,
-    ...companions.map((one) => ({ ...one, kind: 'process', timeoutMs: 0 }) as const),
+    ...companions.map((companion) => ({ ...companion, kind: 'process', timeoutMs: 0 }) as const),
     ...commands.flatMap(({ name, ...command }) => {
       const { program, args } = commandOf(launch.becomes ?? launch.program, command) ?? {};
       const words = args?.map((literal) => ({ literal })) ?? [];
       return program ? ({ kind: 'command', name, timeoutMs: COMMAND_MS, program, args: words } as const) : [];
     }),
   ];
-  const tried: LaunchContract = {
+
+  const trialContract: LaunchContract = {
     ...launch,
     environment: {
       ...PYTHON,
       ...(launch.program.kind !== 'image' && { HOME: { literal: DEFAULT_HOME } }),
       ...launch.environment,
     },
-    companions: others.map((one) => ({ settleMs: 0, onExit: 'restart-process', ...one, rehearsed: true })),
-    // Only bubblewrap can show the release's twin, so no other manager takes part.
+    companions: sidePrograms.map((sideProgram) => ({
+      settleMs: 0,
+      onExit: 'restart-process',
+      ...sideProgram,
+      rehearsed: true,
+    })),
+    // Any manager but a container is dropped, because only bubblewrap can mount the writable copy of the release.
     ...(manager?.driver === 'container' && {
       manager: {
         ...manager,
@@ -45,8 +56,8 @@ export function trialLaunch(plan: Plan, commands: Commands, resolver: string) {
       },
     }),
   };
-  const roles: ExplorationOrders['roles'] = others.map(({ kind, timeoutMs }) => ({ kind, timeoutMs }));
-  return { launch: tried, roles };
+  const roles: ExplorationOrders['roles'] = sidePrograms.map(({ kind, timeoutMs }) => ({ kind, timeoutMs }));
+  return { launch: trialContract, roles };
 }
 
 /**

@@ -17,7 +17,8 @@ export function answer(request: IncomingMessage, response: ServerResponse, relea
   const vary = choice.kind === 'missing' ? ['Accept', 'Sec-Fetch-Mode'] : [];
   const { found } = choice;
   if (found === null) return say(response, status, { Vary: vary.join(', ') });
-  const copies = compressed(found);
+
+  const copies = compressedCopies(found);
   const [encoding, { file, digest }] = copies.find(([name]) => accepts(request, name)) ?? [null, found];
   if (copies.length > 0) vary.push('Accept-Encoding');
   response
@@ -30,6 +31,7 @@ export function answer(request: IncomingMessage, response: ServerResponse, relea
   if (vary.length > 0) response.appendHeader('Vary', vary.join(', '));
   if (encoding !== null) response.setHeader('Content-Encoding', encoding);
   if (status === 200) response.setHeader('ETag', `"${digest.slice(-32)}"`);
+
   response.statusCode = status;
   send(request, encodeURIComponent(file), { ...SEND, acceptRanges: status === 200 })
     .on('error', (error: { readonly status?: number; readonly headers?: Record<string, string> }) =>
@@ -42,11 +44,11 @@ export function answer(request: IncomingMessage, response: ServerResponse, relea
 export function say(response: ServerResponse, status: number, headers = {}, text = STATUS_CODES[status]): void {
   if (response.headersSent) return void response.destroy();
   for (const name of response.getHeaderNames()) response.removeHeader(name);
-  const own = { 'Content-Type': 'text/plain; charset=utf-8', 'Content-Length': Buffer.byteLength(text ?? '') };
-  response.writeHead(status, { ...own, 'Cache-Control': 'no-cache', ...headers }).end(text);
+  const bodyHeaders = { 'Content-Type': 'text/plain; charset=utf-8', 'Content-Length': Buffer.byteLength(text ?? '') };
+  response.writeHead(status, { ...bodyHeaders, 'Cache-Control': 'no-cache', ...headers }).end(text);
 }
 
-const compressed = ({ tree, path }: ChosenFile): readonly (readonly [string, ChosenFile])[] =>
+const compressedCopies = ({ tree, path }: ChosenFile): readonly (readonly [string, ChosenFile])[] =>
   Object.entries(ENCODINGS).flatMap(([encoding, ending]) => {
     const copy = tree.lists(path + ending) ? within(tree, path + ending) : null;
     return copy === null ? [] : [[encoding, copy] as const];
