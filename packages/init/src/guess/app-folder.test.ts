@@ -163,6 +163,14 @@ test('Maven builds the module that runs, and Spring gets its profile for Postgre
   assert.deepEqual([variableOf(app, 'SPRING_PROFILES_ACTIVE'), app.postgres?.id], ['postgres', 'db']);
 });
 
+test('a Maven module may have dots in its name', () => {
+  const app = proposed({
+    'pom.xml': '<modules><module>org.example.shop</module></modules>',
+    'org.example.shop/pom.xml': '<artifactId>spring-boot-starter-web</artifactId><artifactId>spring-boot-maven-plugin',
+  });
+  assert.match(stepsOf(app), /--projects org\.example\.shop --also-make/);
+});
+
 test('another language is named, though it has assets to build', () => {
   const php = { 'composer.json': '{}', 'index.html': '', 'package.json': json({ devDependencies: { vite: '7' } }) };
   assert.match(refusal(php), /written in PHP.*Dockerfile/);

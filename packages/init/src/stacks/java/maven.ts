@@ -14,7 +14,7 @@ const pomOf = (facts: Facts, module = ''): string =>
  */
 export function mavenModule(facts: Facts): string | null {
   const modulesBelow = (parent: string): string[] =>
-    [...pomOf(facts, parent).matchAll(/<module>\s*(\w[\w/-]*)/g)].flatMap(([, name]) => [
+    [...pomOf(facts, parent).matchAll(/<module>\s*(\w[\w.-]*(?:\/\w[\w.-]*)*)/g)].flatMap(([, name]) => [
       `${parent}${name}/`,
       ...modulesBelow(`${parent}${name}/`),
     ]);
