@@ -1,6 +1,7 @@
 // Turns a `persist` decision into the next records and their history entries. Nothing here writes.
 
 import type { HistoryDraft, Json, Moment, Mutation } from '@idunn/kernel';
+import { startsWithMark } from '@idunn/kernel/messages';
 import { changeEntry } from '../../decisions/rollout/changes.ts';
 import type { Entered, Persist } from '../../decisions/steps/decision.ts';
 import { keyOf } from '../../records/kinds.ts';
@@ -19,7 +20,6 @@ import {
   isInStages,
   isShared,
   PHASE_LOG_LIMIT,
-  POSSIBLE_CAUSE,
   type ResultRecord,
   type TransactionRecord,
   WARNING_LIMIT,
@@ -202,8 +202,8 @@ function buildResult(
   // A success drops the warnings about possible causes of failure. A failure drops those that apply only to a live
   // build.
   const warnings = (tx.warnings ?? [])
-    .filter((warning) => !warning.startsWith(result.refusal === null ? POSSIBLE_CAUSE : IF_LIVE))
-    .map((warning) => (warning.startsWith(IF_LIVE) ? warning.slice(IF_LIVE.length) : warning));
+    .filter((warning) => !startsWithMark(warning, result.refusal === null ? 'possibleCause' : 'ifLive'))
+    .map((warning) => (startsWithMark(warning, 'ifLive') ? warning.slice(IF_LIVE.length) : warning));
   return {
     outcome: result.outcome,
     incarnation: result.incarnation,
