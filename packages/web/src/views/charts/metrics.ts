@@ -24,8 +24,9 @@ export interface Metric {
   readonly top?: number;
 }
 
+// A browser reuses its formatter only for calls without options, and a list of services formats many numbers.
 export const count = (value: number): string =>
-  value.toLocaleString('en', { notation: value < 1e5 ? 'standard' : 'compact' });
+  value < 1e5 ? value.toLocaleString('en') : value.toLocaleString('en', { notation: 'compact' });
 export const percent = (value: number): string => `${Number(value.toFixed(1))} %`;
 
 export const METRICS: readonly Metric[] = [

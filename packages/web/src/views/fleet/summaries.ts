@@ -1,5 +1,5 @@
 import type { ServiceSummary, Summaries, TargetStatus } from '@idunn/client';
-import { useEffect, useRef, useState } from 'react';
+import { startTransition, useEffect, useRef, useState } from 'react';
 import { get } from '../../api.ts';
 import { useReadingTurn } from '../../asking.ts';
 import { after } from '../../clock.ts';
@@ -29,9 +29,11 @@ export function useSummaries(services: readonly TargetStatus[]): ReadonlyMap<str
     void (async () => {
       const answer = await get<Summaries>(`/v1/summaries?targets=${targets}`);
       const received = answer.ok ? answer.value.services : [];
-      setSummaries(
-        new Map(services.map(({ target }) => [target, received.find((summary) => summary.target === target) ?? null])),
+      const byTarget = new Map(
+        services.map(({ target }) => [target, received.find((summary) => summary.target === target) ?? null]),
       );
+      // Every visible card changes. In a transition, React spreads that work over several tasks.
+      startTransition(() => setSummaries(byTarget));
       after(PAUSE_MS, () => {
         isAsking.current = false;
         // This runs the effect again, which asks once more if the key has changed meanwhile.
