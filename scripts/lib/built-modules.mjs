@@ -1,6 +1,7 @@
+import childProcess from 'node:child_process';
 import { existsSync } from 'node:fs';
-import { registerHooks } from 'node:module';
-import { pathToFileURL } from 'node:url';
+import { registerHooks, syncBuiltinESMExports } from 'node:module';
+import { fileURLToPath, pathToFileURL } from 'node:url';
 import { PROGRAMS } from './programs.mjs';
 import { ROOT, TESTED_COMMAND } from './root.mjs';
 
@@ -28,3 +29,18 @@ registerHooks({
     return url !== source.url && existsSync(new URL(url)) ? { ...source, url, format: 'module' } : source;
   },
 });
+
+/** Returns the path of a program's bundle. Any other argument stays as it is. */
+function toBundle(argument) {
+  const bundle = BUNDLES.get(pathToFileURL(argument).href);
+  return bundle !== undefined && existsSync(new URL(bundle)) ? fileURLToPath(bundle) : argument;
+}
+
+// The kernel's `runProgram` passes on none of Node's options, so the hook misses its programs. A test of backups starts
+// hundreds of them, and would spend most of its time on loading their modules.
+const { spawn } = childProcess;
+childProcess.spawn = (program, args, options) => {
+  const isHelper = program === process.execPath && options?.env?.IDUNN_ACTIVATION !== undefined;
+  return spawn(program, isHelper ? args.map(toBundle) : args, options);
+};
+syncBuiltinESMExports();
