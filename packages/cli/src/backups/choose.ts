@@ -10,7 +10,15 @@ export interface ChosenBackup {
   readonly path: string;
   /** The code version that its data belongs to. */
   readonly revision: string;
+  /** The code versions that have migrated its data, newest first. The list is empty if they are unknown. */
+  readonly migratedBy: readonly string[];
 }
+
+const chosenOf = ({ file, revision, migratedBy = [] }: Backups['backups'][number]): ChosenBackup => ({
+  path: file,
+  revision,
+  migratedBy,
+});
 
 const MOST_OFFERED = 20;
 
@@ -40,14 +48,14 @@ export async function latestBackup(context: Context, service: string): Promise<A
     return declined('backup-unreadable', reason, 'Leave out --latest to choose one.');
   }
 
-  const { takenAt, kind, revision, file } = newest;
+  const { takenAt, kind, revision } = newest;
   const commit = short(revision) + versionNote(newest);
   const when = `${dateTimeOf(takenAt)}, ${ago(takenAt, environment.nowMs())}`;
   if (!json)
     printLines(environment.err, [
       `The latest backup is of ${when} (${KINDS[kind]}), with the data of commit ${commit}.`,
     ]);
-  return answered({ path: file, revision });
+  return answered(chosenOf(newest));
 }
 
 /** Lists the backups of `service`, and at a terminal asks which of them to restore into `target`. */
@@ -62,7 +70,7 @@ export async function chooseBackup(context: Context, service: string, target: st
     const typed = json ? '' : ((await environment.ask(question))?.trim() ?? '');
     if (typed === '') break;
     const chosen = /^\d+$/.test(typed) ? offered[Number(typed) - 1] : undefined;
-    if (chosen !== undefined) return answered({ path: chosen.file, revision: chosen.revision });
+    if (chosen !== undefined) return answered(chosenOf(chosen));
     question = `Type a number from 1 to ${offered.length}, or Enter for none: `;
   }
   const remedy = `Choose at a terminal, or add --latest or --from FILE; idunn backup ${service} --list has the files.`;
@@ -94,7 +102,11 @@ export async function checkLiveFits(
   const remedy = `Add --with-code, which also deploys ${backupCode}.`;
   // Refuse only if the test restore failed, or ran with a version other than the live one.
   if (!testRestore.ok || (testRestore.value.outcome !== 'failed' && testRestore.value.commit === live)) {
-    say(`The restored data lacks any later migration. --with-code would deploy ${backupCode} too.`);
+    say(
+      backup.migratedBy.includes(live)
+        ? `The backup has the migrations of commit ${short(live)}, which stays live.`
+        : `The backup may lack migrations of commit ${short(live)}. --with-code would deploy ${backupCode} too.`,
+    );
     return answered(backup);
   }
   const { outcome, reason, commit } = testRestore.value;
@@ -113,8 +125,8 @@ export async function checkLiveFits(
 export async function whyNotFromFile(context: Context, target: string, path: string): Promise<Answer<never> | null> {
   const { client, environment, json } = context;
   const listed = json || environment.isUnattended?.() !== false ? null : await client.backups(target);
-  const revision = listed?.ok ? listed.value.backups.find(({ file }) => file === path)?.revision : undefined;
-  const fits = revision === undefined ? null : await checkLiveFits(context, target, { path, revision });
+  const backup = listed?.ok ? listed.value.backups.find(({ file }) => file === path) : undefined;
+  const fits = backup === undefined ? null : await checkLiveFits(context, target, chosenOf(backup));
   if (fits?.ok !== false) return null;
   const typed = await environment.ask(
     `${target} does not start on this backup without --with-code. Restore it? [y/N] `,

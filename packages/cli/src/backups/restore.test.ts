@@ -92,3 +92,16 @@ test('--from asks a person before it restores a backup that the live release fai
     (await restore(t, 'ghostlight --from /backups/26.tar.gz', typed, fails)).command !== undefined;
   assert.deepEqual([await restores(''), await restores('y'), await restores()], [false, true, true]);
 });
+
+test('a backup from before a rollback is not said to lack migrations', async (t) => {
+  const outputFor = async (migratedBy: string[]): Promise<string> => {
+    const { err } = await restore(t, 'ghostlight --latest', [], {
+      'GET /v1/targets/ghostlight/backups': { backups: [{ ...backup('manual', 27), migratedBy }], unreadable: [] },
+      'GET /v1/status?target=ghostlight': { targets: [{ target: 'ghostlight', admitted: { revision: 'a' } }] },
+      'POST /v1/backups/try': { commit: 'a', reason: null, outcome: 'verified' },
+    });
+    return err;
+  };
+  assert.match(await outputFor(['b', 'a']), /has the migrations of commit a, which stays live/);
+  assert.match(await outputFor(['b']), /may lack migrations of commit a. --with-code/);
+});

@@ -1,4 +1,5 @@
-import type { Context } from '../context.ts';
+import type { RefusalAnswer } from '@idunn/client';
+import { type Context, withSuggestion } from '../context.ts';
 
 export interface ExecWords {
   readonly container: string | undefined;
@@ -31,4 +32,21 @@ export async function withContainer(
   // A lone word before `--` can only be meant as a container, so a misspelt one is refused with the right names.
   const isMeant = project !== undefined && afterDashes > 0 && rest.length === afterDashes;
   return isKnown || isMeant ? { container: first, command: rest } : { container, command: words };
+}
+
+/** Adds what was probably meant by an unknown service: a project's container, or else a service of a similar name. */
+export async function withContainerSuggestion(
+  { client }: Pick<Context, 'client'>,
+  command: 'logs' | 'exec',
+  word: string,
+  refusal: RefusalAnswer,
+): Promise<RefusalAnswer> {
+  if (refusal.code !== 'target-unknown') return refusal;
+  const status = await client.status();
+  const lines = (status.ok ? status.value.targets : [])
+    .filter(({ previewOf }) => previewOf === undefined)
+    .filter(({ project }) => project?.containers.some(({ name, service }) => word === name || word === service))
+    .map(({ target }) => `idunn ${command} ${target} ${word}`);
+  if (lines.length === 0) return withSuggestion(refusal);
+  return { ...refusal, remedy: `${word} is a container. Name its project first: ${lines.join(' or ')}` };
 }

@@ -1,11 +1,11 @@
 import type { ExecEvent, ExecInput } from '@idunn/client';
 import { refusal, type SERVERS, type ServerKind } from '@idunn/kernel';
-import { type CommonOptions, type Context, openContext, refuse, withSuggestion } from '../context.ts';
+import { type CommonOptions, type Context, openContext, refuse } from '../context.ts';
 import type { Environment } from '../edge/environment.ts';
 import { lendStreams, windowSize, writeBytes } from '../edge/standard-streams.ts';
 import { EXIT } from '../exit.ts';
 import { printJson } from '../render/print.ts';
-import { isProject, withContainer } from './container.ts';
+import { isProject, withContainer, withContainerSuggestion } from './container.ts';
 
 export interface ExecOptions extends CommonOptions {
   readonly withLease?: boolean;
@@ -53,7 +53,7 @@ export async function execute(
   if (!events.ok) {
     const service = events.refusal.code === 'target-unknown' && (await inferService?.());
     if (service) return execute(environment, service, [target, ...words], options);
-    const code = refuse(environment, json, withSuggestion(events.refusal));
+    const code = refuse(environment, json, await withContainerSuggestion(opened.value, 'exec', target, events.refusal));
     return events.refusal.code === 'exec-command-missing' ? NOT_FOUND : code;
   }
 

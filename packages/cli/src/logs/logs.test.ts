@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { logLines } from '@idunn/schemas';
 import { run } from '../run.ts';
-import { type CannedHandler, stage } from '../testing/stage.ts';
+import { type CannedHandler, refuseWith, stage } from '../testing/stage.ts';
 
 const ENTRIES = 'GET /v1/targets/ghostlight/logs/entries';
 const AT = '2026-11-30T00:00:40.000Z';
@@ -80,4 +80,14 @@ test('a verb in place of the service is answered with what to type', async (t) =
   const { environment, err } = await stage(t, {});
   assert.equal(await run(environment(['logs', 'tail', 'shop'])), 2);
   assert.match(err.join(''), /Did you mean idunn logs shop --follow\?/);
+});
+
+test('a container in place of the service is answered with the command for its project', async (t) => {
+  const project = (target: string, name: string) => ({ target, project: { containers: [{ name, service: name }] } });
+  const { environment, err } = await stage(t, {
+    'GET /v1/targets/api/logs/entries?lines=100': refuseWith({ code: 'target-unknown', reason: 'no', remedy: 'Look.' }),
+    'GET /v1/status': { targets: [project('blog', 'api'), project('wiki', 'db'), { target: 'plain' }] },
+  });
+  assert.equal(await run(environment(['logs', 'api'])), 3);
+  assert.match(err.join(''), /Name its project first: idunn logs blog api\n/);
 });

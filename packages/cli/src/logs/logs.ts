@@ -1,7 +1,8 @@
 import type { LogEnd, LogLine, LogLines, LogQuery, RefusalAnswer } from '@idunn/client';
 import { dateTimeOf, isOfContainer } from '@idunn/client/words';
-import { type CommonOptions, clientOf, openContext, refuse, withSuggestion } from '../context.ts';
+import { type CommonOptions, clientOf, openContext, refuse } from '../context.ts';
 import type { Environment } from '../edge/environment.ts';
+import { withContainerSuggestion } from '../exec/container.ts';
 import { EXIT } from '../exit.ts';
 import { pastInstantMs } from '../program/when.ts';
 import { regionHomes } from '../region/homes.ts';
@@ -67,7 +68,8 @@ export async function logs(environment: Environment, target: string, options: Lo
   const stopListening = follow ? environment.onInterrupt(() => stop.abort()) : () => {};
   try {
     const read = await clientOf(opened.value, options).readLogs(target, query, stop.signal);
-    if (!read.ok) return refuse(environment, json, withSuggestion(read.refusal));
+    if (!read.ok)
+      return refuse(environment, json, await withContainerSuggestion(opened.value, 'logs', target, read.refusal));
     const print = printer(environment, options);
     for await (const entry of matchingLines(read.value, grep, lines)) print(entry, sinceMs);
     return EXIT.done;

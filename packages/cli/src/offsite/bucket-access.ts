@@ -1,4 +1,5 @@
 // Helpers for the commands that take a bucket: they start the daemon and get the bucket's credentials.
+import { readFile } from 'node:fs/promises';
 import { resolve } from 'node:path';
 import { type Answer, answered, type OffsiteInitRequest } from '@idunn/client';
 import { decline } from '@idunn/install/system';
@@ -42,7 +43,9 @@ export async function credentialsOf(
   // Without a terminal there is no prompt, and standard input is a credentials file.
   const idOrFileText = id === null ? await hidden(environment, '') : id.trim();
   if (idOrFileText === '') {
-    const remedy = 'Run it on a terminal, or add --credentials-file FILE or --instance-role.';
+    const remedy =
+      'Run it on a terminal, or add < FILE with the lines AWS_ACCESS_KEY_ID=… and AWS_SECRET_ACCESS_KEY=…. ' +
+      'On EC2, you can add --instance-role instead.';
     return hasKey ? answered({}) : decline('bucket-credentials-unusable', 'No key was given.', { remedy });
   }
   if (id === null) return answered({ credentials: { text: idOrFileText } });
@@ -50,6 +53,25 @@ export async function credentialsOf(
   return answered({
     credentials: { text: `AWS_ACCESS_KEY_ID="${idOrFileText}"\nAWS_SECRET_ACCESS_KEY="${secret}"\n` },
   });
+}
+
+/** Like `credentialsOf`, but reads a credentials file on this machine, and returns its text in place of its path. */
+export async function copiedCredentials(
+  environment: Environment,
+  options: CredentialOptions,
+  hasKey: boolean,
+): Promise<Answer<{ readonly credentials?: 'instance-role' | { readonly text: string } }>> {
+  const given = await credentialsOf(environment, options, hasKey);
+  if (!given.ok) return given;
+  const { credentials } = given.value;
+  if (credentials === undefined) return answered({});
+  if (credentials === 'instance-role' || 'text' in credentials) return answered({ credentials });
+  const remedy = 'Give --credentials-file a file that you can read on this machine.';
+  return readFile(credentials.file, 'utf8').then(
+    (text) => answered({ credentials: { text } }),
+    (error: NodeJS.ErrnoException) =>
+      decline('bucket-credentials-unusable', `${credentials.file} cannot be read: ${error.code}.`, { remedy }),
+  );
 }
 
 export async function hidden(environment: Environment, text: string): Promise<string> {

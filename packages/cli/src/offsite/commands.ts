@@ -4,7 +4,7 @@ import { maintain } from '@idunn/install/system';
 import { type CommonOptions, openContext, refuse, show } from '../context.ts';
 import type { Environment } from '../edge/environment.ts';
 import { reasonIn } from '../region/members.ts';
-import { type CredentialOptions, credentialsOf, withDaemon } from './bucket-access.ts';
+import { type CredentialOptions, copiedCredentials, credentialsOf, withDaemon } from './bucket-access.ts';
 import { checkKeyPlace, makeKeyFile, readKeyFile } from './key-file.ts';
 import { renderFetched, renderInit, renderOffsite, renderUploaded } from './render.ts';
 
@@ -27,7 +27,9 @@ export async function offsiteInit(
 
   const current = await client.offsite();
   const isNew = !current.ok && current.refusal.code === 'offsite-not-configured';
-  const credentials = await credentialsOf(environment, options, !isNew);
+  // A server's daemon cannot read a file on the laptop.
+  const getCredentials = context.server === undefined ? credentialsOf : copiedCredentials;
+  const credentials = await getCredentials(environment, options, !isNew);
   if (!credentials.ok) return refuse(environment, json, credentials.refusal);
 
   const { caFile, key, recipient = [] } = options;

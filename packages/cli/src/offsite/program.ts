@@ -12,7 +12,10 @@ The bucket's key is asked for, or read from standard input as lines AWS_ACCESS_K
 const withAccess = (command: Command): Command =>
   command
     .argument('<url>', URL)
-    .option('--credentials-file <file>', 'read the bucket’s key from this file')
+    .option(
+      '--credentials-file <file>',
+      'read the bucket’s key from this file of AWS_ACCESS_KEY_ID=… and AWS_SECRET_ACCESS_KEY=… lines',
+    )
     .addOption(new Option('--instance-role', 'use the role of this EC2 instance').conflicts('credentialsFile'))
     .option('--ca-file <file>', 'the PEM file of the store’s private certificate authority')
     .addHelpText('after', ACCESS_HELP);

@@ -30,7 +30,10 @@ export function renderInit(
   return [
     `${successLabel('tested', style)} backups go to ${printable(offsite.bucket)}, as [offsite] of fleet.toml says`,
     scheduleText(offsite),
-    `${isNew ? 'What serves is backed up now; ' : ''}idunn offsite list shows what has arrived.`,
+    ...(isNew
+      ? ['Idunn now uploads its scheduled backups. To include the latest writes, run idunn offsite backup.']
+      : []),
+    'idunn offsite list shows what has arrived.',
     ...lackLines(offsite, style),
     ...(changesKey
       ? [

@@ -1,14 +1,12 @@
 // Reads the input that all forms of `idunn offsite restore` share: options, secret key and bucket credentials.
-import { readFile } from 'node:fs/promises';
 import { resolve } from 'node:path';
 import { type Answer, answered, type NamedBucket } from '@idunn/client';
-import { decline } from '@idunn/install/system';
 import { type CommonOptions, type Context, refuse } from '../context.ts';
 import type { Environment } from '../edge/environment.ts';
 import { EXIT } from '../exit.ts';
 import { agrees } from '../render/confirm.ts';
 import { printable } from '../render/print.ts';
-import { type CredentialOptions, credentialsOf } from './bucket-access.ts';
+import { type CredentialOptions, copiedCredentials } from './bucket-access.ts';
 import { type AgeKeys, readKeyFile } from './key-file.ts';
 
 export interface OffsiteRestoreOptions extends CommonOptions, CredentialOptions {
@@ -70,19 +68,14 @@ async function namedBucket(
   url: string,
   options: OffsiteRestoreOptions,
 ): Promise<Answer<NamedBucket>> {
-  const given = await credentialsOf(environment, options, false);
+  const given = await copiedCredentials(environment, options, false);
   if (!given.ok) return given;
   const { credentials = { text: '' } } = given.value;
   const location = {
     url,
     ...(options.caFile === undefined ? {} : { caFile: resolve(environment.directory, options.caFile) }),
   };
-  if (credentials === 'instance-role' || 'text' in credentials) return answered({ ...location, credentials });
-  return readFile(credentials.file, 'utf8').then(
-    (text) => answered({ ...location, credentials: { text } }),
-    (error: NodeJS.ErrnoException) =>
-      decline('bucket-credentials-unusable', `${credentials.file} cannot be read: ${error.code}.`),
-  );
+  return answered({ ...location, credentials });
 }
 
 /**

@@ -83,7 +83,9 @@ test('exec takes the word after -- as a command only if it is no service', async
     const answers = { 'POST /v1/execs': refuseWith({ code, reason: 'No.', remedy: 'None.' }) };
     const { environment, directory, fleet, asked } = await inShop(t, answers);
     await run(environment([], { directory, argv: ['--fleet', fleet, 'exec', ...line.split(' ')] }));
-    const requests = asked.map(({ body }) => body as { target: string; command: string[] });
+    const requests = asked
+      .filter(({ what }) => what.startsWith('POST'))
+      .map(({ body }) => body as { target: string; command: string[] });
     assert.deepEqual(
       requests.map(({ target, command }) => [target, ...command].join(' ')),
       expected,

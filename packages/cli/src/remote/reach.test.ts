@@ -65,3 +65,14 @@ test('on macOS a command without a server says how to reach one, and touches not
   assert.deepEqual([await readdir(fleet), asked, out], [before, [], []]);
   assert.equal(await run(environment(['completion', 'zsh'], { isLinux: false })), 0);
 });
+
+test('the ssh line does not expect the laptop’s key file on the server', async (t) => {
+  const { environment, err, fleet } = await stage(t, {});
+  const line = `ssh -p 2222 ada@server.invalid "idunn offsite fetch shop --key /dev/stdin --fleet ${fleet}"`;
+  for (const key of [['--key', '/my keys/a'], ['--key=/my keys/a']]) {
+    assert.equal(await run(environment(['offsite', 'fetch', 'shop', ...key], withHost(HOST))), 3);
+    assert.ok(err.splice(0).join('').endsWith(`${line} < '/my keys/a'\n`));
+  }
+  await run(environment(['offsite', 'restore', 'https://s3.invalid/b', '--key', 'a'], withHost(HOST)));
+  assert.match(err.join(''), /add --on USER@SERVER/);
+});

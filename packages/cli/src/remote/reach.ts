@@ -67,7 +67,7 @@ const ONLY_WITH: Readonly<Record<string, readonly string[]>> = {
     'timeout',
     'plain',
   ],
-  'offsite init': ['key', 'recipient', 'instanceRole'],
+  'offsite init': ['key', 'recipient', 'instanceRole', 'credentialsFile'],
   'region init': ['address', 'machine', 'name', 'instanceRole', 'autoScalingGroup'],
   'region join': ['address', 'machine', 'docker', 'yes'],
   remove: ['confirm', 'withParts', 'deleteState', 'backup', 'reason', 'operationId', 'detach', 'timeout', 'plain'],
@@ -103,22 +103,41 @@ export function withoutHostOption(argv: readonly string[]): string[] {
 export function notRemote({ command, argv, host, configuration, fleet, by }: TypedCommand): RefusalAnswer {
   const words = withoutHostOption(argv);
   const idunn = host.sudo ? ['sudo', 'idunn'] : ['idunn'];
-  const serverCommand = shellLine([...idunn, ...(fleet === null ? [] : ['--fleet', fleet]), ...words]);
-  const ssh = shellLine(['ssh', '-t', ...destinationOf(host, configuration)]);
+  const serverWords = [...idunn, ...(fleet === null ? [] : ['--fleet', fleet]), ...words];
+  const line = sshLine(command, destinationOf(host, configuration), serverWords);
   const localHint = {
     '--host': '',
     IDUNN_HOST: ' For this machine, unset IDUNN_HOST.',
     repository: ' For this machine, name a --fleet.',
   }[by];
-  const hasKeyFile = words.some((word) => word.startsWith('--credentials-file'));
-  const keyFileHint = hasKeyFile
-    ? 'If the key’s file is here, give it as < FILE in place of the option. Otherwise: '
-    : '';
   return {
     code: 'command-not-remote',
     reason: `this form of idunn ${command} works on the files of the machine that it runs on; nothing was done.${localHint}`,
-    remedy: `${keyFileHint}Run it on the server: ${ssh} ${quoteAsOneWord(serverCommand)}`,
+    remedy: `${hintOnFiles(command, words)}Run it on the server: ${line}`,
   };
+}
+
+/** Says what to do about files on this machine, which the command would not find on the server. */
+function hintOnFiles(command: string, words: readonly string[]): string {
+  const has = (option: string): boolean => words.some((word) => word.split('=')[0] === option);
+  if (has('--ca-file')) return 'Copy the files that the command names to the server, and use their paths there. ';
+  if (command === 'offsite restore') return 'If the key’s file is here, add --on USER@SERVER. Otherwise: ';
+  if (has('--credentials-file'))
+    return 'If the key’s file is here, give it as < FILE in place of the option. Otherwise: ';
+  return has('--to') ? 'The path after --to must be one on the server. ' : '';
+}
+
+/**
+ * The line that runs `words` on the server. `offsite fetch` gets its key file from this machine through standard input,
+ * so that the server never stores the key. That line asks for no terminal, which would echo the key.
+ */
+function sshLine(command: string, destination: readonly string[], words: readonly string[]): string {
+  const split = words.flatMap((word) => (word.startsWith('--key=') ? ['--key', word.slice('--key='.length)] : word));
+  const fileAt = split.lastIndexOf('--key') + 1;
+  const keyFile = command === 'offsite fetch' && fileAt > 0 ? split[fileAt] : undefined;
+  if (keyFile === undefined) return `${shellLine(['ssh', '-t', ...destination])} ${quoteAsOneWord(shellLine(words))}`;
+  const serverCommand = shellLine(split.with(fileAt, '/dev/stdin'));
+  return `${shellLine(['ssh', ...destination])} ${quoteAsOneWord(serverCommand)} < ${shellLine([keyFile])}`;
 }
 
 /** Quotes a line for the shell. Prefers double quotes where they are safe, as nested single quotes are hard to read. */
@@ -146,6 +165,7 @@ export function needsLinux(command: string, options: readonly string[], argv: re
   if (PERSONAL.has(command)) return null;
   if (worksRemotely(command, options) || runsOnServer(command, options)) return noServer();
   const reason = `This form of idunn ${command} works on the machine that it runs on, and that must be Linux.`;
-  const remedy = `Run it on your server: ssh -t USER@SERVER ${quoteAsOneWord(shellLine(['idunn', ...argv]))}`;
+  const line = sshLine(command, ['USER@SERVER'], ['idunn', ...argv]);
+  const remedy = `${hintOnFiles(command, argv)}Run it on your server: ${line}`;
   return { ...noServer(), reason, remedy };
 }

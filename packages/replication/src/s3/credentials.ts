@@ -30,8 +30,9 @@ export async function readCredentialsFile(file: string): Promise<Outcome<BucketK
 
 /** Takes AWS's credentials file, lines of `NAME=value`, and the CSV file that AWS's console offers. */
 export function parseCredentials(source: string | Uint8Array, label = 'The text'): Outcome<BucketKey> {
+  const remedy = 'Give the key as two lines: AWS_ACCESS_KEY_ID=… and AWS_SECRET_ACCESS_KEY=….';
   const unusable = (because: string): Outcome<never> =>
-    refused(refusal('bucket-credentials-unusable', `${label} ${because}.`));
+    refused(refusal('bucket-credentials-unusable', `${label} ${because}.`, { remedy }));
   const decoded = decodeText(source);
   if ('fault' in decoded) return unusable('is not UTF-8 text');
   const profiles = profilesOf(decoded.text);

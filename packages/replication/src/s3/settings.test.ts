@@ -91,6 +91,7 @@ test('credentials that lack a part, or are unclear, are refused without a byte o
   for (const [text, expected] of Object.entries(cases)) {
     const read = parseCredentials(text);
     assert.equal(read.ok || read.refusal.reason, `The text ${expected}.`);
+    assert.match(read.ok ? '' : read.refusal.remedy, /^Give the key as two lines/);
   }
 });
 

@@ -40,7 +40,7 @@ test('restored data that is newer than the live commit keeps its own commit', as
   const { run, shown, backupOfFirst } = await twoVersions();
   const file = (await run({ kind: 'up', ref: 'good/3' })).migration?.backup ?? '';
   await run({ kind: 'restore', file: backupOfFirst, withCode: true });
-  assert.match(String((await run({ kind: 'restore', file })).warnings), /To deploy its own commit/);
+  assert.match(String((await run({ kind: 'restore', file })).warnings), /keeps any migration that came after/);
   assert.equal(await shown(), '1 serves the data of 2, migrated by 2, with advice');
 });
 

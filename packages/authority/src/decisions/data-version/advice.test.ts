@@ -35,3 +35,9 @@ test('a rollback that fails for lack of its migrations is advised to deploy', ()
   assert.match(remedyIf([subject.revision]), /idunn up app --ref/);
   assert.equal(remedyIf([]), 'Fix it.');
 });
+
+test('data from before a rollback does not call for the abandoned commit', () => {
+  const remedy = (migratedBy: string[]) => adviceOn({ revision: 'b', migratedBy, lacks: [] }, migrating)?.remedy ?? '';
+  assert.match(remedy(['b', OLD.plan.source.commit]), /^If app works, do nothing. Otherwise restore an earlier/);
+  assert.match(remedy(['b']), /^To deploy its own commit/);
+});

@@ -41,6 +41,13 @@ export function adviceOn(version: DataVersion, live: Plan): DataAdvice | null {
     markOfVersion(revision) === markOfVersion(liveCode)
       ? commandToDeploy({ target, isPackage: live.package !== undefined }, revision)
       : `idunn restore ${target} --with-code`;
+  // The operator has gone back from the data's commit, probably for a reason. So suggest that commit only last.
+  if (migratedBy[0] === revision && migratedBy.includes(liveCode) && !lacks.includes(liveCode)) {
+    return {
+      reason: `${belongs}, and keeps any migration that came after ${liveCommit}.`,
+      remedy: `If ${target} works, do nothing. Otherwise restore an earlier backup, or run: ${matchingCodeCommand}`,
+    };
+  }
   if (!lacks.includes(liveCode)) {
     return {
       reason: `${belongs}, not to ${liveCommit}.`,

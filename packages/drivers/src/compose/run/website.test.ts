@@ -20,6 +20,7 @@ test('a program on its own loopback is unreachable, unless it is in the machine�
   const kindAt = (host: string) => findingOf({ host, port: 80, pid: 1 }, [{ port: 80, isLoopback: true }]).kind;
   assert.deepEqual([kindAt('172.27.0.2'), kindAt('127.0.0.1')], ['loopback-only', 'listening']);
   assert.equal(findingOf({ host: 'h', port: 80, pid: 1 }, open(3000)).text, 'does not listen on port 80, only on 3000');
+  assert.equal(findingOf({ host: 'h', port: 80, pid: 1 }, []).text, 'does not listen on port 80 yet');
 });
 
 test('the kernel’s table is read without Docker’s resolver', () => {

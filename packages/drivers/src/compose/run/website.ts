@@ -62,7 +62,7 @@ export function choosePort({ named: namedPort, exposed, listeners, ageMs }: Port
 /** Describes whether the container listens at the address. Pure. */
 export function findingOf(address: ContainerAddress | null, listeners: readonly ListeningPort[]): AddressFinding {
   const onPort = listeners.filter(({ port }) => port === address?.port);
-  if (address === null) return { kind: 'waiting', address, text: 'listens on no TCP port' };
+  if (address === null) return { kind: 'waiting', address, text: 'listens on no TCP port yet' };
   const { host, port } = address;
   if (onPort.some(({ isLoopback }) => !isLoopback || host === '127.0.0.1')) {
     return { kind: 'listening', address, text: `listens on port ${port}` };
@@ -72,8 +72,8 @@ export function findingOf(address: ContainerAddress | null, listeners: readonly 
     return { kind: 'loopback-only', address, text };
   }
   const others = host === '127.0.0.1' ? [] : [...new Set(listeners.map((listener) => listener.port))];
-  const instead = others.length === 0 ? '' : `, only on ${others.join(', ')}`;
-  return { kind: 'waiting', address, text: `does not listen on port ${port}${instead}` };
+  const ending = others.length === 0 ? ' yet' : `, only on ${others.join(', ')}`;
+  return { kind: 'waiting', address, text: `does not listen on port ${port}${ending}` };
 }
 
 /** The address of the service's first container. Of several networks, one that is not internal is preferred. */
