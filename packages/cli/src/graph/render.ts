@@ -62,8 +62,9 @@ export function renderGraph({ targets, refusal }: GraphAnswer, style: Style): st
       ...(blocks === undefined ? [] : [`${style.bad('blocks')}  ${blocks.join(', ')}`]),
       ...(node.refusal === null ? [] : [refusalText(node.refusal)]),
     ];
+    const stateText = style.isBrief ? (node.ready ? 'ready' : 'not ready') : stateLabels(node).join(', ');
     return [
-      `${style.bold(node.target)}  ${style.isBrief ? (node.ready ? 'ready' : 'not ready') : stateLabels(node).join(', ')}`,
+      `${style.bold(node.target)}  ${stateText}`,
       ...branches.map((line, index) => `  ${index === branches.length - 1 ? signs.last : signs.branch} ${line}`),
     ];
   });
@@ -80,7 +81,8 @@ export function renderDot({ fleet, targets }: GraphAnswer): string[] {
     `  ${quoted(from)} -> ${quoted(to)} [label=${quoted(label)}${attributes}];`;
   const red = (isReady: boolean): string => (isReady ? '' : ', color=red');
   const lines = targets.flatMap((node) => [
-    `  ${quoted(node.target)} [label=${quoted([node.target, ...stateLabels(node)].join('\n'))}, shape=box${red(node.ready)}];`,
+    `  ${quoted(node.target)} [label=${quoted([node.target, ...stateLabels(node)].join('\n'))}, ` +
+      `shape=box${red(node.ready)}];`,
     ...node.dependencies.map((need) => {
       const to = need.provider ?? addressText(need) ?? `no provider of ${need.capability}`;
       const style = need.kind === 'optional' ? ', style=dashed' : '';

@@ -68,7 +68,9 @@ export function domainDoubts(domains: readonly string[], lacksAuthority: boolean
   if (domains.length === 0) return [];
   const authority = {
     what: `${join(fleet, 'fleet.toml')} names no certificate authority yet`,
-    remedy: `If you agree to ${LETS_ENCRYPT.terms}, repeat init with --agree-to-terms, or add this:${ACME_TABLE.trimEnd()}`,
+    remedy:
+      `If you agree to ${LETS_ENCRYPT.terms}, repeat init with --agree-to-terms, ` +
+      `or add this:${ACME_TABLE.trimEnd()}`,
   };
   const records = {
     what: `the authority must reach the server as ${domains.join(' and ')}`,

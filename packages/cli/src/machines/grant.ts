@@ -25,7 +25,8 @@ async function grantMissing(
   if (!after.ok) return after;
   const [stillUnprepared] = after.value.machines;
   if (stillUnprepared === undefined) return answered(null);
-  const reason = `${stillUnprepared.name} still refuses ${stillUnprepared.missing.places.join(', ') || 'a part of that'}.`;
+  const places = stillUnprepared.missing.places.join(', ') || 'a part of that';
+  const reason = `${stillUnprepared.name} still refuses ${places}.`;
   return declined('agent-not-granted', reason, 'In the binding, name only paths outside the agent’s own directories.');
 }
 

@@ -86,7 +86,8 @@ export function renderUploaded(offsite: Offsite, style: Style): string[] {
 export function renderFetched({ backup, file, parts = [] }: OffsiteFetched, style: Style): string[] {
   const what = backup.subject.endsWith('.fleet') ? '--fleet' : backup.subject;
   return [
-    `${successLabel('fetched', style)} ${style.bold(backup.subject)} as of ${dateTimeOf(backup.uploadedAt ?? backup.takenAt)}`,
+    `${successLabel('fetched', style)} ${style.bold(backup.subject)} ` +
+      `as of ${dateTimeOf(backup.uploadedAt ?? backup.takenAt)}`,
     printable(`To restore it: ${shellLine(['idunn', 'restore', what, '--from', file])}`),
     ...parts.map((part) =>
       part.file === null
@@ -99,7 +100,8 @@ export function renderFetched({ backup, file, parts = [] }: OffsiteFetched, styl
 export function renderRecovered({ restored, source }: FleetRecovery, style: Style): string[] {
   const { backup, directory, kept } = restored;
   return [
-    `${successLabel('restored', style)} fleet ${style.bold(printable(backup.fleet))} as of ${dateTimeOf(backup.takenAt)}`,
+    `${successLabel('restored', style)} fleet ${style.bold(printable(backup.fleet))} ` +
+      `as of ${dateTimeOf(backup.takenAt)}`,
     ...table([
       ['  from', printable(source)],
       ['  in', printable(directory)],

@@ -27,7 +27,8 @@ export async function chooseOldProject(
   if (takeOver !== undefined) return answered(takeOver);
   if (first === undefined) return answered(null);
   if (dialogue.isScript) {
-    const reason = `Docker Compose seems to have this project on the server already: ${candidates.map(describe).join(', ')}`;
+    const projects = candidates.map(describe).join(', ');
+    const reason = `Docker Compose seems to have this project on the server already: ${projects}`;
     const remedy =
       `To stop it and go on with its data, run: ${dialogue.commandWith('--take-over', first.name)} ; ` +
       'to start empty beside it, add --take-over none';

@@ -112,7 +112,9 @@ export function notRemote({ command, argv, host, configuration, fleet, by }: Typ
   }[by];
   return {
     code: 'command-not-remote',
-    reason: `this form of idunn ${command} works on the files of the machine that it runs on; nothing was done.${localHint}`,
+    reason:
+      `this form of idunn ${command} works on the files of the machine that it runs on; ` +
+      `nothing was done.${localHint}`,
     remedy: `${hintOnFiles(command, words)}Run it on the server: ${line}`,
   };
 }

@@ -39,7 +39,8 @@ function nextText({ target, state, stage, rules, shareOf }: StagedStatus, style?
   const commandHint = `idunn rollout ${state === 'paused' ? 'resume' : 'pause'}|advance|abort ${target}`;
   if (state === 'paused') return `${next}, after the pause. ${commandHint}`;
   const advancesAutomatically = rules.pass !== null && (shareOf === 'clients' || shareOf === 'reads');
-  return `${next} ${advancesAutomatically ? 'when this window is full and drained' : 'when an operator advances'}. ${commandHint}`;
+  const trigger = advancesAutomatically ? 'when this window is full and drained' : 'when an operator advances';
+  return `${next} ${trigger}. ${commandHint}`;
 }
 
 /** The lines below `stageText`: both sides' counts, why the last window decided nothing, and what is next. */

@@ -44,13 +44,11 @@ export function siteLines(site: Site | null, style: Style): string[] {
       seen.directory === null ? (words[seen.state] ?? 'cannot be read') : `${words['release']} ${seen.directory}`;
     return seen.directory === directory ? text : style.bad(text);
   };
+  const linkText = observationText(linked, { release: 'names', absent: 'is missing', foreign: 'was replaced' });
+  const routeWording = { release: 'answers from', absent: 'answers from no release' };
   return [
     `static  ${directory}, release ${short(site.release)}${carried === null ? '' : `, site file ${short(carried)}`}`,
-    `link    ${printable(link)} ${observationText(linked, { release: 'names', absent: 'is missing', foreign: 'was replaced' })}`,
-    ...(served === null
-      ? []
-      : [
-          `route   ${endpoint} ${observationText(served, { release: 'answers from', absent: 'answers from no release' })}`,
-        ]),
+    `link    ${printable(link)} ${linkText}`,
+    ...(served === null ? [] : [`route   ${endpoint} ${observationText(served, routeWording)}`]),
   ];
 }

@@ -36,7 +36,8 @@ export async function confirmGuesses(
   const git = await recipeGit(environment, subject.tree.directory);
   // A trial of a corrected recipe must not confirm a commit that lacks the correction.
   if ((await git.has(commit)) && !(await git.isCommitted(RECIPE, commit))) {
-    const reason = `${deployment.target} would be deployed at ${short(commit)}, whose recipe is not the one in this clone`;
+    const reason =
+      `${deployment.target} would be deployed at ${short(commit)}, ` + 'whose recipe is not the one in this clone';
     return declined(why.code, reason, 'Push or merge your recipe, or check out that commit. Then run idunn up again.');
   }
 
@@ -78,7 +79,8 @@ export async function confirmGuesses(
   }
   return declined(
     'guess-unconfirmed',
-    `the recipe of ${deployment.target} has guesses, and a trial found that ${blockers.map(({ what }) => what).join('; ')}`,
+    `the recipe of ${deployment.target} has guesses, ` +
+      `and a trial found that ${blockers.map(({ what }) => what).join('; ')}`,
     `${offered.value.remedy} To deploy it as it is, delete the lines that begin "${GUESS_MARK}".`,
   );
 }

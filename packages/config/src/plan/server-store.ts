@@ -68,7 +68,8 @@ export function checkServerStore(
 
   // A cluster refuses the field by itself.
   const cell = refusedCell(kind, placesOfBinding(binding));
-  const unsupportedText = `${storeLabel} ${cell?.place === 'region' ? 'in a region' : 'with replicas'}: not yet supported`;
+  const placeText = cell?.place === 'region' ? 'in a region' : 'with replicas';
+  const unsupportedText = `${storeLabel} ${placeText}: not yet supported`;
   faults.push(...cellFaults(cell, document, ['state', kind], 'feature-not-yet-supported', unsupportedText));
   const ownServer = binding.secret[state[kind].secret]?.server;
   if (ownServer !== undefined) {

@@ -105,7 +105,8 @@ export function serverGaps(service: ComposeService, target: string): readonly Do
     ...[...environment.keys()].filter((key) => prefixes.some((prefix) => key.startsWith(prefix)) && !login.test(key)),
     ...Object.keys(written).filter((key) => key === 'entrypoint' || !CARRIED.test(key)),
   ].filter((key) => !HARMLESS.includes(key) && (evicts || key !== '--maxmemory-policy'));
-  const chosen = `${name}: ${service.image?.shown} becomes ${title} ${version ?? defaultVersion ?? 'from this machine'}`;
+  const versionText = version ?? defaultVersion ?? 'from this machine';
+  const chosen = `${name}: ${service.image?.shown} becomes ${title} ${versionText}`;
   const isSame = version !== undefined && service.image?.text.includes(kind) === true;
   return [
     ...mounts.flatMap(({ type, source, target: at }) => {

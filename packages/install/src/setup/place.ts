@@ -83,7 +83,8 @@ async function existing(
   if (inShell.value.runtime !== inUnit.value.runtime) {
     return declined(
       'setup-conflict',
-      `the runtime directory is ${inShell.value.runtime} in this shell, and would be ${inUnit.value.runtime} under systemd`,
+      `the runtime directory is ${inShell.value.runtime} in this shell, ` +
+        `and would be ${inUnit.value.runtime} under systemd`,
       `Name the one that is in use in ${join(directory, FLEET_FILE)}: runtime = "…" under [directories].`,
     );
   }

@@ -41,7 +41,8 @@ export function imageRecipe(
   // After a rollback or a recovery, the binding may still name the image that was given up.
   const bound = parseImageName(source.image ?? '');
   const resolvedImage = pinned.startsWith(`${name}@`) ? pinned : name;
-  const upCommand = `idunn up ${target} --image ${name === `${bound?.repository}:${bound?.tag}` ? source.image : resolvedImage}`;
+  const imageArgument = name === `${bound?.repository}:${bound?.tag}` ? source.image : resolvedImage;
+  const upCommand = `idunn up ${target} --image ${imageArgument}`;
   if ('image' in service) {
     const remedy = 'Take service.image out of source.fallback.recipe.';
     return refused(refusal('image-unusable', `The binding of ${target} names two images.`, { remedy }));
@@ -75,7 +76,8 @@ export function imageRecipe(
       const [from, to] = [movedStore['path'], added.path].map(
         (storePath) => `${binding.state?.root}/${String(storePath)}`,
       );
-      const reason = `${name} keeps data in ${path}, which would be empty: so far it is in ${String(movedStore['mount'])}.`;
+      const oldMount = String(movedStore['mount']);
+      const reason = `${name} keeps data in ${path}, which would be empty: so far it is in ${oldMount}.`;
       const remedy =
         `Read the image’s notes on upgrading. To take data along, run idunn down ${target}, and copy it with cp -a ` +
         `from ${from} to ${to}. Then, or to begin empty, run ${upCommand} --volume ${path}`;

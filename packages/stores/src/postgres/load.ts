@@ -131,7 +131,8 @@ async function createWithLocale(
   );
   if (!isRecorded) {
     return [
-      `The dump records no locale, time zone or search path, so the database has ${createdLocale} and this server’s settings. ` +
+      'The dump records no locale, time zone or search path, ' +
+        `so the database has ${createdLocale} and this server’s settings. ` +
         'pg_dump -Fc would keep them.',
     ];
   }

@@ -54,7 +54,8 @@ export async function findPrograms(
   if (chosen !== undefined) return ok(chosen);
 
   const otherVersions = [...new Set(installed.map((installation) => installation.major))].join(' and ');
-  const reason = `This machine lacks the ${need} programs of PostgreSQL ${major}${otherVersions && `; it has ${otherVersions}`}.`;
+  const installedHint = otherVersions && `; it has ${otherVersions}`;
+  const reason = `This machine lacks the ${need} programs of PostgreSQL ${major}${installedHint}.`;
   return refused(refusal('postgres-programs-missing', reason, { remedy: howToInstall(major, need) }));
 }
 

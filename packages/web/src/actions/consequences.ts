@@ -50,7 +50,8 @@ export function stateChanges({ transition, stateChange, state }: PlanAnswer): St
     const step =
       index === transition.everyRelease ? 'In every deployment' : `${declared.from.join(' or ')} → ${declared.to}`;
     const backup = backupText(state, from === to);
-    const procedure = `${backup}, then ${declared.run === null ? 'the service migrates by itself' : 'the migration command'}`;
+    const migrationText = declared.run === null ? 'the service migrates by itself' : 'the migration command';
+    const procedure = `${backup}, then ${migrationText}`;
     const condition =
       index === transition.everyRelease && transition.skipsIfUnchanged ? ', if that changes a copy' : '';
     return { text: `${step}: ${procedure}${condition}.`, isIrreversible: !declared.reversible };

@@ -62,7 +62,8 @@ export const ROUTES: Readonly<Record<string, PageRole | ((request: Routed) => Re
     'POST /v1/people/link': 'operate',
     'POST /v1/people/remove': 'operate',
     'GET /v1/page/domain': 'operate',
-    // A session may neither choose the address to listen on nor remove the domain. The handler refuses an invited person.
+    // A session may neither choose the address to listen on nor remove the domain.
+    // The handler refuses an invited person.
     'POST /v1/page/domain': only('name agreeToTerms reason', ({ body }) => (body['name'] === null ? null : 'operate')),
     'GET /v1/version': 'view',
     'GET /v1/fleet': 'view',
@@ -191,7 +192,7 @@ export const ROUTES: Readonly<Record<string, PageRole | ((request: Routed) => Re
     'POST /v1/notify/remove': 'operate',
     'POST /v1/certificates/renew': 'operate',
     'GET /v1/wildcards': 'operate',
-    // Other providers and variables could make lego run a program, read a file or call an address of the caller's choice.
+    // Other providers and variables could make lego run a program, read a file or call any address.
     'POST /v1/wildcards': only('name provider credentials agreeToTerms', ({ body }) =>
       isOfferedLogin(body['provider'], body['credentials']) ? 'operate' : null,
     ),

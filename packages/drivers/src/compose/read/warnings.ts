@@ -53,7 +53,8 @@ export function developmentWarnings(
   return [
     ...sources.map(
       (mount) =>
-        `${mount.service} mounts the sources ${pathName(mount)} at ${mount.target}, which hides what its image has there.`,
+        `${mount.service} mounts the sources ${pathName(mount)} at ${mount.target}, ` +
+        'which hides what its image has there.',
     ),
     ...servers,
   ];

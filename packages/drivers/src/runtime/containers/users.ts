@@ -57,7 +57,8 @@ export function imageUsers(engine: ContainerEngine, Labels: Readonly<Record<stri
       if (!isBuilt) return rootIds;
       const { reason, remedy } = rootIds.refusal;
       warn?.(
-        `${reason} So it runs as ${serviceUser?.name ?? 'Idunn’s user'}, which suits most apps.\nIf it needs root: ${remedy}`,
+        `${reason} So it runs as ${serviceUser?.name ?? 'Idunn’s user'}, which suits most apps.\n` +
+          `If it needs root: ${remedy}`,
       );
       return ok(launch.identity);
     }

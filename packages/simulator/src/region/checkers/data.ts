@@ -99,7 +99,9 @@ export function* losses(facts: readonly Dated[], skewMs: number): Iterable<Regio
       (write) => !commits.has(write.data) && !reportedLosses.some((loss) => covers(loss, write, skewMs)),
     );
     if (unreported[0] !== undefined) {
-      const detail = `${unreported.length} writes of ${nameOf(unreported[0].run)} from ${unreported[0].atMs} ms on are lost unsaid`;
+      const detail =
+        `${unreported.length} writes of ${nameOf(unreported[0].run)} ` +
+        `from ${unreported[0].atMs} ms on are lost unsaid`;
       yield { of: 'loss-said', atMs, detail };
     }
     writes = writes.filter((write) => commits.has(write.data));

@@ -43,7 +43,8 @@ export interface Filled {
  * The settings of a load's session. Its commits need not wait for the disk, because the swap's commit makes them
  * durable.
  */
-const SESSION_SETTINGS = `SET statement_timeout = '6h'; SET lock_timeout = 0; SET idle_in_transaction_session_timeout = 0;
+const SESSION_SETTINGS = `SET statement_timeout = '6h'; SET lock_timeout = 0;
+  SET idle_in_transaction_session_timeout = 0;
   SET idle_session_timeout = 0; SET synchronous_commit = off; SET client_min_messages = warning;
   SELECT set_config(name, '0', false) FROM pg_settings WHERE name = 'transaction_timeout'`;
 /** A bare COMMIT would silently roll back a transaction in which a statement has failed. */

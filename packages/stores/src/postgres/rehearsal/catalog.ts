@@ -31,7 +31,8 @@ const CONSTRAINTS = `SELECT conname AS name, pg_get_constraintdef(c.oid) AS defi
     AND NOT EXISTS (SELECT FROM pg_constraint WHERE conrelid = r.oid AND conindid = indexrelid AND contype <> 'f')`;
 
 /** Lists tables and views, but no partitions. A program uses those through their parent, so they may come and go. */
-const TABLES = `SELECT r.oid::regclass::text AS name, ${asJsonArray(COLUMNS)} AS columns, ${asJsonArray(CONSTRAINTS)} AS constraints,
+const TABLES = `SELECT r.oid::regclass::text AS name, ${asJsonArray(COLUMNS)} AS columns,
+    ${asJsonArray(CONSTRAINTS)} AS constraints,
     CASE WHEN relkind IN ('v', 'm') THEN 'view' ELSE 'table' END AS kind
   FROM relation r WHERE relkind IN ('r', 'p', 'f', 'v', 'm') AND NOT relispartition`;
 

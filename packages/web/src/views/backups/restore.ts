@@ -72,6 +72,8 @@ export async function restore(
   return {
     ...deployment,
     tone: 'bad',
-    text: `The data is restored. ${target} ${deployment.isOpen ? 'may be' : 'is'} down until you deploy ${commit}. ${notes}`,
+    text:
+      `The data is restored. ${target} ${deployment.isOpen ? 'may be' : 'is'} down ` +
+      `until you deploy ${commit}. ${notes}`,
   };
 }
