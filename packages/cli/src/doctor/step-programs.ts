@@ -22,8 +22,8 @@ async function checkInterpreter(
       const places = [...(file === null ? [] : [file]), ...directories.map((directory) => join(directory, name))];
       const started = await firstExecutable(places);
       if (programFile === null || started === null || (await realpath(started)) === programFile) return [];
-      const what =
-        `steps of ${target} run under ${started}, and the program under ${path}: ` + 'native packages may not fit';
+      const mismatch = `steps of ${target} run under ${started}, and the program under ${path}`;
+      const what = `${mismatch}: native packages may not fit`;
       const where = `under [runner.${profile}] of its binding`;
       return [
         note('step programs', what, `Put ${dirname(path)} first in the PATH ${where}, and name the same file there.`),

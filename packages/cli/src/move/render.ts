@@ -6,8 +6,8 @@ type Move = DeepReadonly<ServiceMove>;
 
 export function planLines({ service, services, from, to, visitors, notes }: Move): string[] {
   const parts = services.filter((name) => name !== service);
-  const downtimeWarning =
-    'Requests get 503 in that time. ' + `${from} does not forward them, so they fail there afterwards.`;
+  const noForwarding = `${from} does not forward them, so they fail there afterwards.`;
+  const downtimeWarning = `Requests get 503 in that time. ${noForwarding}`;
   const lines = [
     `It serves on while it is built on ${to}. Then it is down until its data is copied and it has started there.`,
     ...(visitors.length === 0 ? [] : [downtimeWarning, ...visitors]),

@@ -105,8 +105,7 @@ function disagreements(bytes: Uint8Array, entries: readonly EnvEntry[]): string[
   return [...formatsByLines].map(
     ([lines, formats]) =>
       `If the file was for ${formats.map((formatName) => TOOLS[formatName] ?? formatName).join(' or ')}, ` +
-      'import it again with ' +
-      `--format ${formats.join(' or ')}: that gives another value for ${lines}.`,
+      `import it again with --format ${formats.join(' or ')}: that gives another value for ${lines}.`,
   );
 }
 

@@ -36,8 +36,8 @@ export async function confirmGuesses(
   const git = await recipeGit(environment, subject.tree.directory);
   // A trial of a corrected recipe must not confirm a commit that lacks the correction.
   if ((await git.has(commit)) && !(await git.isCommitted(RECIPE, commit))) {
-    const reason =
-      `${deployment.target} would be deployed at ${short(commit)}, ` + 'whose recipe is not the one in this clone';
+    const intent = `${deployment.target} would be deployed at ${short(commit)}`;
+    const reason = `${intent}, whose recipe is not the one in this clone`;
     return declined(why.code, reason, 'Push or merge your recipe, or check out that commit. Then run idunn up again.');
   }
 

@@ -151,8 +151,8 @@ export function checkStateRoot(fleet: Fleet, { binding, document }: BindingDocum
     const otherRoot = other.binding.state.root;
     const relation = overlap(rootLineage.value, host.directories[otherRoot]);
     if (relation === null) continue;
-    const message =
-      `state.root ${root} ${relation} the data directory ${otherRoot} ` + `of service "${other.binding.target}"`;
+    const otherData = `the data directory ${otherRoot} of service "${other.binding.target}"`;
+    const message = `state.root ${root} ${relation} ${otherData}`;
     faults.push(
       faultAt(document, ['state', 'root'], 'state-roots-overlap', message, other.document.place(['state', 'root'])),
     );

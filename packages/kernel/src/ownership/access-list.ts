@@ -62,8 +62,8 @@ export function sharedWith(path: string, right: FileRight = 'read'): Untrusted |
   const other = isRead ? otherWhoMay(descriptor, right, userSid) : 'whom its unreadable access list names';
   if (other === null) return null;
   const inherited = statSync(path, { throwIfNoEntry: false })?.isDirectory() === true ? '(OI)(CI)' : '';
-  const restrict =
-    `run icacls "${path}" /reset, ` + `then icacls "${path}" /inheritance:r /grant "*${userSid}:${inherited}F"`;
+  const fullControl = `*${userSid}:${inherited}F`;
+  const restrict = `run icacls "${path}" /reset, then icacls "${path}" /inheritance:r /grant "${fullControl}"`;
   // Every user may change a directory that was created in the root of a drive.
   const mend = right === 'replace' ? `move it out of ${path} or, if no other user needs that, ${restrict}` : restrict;
   return { because: `${path} can be ${VERBS[right]} by ${other}`, mend, needsMove: right === 'replace' };

@@ -13,8 +13,8 @@ export function checkPlanFitsFloor(plan: AnyPlan, floor: number | undefined): Ou
     ...(floor !== undefined && floor < FORMAT_3 ? partsOfFormat3(plan) : []),
   ];
   if (newerFeatures.length === 0) return ok(null);
-  const reason =
-    `${plan.target} uses ${newerFeatures.join(', ')}, ` + 'and its region still allows an older Idunn without that.';
+  const featureList = newerFeatures.join(', ');
+  const reason = `${plan.target} uses ${featureList}, and its region still allows an older Idunn without that.`;
   return refused(refusal('versions-differ', reason, { remedy: 'Run idunn region upgrade, and deploy again.' }));
 }
 

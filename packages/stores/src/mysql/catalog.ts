@@ -91,8 +91,8 @@ export async function rememberCatalog(db: MysqlDatabase, release: Digest, catalo
   );
 
   const selectRecent = 'SELECT digest FROM idunn_states.catalog WHERE id = ? ORDER BY used_at DESC LIMIT ?';
-  const prune =
-    'DELETE FROM idunn_states.catalog WHERE id = ? ' + `AND digest NOT IN (SELECT digest FROM (${selectRecent}) kept)`;
+  const keptDigests = `SELECT digest FROM (${selectRecent}) kept`;
+  const prune = `DELETE FROM idunn_states.catalog WHERE id = ? AND digest NOT IN (${keptDigests})`;
   await session.query(prune, [name, name, CATALOG_LIMIT]);
 
   const selectStored = 'SELECT catalog FROM idunn_states.catalog WHERE id = ? AND digest = ?';

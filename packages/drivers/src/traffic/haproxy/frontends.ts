@@ -82,9 +82,9 @@ const redirects = (tenants: readonly Tenant[]): readonly string[] => [
   'http-request return status 421',
 ];
 
+const URL_DECODE = 'regsub("%(25)+","%",g),url_dec';
 /** The path as the most lenient service would normalize it. An undecodable path leaves the variable unset. */
-const NORMALIZED_PATH =
-  `'path,regsub("%(25)+","%",g),url_dec,regsub("[\\\\\\\\]",/,g),` + `regsub(";[^/]*",,g),regsub("/+",/,g)'`;
+const NORMALIZED_PATH = `'path,${URL_DECODE},regsub("[\\\\\\\\]",/,g),regsub(";[^/]*",,g),regsub("/+",/,g)'`;
 
 /**
  * Selects the backend by name, then by longest prefix. Refuses a path that a service could interpret as another

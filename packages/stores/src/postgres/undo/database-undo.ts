@@ -107,8 +107,8 @@ export class DatabaseUndo {
   async #clone(session: Session, url: string, name: string, bytes: number): Promise<void> {
     const liveName = databaseOf(this.#state);
     const strategy = bytes > FILE_COPY_BYTES && (await majorOf(session)) >= 15 ? 'STRATEGY FILE_COPY' : '';
-    const options =
-      `TEMPLATE ${identifier(liveName)} OWNER ${identifier(liveName)} ` + `ALLOW_CONNECTIONS false ${strategy}`;
+    const quotedName = identifier(liveName);
+    const options = `TEMPLATE ${quotedName} OWNER ${quotedName} ALLOW_CONNECTIONS false ${strategy}`;
     const done = new AbortController();
     // End the sessions a second time, because a pool reconnects at once. By then CREATE DATABASE holds new logins back,
     // and it waits five seconds for the existing sessions to end.

@@ -57,8 +57,8 @@ export function strayWarning(file: string, { launch, state, tree }: ProgramView)
   const sharers = state === null ? 'the old and the new version both' : 'rehearsals';
   const outsideRisk =
     launch.program.kind === 'image' ? vanishes : `No backup holds it, and ${sharers} write to the real file.`;
-  const pathAdvice =
-    'Then give the program its new path, ' + `with { slot = "state-path:${id}" } in an argument or a variable.`;
+  const pathSlot = `{ slot = "state-path:${id}" }`;
+  const pathAdvice = `Then give the program its new path, with ${pathSlot} in an argument or a variable.`;
   return warning(outsideRisk, { kind: 'sqlite', path: name }, pathAdvice);
 }
 
