@@ -30,3 +30,20 @@ test('a port and a path are no password', () => {
   ];
   for (const text of texts) assert.equal(maskUrlPasswords(text, '…'), text);
 });
+
+test('an at sign in a query ends no password', () => {
+  for (const address of ['db:5432/shop', 'db:5432', '[::1]:5432', 'one:5432,two:5433/shop', 'db/shop']) {
+    const urlWith = (login: string): string => `postgres://${login}${address}?sslmode=require&user=ada@corp`;
+    assert.equal(maskUrlPasswords(urlWith(''), '…'), urlWith(''));
+    for (const password of ['secret', '1234', '12/b', 'a@b', 'ab/', 'a?b=c', 'a@b/c']) {
+      assert.equal(maskUrlPasswords(urlWith(`bob:${password}@`), '…'), urlWith('bob:…@'));
+    }
+  }
+});
+
+test('the password of a URL inside a query is masked', () => {
+  assert.equal(
+    maskUrlPasswords('amqp://mq:5672/a?via=socks://ada:x@hop', '…'),
+    'amqp://mq:5672/a?via=socks://ada:…@hop',
+  );
+});
