@@ -3,7 +3,7 @@ import type { ChildProcess } from 'node:child_process';
 
 /**
  * What a driver knows about a program that the kernel may have killed. With `suspected`, the program ended without an
- * answer. With `explained`, the driver itself tells the user that memory ran out.
+ * answer. With `explained`, the driver's own refusal says that memory ran out.
  */
 export type KillNote = 'suspected' | 'explained';
 

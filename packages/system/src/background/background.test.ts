@@ -5,7 +5,7 @@ import { readFileSync } from 'node:fs';
 import { getPriority } from 'node:os';
 import { test } from 'node:test';
 import { setImmediate as turn } from 'node:timers/promises';
-import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
 import { backgroundWork, type KillNote, noteKill } from '@idunn/kernel/helper';
 import { FakeTime } from '@idunn/kernel/testing';
 import { createBackground } from './background.ts';
@@ -118,6 +118,21 @@ test('a kill by the kernel is named only for a program that was killed', async (
   assert.match(await fail('signal SIGKILL', 1), /Memory ran out/);
   assert.doesNotMatch(await fail('signal SIGKILL', 0), /Memory/);
   assert.doesNotMatch(await fail('exit status 1', 1), /Memory/);
+});
+
+test('Idunn’s own kill after a timeout is not blamed on memory', async (t) => {
+  const { counts, inBackground } = machineWith({ memory: 600, disk: 9_000 });
+  const fail = (why: Refusal) =>
+    inBackground('build', t.signal, async () => {
+      counts.kills += 1;
+      return refused(why);
+    }).then(reasonOf);
+  const timedOut = (lastLines: string[]): Refusal =>
+    refusal('step-timed-out', 'It did not end.', { detail: { signal: 'SIGKILL', lastLines } });
+  assert.doesNotMatch(await fail(refusal('rehearsal-failed', 'The migration was killed after 500 ms.')), /Memory/);
+  assert.doesNotMatch(await fail(timedOut([])), /Memory/);
+  for (const line of ['Killed', 'compile: signal: killed'])
+    assert.match(await fail(timedOut([line])), /Memory ran out/);
 });
 
 test('a driver’s note decides whether memory is blamed, also from nested work', async (t) => {

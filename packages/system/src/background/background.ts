@@ -25,8 +25,13 @@ const KINDS = {
 
 const STARVED = { leastMs: 10_000, share: 3 / 4 } as const;
 
-/** How a killed program shows in a refusal: by its signal, or by a shell's status or message. */
-const KILLED = /SIGKILL|\b137\b|\b[Kk]illed\b/;
+/**
+ * How other programs report a kill: by the signal, by a shell's status or message, or in Go's words. The plain word
+ * "killed" does not count, because Idunn uses it for its own kills, as after a timeout.
+ */
+const KILLED = /SIGKILL|\b137\b|Killed\b|signal: killed|killed by signal/;
+/** With these codes, the refusal names a signal that Idunn sent. Only the program's output can show another kill. */
+const OWN_KILLS: ReadonlySet<Refusal['code']> = new Set(['step-timed-out', 'step-output-limit', 'step-not-ended']);
 
 export interface BackgroundOptions {
   readonly clock: Clock;
@@ -82,10 +87,13 @@ export function createBackground(options: BackgroundOptions): InBackground {
     if (shortage.resource !== 'memory') await freeCaches();
     const { cause, remedy } = describeShortage(shortage, shortage.read());
     const reason = `${name} was stopped to protect the running services: ${cause}.`;
-    const { lastLines } = Object(outcome.refusal.detail) as { lastLines?: string[] };
+    const lastLines = lastLinesOf(outcome.refusal);
     return refused(refusal(code, reason, { remedy: remedy + otherwise, ...(lastLines && { detail: { lastLines } }) }));
   };
 }
+
+const lastLinesOf = ({ detail }: Refusal): string[] | undefined =>
+  (Object(detail) as { lastLines?: string[] }).lastLines;
 
 /** Adds the waiting time to the refusal of work that mostly waited, because that may be why it timed out. */
 function withWaiting(why: Refusal, waitedMs: number, tookMs: number): Refusal {
@@ -98,7 +106,8 @@ function withWaiting(why: Refusal, waitedMs: number, tookMs: number): Refusal {
 /** Adds to a refusal that the kernel killed the work for lack of memory, unless a driver has explained the kill. */
 function withKill(why: Refusal, kill: KillNote | null, otherwise: string): Refusal {
   if (kill === 'explained') return why;
-  if (kill === null && !KILLED.test(JSON.stringify([why.reason, why.detail]))) return why;
+  const evidence = OWN_KILLS.has(why.code) ? [lastLinesOf(why)] : [why.reason, why.detail];
+  if (kill === null && !KILLED.test(JSON.stringify(evidence))) return why;
   const reason = `${why.reason} Memory ran out meanwhile, and the kernel killed a process.`;
   return { ...why, reason, remedy: MORE_MEMORY + otherwise };
 }

@@ -3,7 +3,6 @@ import type { ChildProcess } from 'node:child_process';
 import { relative } from 'node:path';
 import type { BubblewrapGrant, StepLimits } from '@idunn/config';
 import { type Clock, type Outcome, ok, refusal, refused, type Timers } from '@idunn/kernel';
-import { noteKill } from '@idunn/kernel/helper';
 import { covers, groupsOf, installationsOf, placeProgram, type Shown, systemView } from '@idunn/system';
 import { environmentInside, giveStage, limitsBeside } from '../runner/confined.ts';
 import { type Aftermath, type Confinement, exitOf, type StartedStep, type StepContext } from '../runner/confinement.ts';
@@ -163,7 +162,6 @@ async function clear(
   await egress?.close();
 
   const began = await status.began;
-  if (memoryKills > 0) noteKill('explained');
   const note =
     memoryKills > 0
       ? `Its memory limit of ${grant.limits.memoryBytes} bytes was reached.`
@@ -171,6 +169,7 @@ async function clear(
   return {
     contacted: egress?.contacted() ?? [],
     note,
+    blamesMemory: memoryKills > 0,
     stuck: goneChecks.includes(false),
     ended: (exit) => interpretExit(exit, began),
   };

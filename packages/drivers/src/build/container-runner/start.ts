@@ -1,7 +1,6 @@
 import { PassThrough } from 'node:stream';
 import type { ContainerGrant } from '@idunn/config';
 import { type Outcome, ok, type Timers } from '@idunn/kernel';
-import { noteKill } from '@idunn/kernel/helper';
 import type { ContainerEngine } from '../../runtime/containers/index.ts';
 import type { Egress } from '../bubblewrap/egress/proxy.ts';
 import type { StartedStep } from '../runner/confinement.ts';
@@ -51,12 +50,12 @@ export async function startStep(
       const removed = await remove();
       // Guess from the exit status, because Podman does not always report a kill for lack of memory.
       const isShort = code.ok && code.value === KILLED && limits.memoryBytes !== null;
-      if (isShort) noteKill('explained');
       const memory = isShort ? `It was killed, probably at its memory limit of ${limits.memoryBytes} bytes.` : null;
       const answer = removed.ok ? code : removed;
       return {
         contacted: egress?.contacted() ?? [],
         note: answer.ok ? (memory ?? egress?.refused() ?? null) : answer.refusal.reason,
+        blamesMemory: answer.ok && isShort,
         stuck: !removed.ok,
         ended: (exit) => exit,
       };

@@ -1,7 +1,7 @@
 import { PassThrough } from 'node:stream';
 import type { DockerfileGrant } from '@idunn/config';
 import { type Clock, messageOf, type Outcome, ok, refusal, refused, type Timers } from '@idunn/kernel';
-import { backgroundWork, noteKill } from '@idunn/kernel/helper';
+import { backgroundWork } from '@idunn/kernel/helper';
 import { openEgress } from '../bubblewrap/egress/proxy.ts';
 import { makeRecord, removeRecord } from '../container-runner/record.ts';
 import type { StartedStep, StepContext } from '../runner/confinement.ts';
@@ -94,13 +94,13 @@ export async function startBuild(site: RunContext, surroundings: BuildSurroundin
         await pruneLayers(engine, prepared.value.owner, []);
         if (builder === 'buildkit') await pruneCacheSince(engine.socket, begunMs, timers);
       }
-      const failure = outcome.ok
-        ? null
-        : noteOf(site.redact(outcome.refusal.reason), grant, builder, egress?.refused() ?? null);
+      const failure = outcome.ok ? null : site.redact(outcome.refusal.reason);
+      const note = failure === null ? null : noteOf(failure, grant, builder, egress?.refused() ?? null);
       return {
         contacted: egress?.contacted() ?? [],
         images,
-        note: removed.ok ? failure : removed.refusal.reason,
+        note: removed.ok ? note : removed.refusal.reason,
+        blamesMemory: removed.ok && failure !== null && hitMemoryLimit(failure, grant),
         stuck: !removed.ok,
         ended: (exit) => exit,
       };
@@ -127,11 +127,13 @@ async function build(
   return seal(engine, built.value, { request, tree, paths, signal, owner, write });
 }
 
+const hitMemoryLimit = (failure: string, { limits }: DockerfileGrant): boolean =>
+  /\b137\b|signal: killed/.test(failure) && limits.memoryBytes !== null;
+
 function noteOf(failure: string, grant: DockerfileGrant, builder: Builder, barred: string | null): string {
   const { network, limits } = grant;
   const beyond = builder === 'classic' ? beyondBuildKit(grant) : null;
-  const isKilled = /\b137\b|signal: killed/.test(failure) && limits.memoryBytes !== null;
-  if (isKilled) noteKill('explained');
+  const isKilled = hitMemoryLimit(failure, grant);
   const isOffline = network === null && /RUN|non-zero code|did not complete|executor failed/.test(failure);
   return [
     `${failure.replace(/\.$/, '')}.`,

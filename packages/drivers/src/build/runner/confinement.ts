@@ -36,6 +36,8 @@ export interface Aftermath {
   readonly contacted: readonly string[];
   readonly images?: readonly string[];
   readonly note: string | null;
+  /** True if `note` says that the step reached its memory limit. */
+  readonly blamesMemory?: boolean;
   /** True if a process of the step was still alive when the wait timed out. */
   readonly stuck: boolean;
   /** Interprets the exit status, for a child that only passes on the program's status. */

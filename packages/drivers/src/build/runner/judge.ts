@@ -23,6 +23,10 @@ export interface Finished extends Ended {
   readonly lastLines: readonly string[];
 }
 
+/** Whether an outcome of `judge` quotes the runner's note. */
+export const quotesNote = (outcome: Outcome<RunReport>): boolean =>
+  !outcome.ok && ['step-failed', 'step-not-ended'].includes(outcome.refusal.code);
+
 /** Converts a step's end into an outcome. Pure. A failure includes the last lines of output (F7). */
 export function judge({
   step,

@@ -3,12 +3,12 @@ import { join, sep } from 'node:path';
 import type { Readable } from 'node:stream';
 import type { RunnerGrant } from '@idunn/config';
 import { type Clock, type Outcome, refusal, refused, type Timers } from '@idunn/kernel';
-import { workTimers } from '@idunn/kernel/helper';
+import { noteKill, workTimers } from '@idunn/kernel/helper';
 import { type RunReport, type RunRequest, stagePaths } from '@idunn/release';
 import { gatherSecrets, type SecretSources, variablesOf } from '@idunn/system';
 import { type Redactor, redactorOf, redactText } from '../../runtime/activations/log-file.ts';
 import type { Confinement, StartedStep } from './confinement.ts';
-import { judge, type KillReason } from './judge.ts';
+import { judge, type KillReason, quotesNote } from './judge.ts';
 import { StepOutput } from './output.ts';
 import { redacted } from './redacted.ts';
 
@@ -74,11 +74,13 @@ export async function runStep<Grant extends RunnerGrant>(
     const exited = await exit;
     const durationMs = clock.monotonicMs() - startedMs;
     // Kill the step's remaining processes, which also closes the last writer of the pipes.
-    const { contacted, images, note, stuck, ended } = await started.value.cleared();
+    const { contacted, images, note, blamesMemory, stuck, ended } = await started.value.cleared();
     await untilQuiet(drained, child, timers);
     const lastLines = await output.close();
     const report = { durationMs, outputBytes: output.bytes, contacted, ...(images && { images }) };
-    return judge({ step, report, verdict, ...ended(exited), stuck, note, log, lastLines });
+    const outcome = judge({ step, report, verdict, ...ended(exited), stuck, note, log, lastLines });
+    if (blamesMemory && quotesNote(outcome)) noteKill('explained');
+    return outcome;
   } finally {
     withdrawTimer();
     signal.removeEventListener('abort', withdraw);

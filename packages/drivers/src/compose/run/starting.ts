@@ -1,7 +1,6 @@
 // Tracks each container while its project starts: checks its health, and decides whether to restart it after an exit.
 import { constants } from 'node:os';
 import { type Outcome, ok } from '@idunn/kernel';
-import { noteKill } from '@idunn/kernel/helper';
 import type { ComposeContext } from '../context.ts';
 import type { ProjectPlacement } from '../names.ts';
 import { type ProjectContainer, passesHealthCheck, send } from './engine-api.ts';
@@ -161,7 +160,6 @@ export class StartingContainer {
 
     const { verdict, restartAtMs } = this.#exit;
     if (verdict === 'completed') return ok({ standing: 'completed', text: null });
-    if (container.wasOutOfMemory) noteKill('explained');
     const text = `${describeExit(container)}${this.#restarts > 0 ? `, after ${this.#restarts + 1} starts` : ''}`;
     if (verdict === 'failed') return ok({ standing: 'failed', text });
     if (nowMs >= restartAtMs) {

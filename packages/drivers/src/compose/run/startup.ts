@@ -2,6 +2,7 @@
 
 import { projectOf } from '@idunn/config';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { noteKill } from '@idunn/kernel/helper';
 import type { ComposeContext } from '../context.ts';
 import { recordingFirstStart } from '../move/first-start.ts';
 import type { RunnableProject, StartOrders, StartReport } from '../ports.ts';
@@ -344,6 +345,8 @@ export class Startup {
         ? ''
         : ` Its last lines:\n${lines.slice(-LINES.quoted).join('\n').slice(-LINES.quotedCharacters).toWellFormed()}`;
     const reason = `${preface}${preface ? 'the' : 'The'} container ${name} ${redact(text ?? 'is not up')}.${quoted}`;
+    // The reason names a lack of memory only for a container that is still down.
+    if (container?.wasOutOfMemory && !container.isRunning) noteKill('explained');
     const detail = {
       service: name,
       isWebsite,

@@ -247,7 +247,7 @@ export class Rehearsals {
     });
 
     if (signal.aborted) return failed(request, WITHDRAWN);
-    const verdict = ended.ok ? await this.#verdict(request, place, staged.value) : ended;
+    const verdict = ended.ok ? await this.#verdict(request, place, staged.value, ended.value === null) : ended;
     if (verdict.ok || sandbox === null) return verdict;
     // If the machine has broken the sandbox since it was found, the app must not be blamed.
     const probed = await this.#findSandbox({ again: true });
@@ -259,9 +259,10 @@ export class Rehearsals {
     request: RehearsalRequest,
     place: RehearsalPaths,
     staged: StagedRehearsal,
+    hasTimedOut: boolean,
   ): Promise<Outcome<RehearsalPass>> {
     const result = await readResult(staged.result);
-    if (result === null) noteKill('suspected');
+    if (result === null && !hasTimedOut) noteKill('suspected');
     const time = request.timed && result && { programMs: result.programMs };
     // A pass without a replay and without stray databases needs nothing from the log.
     if (!request.replay && result?.passed === true && result.databases.length === 0)

@@ -78,7 +78,8 @@ export async function tryStart(
   const redactor = await redactorFor(place.files.keptSecrets);
   const result = ended.value?.code === 0 || container?.root ? await readIfThere(staged.value.result) : null;
   if (result === null) {
-    noteKill('suspected');
+    // A run without an exit was ended by Idunn, not by the kernel.
+    if (ended.value !== null) noteKill('suspected');
     await closeOutput(place.files, options.timers);
     const detail = { lastLines: [...(await tailOf(place.log, LAST_LINES, redactor))] };
     const reason = `The trial of ${target} ended without a result.`;
