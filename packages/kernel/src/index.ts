@@ -119,6 +119,7 @@ export { monotonicClock, systemClock } from './system/clock.ts';
 export { namesIn } from './system/directory-names.ts';
 export { freeBytesAt, freeBytesAtSync, freeRoomAt, freeRoomAtSync } from './system/disk-room.ts';
 export { findProgram, isExecutable } from './system/find-program.ts';
+export { hashFile } from './system/hash-file.ts';
 export { randomIds } from './system/ids.ts';
 export { keepSocket } from './system/kept-socket.ts';
 export { NETWORK_VARIABLES } from './system/network-variables.ts';

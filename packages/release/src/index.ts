@@ -4,7 +4,14 @@ export { artifactDifference, copyOne } from './adapters/artifact-files.ts';
 export { atOnce, FILES_AT_ONCE } from './adapters/at-once.ts';
 export { rewriteBinding } from './adapters/binding-file.ts';
 export { createDigestMemo, type DigestMemo } from './adapters/digest-memo.ts';
-export { removeTree as removeOwnTree, writeSmall } from './adapters/files.ts';
+export {
+  absentAsNull,
+  namesIfDirectory,
+  removeTree as removeOwnTree,
+  syncPath,
+  writeDurably,
+  writeSmall,
+} from './adapters/files.ts';
 export { type FleetRead, FleetReader, loadFleet, readFleet, readPolicy } from './adapters/fleet-loader.ts';
 export { giveWay, SMALL_FILE_BYTES } from './adapters/give-way.ts';
 export { createHost } from './adapters/host.ts';
@@ -12,6 +19,7 @@ export { INSTALLED_ORIGIN } from './adapters/installed-source.ts';
 export { PUBLIC_PORTS, pinnedTo, type Resolver, reachOf, SYSTEM_RESOLVER } from './adapters/public-addresses.ts';
 export { withAllFiles } from './adapters/release-record.ts';
 export { releaseDirectory } from './adapters/release-store.ts';
+export { foldersInRoots, followLink, inRoot, makeFolder, makeLink } from './adapters/root-links.ts';
 export { verifiedTreeDigest } from './adapters/stages.ts';
 export { objectId, type TreeShape, treeIdOf } from './adapters/tree-id.ts';
 export { prepareTree } from './adapters/windows-tree.ts';
@@ -38,6 +46,7 @@ export type { ReleaseMover } from './carry/mover.ts';
 export { rebased, rebasedPlan, rebasedText } from './carry/rebase.ts';
 export { type BuildExport, openBuildExport } from './carry/statement.ts';
 export { packExport, takeArrivedExport, withArrivedRelease } from './carry/transfer.ts';
+export { whyNotReplanned } from './compatibility/replan.ts';
 export { createCompiledCache } from './compiled/cache.ts';
 export { createContractChecker } from './contracts/checker.ts';
 export { type ContractChange, contractChanges, pairOf } from './contracts/documents.ts';
@@ -67,6 +76,7 @@ export type * from './ports/runner-port.ts';
 export type * from './ports/source-port.ts';
 export type * from './ports/stage-port.ts';
 export type { ProvidedTools, ToolOrder, ToolProvider } from './ports/tool-port.ts';
+export { loadUntar } from './prebuilt/files.ts';
 export { forgetUploads, keepUpload, storeUpload, type UploadedArtifact, uploadedFile } from './prebuilt/uploads.ts';
 export { projectOrder } from './project/order.ts';
 export { hostsOverlap, usedAddresses } from './project/ports.ts';
@@ -98,6 +108,8 @@ export { accessTo, type OriginAccess, TOKEN_USER } from './source/access.ts';
 export { staysInside } from './source/links.ts';
 export { sourceRequest } from './source/selection.ts';
 export { type StagePaths, stageId, stagePaths, targetOf } from './source/stage-paths.ts';
+export { openMirrors } from './tools/mirrors.ts';
+export { toolsDirectory } from './tools/store.ts';
 export { makeReferrers, readSbomFile } from './trust/attestation.ts';
 export type { NamedTrust, PackageEvidence, PackageReferrer, TrustFacts } from './trust/facts.ts';
 export { createTrustJudge } from './trust/installed.ts';
@@ -105,17 +117,11 @@ export { judgePackage } from './trust/judge.ts';
 
 // Aliases that keep previously released names working.
 
-export { absentAsNull, namesIn, syncPath, writeDurably } from './adapters/files.ts';
-export { foldersInRoots, followLink, inRoot, makeFolder, makeLink } from './adapters/root-links.ts';
 export {
   type AuthorizationStore as AuthorizationBook,
   createAuthorizationStore as createAuthorizationBook,
 } from './authorization/store.ts';
-export { whyNotReplanned } from './compatibility/replan.ts';
-export { loadUntar } from './prebuilt/files.ts';
 export type { DraftFile as Draft } from './service/draft.ts';
-export { openMirrors } from './tools/mirrors.ts';
-export { toolsDirectory } from './tools/store.ts';
 
 // These names moved to `@idunn/config`. They are still exported here, because earlier releases had them here.
 

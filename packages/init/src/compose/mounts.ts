@@ -1,6 +1,8 @@
 // Decides which mounts of a compose service become stores, and warns about the other mounts.
+
 import { posix } from 'node:path';
-import { TEMPORARY, TOOL_CACHE } from '../declared/files.ts';
+import { TEMPORARY_VOLUME } from '@idunn/kernel/dockerfile';
+import { TOOL_CACHE } from '../declared/files.ts';
 import { CODE, type Facts } from '../facts.ts';
 import type { Doubt } from '../model.ts';
 import { isWithin } from '../paths.ts';
@@ -25,7 +27,7 @@ function filesIn({ type, source }: ComposeMount, { tracked }: Facts): readonly s
 const holdsCode = (mount: ComposeMount, facts: Facts): boolean => filesIn(mount, facts).some((one) => CODE.test(one));
 
 const isTemporary = ({ type, source, target }: ComposeMount): boolean =>
-  type === 'tmpfs' || (source.shown === '' && (TEMPORARY.test(target) || TOOL_CACHE.test(target)));
+  type === 'tmpfs' || (source.shown === '' && (TEMPORARY_VOLUME.test(target) || TOOL_CACHE.test(target)));
 
 /**
  * Whether a mount becomes a store. Volumes do, and so do directories that neither belong to the system nor are filled
@@ -33,7 +35,7 @@ const isTemporary = ({ type, source, target }: ComposeMount): boolean =>
  */
 export function holdsData(mount: ComposeMount, facts: Facts): boolean {
   const { type, source, target, isReadOnly } = mount;
-  if (isTemporary(mount) || TEMPORARY.test(target)) return false;
+  if (isTemporary(mount) || TEMPORARY_VOLUME.test(target)) return false;
   if (type !== 'bind') return type === 'volume' && !(source.unset && FILE.test(target));
   if (isReadOnly || FILE.test(target) || source.text === '.') return false;
   if (DATA.test(target)) return !holdsCode(mount, facts);
@@ -59,7 +61,7 @@ export const mountGaps = ({ name, mounts, build }: ComposeService, facts: Facts)
       const remedy = 'Its Dockerfile must copy those files, and what it writes there is not kept.';
       return leftOut(`${what} is not mounted: is it only for development?`, remedy);
     }
-    return leftOut(`${what} is not mounted`, MOUNT, !TEMPORARY.test(target));
+    return leftOut(`${what} is not mounted`, MOUNT, !TEMPORARY_VOLUME.test(target));
   });
 
 /** Warns of data that several services share. Each group is one Idunn service with its workers. */

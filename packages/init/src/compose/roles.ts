@@ -164,20 +164,36 @@ export interface HostMention {
 /** An unset variable stays as `${NAME}`, so that two services that use it still agree. */
 export const comparable = ({ text, shown, unset }: ComposeValue): string => (unset ? shown : text);
 
-export function mentionsOf(to: ComposeService, environment: ComposeService['environment']): readonly HostMention[] {
-  const names = to.hosts.map((host) => host.replaceAll(/\W/g, '\\$&'));
+/** Text that only a host can follow, as in `redis://cache`, `ada@db`, `tcp(db)` and `Server=db`. */
+const HOST_PREFIX = String.raw`://|@|tcp\(|(?:host|server|source)=`;
+/** A number, or an unset variable. */
+const PORT = String.raw`\d+|\$\{\w+\}`;
+const ADDRESS_VARIABLE = /HOST|SERVER|ADDR|ENDPOINT|UR[LI]$|NODES?$|SEEDS|UPSTREAM/i;
+/** These variables may name a host, but the app does not connect to it. */
+const NON_CONNECTION_VARIABLE = /ALLOWED|TRUSTED|ORIGINS|NO_PROXY|EMAIL$/i;
+
+/** Matches a host name of the service as a whole word. The groups are the `HOST_PREFIX`, the host and the port. */
+function hostPattern(service: ComposeService): RegExp {
+  const names = service.hosts.map((host) => host.replaceAll(/\W/g, '\\$&'));
   // Compose also resolves the service as NAME.PROJECT_NETWORK and PROJECT-NAME-1.
-  const hosts = `(?:${names.join('|')})(?:\\.[\\w-]+_[\\w-]+)?|[\\w-]+[-_]${names[0]}[-_]1`;
-  const pattern = new RegExp(
-    `(?<=(://|@|tcp\\(|(?:host|server|source)=)|^|[,\\s"])(${hosts})(?::(\\d+|\\$\\{\\w+\\}))?(?=$|[/,;)?\\s"'])`,
-    'gi',
-  );
+  const hosts = String.raw`(?:${names.join('|')})(?:\.[\w-]+_[\w-]+)?|[\w-]+[-_]${names[0]}[-_]1`;
+  return new RegExp(String.raw`(?<=(${HOST_PREFIX})|^|[,\s"])(${hosts})(?::(${PORT}))?(?=$|[/,;)?\s"'])`, 'gi');
+}
+
+/** Finds the variables that hold the address of `service`, such as `REDIS_URL=redis://cache:6379` for `cache`. */
+export function mentionsOf(
+  service: ComposeService,
+  environment: ComposeService['environment'],
+): readonly HostMention[] {
+  const pattern = hostPattern(service);
   return [...environment].flatMap(([variable, value]) => {
+    if (NON_CONNECTION_VARIABLE.test(variable)) return [];
     const text = comparable(value);
     // A bare name counts as a host only if the variable is named like an address: `DB_TYPE=postgres` is not.
-    const isAddress = /HOST|SERVER|ADDR|ENDPOINT|UR[LI]$|NODES?$|SEEDS|UPSTREAM/i.test(variable);
-    const match = [...text.matchAll(pattern)].find(([, lead, , port]) => lead ?? port ?? isAddress);
-    if (match === undefined || /ALLOWED|TRUSTED|ORIGINS|NO_PROXY|EMAIL$/i.test(variable)) return [];
+    const match = [...text.matchAll(pattern)].find(
+      ([, prefix, , port]) => prefix !== undefined || port !== undefined || ADDRESS_VARIABLE.test(variable),
+    );
+    if (match === undefined) return [];
     const [whole, , host = '', port] = match;
     const [before, after] = [text.slice(0, match.index), text.slice(match.index + whole.length)];
     return { variable, host, port: Number(port) || (before === 'http://' ? 80 : undefined), before, after };

@@ -10,8 +10,6 @@ export const IMAGE_SETTINGS = /^\.?docker\/.*(?:settings|config)[\w.-]*\.(?:json
 export const SETTINGS_FILE = /\.(?:ya?ml|json|toml|ini|conf)$/;
 /** Where an image usually expects a volume, even if it declares none. */
 export const USUAL_VOLUME = /(?<=^|[\s:]|:\/\/\/?)\/(?:data|config|storage|uploads|downloads|db)(?=$|[\s/])/g;
-/** A volume at these paths holds nothing that the next build needs. */
-export const TEMPORARY = /^\/(?:tmp|var\/tmp|run|var\/run|var\/cache)(?:\/|$)/;
 export const LOGS = /(?:^|\/)logs?$|^\/var\/log\//;
 /** The downloads of a tool, which belong to the build. */
 export const TOOL_CACHE =

@@ -1,11 +1,12 @@
 // Merges what an app's deployment files and Dockerfile declare into one description of how it runs in production.
 
+import { TEMPORARY_VOLUME } from '@idunn/kernel/dockerfile';
 import { composeReader } from '../compose/files.ts';
 import type { Facts } from '../facts.ts';
 import { nameOfImage } from '../names.ts';
 import { type DeploymentFiles, deploymentFiles } from './deployments.ts';
 import { dockerfilesOf, type FoundDockerfile } from './dockerfile.ts';
-import { TEMPORARY, TOOL_CACHE } from './files.ts';
+import { TOOL_CACHE } from './files.ts';
 import {
   type DeclaredDeployment,
   type DeclaredVariable,
@@ -112,7 +113,7 @@ export function merged(files: readonly DeploymentFile[]): Omit<DeclaredDeploymen
     volumes: uniqueBy(
       collect((file) => file.volumes),
       ({ value }) => value,
-    ).filter(({ value }) => !TEMPORARY.test(value) && !TOOL_CACHE.test(value)),
+    ).filter(({ value }) => !TEMPORARY_VOLUME.test(value) && !TOOL_CACHE.test(value)),
     variables: uniqueBy(
       variables.toSorted((one, other) => weight(one) - weight(other)),
       ({ name }) => name,

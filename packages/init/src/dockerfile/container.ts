@@ -1,9 +1,10 @@
 // Proposes a container from its Dockerfile and the deployment file that runs it, not from the app's code.
 
 import { posix } from 'node:path';
+import { TEMPORARY_VOLUME } from '@idunn/kernel/dockerfile';
 import { publicWords } from '../compose/secrets.ts';
 import type { FoundDockerfile } from '../declared/dockerfile.ts';
-import { TEMPORARY, TOOL_CACHE } from '../declared/files.ts';
+import { TOOL_CACHE } from '../declared/files.ts';
 import { deploymentOf } from '../declared/index.ts';
 import { type DeploymentFile, isComposed } from '../declared/model.ts';
 import type { Facts } from '../facts.ts';
@@ -117,7 +118,7 @@ function proposeVolumes(
 
   const all = [...sources.keys()];
   const outermost = all.filter((path) => !all.some((outer) => outer !== path && isWithin(path, outer)));
-  const persistent = outermost.filter((path) => !TEMPORARY.test(path));
+  const persistent = outermost.filter((path) => !TEMPORARY_VOLUME.test(path));
 
   // The stores of the repository's own program are named after the last part of their paths.
   const isOwnProgram = image !== null && run?.service?.name === deploymentOf(facts).server?.service?.name;

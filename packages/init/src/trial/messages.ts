@@ -4,7 +4,7 @@ import { posix } from 'node:path';
 import { SIGNING_KEY } from '../asked.ts';
 import { partNamed } from '../postgres/logins.ts';
 import { hasFailed, setting, storesOfRecipe, type TrialAttempt, type TrialFinding, type TrialStart } from './model.ts';
-import { linesWith, namesIn, prefixOf } from './suspects.ts';
+import { linesWith, prefixOf, variableNamesIn } from './suspects.ts';
 
 const LACKS = new RegExp(
   'missing|required|must|undefined|empty|unset|too short|not (?:set|defined|f(?:ou|i)nd|configured|provided)|' +
@@ -57,7 +57,7 @@ export function missingVariablesIn(
   // Skip warnings, which did not stop the app, and the source lines that a traceback quotes with an indent of four.
   const complaints = errors.split('\n').filter((line) => LACKS.test(line) && !/warn|^ {4}\S.*\(/i.test(line));
   const plain = complaints.map((line) => line.replaceAll(DJANGO_SETTING, '').replaceAll(ALTERNATIVES, ''));
-  const mentioned = namesIn(plain, /./).filter((name) => isVariable(name));
+  const mentioned = variableNamesIn(plain, /./).filter((name) => isVariable(name));
   return [...new Set([...named, ...mentioned.filter((name) => !NO_VARIABLE.test(name))])];
 }
 

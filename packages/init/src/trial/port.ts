@@ -1,5 +1,5 @@
 import { hasAnswered, setting, type TrialAttempt, type TrialFinding, type TrialStart } from './model.ts';
-import { linesWith, namesIn, prefixOf } from './suspects.ts';
+import { linesWith, prefixOf, variableNamesIn } from './suspects.ts';
 
 const [PORT, ADDRESS] = ['{endpoint-port}', '{endpoint-host}:{endpoint-port}'];
 const FIRST_UNPRIVILEGED_PORT = 1024;
@@ -60,8 +60,11 @@ function waysToTell(start: TrialStart, port: number): readonly TrialAttempt[] {
     return { change: `the argument ${value}`, edits: [{ kind: 'item', section: 'service', key: 'args', value }] };
   });
   const prefix = prefixOf(start);
-  const namesNearPort = namesIn(lines, NAMES_PORT).filter((name) => !name.startsWith('DEFAULT'));
-  const namesElsewhere = namesIn(linesWith(start, '_PORT'), /^(?:\w+_)?(?:HTTP|SERVER|APP|WEB|LISTEN|API)_PORT$/);
+  const namesNearPort = variableNamesIn(lines, NAMES_PORT).filter((name) => !name.startsWith('DEFAULT'));
+  const namesElsewhere = variableNamesIn(
+    linesWith(start, '_PORT'),
+    /^(?:\w+_)?(?:HTTP|SERVER|APP|WEB|LISTEN|API)_PORT$/,
+  );
   const usual = [`${prefix}_PORT`, ...namesElsewhere.slice(0, 2), 'SERVER_PORT', `${prefix}_SERVER_PORT`];
   const others = [...new Set(usual)].filter((name) => !namesNearPort.includes(name));
   const given = start.recipe.service?.required_environment ?? [];

@@ -2,7 +2,7 @@ import { DATABASES } from '@idunn/kernel';
 import { LOGIN_PARTS, type LoginPart, partNamed } from '../postgres/logins.ts';
 import { errorsOf } from './messages.ts';
 import { setting, storesOfRecipe, type TrialAttempt, type TrialFinding, type TrialStart } from './model.ts';
-import { linesWith, namesIn } from './suspects.ts';
+import { linesWith, variableNamesIn } from './suspects.ts';
 
 const OTHER_SERVERS: Readonly<Record<number, string>> = {
   25: 'a mail server',
@@ -71,7 +71,10 @@ const partOf = (name: string): LoginPart | null => partNamed(/CONNECTION_STRING$
 /** Attempts to give the app its database login: first in the sources' URL variables, then in those for its parts. */
 function loginAttempts(start: TrialStart, store: string): readonly TrialAttempt[] {
   const lines = ['DATABASE', 'DB_', 'POSTGRES'].flatMap((part) => linesWith(start, part));
-  const names = namesIn(lines, /^(?!.*(?:TEST|REDIS|MYSQL|MONGO))(?:\w+_)?(?:DATABASE|DB|POSTGRES(?:QL)?)_\w+$/);
+  const names = variableNamesIn(
+    lines,
+    /^(?!.*(?:TEST|REDIS|MYSQL|MONGO))(?:\w+_)?(?:DATABASE|DB|POSTGRES(?:QL)?)_\w+$/,
+  );
   const given = start.recipe.service?.required_environment ?? [];
   const urls = names.filter((name) => partOf(name) === 'url' && !given.includes(name));
   const prefix = names.find((name) => partOf(name) === 'host')?.replace(/[A-Z]+$/, '');

@@ -4,7 +4,7 @@ import type { ObservedWrite, TryRequest } from '@idunn/schemas';
 import { z } from 'zod';
 import { generating, isDjango, manageFile } from './messages.ts';
 import { setting, type TrialFinding, type TrialStart } from './model.ts';
-import { linesWith, namesIn, prefixOf } from './suspects.ts';
+import { linesWith, prefixOf, variableNamesIn } from './suspects.ts';
 
 const MARK = 'idunn-settings ';
 /**
@@ -81,7 +81,7 @@ export function settingsFindings(start: TrialStart): readonly TrialFinding[] {
     return [{ id: 'no settings', kind: 'question', what: `${framework} did not tell its settings`, remedy }];
   }
 
-  const switches = namesIn(linesWith(start, 'DEBUG'), /^(?:\w+_)?DEBUG$/).slice(0, 2);
+  const switches = variableNamesIn(linesWith(start, 'DEBUG'), /^(?:\w+_)?DEBUG$/).slice(0, 2);
   const debug: TrialFinding = value.debug
     ? {
         id: 'debug',
@@ -96,7 +96,10 @@ export function settingsFindings(start: TrialStart): readonly TrialFinding[] {
   if (value.key === '') return [debug];
   if (value.key === null) return [debug, { id: 'key', kind: 'seen', what: 'its secret key comes from a variable' }];
   const lines = linesWith(start, value.key);
-  const names = [...namesIn(lines, /SECRET|KEY/), ...namesIn(linesWith(start, 'SECRET'), /SECRET_KEY$/)];
+  const names = [
+    ...variableNamesIn(lines, /SECRET|KEY/),
+    ...variableNamesIn(linesWith(start, 'SECRET'), /SECRET_KEY$/),
+  ];
   const attempts = [...new Set([...names, `${prefixOf(start)}_SECRET_KEY`])].slice(0, 3).map(generating);
   const remedy = 'Read it from os.environ["SECRET_KEY"], commit, and run idunn try again.';
   // A key that is not in the sources is only a question: the app may have generated it, and kept it in a store.

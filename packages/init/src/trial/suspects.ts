@@ -13,7 +13,7 @@ export const linesWith = ({ facts }: TrialStart, part: string): readonly string[
     .filter((line) => line.length <= LINE_CHARACTERS && line.includes(part));
 
 /** The names in these lines that look like variables. Quoted ones come first, since the others are often constants. */
-export function namesIn(lines: readonly string[], wanted: RegExp): readonly string[] {
+export function variableNamesIn(lines: readonly string[], wanted: RegExp): readonly string[] {
   const found = lines.flatMap((line) =>
     [...line.matchAll(NAME)].map(({ 0: name, index }) => ({ name, isQuoted: /["'.{]/.test(line[index - 1] ?? '') })),
   );

@@ -17,7 +17,7 @@ import {
   type TrialStart,
 } from './model.ts';
 import { uploadsOf } from './settings.ts';
-import { linesWith, namesIn, prefixOf } from './suspects.ts';
+import { linesWith, prefixOf, variableNamesIn } from './suspects.ts';
 
 /** Writes that need no store of their own. */
 const NEEDLESS = /__pycache__|-(?:wal|shm|journal)$/;
@@ -214,13 +214,17 @@ function inStore(start: TrialStart, id: string, name: string, databases: readonl
  * then conventional names. `place` is the directory to keep, or `null` for a single file.
  */
 function byVariable(start: TrialStart, path: string, place: string | null): readonly TrialAttempt[] {
-  const namesNear = (text: string): readonly string[] => namesIn(linesWith(start, text), NAMES_PLACE).slice(0, 2);
+  const namesNear = (text: string): readonly string[] =>
+    variableNamesIn(linesWith(start, text), NAMES_PLACE).slice(0, 2);
   const existing = storesOfRecipe(start.recipe).find(({ kind }) => kind === 'files');
   const edits = existing === undefined ? directory(start, freePath(start, 'data'), '', []) : [];
   const slot = `{state-path:${existing?.id ?? freeId(start, freePath(start, 'data'))}}`;
   const file = posix.basename(path);
   if (place === null) return namesNear(file).map((name) => setting(name, `${slot}/${file}`, ...edits));
-  const names = [...namesNear(place), ...namesIn(linesWith(start, 'DATA'), /DATA(?:_DIR|_PATH|_FOLDER)$/).slice(0, 1)];
+  const names = [
+    ...namesNear(place),
+    ...variableNamesIn(linesWith(start, 'DATA'), /DATA(?:_DIR|_PATH|_FOLDER)$/).slice(0, 1),
+  ];
   return [...new Set([...names, `${prefixOf(start)}_DATA`, `${prefixOf(start)}_DATA_DIR`])].map((name) =>
     setting(name, slot, ...edits),
   );

@@ -5,7 +5,7 @@ import { pipeline } from 'node:stream/promises';
 import { type Answer, answered } from '@idunn/client';
 import { removeTree } from '@idunn/kernel/ownership';
 import { decline } from '../system/decline.ts';
-import { digestOfFile } from './checksum.ts';
+import { checksumOf } from './checksum.ts';
 import { linuxNode } from './node.ts';
 import { filesIn, gzippedTar } from './tar.ts';
 
@@ -50,7 +50,7 @@ export async function makeArchive({ root, architecture, into }: ArchiveRequest):
     }
     const draft = join(scratch, name);
     await pipeline(gzippedTar(files), createWriteStream(draft));
-    await writeFile(checksum, `${await digestOfFile(draft, 'sha256', 'hex')}  ${name}\n`);
+    await writeFile(checksum, `${await checksumOf(draft, 'sha256', 'hex')}  ${name}\n`);
     await copyFile(join(root, 'dist/install.sh'), installer);
     await rename(draft, archive);
     return answered({ archive, checksum, installer });

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { type Answer, answered } from '@idunn/client';
 import { decline } from '../system/decline.ts';
 import { runCommand } from '../upgrade/run-command.ts';
-import { digestOfFile } from './checksum.ts';
+import { checksumOf } from './checksum.ts';
 
 /** The download has about 50 MB. */
 const DOWNLOAD_LIMIT_MS = 900_000;
@@ -28,7 +28,7 @@ export async function linuxNode(root: string, name: string, scratch: string): Pr
   const pack = ['pack', '--prefer-offline', '--loglevel=error', '--pack-destination', scratch, spec];
   const npm = await runCommand('npm', pack, DOWNLOAD_LIMIT_MS);
   if (!npm.ok) return refuse(`npm could not fetch ${spec}, the Node for the server.`, npm.lastOutput);
-  if (!existsSync(file) || `sha512-${await digestOfFile(file, 'sha512', 'base64')}` !== pin.integrity) {
+  if (!existsSync(file) || `sha512-${await checksumOf(file, 'sha512', 'base64')}` !== pin.integrity) {
     return refuse(`The ${spec} that npm fetched is not the one that Idunn was built with.`);
   }
   const tar = await runCommand('tar', ['-xzf', file, '-C', scratch, 'package/bin/node', 'package/package.json']);

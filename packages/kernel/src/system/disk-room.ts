@@ -6,6 +6,8 @@ import { statfs } from 'node:fs/promises';
 export interface FreeRoom {
   readonly bytes: number;
   readonly inodes: number;
+  /** The size of one block. */
+  readonly blockBytes: number;
 }
 
 const freeBytesOf = ({ bavail, bsize }: StatsFs): number => bavail * bsize;
@@ -14,6 +16,7 @@ const freeBytesOf = ({ bavail, bsize }: StatsFs): number => bavail * bsize;
 const freeRoomOf = (disk: StatsFs): FreeRoom => ({
   bytes: disk.blocks > 0 ? freeBytesOf(disk) : Infinity,
   inodes: disk.files > 0 ? disk.ffree : Infinity,
+  blockBytes: disk.bsize,
 });
 
 /** The free bytes as the file system reports them. The figure is always finite, so it can go into JSON. */

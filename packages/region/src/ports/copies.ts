@@ -9,7 +9,7 @@ import type { Copy } from '../model/field-schemas.ts';
 export interface Mark {
   /** The stamp under which this machine's data counts (R7). */
   readonly stamp: number;
-  /** A fresh id for a release or a reboot. It is the last write, and identifies the data later. */
+  /** A fresh id for a handover or a reboot. It is the last write, and identifies the data later. */
   readonly marker: string | null;
   /** The package whose program may have written last. */
   readonly release: Digest;
@@ -38,7 +38,10 @@ export interface InstallRequest {
   readonly copy: Copy | null;
   /** Local data that carries this marker is the source, and nothing is fetched. */
   readonly marker: string | null;
-  /** The copy must carry `marker` too, because it was released. */
+  /**
+   * True if the previous machine handed the service over in an orderly way. Its last write was then `marker`, so a
+   * fetched copy without that marker is incomplete, and is refused.
+   */
   readonly released: boolean;
   /** The release to put in the mark if the data has no mark, as with file-only stores. */
   readonly release: Digest;
@@ -65,7 +68,7 @@ export interface Copies {
   send(service: string, stamp: number, source: Copy | null): Promise<Outcome<'sending'>>;
   /** The copiers' last report, from a local cache. Returns `null` if nothing is being sent. */
   sending(service: string): OwnSending | null;
-  /** Called repeatedly before a release, so that files that are copied at intervals catch up in time. */
+  /** Called repeatedly before a handover, so that files that are copied at intervals catch up in time. */
   hasten?(service: string): void;
   /** Returns a copy with everything that was written before the call. The program may run, and the copying goes on. */
   flush(service: string, withinMs: number): Promise<Outcome<Copy>>;

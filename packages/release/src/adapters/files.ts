@@ -1,4 +1,4 @@
-import { createHash, type Hash, randomUUID } from 'node:crypto';
+import { createHash, randomUUID } from 'node:crypto';
 import {
   chmodSync,
   closeSync,
@@ -16,16 +16,13 @@ import {
   unlinkSync,
   writeFileSync,
 } from 'node:fs';
-import { lstat, open, readdir, readFile, rm, unlink } from 'node:fs/promises';
+import { open, readdir, rm, unlink } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { promisify } from 'node:util';
-import { type Digest, flushDirectory, ON_WINDOWS, openToFlush, renameOver } from '@idunn/kernel';
+import { type Digest, flushDirectory, hashFile, ON_WINDOWS, openToFlush, renameOver } from '@idunn/kernel';
 import { giveWay, SMALL_FILE_BYTES } from './give-way.ts';
 
 const NO_LINK = constants.O_RDONLY | constants.O_NOFOLLOW;
-/** A file up to this size is read in one piece, a larger one in pieces. */
-const WHOLE_LIMIT_BYTES = 524_288;
-const PIECE_BYTES = 262_144;
 
 /** The bytes of a small regular file; `null` for a larger one. A link at the path is not followed. */
 export function readSmall(path: string): Buffer | null {
@@ -53,28 +50,9 @@ export function writeSmall(path: string, bytes: Uint8Array, mode: number): void 
   }
 }
 
-/** Feeds a file's bytes to a hash; a link at the path itself is not followed. */
-export async function hashFile(path: string, hash: Hash, knownBytes?: number): Promise<void> {
-  if ((knownBytes ?? (await lstat(path)).size) <= WHOLE_LIMIT_BYTES) {
-    hash.update(await readFile(path, { flag: NO_LINK }));
-    return;
-  }
-  const file = await open(path, NO_LINK);
-  try {
-    const piece = Buffer.allocUnsafe(PIECE_BYTES);
-    for (;;) {
-      const { bytesRead } = await file.read(piece, 0, PIECE_BYTES);
-      if (bytesRead === 0) return;
-      hash.update(piece.subarray(0, bytesRead));
-    }
-  } finally {
-    await file.close();
-  }
-}
-
 export async function digestFile(path: string, knownBytes?: number): Promise<Digest> {
   const hash = createHash('sha256');
-  await hashFile(path, hash, knownBytes);
+  await hashFile(path, hash, { knownBytes });
   return `sha256:${hash.digest('hex')}`;
 }
 
@@ -165,5 +143,5 @@ export const isErrno = (error: unknown): error is NodeJS.ErrnoException =>
   error instanceof Error && 'code' in error && typeof error.code === 'string' && 'syscall' in error;
 
 /** The names in a directory. Unlike the kernel's `namesIn`, this also returns none if a file is in its place. */
-export const namesIn = async (directory: string): Promise<string[]> =>
+export const namesIfDirectory = async (directory: string): Promise<string[]> =>
   (await readdir(directory).catch(absentAsNull)) ?? [];

@@ -5,7 +5,7 @@ import { mkdir, readFile, realpath, rename, rmdir, statfs, writeFile } from 'nod
 import { dirname, join } from 'node:path';
 import type { AnyPlan } from '@idunn/config';
 import { projectOf } from '@idunn/config/model/project';
-import { type Clock, type Digest, digestBytes, digestJson } from '@idunn/kernel';
+import { type Clock, type Digest, digestBytes, digestJson, freeRoomAt } from '@idunn/kernel';
 import { KEPT } from '../cache/directory-names.ts';
 import type { StageId } from '../ports/source-port.ts';
 import type { KeptStages } from '../ports/stage-port.ts';
@@ -106,8 +106,8 @@ export function createKeptStages({ cache, stages, clock }: KeptStagesOptions) {
 }
 
 export async function isFull(directory: string): Promise<boolean> {
-  const { bavail, bsize, files, ffree } = await statfs(directory);
-  return bavail * bsize < MIN_FREE.bytes || (files > 0 && ffree < MIN_FREE.inodes);
+  const { bytes, inodes } = await freeRoomAt(directory);
+  return bytes < MIN_FREE.bytes || inodes < MIN_FREE.inodes;
 }
 
 /** Ignores a file system error. A cache only saves time, so its errors must not fail a build. */

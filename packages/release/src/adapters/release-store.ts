@@ -10,7 +10,7 @@ import { createLanes } from '../service/work.ts';
 import type { StagePaths } from '../source/stage-paths.ts';
 import { stagePaths } from '../source/stage-paths.ts';
 import { unreadAsFalse } from './artifact-files.ts';
-import { absentAsNull, namesIn, removeTree, syncPath, writeDurably, writeSmall } from './files.ts';
+import { absentAsNull, namesIfDirectory, removeTree, syncPath, writeDurably, writeSmall } from './files.ts';
 import { fingerprintsIn } from './fingerprints.ts';
 import { copied, type EarlierRelease, filesByName, installFiles, isWorthSharing } from './install-files.ts';
 import { LayerIndex } from './layer-index.ts';
@@ -186,7 +186,7 @@ export function createReleaseStore({ directory, stages, fingerprints }: ReleaseS
     await targetFingerprints?.save();
     // Earlier versions kept one fingerprint for each release.
     await rm(releaseDirectory(fingerprints, release), { force: true });
-    for (const name of await namesIn(join(directory, PLANS))) {
+    for (const name of await namesIfDirectory(join(directory, PLANS))) {
       const file = join(directory, PLANS, name);
       if ((await readFile(file, 'utf8').catch(absentAsNull)) === release) await rm(file, { force: true });
     }
@@ -241,7 +241,7 @@ export function createReleaseStore({ directory, stages, fingerprints }: ReleaseS
     const inspected = await inspectIntact(release);
     if (!inspected.ok) {
       const isGone = inspected.refusal.code === 'release-missing';
-      const hasLeftovers = isGone && (await namesIn(root)).length > 0;
+      const hasLeftovers = isGone && (await namesIfDirectory(root)).length > 0;
       return hasLeftovers ? altered(release, `${RECORD} is missing`) : inspected;
     }
 
@@ -331,6 +331,6 @@ const ADVICE =
 
 /** The daemon may have crashed after moving files and before recording that, so every later check reports them too. */
 async function movedEarlier(batches: string): Promise<string | null> {
-  const names = await namesIn(batches);
+  const names = await namesIfDirectory(batches);
   return names.length === 0 ? null : `Files that were added to the release are still in ${batches}. ${ADVICE}`;
 }

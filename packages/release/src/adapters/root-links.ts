@@ -4,7 +4,7 @@
 import { existsSync, lstatSync, readdirSync, readlinkSync } from 'node:fs';
 import { chmod, mkdir, symlink } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
-import { namesIn, syncPath, unlessAbsent } from './files.ts';
+import { namesIfDirectory, syncPath, unlessAbsent } from './files.ts';
 
 /** The roots that take the place of the fleet's cache directory. */
 export type CacheKind = 'source' | 'cache' | 'output';
@@ -12,7 +12,7 @@ export type CacheKind = 'source' | 'cache' | 'output';
 /** Where one of the fleet's directories keeps its links into the roots of services. */
 export const rootLink = (directory: string, name = ''): string => join(directory, '.roots', name);
 
-export const rootLinksIn = (directory: string): Promise<readonly string[]> => namesIn(rootLink(directory));
+export const rootLinksIn = (directory: string): Promise<readonly string[]> => namesIfDirectory(rootLink(directory));
 
 /** Where a link leads, or `null` if there is none. Programs and sandboxes get that path, and never the link's. */
 export const followLink = (link: string): string | null =>
@@ -51,6 +51,6 @@ export async function inEveryRoot(directory: string, kind: CacheKind): Promise<r
   return [directory, ...names.map((name) => inRoot(directory, kind, basename(name, `.${kind}`)))];
 }
 
-export async function namesInEveryRoot(directory: string, kind: CacheKind): Promise<readonly string[]> {
-  return (await Promise.all((await inEveryRoot(directory, kind)).map(namesIn))).flat();
+export async function namesIfDirectoryEveryRoot(directory: string, kind: CacheKind): Promise<readonly string[]> {
+  return (await Promise.all((await inEveryRoot(directory, kind)).map(namesIfDirectory))).flat();
 }

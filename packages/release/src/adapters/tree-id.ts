@@ -2,7 +2,8 @@ import { createHash } from 'node:crypto';
 import { lstatSync, readdirSync, readlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Gitlink, ObjectFormat, SourceFacts } from '@idunn/config';
-import { hashFile, readSmall } from './files.ts';
+import { hashFile } from '@idunn/kernel';
+import { readSmall } from './files.ts';
 import { giveWay } from './give-way.ts';
 import { notedExecutables } from './windows-tree.ts';
 
@@ -65,7 +66,7 @@ async function leafId(
   if (!stat.isFile()) throw new TypeError(`${path} is neither file, link nor directory`);
   const hash = createHash(format).update(`blob ${stat.size}\0`);
   const small = readSmall(path);
-  if (small === null) await hashFile(path, hash, stat.size);
+  if (small === null) await hashFile(path, hash, { knownBytes: stat.size });
   else hash.update(small);
   return { mode: (stat.mode & 0o100) === 0 ? '100644' : '100755', id: hash.digest() };
 }

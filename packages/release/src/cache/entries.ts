@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import type { AnyPlan } from '@idunn/config';
 import { canonicalJson, type Digest, digestBytes } from '@idunn/kernel';
 import { z } from 'zod';
-import { absentAsNull, namesIn, removeTree } from '../adapters/files.ts';
+import { absentAsNull, namesIfDirectory, removeTree } from '../adapters/files.ts';
 import type { TreeListing } from './listing.ts';
 
 /** How many results are kept per step, so switching back and forth between two lockfiles stays fast. */
@@ -62,7 +62,7 @@ export async function keepEntry(
 /** Deletes incomplete entries, entries that the plan cannot use, and the least recently used ones beyond the limits. */
 export async function evictEntries(directory: string, { steps, cacheClearedBy }: AnyPlan): Promise<void> {
   const found: (EntryRecord & { readonly place: string; readonly usedMs: number })[] = [];
-  for (const name of await namesIn(directory)) {
+  for (const name of await namesIfDirectory(directory)) {
     const place = join(directory, name);
     const record = await recordIn(place);
     if (record?.clearedBy !== (cacheClearedBy ?? null)) await removeTree(place);

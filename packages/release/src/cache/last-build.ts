@@ -5,7 +5,7 @@ import { type Digest, digestJson, isDigest } from '@idunn/kernel';
 import { fileChunks } from '@idunn/kernel/helper';
 import { z } from 'zod';
 import type { DigestMemo } from '../adapters/digest-memo.ts';
-import { absentAsNull, namesIn, readSmall, removeTree, writeSmall } from '../adapters/files.ts';
+import { absentAsNull, namesIfDirectory, readSmall, removeTree, writeSmall } from '../adapters/files.ts';
 import { giveWay } from '../adapters/give-way.ts';
 import { releaseDirectory } from '../adapters/release-store.ts';
 import type { StageId } from '../ports/source-port.ts';
@@ -33,7 +33,7 @@ export type LastBuilds = ReturnType<typeof createLastBuilds>;
 
 /** Remembers what each target's last build was made from. That build's release is kept, and supplies its files. */
 export function createLastBuilds(directories: Record<'cache' | 'stages' | 'releases', string>, digests: DigestMemo) {
-  const targets = (): Promise<string[]> => namesIn(lastBuildFile(directories.cache, '.'));
+  const targets = (): Promise<string[]> => namesIfDirectory(lastBuildFile(directories.cache, '.'));
   const read = (target: string): Promise<LastBuild | null> =>
     readFile(lastBuildFile(directories.cache, target), 'utf8')
       .then((text) => recordSchema.parse(JSON.parse(text)))

@@ -3,7 +3,7 @@ import { chmod, lstat, mkdir, readFile, utimes, writeFile } from 'node:fs/promis
 import { join } from 'node:path';
 import { type Clock, type Digest, envelopeSchema, type SigningKey, signEnvelope, signedBy } from '@idunn/kernel';
 import { fileChunks } from '@idunn/kernel/helper';
-import { absentAsNull, digestFile, namesIn, removeTree } from '../adapters/files.ts';
+import { absentAsNull, digestFile, namesIfDirectory, removeTree } from '../adapters/files.ts';
 
 export const COMPILED_LIMIT_BYTES = 4 * 1_024 ** 3;
 const PAYLOAD_TYPE = 'application/vnd.idunn.compiled.v1+json';
@@ -16,7 +16,7 @@ export const compiledDirectory = (releases: string): string => join(releases, '.
 
 export async function removeCompiled(releases: string, target: string): Promise<void> {
   const directory = compiledDirectory(releases);
-  for (const name of await namesIn(directory)) {
+  for (const name of await namesIfDirectory(directory)) {
     // An entry's name is the target, a separator, and the 64 digits of a digest.
     if (name.slice(0, -65) === target) await removeTree(join(directory, name));
   }
@@ -53,7 +53,7 @@ export function createEntries({ releases, key, clock, limitBytes = COMPILED_LIMI
   /** Deletes the least recently used entries. A running program keeps any file that it has open. */
   async function makeRoom(neededBytes: number): Promise<void> {
     const entries = [];
-    for (const name of await namesIn(directory)) {
+    for (const name of await namesIfDirectory(directory)) {
       const stat = (part: string) => lstat(join(directory, name, part)).catch(absentAsNull);
       entries.push({ name, bytes: (await stat(FILE))?.size ?? 0, usedMs: (await stat(SIGNATURE))?.mtimeMs ?? 0 });
     }

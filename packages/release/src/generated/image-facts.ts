@@ -1,4 +1,5 @@
 import { posix } from 'node:path';
+import { TEMPORARY_VOLUME } from '@idunn/kernel/dockerfile';
 import { z } from 'zod';
 
 const words = z.array(z.string()).nullish().catch(null);
@@ -23,7 +24,6 @@ export interface ImageFacts {
   readonly check: { readonly argv: readonly string[]; readonly timeoutMs: number } | null;
 }
 
-const TEMPORARY = /^\/(?:tmp|var\/tmp|run|var\/run|var\/cache)(?:\/|$)/;
 const SSH_AND_TLS = [22, 443, 8_443];
 const WEB_PORTS = [80, 3_000, 8_000, 8_080];
 /** Docker's default timeout for a health check. Idunn also uses it as the maximum. */
@@ -40,7 +40,7 @@ export function imageFactsOf(config: unknown): ImageFacts {
 
   const paths = new Set(Object.keys(Volumes ?? {}).map((path) => posix.resolve('/', path)));
   const { volumes = [], scratch = [] } = Object.groupBy([...paths].toSorted(), (path) =>
-    TEMPORARY.test(path) ? 'scratch' : 'volumes',
+    TEMPORARY_VOLUME.test(path) ? 'scratch' : 'volumes',
   );
 
   // The first rule that leaves exactly one port decides. The health check's port comes last, because it may be a port

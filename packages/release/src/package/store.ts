@@ -1,7 +1,7 @@
 import { link, mkdir, readFile, rename, rm, stat, utimes, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type Clock, canonicalJson, type Digest, digestBytes, isDigest } from '@idunn/kernel';
-import { absentAsNull, digestFile, namesIn, removeTree, writeDurably } from '../adapters/files.ts';
+import { absentAsNull, digestFile, namesIfDirectory, removeTree, writeDurably } from '../adapters/files.ts';
 import { RECORD } from '../adapters/release-record.ts';
 import { createLanes } from '../service/work.ts';
 import { HELD, packagesDirectory, placeOf } from './held.ts';
@@ -58,7 +58,7 @@ export function createBlobStore(releases: string, clock: Clock) {
       const isIntact = async (): Promise<boolean> => (await digestFile(file).catch(absentAsNull)) === digest;
       if (await isIntact()) return true;
       await rm(file, { force: true });
-      for (const other of await namesIn(directory)) {
+      for (const other of await namesIfDirectory(directory)) {
         if ((await link(placeOf(join(directory, other), digest), file).catch(absentAsNull)) === null) continue;
         if (await isIntact()) return true;
         await rm(file);
@@ -76,12 +76,12 @@ export function createBlobStore(releases: string, clock: Clock) {
 
     async goneElsewhere(release: Digest): Promise<void> {
       const mark = USED_ELSEWHERE + release.replace('sha256:', '');
-      for (const name of await namesIn(directory)) await rm(join(directory, name, mark), { force: true });
+      for (const name of await namesIfDirectory(directory)) await rm(join(directory, name, mark), { force: true });
     },
 
     /** Ties a package that was lost and pulled again to the releases of its build, as before. */
     async usedByReleasesOf(digest: Digest, build: Digest): Promise<void> {
-      for (const name of (await namesIn(releases)).filter((one) => isDigest(`sha256:${one}`))) {
+      for (const name of (await namesIfDirectory(releases)).filter((one) => isDigest(`sha256:${one}`))) {
         const record = await readFile(join(releases, name, RECORD), 'utf8').catch(() => '');
         if (record.includes(`"build":"${build}"`))
           await writeFile(join(placeOf(directory, digest), USED_BY + name), '');
@@ -89,10 +89,10 @@ export function createBlobStore(releases: string, clock: Clock) {
     },
 
     async sweep(): Promise<void> {
-      const held = await namesIn(directory);
-      const installed = new Set(held.length === 0 ? [] : await namesIn(releases));
+      const held = await namesIfDirectory(directory);
+      const installed = new Set(held.length === 0 ? [] : await namesIfDirectory(releases));
       for (const place of held.map((name) => join(directory, name))) {
-        const files = await namesIn(place);
+        const files = await namesIfDirectory(place);
         if (files.some((name) => name.startsWith(USED_ELSEWHERE))) continue;
         const users = files.filter((name) => name.startsWith(USED_BY));
         if (users.some((name) => installed.has(name.slice(USED_BY.length)))) continue;

@@ -3,7 +3,7 @@ import { lstat, mkdir, open, rename, rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { type AnyPlan, type Binding, HOUR_MS, whyNotAdmitted } from '@idunn/config';
 import { type Clock, type Digest, type Ids, type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import { absentAsNull, namesIn, removeTree, syncPath } from '../adapters/files.ts';
+import { absentAsNull, namesIfDirectory, removeTree, syncPath } from '../adapters/files.ts';
 import { orDiskRefusal } from '../service/work.ts';
 
 /** How long an unused upload is kept. Its deployment may be queued behind a freeze. Sealing deletes the upload. */
@@ -88,14 +88,14 @@ export async function forgetUploads(cache: string, { target, prebuilt }: AnyPlan
 
 /** Deletes every target's uploads that no deployment used. */
 export async function sweepUploads(cache: string, nowMs: number): Promise<void> {
-  for (const target of await namesIn(uploadsDirectory(cache))) {
+  for (const target of await namesIfDirectory(uploadsDirectory(cache))) {
     await sweep(uploadsDirectory(cache, target), nowMs, Infinity);
   }
 }
 
 async function sweep(directory: string, nowMs: number, limitBytes: number): Promise<void> {
   const whole: { readonly path: string; readonly size: number; readonly mtimeMs: number }[] = [];
-  for (const name of await namesIn(directory)) {
+  for (const name of await namesIfDirectory(directory)) {
     const path = join(directory, name);
     const found = await lstat(path).catch(absentAsNull);
     if (found === null) continue;

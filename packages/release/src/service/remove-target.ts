@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import type { Directories } from '@idunn/config';
 import type { Clock, Digest } from '@idunn/kernel';
 import { blobsFile } from '../adapters/blob-digests.ts';
-import { namesIn, removeTree } from '../adapters/files.ts';
+import { namesIfDirectory, removeTree } from '../adapters/files.ts';
 import { fingerprintsFile } from '../adapters/fingerprints.ts';
 import { keptStageDirectory } from '../adapters/kept-stages.ts';
 import { recordIn } from '../adapters/release-record.ts';
@@ -53,7 +53,7 @@ export async function removeBuilds(removal: BuildRemoval): Promise<void> {
     if (isOwn) await releases.remove(release);
   }
   for (const shelf of [join(cache, 'builds'), join(cache, 'exports')]) {
-    for (const name of await namesIn(shelf)) {
+    for (const name of await namesIfDirectory(shelf)) {
       if ((await exportedTarget(join(shelf, name))) === target) await removeTree(join(shelf, name));
     }
   }

@@ -12,7 +12,7 @@ import {
   TOOL_NAMES,
   type ToolName,
 } from '@idunn/kernel';
-import { absentAsNull, namesIn, removeTree, syncPath, writeDurably } from '../adapters/files.ts';
+import { absentAsNull, namesIfDirectory, removeTree, syncPath, writeDurably } from '../adapters/files.ts';
 import { followLink, rootLink } from '../adapters/root-links.ts';
 import type { ToolInstaller, ToolOrder, ToolPort } from '../ports/tool-port.ts';
 import { createLanes } from '../service/work.ts';
@@ -150,14 +150,14 @@ export function createToolStore(options: ToolStoreOptions): ToolPort {
       const used = new Set<string>();
       // Read the notes before the list of releases. A release is installed before its note is written, so the other
       // order could delete a new release's note.
-      const noted = (await namesIn(join(root, USES))).filter(isDigest);
+      const noted = (await namesIfDirectory(join(root, USES))).filter(isDigest);
       const installedReleases = noted.length === 0 ? [] : await installed();
       for (const release of noted) {
         if (!installedReleases.includes(release)) await removeTree(join(root, USES, release));
         else for (const name of (await read(join(root, USES, release))) as string[]) used.add(name);
       }
 
-      for (const name of await namesIn(root)) {
+      for (const name of await namesIfDirectory(root)) {
         const isStale = async () => (await stat(join(root, name))).mtimeMs < clock.wallMs() - UNUSED_MS;
         if (name === PINS || name === USES || used.has(name) || !(await isStale())) continue;
         await inTurn(WORK, async () => {
@@ -172,7 +172,7 @@ export function createToolStore(options: ToolStoreOptions): ToolPort {
         });
       }
 
-      for (const name of await namesIn(join(root, PINS))) {
+      for (const name of await namesIfDirectory(join(root, PINS))) {
         const pin = (await read(join(root, PINS, name))) as PinnedTool | null;
         if (pin !== null && !existsSync(pin.directory)) await removeTree(join(root, PINS, name));
       }

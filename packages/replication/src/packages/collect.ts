@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { type Outcome, ok } from '@idunn/kernel';
 import { removeTree } from '@idunn/kernel/ownership';
-import { namesIn } from '@idunn/release';
+import { namesIfDirectory } from '@idunn/release';
 import { isEdited } from './binding.ts';
 import { SECRETS_PREFIX } from './carried.ts';
 import { listPacks, packsOf } from './commits.ts';
@@ -42,7 +42,7 @@ export async function collectPackages(
   const needed = new Set(
     [claimed, ...remaining.map((entry) => entry.package)].flatMap((digest) => (digest ? hexOf(digest) : [])),
   );
-  for (const name of await namesIn(manifests)) if (!needed.has(name)) await removeTree(join(manifests, name));
+  for (const name of await namesIfDirectory(manifests)) if (!needed.has(name)) await removeTree(join(manifests, name));
 }
 
 /**
@@ -87,7 +87,7 @@ export async function forgetService(options: PackagesOptions, service: string): 
   const { context, bucket } = options;
   const { state } = context.directories;
   const { directory } = filesOf(state, service);
-  if ((await namesIn(directory)).length === 0) return ok(null);
+  if ((await namesIfDirectory(directory)).length === 0) return ok(null);
   const removed = isHome(options, service) ? await bucket.remove([SECRETS_PREFIX + service]) : ok(null);
   if (!removed.ok) return removed;
   await collectPackages(options, service, 0);

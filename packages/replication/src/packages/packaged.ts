@@ -1,6 +1,6 @@
 import { type AnyPlan, boundSecrets, type RouteContract, type SecretGrant } from '@idunn/config';
 import type { Digest } from '@idunn/kernel';
-import { namesIn } from '@idunn/release';
+import { namesIfDirectory } from '@idunn/release';
 import { type Carried, readCarried, sourceId } from './carried.ts';
 import { changedAtMs, filesOf, packagesDirectory } from './files.ts';
 import { PACKAGES_KEPT, readInventory } from './inventory.ts';
@@ -73,7 +73,7 @@ export function packagedIn({
       return newest?.releases[0] === undefined ? null : { plan: newest.plan, release: newest.releases[0] };
     },
     async keeps(release) {
-      for (const service of await namesIn(packagesDirectory(state))) {
+      for (const service of await namesIfDirectory(packagesDirectory(state))) {
         const { held } = await readInventory(state, service);
         if (held.slice(0, PACKAGES_KEPT).some(({ releases }) => releases[0] === release)) return true;
       }

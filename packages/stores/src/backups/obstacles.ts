@@ -1,7 +1,7 @@
-import { accessSync, constants, readFileSync, realpathSync, statfsSync } from 'node:fs';
+import { accessSync, constants, readFileSync, realpathSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import type { StateContract } from '@idunn/config';
-import { isWithin, messageOf, type Refusal, refusal } from '@idunn/kernel';
+import { freeRoomAtSync, isWithin, messageOf, type Refusal, refusal } from '@idunn/kernel';
 import { pinDirectory } from '@idunn/kernel/state-files';
 import { claimedAbove } from '../sqlite-lease/claim-file.ts';
 import { parseMounts } from '../sqlite-lease/mounts.ts';
@@ -17,15 +17,15 @@ const MARGIN = { bytes: 1_048_576, entries: 16 } as const;
  */
 export function whyNoRoomBeside({ root, stores }: StateContract, scratch: string, size: BackupSize): Refusal | null {
   if (stores.length === 0 || mountOf(root) === mountOf(scratch)) return null;
-  const { bavail, bsize, files, ffree } = statfsSync(root);
+  const room = freeRoomAtSync(root);
   // Each entry may leave most of a block unused.
-  const bytes = size.contentBytes - (size.holeBytes ?? 0) + size.entries * Math.min(bsize, 4_096) + MARGIN.bytes;
+  const unusedBytes = size.entries * Math.min(room.blockBytes, 4_096);
+  const bytes = size.contentBytes - (size.holeBytes ?? 0) + unusedBytes + MARGIN.bytes;
   const entries = size.entries + MARGIN.entries;
   const lack = (needed: string, free: number): Refusal =>
     refusal('backup-no-space', `A restore needs ${needed} beside the old state; ${free} are free in ${root}.`);
-  if (bytes > bavail * bsize) return lack(`${bytes} bytes`, bavail * bsize);
-  // A file system without a fixed number of inodes reports none.
-  return files > 0 && entries > ffree ? lack(`${entries} inodes`, ffree) : null;
+  if (bytes > room.bytes) return lack(`${bytes} bytes`, room.bytes);
+  return entries > room.inodes ? lack(`${entries} inodes`, room.inodes) : null;
 }
 
 function mountOf(path: string): string {

@@ -1,9 +1,8 @@
 import { createHash } from 'node:crypto';
-import { createReadStream } from 'node:fs';
 import { stat } from 'node:fs/promises';
 import type { VerifiedBackup } from '@idunn/authority';
 import type { StateContract } from '@idunn/config';
-import { messageOf, type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { hashFile, messageOf, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { restoringOnly } from '../backups/stores.ts';
 
 /** Describes a database's dump that Idunn did not write. Returns `null` for any other file. */
@@ -22,8 +21,7 @@ export async function readBareDump(
     const remedy = `Restore what ${format.command} writes, or unpack or convert the file first.`;
     return refused(refusal('backup-not-accepted', `${file} cannot be read: ${messageOf(error)}.`, { remedy }));
   }
-  const hash = createHash('sha256');
-  for await (const chunk of createReadStream(file)) hash.update(chunk as Buffer);
+  const hash = await hashFile(file, createHash('sha256'), { followsLink: true });
   const digest = restoringOnly('database', `sha256:${hash.digest('hex')}`);
   return ok({ digest, takenAt: status.mtime.toISOString(), stateSchema: state.schema, epoch: 0 });
 }

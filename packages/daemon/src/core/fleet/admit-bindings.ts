@@ -6,9 +6,10 @@ import { type DaemonContext, OBSERVER_TARGET } from '../context.ts';
 import type { FleetReading } from './fleet-source.ts';
 
 /**
- * Caches the pass that creates missing keys, for each reading of the files. A pass that failed for a key is dropped.
+ * Holds the promise of `admitAll` for each loaded fleet, so that requests do not check every binding's key again.
+ * If a key could not be created, the entry is deleted, and the next request tries again.
  */
-const passes = new WeakMap<Fleet, Promise<void>>();
+const admissions = new WeakMap<Fleet, Promise<void>>();
 
 /**
  * Reloads the fleet, and creates a signing key for each new binding's service. Pass `target` before planning a target,
@@ -36,12 +37,12 @@ export async function admitBindings(
     try {
       isComplete = (await inSlices([...currentFleet.bindings.keys()].filter(lacksKey), admit)).every(Boolean);
     } finally {
-      if (!isComplete) passes.delete(currentFleet);
+      if (!isComplete) admissions.delete(currentFleet);
     }
   }
-  const pass = passes.get(currentFleet) ?? admitAll();
-  passes.set(currentFleet, pass);
-  await pass;
+  const admission = admissions.get(currentFleet) ?? admitAll();
+  admissions.set(currentFleet, admission);
+  await admission;
   const key = target !== undefined && lacksKey(target) ? await keyring.admit(target) : null;
   return key?.ok === false ? key : reading;
 }

@@ -14,8 +14,8 @@ import { runInGroup } from '../program.ts';
 import { type InspectedContainer, serviceOf } from './engine.ts';
 
 /**
- * How many saved containers are kept for each service. The one that ran longest is kept too, so that restarts do not
- * push its data out.
+ * For each service, the files of this many newest containers are kept. So are those of one older container, the one
+ * that ran longest, so that a few quick restarts do not push its data out.
  */
 const NEWEST_KEPT = 2;
 /**
@@ -51,7 +51,10 @@ export async function keptFiles(machine: Machine, target: string): Promise<KeptF
   return all.toSorted((a, b) => a.atMs - b.atMs);
 }
 
-/** Picks the saved containers of one service to delete: all but the newest, and the older one that ran longest. */
+/**
+ * Picks which of a service's saved containers to delete. `kept` is sorted oldest first. The last `NEWEST_KEPT` stay,
+ * and so does the longest-running one of the rest.
+ */
 export const surplusOf = (kept: readonly KeptFiles[]): KeptFiles[] =>
   kept
     .slice(0, -NEWEST_KEPT)

@@ -12,14 +12,15 @@ import { type Cursor, changesIn, dropPieces, pruneSpool, readCursor, waitingIn }
 /** A request that takes longer is answered with `at-work`. */
 const ANSWER_MS = 1_000;
 /**
- * After this long without an order, e.g. while the daemon or the bucket is unreachable, the WAL reader cuts on its own
- * to keep the log short.
+ * The daemon normally orders each cut, which copies the new changes from SQLite's write-ahead log to local spool files.
+ * If no order comes for this long, as when the bucket is unreachable, the reader cuts anyway to keep the log short.
  */
-const ALONE_MS = 5_000;
+const ORDER_TIMEOUT_MS = 5_000;
 /** The minimum time between two log restarts that block the program's writers. */
 const HOLD_EVERY_MS = 1_000;
 /** A database without writes for this long is fully checkpointed. */
 const QUIET_MS = 5_000;
+/** An answer lists at most this many spool files that wait for upload. */
 const WAITING_LIMIT = 1_000;
 /** Spooled changes may use this much space, or the size of the database if that is larger. */
 const SPOOL_LIMIT_BYTES = 256 * 1_048_576;
@@ -185,9 +186,9 @@ export class WalReader {
   async #cutWithoutOrders(): Promise<void> {
     const { signal } = this.#ending;
     while (!signal.aborted) {
-      await pause(this.#timers, ALONE_MS, signal);
+      await pause(this.#timers, ORDER_TIMEOUT_MS, signal);
       await this.#inTurn(() => this.#limitSpool()).catch(() => {});
-      if (this.#lastOrder !== null && this.#clock.monotonicMs() - this.#lastOrder.atMs < ALONE_MS) continue;
+      if (this.#lastOrder !== null && this.#clock.monotonicMs() - this.#lastOrder.atMs < ORDER_TIMEOUT_MS) continue;
       this.#lastOrder ??= { atMs: Number.NEGATIVE_INFINITY, logLimitBytes: LOG_LIMIT_BYTES };
       // Ignore errors here. The next order hits the same error and reports it.
       await this.#inTurn(async () => {

@@ -1,3 +1,5 @@
+// Starts and ends tasks. A task is a program that runs once, such as a migration. It runs either as a child of the
+// daemon or under a manager, which is a container engine or systemd. Its launch contract gives its command and limits.
 import { once } from 'node:events';
 import { join } from 'node:path';
 import type { Exit } from '@idunn/authority';
@@ -20,10 +22,12 @@ import { stopGroup } from '../stop.ts';
 import type { TaskPlace } from './task.ts';
 
 type Context = Pick<ProcessContext, 'options' | 'machine'>;
+/** `words` says what to run, `sandbox` is the command that confines it, and `runs` is the user that it runs as. */
 type ChildOrder = Required<Pick<Birth, 'words' | 'sandbox'>> & { readonly runs: RunsAs | null };
 
 /** How long to wait for a process to disappear after SIGKILL. */
 const KILL_MS = 5_000;
+/** How many times to search for a task's processes and kill them before giving up. */
 const KILL_ROUNDS = 20;
 
 /** The manager that runs the tasks of a launch; `null` if they run as children of the daemon. */
@@ -37,21 +41,22 @@ export async function taskManager(
   return opened.ok && opened.value.run === undefined ? ok(null) : opened;
 }
 
+/** Names what isolates a task from the rest of the machine. */
 export const confinementBy = (manager: ProcessManager | null, sandbox: Outcome<unknown>): ConfinedBy =>
   manager === null ? (sandbox.ok ? 'sandbox' : 'nothing') : 'manager';
 
-/** Starts a task as a child of the daemon. It has its own copy of the limits, so it cannot starve the service (I7). */
+/** Starts a task as a child of the daemon. Its resource limits are separate, so it cannot starve the service (I7). */
 export async function startAsChild(
   id: string,
   launch: LaunchContract,
-  { runs, ...birth }: ChildOrder & Pick<Birth, 'stdio'>,
+  { runs, ...spawnOptions }: ChildOrder & Pick<Birth, 'stdio'>,
   { options, machine }: Context,
 ): Promise<Outcome<Child & { readonly pid: number }>> {
   const limits = prepareGroups(launch, id, machine, groupOf(machine, id), options.fleet);
   if (!limits.ok) return limits;
   const { groups, wrapper } = limits.value;
   const child = await giveBirth({
-    ...birth,
+    ...spawnOptions,
     groups,
     yields: launch.isolated !== undefined,
     wrapper: [...wrapper, ...userWords(runs)],
@@ -89,9 +94,10 @@ export async function runUnderManager(
   const offered = await offerOutput(order.files, log, options);
   if (!offered.ok) return offered;
   const start = { ...prepared.value.start, name: activation.activation, contract: launch.manager };
-  const carriers = async () =>
+  // The manager's processes are not the daemon's children, so they are found by the task's id in their environment.
+  const findPids = async () =>
     (await carriersOf(activation.activation, ownStandpoint(options.clock.bootId))).map(({ pid }) => pid);
-  backgroundWork.getStore()?.addProcesses(carriers);
+  backgroundWork.getStore()?.addProcesses(findPids);
   const exit = await manager.run(start, signal);
   return signal.aborted ? ok(null) : exit;
 }
@@ -105,6 +111,7 @@ export async function endTask(id: string, place: TaskPlace, { options, machine }
     const removed = manager.ok ? await manager.value?.remove(id, place.manager) : manager;
     if (removed?.ok === false) return removed.refusal.reason.replace(/\.$/, '');
   } else if (place.group !== null) {
+    // The unified hierarchy is that of cgroup v2.
     const unified = hierarchies.find(({ name }) => name === 'unified');
     if (unified === undefined) return 'the control group hierarchy is not mounted any more';
     const stopped = await stopGroup(join(unified.mount, place.group), 0, context);
