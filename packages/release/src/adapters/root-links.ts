@@ -51,6 +51,6 @@ export async function inEveryRoot(directory: string, kind: CacheKind): Promise<r
   return [directory, ...names.map((name) => inRoot(directory, kind, basename(name, `.${kind}`)))];
 }
 
-export async function namesIfDirectoryEveryRoot(directory: string, kind: CacheKind): Promise<readonly string[]> {
+export async function namesInEveryRoot(directory: string, kind: CacheKind): Promise<readonly string[]> {
   return (await Promise.all((await inEveryRoot(directory, kind)).map(namesIfDirectory))).flat();
 }

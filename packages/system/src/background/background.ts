@@ -106,8 +106,10 @@ function withWaiting(why: Refusal, waitedMs: number, tookMs: number): Refusal {
 /** Adds to a refusal that the kernel killed the work for lack of memory, unless a driver has explained the kill. */
 function withKill(why: Refusal, kill: KillNote | null, otherwise: string): Refusal {
   if (kill === 'explained') return why;
-  const evidence = OWN_KILLS.has(why.code) ? [lastLinesOf(why)] : [why.reason, why.detail];
-  if (kill === null && !KILLED.test(JSON.stringify(evidence))) return why;
+  const showsKill = OWN_KILLS.has(why.code)
+    ? lastLinesOf(why)?.some((line) => KILLED.test(line))
+    : KILLED.test(JSON.stringify([why.reason, why.detail]));
+  if (kill === null && !showsKill) return why;
   const reason = `${why.reason} Memory ran out meanwhile, and the kernel killed a process.`;
   return { ...why, reason, remedy: MORE_MEMORY + otherwise };
 }
