@@ -80,7 +80,9 @@ export async function followGuide(name: string, reader: Home, differences: Diffe
     else {
       const { words, output } = block;
       const isCurl = words[0] === 'curl';
-      const lines = output.map((line) => line.trim().split('…').map(literally).join('.*'));
+      // Cuts between lines are allowed anyway, and a wildcard for each would make a mismatch very slow.
+      const printed = output.filter((line) => line !== '…');
+      const lines = printed.map((line) => line.trim().split('…').map(literally).join('.*'));
       const shown = new RegExp(isCurl ? `^${lines.join('\n')}\n$` : lines.join('[^]*'));
       const isPatient = differences.isPatient === true && isCurl && !words.includes('-d');
       const { code, out, said } = await until(
