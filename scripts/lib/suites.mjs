@@ -22,7 +22,7 @@ import { NARROW_SWEEPS, SLOW_UNITS, STORED_DATA } from './slow-tests.mjs';
  * @property {'nobody' | 'own-users'} [as] Needs root: run as an ordinary user, or with a user for each workload.
  * @property {Readonly<Record<string, Tier>>} [proofs] Runs each quick proof as one test; these with their own tier.
  * @property {boolean} [static] It only reads the sources, so it needs no package of the system.
- * @property {boolean} [alone] It changes the checkout, so nothing runs beside it.
+ * @property {boolean} [alone] Nothing runs beside it, because it changes the checkout or needs every core.
  */
 
 /**
@@ -129,6 +129,8 @@ export const suitesFor = ({ isRoot }) => [
     alone: true,
     tests: [{ folder: 'tests/package', job: 'file', only: ['libraries'] }],
   },
+  // It builds all of Idunn three times. Beside other jobs, one build can exceed a test's time limit.
+  { name: 'install', tier: 'all', alone: true, tests: [{ folder: 'tests/package', job: 'file', only: ['install'] }] },
   { name: 'types', static: true, programs: [['tsc', '-b', 'tsconfig.tests.json']] },
   {
     name: 'lint',
@@ -140,13 +142,13 @@ export const suitesFor = ({ isRoot }) => [
   },
   { name: 'docs', tier: 'ci', static: true, programs: [['node', 'scripts/docs.mjs']] },
   { name: 'house', static: true, tests: [{ folder: 'tests/house', job: 'one-process' }] },
-  // Packs and installs Idunn as its users do, and runs the quickstart as on other machines.
+  // Runs the quickstart as on other machines.
   {
     name: 'package',
     tier: 'all',
     tests: [
       { folder: 'tests/package', job: 'file', only: ['everywhere'], tier: 'ci' },
-      { folder: 'tests/package', job: 'file', only: ['install', 'bare-debian'] },
+      { folder: 'tests/package', job: 'file', only: ['bare-debian'] },
     ],
   },
   {
