@@ -46,7 +46,7 @@ export const agents: Chapter = [
     begins: 'idunn up files',
     before: FILES,
     fill: { 'up files': 'up files --plain --timeout 60' },
-    shows: /live: files[^]*raven +\S+ attached .* 1 target/,
+    shows: /admitted: files[^]*raven +\S+ attached .* 1 target/,
     after: REPLACED,
   },
   { page: 'docs/guides/second-machine.md', begins: 'idunn machine list', shows: /raven +\S+ attached/ },

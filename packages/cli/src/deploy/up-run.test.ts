@@ -65,6 +65,13 @@ test('F2: a queued command says whose command is ahead, and how to withdraw it',
   assert.match(err.join(''), /^Queued behind tx-0 of login:ada\.\n.*idunn cancel/);
 });
 
+test('up --plain names the outcome at a terminal as it does in a pipe', async (t) => {
+  const { environment, out } = await stage(t, deploying(materialized, outcome()));
+  const piped = environment(['up', 'ghostlight', '--plain'], { variable: (name) => ({ NO_COLOR: '1' })[name] });
+  assert.equal(await run({ ...piped, out: { ...piped.out, terminal: true } }), 0);
+  assert.match(out.join(''), / admitted: ghostlight at/);
+});
+
 test('up in plain lines ends with one sentence that says what is admitted', async (t) => {
   const { environment, out, asked } = await stage(t, deploying(materialized, outcome()));
   assert.equal(await run(environment(['up', 'ghostlight'])), 0);

@@ -8,8 +8,9 @@ export function renderDoctor({ checks }: Doctor, style: Style): string[] {
   const shown = plainChecks(checks);
   // Problems go to the bottom, where the reader looks first. The summary check stays last.
   const sorted = shown.slice(0, -1).toSorted((a, b) => VERDICTS.indexOf(a.verdict) - VERDICTS.indexOf(b.verdict));
-  const more = `${plural(checks.length - shown.length, 'internal check')} passed; --verbose shows all`;
-  return [style.dim(more), ...checkLines([...sorted, ...shown.slice(-1)], style)];
+  const hidden = checks.length - shown.length;
+  const more = hidden === 0 ? [] : [style.dim(`${plural(hidden, 'internal check')} passed; --verbose shows all`)];
+  return [...more, ...checkLines([...sorted, ...shown.slice(-1)], style)];
 }
 
 const VERDICTS = ['good', 'note', 'unknown', 'bad'];

@@ -48,6 +48,16 @@ test('a removal names the programs that run on', async (t) => {
   assert.match(out.join(''), /These run on.*: muninn\./);
 });
 
+test('the question of --destroyed says that an earlier removal was earlier', async (t) => {
+  const { environment } = await stage(t, {
+    'GET /v1/machines': listOf({ ...raven, state: 'removed', silentSince: null }),
+  });
+  const questions: string[] = [];
+  const ask = async (question: string) => (questions.push(question), 'no');
+  assert.equal(await run(environment(['machine', 'remove', 'raven', '--destroyed'], { ask })), 2);
+  assert.match(questions.join(''), /raven was removed from the fleet earlier\./);
+});
+
 test('--destroyed is sent only once the machine’s name is confirmed', async (t) => {
   const { environment, asked } = await stage(t, {
     'GET /v1/machines': listOf(raven),

@@ -74,7 +74,7 @@ export type LostMachine = Pick<MachineAnswer, 'name' | 'state' | 'silentSince' |
 
 export const destroyedWarning = ({ name, state, silentSince, targets }: LostMachine, nowMs: number): string[] => [
   silentSince === null
-    ? `${name} is ${state}.`
+    ? `${name} ${state === 'removed' ? 'was removed from the fleet earlier' : `is ${state}`}.`
     : `${name} has been silent for ${silence(silentSince, nowMs)}. A machine that is only cut off looks the same.`,
   `Idunn will take your word that nothing runs there${targets.length === 0 ? '' : `, and free ${targets.join(', ')}`}.`,
   `Go on only if you know that ${name} is gone for good. If a program runs there, it can become a second writer.`,

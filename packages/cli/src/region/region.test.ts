@@ -195,6 +195,16 @@ test('status says who waits for a silent machine, what to type, and what may be 
   ]);
 });
 
+test('the footer of the status calls the machine by its name in the region', async (t) => {
+  const daemon = { version: '0.1.0', pid: 7, startedAt: new Date(NOW_MS).toISOString() };
+  const fleet = { fleet: 'main', machine: 'local', daemon, targets: [], faults: [], incidents: [] };
+  const region = viewOf(forum(), [machine('web1'), machine('web2')]);
+  const { environment, out } = await stage(t, { 'GET /v1/status': { ...fleet, region } });
+  const piped = environment(['status']);
+  await run({ ...piped, out: { ...piped.out, terminal: true } });
+  assert.match(out.join(''), /fleet main on web2;/);
+});
+
 test('a bucket at Tigris gets a warning, because the race test cannot see its kind', () => {
   const tigris = ['https://t3.storage.dev/shop', 'shop.t3.storage.dev', 'https://fly.storage.tigris.dev/shop'];
   for (const url of tigris) assert.match(cautionsAbout(url).join(' '), /Single-region or Multi-region/);

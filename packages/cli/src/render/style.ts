@@ -9,7 +9,7 @@ export interface Style {
   /** The line width. Unlimited if the output is not a terminal. */
   readonly columns: number;
   readonly unicode: boolean;
-  /** True at a terminal without `--verbose`: plain words, and no phases, epochs or digests. */
+  /** True at a terminal without `--verbose` or `--plain`: everyday words, and no phases, epochs or digests. */
   readonly isBrief?: boolean;
   readonly bold: Paint;
   readonly dim: Paint;
@@ -28,7 +28,8 @@ export function styleOf(environment: Pick<Environment, 'variable'> & Partial<Env
   const noColor = environment.variable('NO_COLOR');
   const color = sink.terminal && (noColor === undefined || noColor === '') && environment.variable('TERM') !== 'dumb';
   const columns = sink.terminal ? sink.columns : Number.POSITIVE_INFINITY;
-  const isBrief = sink.terminal && environment.argv?.includes('--verbose') === false;
+  // A script can have a terminal, as under `ssh -t`. With `--plain` it gets the same words as from a pipe.
+  const isBrief = sink.terminal && environment.argv?.some((word) => ['--verbose', '--plain'].includes(word)) === false;
   if (!color) return { columns, isBrief, unicode, bold: plain, dim: plain, good: plain, bad: plain, note: plain };
   const paint =
     (format: 'bold' | 'dim' | 'cyan' | 'red' | 'yellow'): Paint =>

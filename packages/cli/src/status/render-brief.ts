@@ -50,7 +50,7 @@ export function renderBriefStatus(status: Status, options: BriefOptions): string
     ...targets.flatMap((one) => writeLines(one, style)),
     ...fleetLines(hasMachineAway ? status : rest, nowMs, style),
     '',
-    style.dim(`fleet ${status.fleet} on ${status.machine}; --verbose shows more`),
+    style.dim(`fleet ${status.fleet} on ${status.region?.machine ?? status.machine}; --verbose shows more`),
   ];
 }
 

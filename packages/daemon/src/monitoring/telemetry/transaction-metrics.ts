@@ -20,7 +20,11 @@ export function transactionMetrics(registry: Registry): TransactionMetrics {
     new Histogram({ name, help, labelNames, buckets: BUCKET_SECONDS, registers });
 
   const ended = counter('idunn_transactions_total', 'Transactions that ended, by outcome.', 'target', 'outcome');
-  const restarts = counter('idunn_restarts_total', 'Times that Idunn brought a target back by itself.', 'target');
+  const restarts = counter(
+    'idunn_restarts_total',
+    'Times that Idunn brought a target back, as after a crash or a restore.',
+    'target',
+  );
   const refusals = counter('idunn_refusals_total', 'Refused requests and transactions.', 'code', 'by');
   const heldRequests = counter('idunn_requests_held_total', 'Requests held through a switch.', 'target');
   const failedRequests = counter('idunn_requests_failed_total', 'Requests that failed through a switch.', 'target');
