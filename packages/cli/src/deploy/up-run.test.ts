@@ -255,13 +255,13 @@ test('a phase that turned back is not shown as reached', async (t) => {
   assert.equal(await run(environment(['up', 'ghostlight'])), 5);
   const text = out.join('');
   assert.match(text, /✔ planned.*\n.*✖ sealed +148 ms\n.*✖ aborting/);
-  assert.match(text, /nothing of \S+ is live/, 'there was no incumbent that could be left alone');
+  assert.match(text, /nothing of \S+ is admitted/, 'there was no incumbent that could be left alone');
 });
 
 test('F18: a first deployment that went back is not said to serve anything', async (t) => {
   const { environment, out } = await stage(t, deploying(outcome({ outcome: 'rolled-back', incarnation: null })));
   assert.equal(await run(environment(['up', 'ghostlight'])), 6);
-  assert.match(out.join(''), /rolled-back: nothing of ghostlight is live/);
+  assert.match(out.join(''), /rolled-back: nothing of ghostlight is admitted/);
 });
 
 test('between two phases the live view goes on showing the one before, never that it is queued', async (t) => {

@@ -73,7 +73,9 @@ function headline(event: OutcomeEvent, style: Style): string {
   const target = style.bold(event.target);
   const build = event.revision === null ? '' : ` at ${short(event.revision)}`;
   const took = duration(event.durationMs);
-  const word = style.isBrief && event.outcome === 'admitted' ? 'live' : event.outcome;
+  // Scripts read the full form, so it keeps the released word.
+  const live = style.isBrief ? 'live' : 'admitted';
+  const word = event.outcome === 'admitted' ? live : event.outcome;
   const good = failedRequests(event) > 0 ? style.note(`! ${word}:`) : style.good(`${signs.yes} ${word}:`);
   const bad = style.bad(`${signs.no} ${event.outcome}:`);
   switch (event.outcome) {
@@ -82,7 +84,7 @@ function headline(event: OutcomeEvent, style: Style): string {
     case 'restored':
       return `${good} ${target}${build} serves again${asIncarnation(event)} after ${took}.`;
     case 'unchanged':
-      return `${good} ${target}${build} was live already${asIncarnation(event)}; nothing was done.`;
+      return `${good} ${target}${build} was ${live} already${asIncarnation(event)}; nothing was done.`;
     case 'done':
       return (
         `${good} the state of ${target} is taken over; a waiting deployment or idunn up ${event.target} can now ` +
@@ -94,11 +96,11 @@ function headline(event: OutcomeEvent, style: Style): string {
     case 'cancelled':
     case 'expired':
       return event.incarnation === null
-        ? `${bad} nothing of ${target} is live, as before (${took}).`
+        ? `${bad} nothing of ${target} is ${live}, as before (${took}).`
         : `${bad} ${target} keeps its earlier build (${took}).`;
     case 'rolled-back':
       if (event.incarnation === null)
-        return `${bad} nothing of ${target} is live, as before (${took}; ${measures(event)}).`;
+        return `${bad} nothing of ${target} is ${live}, as before (${took}; ${measures(event)}).`;
       return `${bad} ${target} serves its earlier incarnation again (${took}; ${measures(event)}).`;
     case 'operator-required':
       return `${bad} ${target} can neither finish nor roll back (${took}).`;
