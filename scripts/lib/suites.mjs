@@ -266,6 +266,7 @@ export const STARTS_NODES = /^tests\/cluster\/(?!ladder\.)|^proofs\/cluster-/;
 export const EXCLUSIVE = {
   'the ports that init picks':
     /^tests\/(?:package\/install|e2e\/(?:init|your-service|guides|page-first))|\/cli\/src\/init\/|^proofs\/page\./,
+  'the users of the fleet that the guides create': /^tests\/e2e\/(?:guides|previews|your-service)\./,
   'the ports of servers': /^tests\/e2e\/(?:compose|add-server|page-app|page-home)\.|^proofs\/(?:stacks|page)\./,
   'the control groups of sandboxed steps': /^packages\/drivers\/src\/build\/(?:bubblewrap|runner)\//,
   'the bundled command': /^tests\/package\//,

@@ -32,6 +32,7 @@ test('steps in containers', { skip: NO_PODMAN }, async (t) => {
       hasApparmor: true,
       isPodman: true,
       isPodmanWithCrun: true,
+      remap: null,
     };
     its.mock.method(ContainerEngine.prototype, 'security', async () => ({ ok: true, value: reported }));
     assert.match(JSON.stringify(await tryContainers(podman.socket)), /"usable".*apparmor=unconfined"/);
