@@ -40,7 +40,8 @@ function toBundle(argument) {
 // hundreds of them, and would spend most of its time on loading their modules.
 const { spawn } = childProcess;
 childProcess.spawn = (program, args, options) => {
-  const isHelper = program === process.execPath && options?.env?.IDUNN_ACTIVATION !== undefined;
+  // A launcher has further variables. It must keep its argv, because Idunn identifies it by that.
+  const isHelper = program === process.execPath && Object.keys(options?.env ?? {}).join() === 'IDUNN_ACTIVATION';
   return spawn(program, isHelper ? args.map(toBundle) : args, options);
 };
 syncBuiltinESMExports();
