@@ -11,7 +11,7 @@ const pathsOf = (names) =>
 export const NARROW_SWEEPS = pathsOf({
   src: `adopt altered companions continuity down fake-store hold jobs lives lives-beside migrations relations restore
     restore-group rival rollback rollout-sweeps rollouts-replicas scaling set-aside sleep state-gone stranded
-    restored-elsewhere`,
+    restored-elsewhere continuity-crashes continuity-holds`,
   'src/data-version': 'data-version with-code',
   'src/overlap': 'uploads',
   'src/projects': 'projects',
@@ -27,10 +27,10 @@ export const STORED_DATA = ['daemon/src/core/golden-data', 'daemon/src/core/gold
 export const SLOW_UNITS = pathsOf({
   'attendant/src': 'rehearser',
   'daemon/src/data/backups': 'fleet-restore',
-  'daemon/src/hosts/region': 'packages standby',
+  'daemon/src/hosts/region': 'package-secrets packages rekey standby',
   'drivers/src/build/bubblewrap': 'runner egress/egress',
   'drivers/src/build/git': 'hostile-origins hostile-trees large private-origins pushes reader source submodules way',
-  'drivers/src/build/runner': 'authorized kept-stage sealing second-build sharing step-cache tools',
+  'drivers/src/build/runner': 'authorized collecting kept-stage planning sealing second-build sharing step-cache tools',
   'drivers/src/runtime': 'attendant/attendant observer-link/observer-link',
   'drivers/src/runtime/process': 'started',
   'drivers/src/runtime/rehearsal/migrate': 'driver',
@@ -38,7 +38,7 @@ export const SLOW_UNITS = pathsOf({
   'ladder/src': 'bundle/bundle data/postgres',
   'observer/src': 'program',
   'release/src/audit': 'audit',
-  'replication/src': 'copies/copies copies/deaths file-copies/file-copies',
+  'replication/src': 'copies/copies copies/database-log copies/deaths copies/upkeep file-copies/file-copies',
   'stores/src': 'adopt/return-stores copy/copy postgres/undo/undo copy/trial/trial',
   'stores/src/backups': 'findings round-trip parts/backup-in-parts',
 });

@@ -1,35 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { run } from './run.ts';
-import { CALM, diesOnce, type Scenario } from './scenario.ts';
+import { CALM } from './scenario.ts';
 import { Simulation } from './simulation.ts';
-import { sweep } from './sweep.ts';
-import { STRIDE } from './testing/stride.ts';
+import { admitted, ROUTED } from './testing/admitted.ts';
 import { say } from './world/say.ts';
-import { refOf, type TargetShape } from './world/sources.ts';
-
-const ROUTED: TargetShape = { stores: 1, routed: true };
-
-/** A fleet of one target that has admitted a build, and the ways to look at it. */
-async function admitted(behaviour: Parameters<typeof refOf>[0] = 'good', shape = ROUTED) {
-  const simulation = new Simulation({ ...CALM, seed: 5, shapes: { app: shape }, deploys: [] });
-  simulation.begin();
-  const up = (operationId: string, ref: string) =>
-    simulation.ask((engine) =>
-      engine.submit({ kind: 'up', target: 'app', ref, operationId, actor: 'ada', tenant: 'local' }),
-    );
-  const taken = await up('op-1', refOf(behaviour, 1));
-  assert.ok(taken.ok);
-  assert.equal((await simulation.resultOf(taken.value.transaction)).outcome, 'admitted');
-  await simulation.pass(300);
-  const view = async () => {
-    const seen = await simulation.ask((engine) => engine.target('app'));
-    assert.ok(seen);
-    return seen;
-  };
-  const started = () => simulation.world.ledger.of('started').map(({ atMs }) => atMs);
-  return { simulation, up, view, started };
-}
+import { refOf } from './world/sources.ts';
 
 test('I9: a killed process is replaced at once, under a new activation, epoch and port', async () => {
   const { simulation, view, started } = await admitted();
@@ -135,58 +110,6 @@ test('I6: lost to a reboot it is brought back at once and without charge, once f
   await simulation.pass(400);
   assert.equal((await view()).continuity.streak, 1);
   assert.equal(started().length, 3);
-});
-
-test('I8: a hold suspends restarts and names who, why and how it ends; cleared, the restart follows', async () => {
-  const { simulation, view, started } = await admitted();
-  simulation.world.stop('hold', 'app', { by: 'ops', reason: 'forensics' });
-  simulation.kill('app');
-  await simulation.pass(700_000);
-  assert.equal(started().length, 1);
-  const held = await view();
-  assert.deepEqual(
-    held.incidents.map(({ code }) => code),
-    ['continuity-held'],
-  );
-  assert.match(held.incidents[0]?.detail ?? '', /the hold of ops: forensics/);
-  assert.equal(held.hold?.by, 'ops');
-  simulation.world.stop('hold', 'app', null);
-  await simulation.pass(1_000);
-  assert.equal(started().length, 2);
-  assert.deepEqual((await view()).incidents, []);
-});
-
-test('I8, I10: a hold that cannot be read suspends restarts as well', async () => {
-  const { simulation, started } = await admitted();
-  simulation.world.stop('hold', 'app', 'unreadable');
-  simulation.kill('app');
-  await simulation.pass(60_000);
-  assert.equal(started().length, 1);
-});
-
-test('I8: a hold overrides no freeze: what is frozen waits until the freeze is cleared', async () => {
-  const { simulation, up, view } = await admitted();
-  for (const stop of ['freeze', 'hold'] as const) simulation.world.stop(stop, 'app', { by: 'ops', reason: 'audit' });
-  const taken = await up('op-2', refOf('good', 2));
-  assert.ok(taken.ok);
-  await simulation.pass(30_000);
-  const waiting = (await view()).transaction;
-  assert.deepEqual([waiting?.phase, waiting?.waitingOn?.remedy], ['sealed', 'idunn freeze clear app']);
-  simulation.world.stop('freeze', 'app', null);
-  assert.equal((await simulation.resultOf(taken.value.transaction)).outcome, 'admitted');
-});
-
-test('I8: a freeze gates no restart, and a hold blocks no deployment', async () => {
-  const { simulation, up, view } = await admitted();
-  simulation.world.stop('freeze', 'app', { by: 'ops', reason: 'audit' });
-  simulation.kill('app');
-  await simulation.pass(400);
-  assert.equal((await view()).admitted?.processes.length, 1);
-  simulation.world.stop('freeze', 'app', null);
-  simulation.world.stop('hold', 'app', { by: 'ops', reason: 'audit' });
-  const taken = await up('op-2', refOf('good', 2));
-  assert.ok(taken.ok);
-  assert.equal((await simulation.resultOf(taken.value.transaction)).outcome, 'admitted');
 });
 
 test('F22: a deployment replaces an incumbent that dies again and again', async () => {
@@ -324,85 +247,4 @@ test('an operator restarts what lives by a handover to the same release; of noth
   assert.equal(after.admitted?.incarnation, before.admitted?.incarnation);
   assert.notEqual(after.admitted?.activation, before.admitted?.activation);
   assert.equal([...whole.simulation.world.processes.values()].filter(({ alive }) => alive).length, 1);
-});
-
-const killed: Scenario = {
-  ...CALM,
-  seed: 1,
-  shapes: { app: ROUTED },
-  deploys: [{ target: 'app', atMs: 10, behaviour: 'good', revision: 1 }],
-  kills: [{ target: 'app', atMs: 500 }],
-};
-
-const told = ({ failing }: Awaited<ReturnType<typeof sweep>>) =>
-  failing.map(({ crashAt, report }) => ({ crashAt, violations: report.violations, crashes: report.crashes }));
-
-test('I6, I9: a restart goes on from a death of the engine at every write and around every effect', async () => {
-  const swept = await sweep(killed);
-  assert.deepEqual(told(swept), []);
-  assert.ok(swept.points > 90, `${swept.points} crash points`);
-});
-
-test('I6, I9: so does a restart without state or route, and one of three stores', async () => {
-  assert.deepEqual(told(await sweep({ ...killed, shapes: { app: { stores: 0, routed: false } } }, {}, STRIDE)), []);
-  assert.deepEqual(told(await sweep({ ...killed, shapes: { app: { stores: 3, routed: true } } }, {}, STRIDE)), []);
-});
-
-test('I6: a reboot in the middle of a deployment leaves one process, and the transaction ends', async () => {
-  for (let atMs = 205; atMs < 330; atMs += 5) {
-    const { violations, results } = await run({
-      ...killed,
-      kills: [],
-      deploys: [...killed.deploys, { target: 'app', atMs: 200, behaviour: 'good', revision: 2 }],
-      reboots: [{ atMs }],
-    });
-    assert.deepEqual(violations, [], `a reboot at ${atMs} ms`);
-    assert.equal(results[1]?.outcome, 'admitted');
-  }
-});
-
-test('an incident opens once it has lasted, survives the engine, closes by itself; each change is told', async () => {
-  const { simulation } = await admitted('lies-when-relaunched');
-  simulation.kill('app');
-  await simulation.pass(4_000);
-  const open = await simulation.ask(async (engine) => engine.incidents());
-  assert.deepEqual(
-    open.map(({ code, subject, told }) => [code, subject, told]),
-    [['admitted-process-lost', 'app', false]],
-  );
-  await simulation.ask(async (engine) => engine.noteTold(open[0]?.id ?? '', 'opened'));
-  await simulation.pass(10);
-  simulation.crash('for the test');
-  await simulation.pass(1_000);
-  const again = await simulation.ask(async (engine) => engine.incidents());
-  assert.deepEqual(
-    again.map(({ id, told }) => [id, told]),
-    [[open[0]?.id, true]],
-    'one incident, told once',
-  );
-  const taken = await simulation.ask((engine) =>
-    engine.submit({
-      kind: 'up',
-      target: 'app',
-      ref: refOf('good', 2),
-      operationId: 'o',
-      actor: 'ada',
-      tenant: 'local',
-    }),
-  );
-  assert.ok(taken.ok);
-  await simulation.resultOf(taken.value.transaction);
-  await simulation.pass(10_000);
-  assert.deepEqual(await simulation.ask(async (engine) => engine.incidents()), []);
-  const told = simulation.told.flatMap((event) => (event.event === 'incident' ? [`${event.state} ${event.code}`] : []));
-  assert.deepEqual(told, ['opened admitted-process-lost', 'closed admitted-process-lost']);
-});
-
-test('I9: what a daemon had opened and not told when it died, the next one tells', async () => {
-  const once = diesOnce('lies-when-relaunched', ROUTED);
-  const kills = [...once.kills, { target: 'app', atMs: 40_000 }];
-  const { failing, points } = await sweep({ ...once, kills });
-  const told = failing.map(({ crashAt, report }) => ({ crashAt, violations: report.violations }));
-  assert.deepEqual(told, []);
-  assert.ok(points > 200, `${points} crash points`);
 });

@@ -1,4 +1,4 @@
-import { EXCEPTIONS } from './exceptions.ts';
+import { EXCEPTIONS } from './exceptions/index.ts';
 import type { Fault, Repository, SourceFile } from './repository.ts';
 import { lineOf } from './scan.ts';
 
@@ -22,7 +22,7 @@ const WRITERS = new Set(
 const anyOf = (...patterns: readonly RegExp[]): RegExp =>
   new RegExp(patterns.map(({ source }) => source).join('|'), 'g');
 
-/** Every ban of the house. An adapter that implements a port is excepted by name, in `exceptions.ts`. */
+/** Every ban of the house. An adapter that implements a port is excepted by name, in `exceptions/`. */
 export const BANS: readonly Ban[] = [
   {
     rule: 'wall-clock',

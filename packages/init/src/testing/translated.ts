@@ -28,3 +28,5 @@ export async function translated(files: Files, untracked: Files = {}, wishes: Pa
 }
 export const compose = (...lines: string[]): Files => ({ 'compose.yml': `services:\n  ${lines.join('\n  ')}\n` });
 export const BUILT = { ...NODE, Dockerfile: IMAGE };
+export const DATABASE = 'db: { image: "mysql:8" }';
+export const LOGIN = 'environment: [URL=mysql://a:b@db/c]';

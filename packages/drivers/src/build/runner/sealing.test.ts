@@ -1,11 +1,12 @@
 import assert from 'node:assert/strict';
-import { chmod, cp, mkdir, readdir, readlink, rm, stat, symlink, writeFile } from 'node:fs/promises';
+import { chmod, cp, mkdir, readdir, readlink, rm, stat, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { type TestContext, test } from 'node:test';
+import { test } from 'node:test';
 import { planDigest } from '@idunn/config';
-import { type Digest, digestBytes, digestJson, isDigest } from '@idunn/kernel';
+import { digestBytes, isDigest } from '@idunn/kernel';
 import { releaseDirectory, stageId, stagePaths, stagesDirectory } from '@idunn/release';
 import { temporary } from '../git/testing/repository.ts';
+import { app } from './testing/app.ts';
 import {
   appRepository,
   BUILD,
@@ -19,19 +20,6 @@ import {
   text,
   valueOf,
 } from './testing/fleet.ts';
-
-async function app(context: TestContext, id?: string, origin?: string) {
-  const { repository, first } = await appRepository(origin ?? join(await temporary(context), 'origin'));
-  const made = await bench(context, {
-    ...(id === undefined ? {} : { id }),
-    bindings: { app: bindingText(repository.path, first) },
-  });
-  const plan = async (ref?: string) =>
-    valueOf(await made.release.plan({ target: 'app', ...(ref === undefined ? {} : { ref }) }, never())).plan;
-  const seal = async () => valueOf(await made.release.seal(await plan(), never(), silent));
-  const directory = (release: Digest): string => releaseDirectory(made.fleet.directories.releases, release);
-  return { ...made, repository, first, plan, seal, directory };
-}
 
 test('I2: from a commit to a sealed release whose every byte is on record', async (context) => {
   const { plan, release, fleet, repository, first, directory } = await app(context);
@@ -115,55 +103,6 @@ test('two seals of one target at once run its steps once', async (context) => {
   const [one, two] = await Promise.all([seal(), seal()]);
   assert.equal(one.release, two.release);
   assert.equal(calls.run, 1);
-});
-
-test('F1: whatever can refuse is asked before the origin is', async (context) => {
-  const { repository, first } = await appRepository(join(await temporary(context), 'origin'));
-  const good = bindingText(repository.path, first);
-  const { release, calls, fleet } = await bench(context, {
-    bindings: {
-      app: bindingText('https://git.invalid/app.git', first).replace(
-        /\[interpreter.node\]\npath = .*/,
-        '[interpreter.node]\npath = "/nowhere/node"',
-      ),
-      far: good.replace('target = "app"', 'target = "far"\nnode = "elsewhere"'),
-    },
-  });
-  const code = async (target: string, ref?: string): Promise<string> =>
-    refusalOf(await release.plan({ target, ...(ref === undefined ? {} : { ref }) }, never())).code;
-  assert.equal(await code('app'), 'host-program-missing');
-  assert.equal(await code('far'), 'node-mismatch');
-  assert.equal(await code('nobody'), 'target-unknown');
-  for (const ref of ['refs/heads/other', '--upload-pack=x', 'HEAD~1', first.slice(0, 6)]) {
-    assert.equal(await code('app', ref), 'ref-not-admitted');
-  }
-  assert.equal(calls.resolve, 0);
-  await assert.rejects(readdir(fleet.directories.cache), { code: 'ENOENT' });
-});
-
-test('a ref may be the admitted one, its short name, or a full commit that it contains', async (context) => {
-  const { plan, repository, first } = await app(context);
-  await repository.write('server.js', 'two');
-  const second = await repository.commit('second');
-  assert.equal((await plan('main')).source.commit, second);
-  assert.equal((await plan('refs/heads/main')).source.commit, second);
-  const pinned = (await plan(first)).source;
-  assert.deepEqual([pinned.commit, pinned.selection], [first, 'pinned-object']);
-});
-
-test('the faults of a committed recipe are refused at planning, with their lines', async (context) => {
-  const { repository, release } = await app(context);
-  await repository.write(
-    'deployment/idunn/recipe.toml',
-    `${RECIPE}shell = true\n[[dependency]]\nkind = "required"\ncapability = "c"\nschema = "c/1"\nweak = true\n`,
-  );
-  await repository.commit('broken');
-  const refusal = refusalOf(await release.plan({ target: 'app' }, never()));
-  const faults = (refusal.detail as { faults: { code: string; file: string; line: number }[] }).faults;
-  assert.deepEqual(
-    faults.map(({ code, file, line }) => `${file}:${line} ${code}`),
-    ['deployment/idunn/recipe.toml:24 unknown-field', 'deployment/idunn/recipe.toml:29 unknown-field'],
-  );
 });
 
 test('a failing step shows its last lines and leaves no release; the next stage is clean', async (context) => {
@@ -269,67 +208,6 @@ async function rewrite(path: string, content: string): Promise<void> {
   await writeFile(path, content);
   await chmod(path, mode & 0o777);
 }
-
-test('F4: what is kept, and what was sealed a moment ago, is never collected; the rest goes', async (context) => {
-  const { seal, release, repository, fleet, plan, first } = await app(context);
-  const sealed: Digest[] = [];
-  for (const n of [1, 2, 3]) {
-    await repository.write('server.js', `console.log(${n})`);
-    await repository.commit(`version ${n}`);
-    sealed.push((await seal()).release);
-  }
-  const [one, two, three] = sealed as [Digest, Digest, Digest];
-  valueOf(await release.materialize(await plan(first), never(), silent));
-  await release.collect([one]);
-  valueOf(await release.installed(one));
-  assert.equal(refusalOf(await release.installed(two)).code, 'release-missing');
-  // Nobody has written it down yet: its caller is about to.
-  valueOf(await release.installed(three));
-  assert.deepEqual(await readdir(stagesDirectory(fleet.directories.cache)), []);
-  await release.collect([one, three]);
-  // The last build would be spared.
-  await release.freeCaches();
-  await release.collect([one]);
-  assert.equal(refusalOf(await release.installed(three)).code, 'release-missing');
-  assert.deepEqual((await readdir(fleet.directories.releases)).toSorted(), [one.slice(7), 'plans'].toSorted());
-  assert.equal((await readdir(join(fleet.directories.releases, 'plans'))).length, 1);
-});
-
-test('F4: a release goes only once that is recorded, and what is not this authority’s stays', async (context) => {
-  const { seal, release, fleet } = await app(context);
-  const sealed = await seal();
-  const { releases } = fleet.directories;
-  const [file, link, foreign] = ['a', 'b', 'c'].map((digit) => digit.repeat(64)) as [string, string, string];
-  await writeFile(join(releases, file), 'an operator’s');
-  await symlink(join(releases, sealed.release.slice(7)), join(releases, link));
-  await mkdir(join(releases, foreign));
-  const { stepsMs: _, release: __, ...body } = { ...sealed, stepsMs: 0, sealedBy: 'ed25519:another' };
-  await writeFile(join(releases, foreign, 'release.json'), JSON.stringify({ ...body, release: digestJson(body) }));
-  await release.collect([sealed.release]);
-  await release.freeCaches();
-  const asked: unknown[] = [];
-  await release.collect([], (digest, record) => {
-    asked.push([digest, record?.revision]);
-    return Promise.resolve(false);
-  });
-  assert.deepEqual(asked, [[sealed.release, sealed.revision]]);
-  valueOf(await release.installed(sealed.release));
-  await release.collect([], () => Promise.resolve(true));
-  assert.deepEqual((await readdir(releases)).toSorted(), [file, link, foreign, 'plans']);
-});
-
-test('F4: collecting while something is sealed takes neither its stage nor its release', async (context) => {
-  const { release, plan } = await app(context);
-  const planned = await plan();
-  let collected: Promise<void> | undefined;
-  const sealed = valueOf(
-    await release.seal(planned, never(), ({ step }) => {
-      if (step === 'compile' || step === 'install') collected = release.collect([]);
-    }),
-  );
-  await collected;
-  valueOf(await release.installed(sealed.release));
-});
 
 test('work for one target never waits for another', async (context) => {
   const { repository, first } = await appRepository(join(await temporary(context), 'origin'));
