@@ -30,7 +30,8 @@ export interface Failed {
  */
 export async function runProgram<Answer>(program: URL, orders: object, context: CopyContext): Promise<Answer | Failed> {
   const { activation, timers, signal, limitMs = LIMIT_MS, answerLimit = OUTPUT_LIMIT } = context;
-  const file = fileURLToPath(program);
+  // The child inherits no options of Node, so this process applies its module hooks. Tests select the bundle with one.
+  const file = fileURLToPath(import.meta.resolve(program.href));
   const conditions = file.endsWith('.ts') ? ['--conditions=source'] : [];
   let answer = '';
   let errors = '';
