@@ -15,7 +15,7 @@ export { diskUsage } from './disk-usage.ts';
 export { freePort } from './free-port.ts';
 export { type Headroom, measureHeadroom } from './headroom.ts';
 export { hungAt } from './helper/hung.ts';
-export { HelperKeeper, withOutdated } from './helper/supervisor.ts';
+export { HelperSupervisor, withOutdated } from './helper/supervisor.ts';
 export { keepNewest } from './keep-newest.ts';
 export { type Keyring, keyAnswer, type ListedKey, openKeyring, publicSigner } from './keys/keyring.ts';
 export {

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { ok, refusal, refused } from '@idunn/kernel';
 import type { ControlLink } from '@idunn/kernel/helper';
 import { FakeTime } from '@idunn/kernel/testing';
-import { type HelperHello, HelperKeeper } from './supervisor.ts';
+import { type HelperHello, HelperSupervisor } from './supervisor.ts';
 
 interface Protocol {
   readonly asks: { readonly hello: object };
@@ -26,7 +26,7 @@ test('a helper that goes while it is asked to make way is looked for again', asy
     close: () => undefined,
   };
   let goes = true;
-  const keeper: HelperKeeper<Protocol> = new HelperKeeper<Protocol>({
+  const supervisor: HelperSupervisor<Protocol> = new HelperSupervisor<Protocol>({
     link: link as unknown as ControlLink<Protocol>,
     launch: { name: 'router', argv: ['none'], files: [], logFile: 'none', failed: 'router-start-failed' },
     codes: { unreachable: 'router-unreachable', alreadyRunning: 'router-already-running' },
@@ -34,18 +34,18 @@ test('a helper that goes while it is asked to make way is looked for again', asy
       if (!goes) return 'stays';
       goes = false;
       link.hello = null;
-      keeper.lost();
-      assert.deepEqual(keeper.standing(), { kind: 'trying' }, 'a planned replacement is no loss');
+      supervisor.lost();
+      assert.deepEqual(supervisor.standing(), { kind: 'trying' }, 'a planned replacement is no loss');
       return 'stays';
     },
     hung: { find: async () => null },
     timers: time,
   });
-  await keeper.ensure();
+  await supervisor.ensure();
   await new Promise(setImmediate);
   time.pass(1_000);
   await new Promise(setImmediate);
-  assert.deepEqual([link.connects, keeper.standing()], [2, { kind: 'up' }]);
+  assert.deepEqual([link.connects, supervisor.standing()], [2, { kind: 'up' }]);
 });
 
 test('F2: one that hangs is told with its process, which nobody but a person ends', async () => {
@@ -60,7 +60,7 @@ test('F2: one that hangs is told with its process, which nobody but a person end
     },
     close: () => undefined,
   };
-  const keeper = new HelperKeeper<Protocol>({
+  const supervisor = new HelperSupervisor<Protocol>({
     link: link as unknown as ControlLink<Protocol>,
     launch: { name: 'router', argv: ['none'], files: [], logFile: 'none', failed: 'router-start-failed' },
     codes: { unreachable: 'router-unreachable', alreadyRunning: 'router-already-running' },
@@ -68,13 +68,13 @@ test('F2: one that hangs is told with its process, which nobody but a person end
     timers: time,
   });
   const told: unknown[] = [];
-  keeper.onStanding(() => {
-    const { kind, ...why } = keeper.standing();
+  supervisor.onStanding(() => {
+    const { kind, ...why } = supervisor.standing();
     told.push('because' in why ? why.because : kind);
   });
-  await keeper.ensure();
+  await supervisor.ensure();
   Object.assign(link, { hello: null, isMute: true });
-  keeper.lost();
+  supervisor.lost();
   for (let passed = 0; passed < 10; passed += 1) {
     await new Promise(setImmediate);
     time.pass(20);
@@ -111,7 +111,7 @@ test('I9: one that hangs is ended where that costs nobody anything, and another 
     },
     close: () => undefined,
   };
-  const keeper = new HelperKeeper<Protocol>({
+  const supervisor = new HelperSupervisor<Protocol>({
     link: link as unknown as ControlLink<Protocol>,
     launch: { name: 'attendant', argv: ['none'], files: [], logFile: 'none', failed: 'attendant-start-failed' },
     codes: { unreachable: 'attendant-unreachable', alreadyRunning: 'attendant-already-running' },
@@ -119,16 +119,16 @@ test('I9: one that hangs is ended where that costs nobody anything, and another 
     timers: time,
   });
   const told: string[] = [];
-  keeper.onStanding(() => told.push(JSON.stringify(keeper.standing())));
-  void keeper.ensure();
-  keeper.lost();
+  supervisor.onStanding(() => told.push(JSON.stringify(supervisor.standing())));
+  void supervisor.ensure();
+  supervisor.lost();
   while (link.hello === null) {
     time.pass(1_000);
     await new Promise(setImmediate);
   }
   await new Promise(setImmediate);
   assert.ok(asked > 5, 'it was asked again and again before');
-  assert.deepEqual([ended, keeper.standing()], [[7], { kind: 'up' }]);
+  assert.deepEqual([ended, supervisor.standing()], [[7], { kind: 'up' }]);
   assert.ok(
     told.some((text) => text.includes('Process 7 hung and is ended; another is started.')),
     told.join(),

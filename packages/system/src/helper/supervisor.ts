@@ -10,11 +10,11 @@ export interface HelperHello {
   readonly build: string;
 }
 
-interface KeptProtocol extends HelperProtocol {
+interface SupervisedProtocol extends HelperProtocol {
   readonly answers: { readonly hello: HelperHello };
 }
 
-export interface KeeperOptions<P extends KeptProtocol> {
+export interface SupervisorOptions<P extends SupervisedProtocol> {
   readonly link: ControlLink<P>;
   readonly launch: HelperLaunch;
   readonly codes: { readonly unreachable: Code; readonly alreadyRunning: Code };
@@ -38,8 +38,8 @@ const MUTE_TIMES = 5;
 const LOOK_MS = 2_000;
 
 /** Keeps one helper running: finds or starts it, and restarts it at once whenever it dies. */
-export class HelperKeeper<P extends KeptProtocol> implements LinkPort {
-  readonly #options: KeeperOptions<P>;
+export class HelperSupervisor<P extends SupervisedProtocol> implements LinkPort {
+  readonly #options: SupervisorOptions<P>;
   #ensuring: Promise<Outcome<P['answers']['hello']>> | null = null;
   #kept = false;
   /** The pid of the last helper that replied or was found hung. */
@@ -53,7 +53,7 @@ export class HelperKeeper<P extends KeptProtocol> implements LinkPort {
   #isReplacing = false;
   readonly #listeners: (() => void)[] = [];
 
-  constructor(options: KeeperOptions<P>) {
+  constructor(options: SupervisorOptions<P>) {
     this.#options = options;
   }
 

@@ -28,7 +28,7 @@ import {
 } from '@idunn/kernel';
 import { ControlLink, type HelperAnswer, outcomeOf } from '@idunn/kernel/helper';
 import { type Activation, isSameRuntime, mainProcess, type Presence } from '@idunn/readiness';
-import { HelperKeeper, hungAt, withOutdated } from '@idunn/system';
+import { HelperSupervisor, hungAt, withOutdated } from '@idunn/system';
 import type { z } from 'zod';
 import { PresenceEar } from '../channel/presence-ear.ts';
 import {
@@ -113,7 +113,7 @@ class Attendants implements AttendantDriver {
   readonly #lines = new Map<string, Line>();
   readonly #listeners: ((event: ChannelEvent) => void)[] = [];
   readonly #link: ControlLink<AttendantProtocol>;
-  readonly #keeper: HelperKeeper<AttendantProtocol>;
+  readonly #supervisor: HelperSupervisor<AttendantProtocol>;
   /** When the current or last connection came up, and when the attendant last sent anything. */
   #listened: { readonly sinceMs: number; readonly untilMs: number } | null = null;
 
@@ -126,7 +126,7 @@ class Attendants implements AttendantDriver {
       controlSocket,
       greeting: { fleet },
       timers,
-      state: (state) => (state === 'up' ? this.#up() : this.#keeper.lost()),
+      state: (state) => (state === 'up' ? this.#up() : this.#supervisor.lost()),
       notice: (notice) => this.#hear(notice),
       heard: () => {
         const nowMs = options.clock.monotonicMs();
@@ -134,7 +134,7 @@ class Attendants implements AttendantDriver {
       },
     });
     const words = ['--fleet', fleet, '--control', controlSocket, '--state', stateFile, '--build', build, '--notify'];
-    this.#keeper = new HelperKeeper({
+    this.#supervisor = new HelperSupervisor({
       link: this.#link,
       launch: {
         name: 'attendant',
@@ -154,7 +154,7 @@ class Attendants implements AttendantDriver {
   }
 
   get link(): LinkPort {
-    return this.#keeper;
+    return this.#supervisor;
   }
 
   async open(handle: WorkloadHandle): Promise<Outcome<'open'>> {
@@ -166,11 +166,11 @@ class Attendants implements AttendantDriver {
       // A concurrent `open` may have received a presence meanwhile. A new entry would reject that as a replay.
       if (isNew()) this.#lines.set(handle.activation, { handle, key, retold: false, presence: null });
     }
-    const running = await this.#keeper.ensure();
+    const running = await this.#supervisor.ensure();
     const line = this.#lines.get(handle.activation);
     if (!running.ok) {
       if (line !== undefined) line.retold = true;
-      this.#keeper.goOn();
+      this.#supervisor.goOn();
       return running;
     }
     if (line === undefined) {
@@ -236,7 +236,7 @@ class Attendants implements AttendantDriver {
 
   async status(): Promise<Evidence<AttendantStatus>> {
     if (this.#lines.size === 0 && this.#link.hello === null) return absent;
-    const running = withOutdated(await this.#keeper.look(), this.#options.build);
+    const running = withOutdated(await this.#supervisor.look(), this.#options.build);
     return running.ok ? seen(running.value) : unknown(running.refusal.reason);
   }
 
@@ -276,7 +276,7 @@ class Attendants implements AttendantDriver {
   }
 
   async prepareToAttend(): Promise<void> {
-    await this.#keeper.ensure();
+    await this.#supervisor.ensure();
   }
 
   async metrics(): Promise<Evidence<AttendantMetrics>> {
@@ -287,15 +287,15 @@ class Attendants implements AttendantDriver {
   async stop(): Promise<Outcome<number | null>> {
     // An attendant that an earlier daemon started may run without being connected yet, so check its socket too.
     if (this.#link.hello === null && !existsSync(this.#options.controlSocket)) return ok(null);
-    const running = await this.#keeper.ensure();
+    const running = await this.#supervisor.ensure();
     if (!running.ok) return running;
-    this.#keeper.letGo();
+    this.#supervisor.letGo();
     const asked = outcomeOf(await this.#link.call('stop', {}, ANSWER_MS), ATTENDANT);
     return asked.ok ? ok(running.value.pid) : asked;
   }
 
   letGo(): void {
-    this.#keeper.letGo();
+    this.#supervisor.letGo();
     this.#link.close();
   }
 

@@ -26,7 +26,7 @@ import {
   routerProgram,
   type StampHeard,
 } from '@idunn/router';
-import { HelperKeeper, hungAt, withOutdated } from '@idunn/system';
+import { HelperSupervisor, hungAt, withOutdated } from '@idunn/system';
 import { requestThroughRoute } from './observe.ts';
 
 export interface RouterDriverOptions {
@@ -135,7 +135,7 @@ export function createRouterDriver(options: RouterDriverOptions): RouterDriver {
     timers,
     state(state) {
       tell({ kind: 'link', state });
-      if (state === 'down') keeper.lost();
+      if (state === 'down') supervisor.lost();
       // A failed attempt is repeated at the next connection.
       else void identify().catch(() => undefined);
     },
@@ -143,7 +143,7 @@ export function createRouterDriver(options: RouterDriverOptions): RouterDriver {
   });
   const words = ['--fleet', fleet, '--control', controlSocket, '--state', stateFile, '--log', logFile];
   // Keep the router running, because its death is an outage of every route.
-  const keeper = new HelperKeeper<RouterProtocol>({
+  const supervisor = new HelperSupervisor<RouterProtocol>({
     link,
     launch: {
       name: 'router',
@@ -207,7 +207,7 @@ export function createRouterDriver(options: RouterDriverOptions): RouterDriver {
 
   return {
     capabilities: { holdsRequests: true, countsOpenRequests: true, identifiesMember: true },
-    link: keeper,
+    link: supervisor,
     region: {
       async call(op, ask) {
         const answer = outcomeOf(await link.call(op, ask as never, DURABLE_ANSWER_MS), ROUTER);
@@ -218,10 +218,10 @@ export function createRouterDriver(options: RouterDriverOptions): RouterDriver {
       subscribe: (hearer) => void hearers.add(hearer),
     },
     async ensure() {
-      return withOutdated(await keeper.ensure(), build);
+      return withOutdated(await supervisor.ensure(), build);
     },
     async look() {
-      return withOutdated(await keeper.look(), build);
+      return withOutdated(await supervisor.look(), build);
     },
     async read(route) {
       return evidence(await link.call('read', { route }, ANSWER_MS));
@@ -316,14 +316,14 @@ export function createRouterDriver(options: RouterDriverOptions): RouterDriver {
       return evidence(await link.call('metrics', {}, ANSWER_MS));
     },
     async stop() {
-      keeper.letGo();
+      supervisor.letGo();
       return outcomeOf(await link.call('stop', {}, ANSWER_MS), ROUTER);
     },
     subscribe(listener) {
       listeners.add(listener);
     },
     close() {
-      keeper.letGo();
+      supervisor.letGo();
       link.close();
     },
   };

@@ -4,7 +4,7 @@ import type { LinkPort } from '@idunn/authority';
 import { type Clock, type Outcome, ok, SMALL_HEAP, type Timers } from '@idunn/kernel';
 import { ControlLink, installedBuild, outcomeOf } from '@idunn/kernel/helper';
 import type { MemberProcess } from '@idunn/router';
-import { HelperKeeper, hungAt } from '@idunn/system';
+import { HelperSupervisor, hungAt } from '@idunn/system';
 import { unlinkIfThere } from '@idunn/system/files';
 import { memberProcess } from '../router/own-member.ts';
 import { isFileServer, type FileServerProtocol as Protocol } from './protocol.ts';
@@ -28,14 +28,14 @@ const NAME = { name: 'file server', unreachable: 'file-server-unreachable', lost
 export class FileServer {
   readonly #options: FileServerOptions;
   readonly #link: ControlLink<Protocol>;
-  readonly #keeper: HelperKeeper<Protocol>;
+  readonly #supervisor: HelperSupervisor<Protocol>;
 
   constructor(options: FileServerOptions) {
     this.#options = options;
     const { fleet, build, controlSocket, logFile, onSpawn, clock, timers } = options;
-    const state = (is: 'up' | 'down'): void => (is === 'down' ? this.#keeper.lost() : undefined);
+    const state = (is: 'up' | 'down'): void => (is === 'down' ? this.#supervisor.lost() : undefined);
     this.#link = new ControlLink({ ...NAME, controlSocket, greeting: {}, timers, state, notice: () => undefined });
-    this.#keeper = new HelperKeeper({
+    this.#supervisor = new HelperSupervisor({
       link: this.#link,
       launch: {
         name: NAME.name,
@@ -61,7 +61,7 @@ export class FileServer {
   }
 
   get link(): LinkPort {
-    return this.#keeper;
+    return this.#supervisor;
   }
 
   /** The server's greeting, or `null` while it is not connected. */
@@ -71,14 +71,14 @@ export class FileServer {
 
   /** Returns within two seconds, while the connection attempt continues in the background. */
   look(): Promise<Outcome<Protocol['answers']['hello']>> {
-    return this.#keeper.look();
+    return this.#supervisor.look();
   }
 
   async ask<O extends keyof Protocol['asks']>(
     op: O,
     ask: Protocol['asks'][O],
   ): Promise<Outcome<Protocol['answers'][O]>> {
-    const running = await this.#keeper.ensure();
+    const running = await this.#supervisor.ensure();
     return running.ok ? outcomeOf(await this.#link.call(op, ask, ANSWER_MS), NAME) : running;
   }
 
@@ -94,7 +94,7 @@ export class FileServer {
   /** Stops the server permanently, without starting one first. Returns its process id, or `null` if none runs. */
   async stop(): Promise<Outcome<number | null>> {
     const { controlSocket } = this.#options;
-    this.#keeper.letGo();
+    this.#supervisor.letGo();
     const running = existsSync(controlSocket) || this.hello !== null ? await this.#link.connect() : null;
     if (running?.ok === false && this.#link.isMute) return running;
     const stopped = running?.ok ? outcomeOf(await this.#link.call('stop', {}, ANSWER_MS), NAME) : null;
@@ -105,7 +105,7 @@ export class FileServer {
 
   /** Disconnects from the server, which keeps serving. */
   letGo(): void {
-    this.#keeper.letGo();
+    this.#supervisor.letGo();
     this.#link.close();
   }
 }
