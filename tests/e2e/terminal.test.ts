@@ -59,7 +59,7 @@ test('a person at a terminal deploys without a name or a daemon, and reads stage
   assert.doesNotMatch(second, /what to do/);
   assert.match(
     await typed(fleet, 'status'),
-    /^ghostlight {2}✔ healthy {2}\w{7} Keep notes {2}http:\S+ {2}.*\n\nfleet /,
+    /^ghostlight {2}✔ healthy {2}\w{7} Keep notes {2}http:\S+ {2}.*\n {2}could be lost: everything .*\n\nfleet /,
   );
   assert.match(await typed(fleet, 'restart --verbose'), /✔ route-observed[^]*admitted: ghostlight/);
 });
