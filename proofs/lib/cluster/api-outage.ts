@@ -52,7 +52,13 @@ export async function loseApiServer(scope: Scope, { note }: ProofRun): Promise<C
   note(`a deployment across a restart of the API server: ${outcome.outcome} ${outcome.refusal?.reason ?? ''}`);
   const strays = await straysOf(fleet);
   const answers = await requests.stop();
-  const failed = failuresIn(answers).length;
+  const failures = failuresIn(answers);
+  const failed = failures.length;
+  if (failed > 0) {
+    const moments = [failures[0], failures.at(-1), answers.find(({ build }) => build === 'two')];
+    const [first, last, switched] = moments.map((answer) => answer?.sentMs.toFixed(0));
+    note(`requests failed from ${first} to ${last} ms, and the new build answered from ${switched} ms`);
+  }
   return {
     figures: { apiRestarts: { watchesExpired, requests: answers.length, failed, strays: strays.length } },
     claims: [

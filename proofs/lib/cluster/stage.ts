@@ -12,8 +12,8 @@ import { withScope } from '../stage.ts';
 export type ClusterFindings = Awaited<ReturnType<Proof['run']>>;
 
 const ACTIVATION = 'idunn/activation';
-/** Far more than a pod needs to stop. */
-const REMOVAL = { limitMs: 60_000, againMs: 500 };
+/** Old pods stay for up to two minutes after an outage of the API server. The rest is far more than they need to stop. */
+const REMOVAL = { limitMs: 180_000, againMs: 500 };
 
 export const inCluster =
   (act: (scope: Scope, run: ProofRun) => Promise<ClusterFindings>): Proof['run'] =>

@@ -37,6 +37,46 @@ test('K4: a deployment completes while a node is lost, and down waits for the po
   }
 });
 
+test('K4: after an outage of the API server, the old pods stay until the proxies can have reconnected', async () => {
+  for (const [outageMs, keptMs] of [
+    [5_000, 30_000],
+    [60_000, 120_000],
+  ] as const) {
+    const at = await serving(WEB);
+    at.network.cut({ forMs: outageMs, noticedAfterMs: 0 });
+    await at.sim.pass(outageMs);
+    await at.run(UP);
+    await at.sim.pass(keptMs - 1_000);
+    assert.deepEqual([at.served(), at.first().deleted], ['good/2 x3', null]);
+    await at.sim.pass(3_000);
+    assert.equal(at.first().deleted?.by, 'idunn');
+    assert.deepEqual([await at.violations(), at.incidents()], [[], []]);
+  }
+});
+
+test('down does not wait for the proxies, and also stops the pods that were kept for them', async () => {
+  const at = await serving(WEB);
+  at.network.cut({ forMs: 60_000, noticedAfterMs: 0 });
+  await at.sim.pass(60_000);
+  await at.run(UP);
+  await at.operator.give({ kind: 'down' });
+  await at.sim.pass(10_000);
+  assert.deepEqual([at.served(), at.first().deleted?.by, await at.violations()], ['nothing', 'idunn', []]);
+});
+
+test('I13: a revoked build is not kept for the proxies', async () => {
+  const at = await serving(WEB);
+  const build = (await at.sim.ask((engine) => engine.target('app')))?.admitted?.build ?? '';
+  at.network.cut({ forMs: 60_000, noticedAfterMs: 0 });
+  await at.sim.pass(60_000);
+  await at.run(UP);
+  await at.sim.pass(10_000);
+  const by = { actor: 'ada', tenant: 'local', reason: 'a leak' };
+  await at.sim.ask(({ releases }) => releases.change({ verb: 'revoke', inUse: 'stop', build, ...by }));
+  await at.sim.pass(2_000);
+  assert.deepEqual([at.served(), at.first().deleted?.by], ['good/2 x3', 'idunn']);
+});
+
 test('K5: a down that gives way does not leave a lost pod with an open role', async () => {
   const at = await serving(SHARED);
   at.cluster.loseNode();

@@ -48,7 +48,8 @@ for (const [name, [shape, served, ...deeds]] of Object.entries(COURSES)) {
     for (const deed of deeds) await (typeof deed === 'function' ? deed(at) : at.run(deed));
     await at.sim.pass(500);
     const to = points();
-    await at.sim.pass(4_000);
+    // After an outage, the old pods stay for six times its length.
+    await at.sim.pass(faults.cuts === undefined ? 4_000 : 22_000);
     const where = JSON.stringify({ ...faults, lostAfterMs });
     assert.deepEqual([await at.violations(), where], [[], where]);
     // A handover that cannot see its incumbent end is given up.

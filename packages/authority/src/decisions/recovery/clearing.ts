@@ -13,6 +13,7 @@ import { agreedPosition } from '../checks/rows.ts';
 import { endsFirst, isFencedByServer, runsBeforeGrant, standsAlone } from '../checks/strategy.ts';
 import { lockOut } from '../database/roles.ts';
 import { keptAfterAbort } from '../handover/kept.ts';
+import { awaitClusterProxies } from '../machine/cluster-proxies.ts';
 import { endOverlappingRun } from '../migration/overlap.ts';
 import { bindingFile, isPast } from '../steps/deadline.ts';
 import { conclude, type Decision, enter, persist, resultAbout, selfEndingWait, wait } from '../steps/decision.ts';
@@ -66,7 +67,10 @@ export function* drain(tx: TransactionRecord, e: DeployEvidence, state: StateOf<
     : isCounted || runsBeforeGrant(planOf(e, replica.plan));
   // If a gated successor needs a restart, cut the drain short. The restart has to wait for the drain, and nothing
   // serves until then (I9).
-  if (overlapsAfterGrant(tx) ? e.target.restart === null : waits) yield* awaitRequests(tx, e, replica);
+  if (overlapsAfterGrant(tx) ? e.target.restart === null : waits) {
+    yield* awaitRequests(tx, e, replica);
+    yield* awaitClusterProxies(e, replica);
+  }
 
   yield* endProcess(e, launch, planOf(e, replica.plan));
   yield* demote(e, replica, launch);
