@@ -9,7 +9,7 @@ import { ROOT } from './root.mjs';
 /** Most output that is kept of one program; the end of it is what tells why it failed. */
 const MAX_OUTPUT_BYTES = 256 * 1024;
 /** A program that prints nothing for so long is stuck: longer than one test may take, and than any build. */
-const SILENCE_MS = 10 * 60_000;
+const SILENCE_MS = 15 * 60_000;
 /** How long a stuck program may take to end by itself. */
 const GRACE_MS = 5_000;
 

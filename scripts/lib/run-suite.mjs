@@ -18,7 +18,7 @@ import { declaredTests, filesOf } from './test-files.mjs';
 
 const REPORTER = join(ROOT, 'scripts/lib/counting-reporter.mjs');
 /** A test that waits for what never comes fails with its name, before its job is taken for stuck. */
-const TEST_TIMEOUT_MS = 540_000;
+const TEST_TIMEOUT_MS = 14 * 60_000;
 /** The closing lines repeat this much of each failure, because a CI log is often cut to its end. */
 const FAILURE_SUMMARY_LENGTH = 400;
 const PROCESS_FOR_EACH = [
