@@ -12,7 +12,7 @@ import { withScope } from '../stage.ts';
 export type ClusterFindings = Awaited<ReturnType<Proof['run']>>;
 
 const ACTIVATION = 'idunn/activation';
-/** Old pods stay for up to two minutes after an outage of the API server. The rest is far more than they need to stop. */
+/** Old pods stay for up to two minutes after an outage of the API server. Then they get a minute to stop. */
 const REMOVAL = { limitMs: 180_000, againMs: 500 };
 
 export const inCluster =
