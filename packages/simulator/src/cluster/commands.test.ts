@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { EXCLUSIVE, SHARED, serving, WEB } from './testing/cluster-run.ts';
+import { EXCLUSIVE, SHARED, SINGLE, serving, WEB } from './testing/cluster-run.ts';
 
 const UP = { kind: 'up', ref: 'good/2' } as const;
 
@@ -62,6 +62,16 @@ test('down does not wait for the proxies, and also stops the pods that were kept
   await at.operator.give({ kind: 'down' });
   await at.sim.pass(10_000);
   assert.deepEqual([at.served(), at.first().deleted?.by, await at.violations()], ['nothing', 'idunn', []]);
+});
+
+test('pods that are kept for the proxies do not block a deployment that must stop them first', async () => {
+  const at = await serving(WEB);
+  at.network.cut({ forMs: 60_000, noticedAfterMs: 0 });
+  await at.sim.pass(60_000);
+  await at.run(UP);
+  await at.sim.pass(10_000);
+  at.shapes.app = SINGLE;
+  assert.deepEqual([(await at.run({ kind: 'up', ref: 'good/3' })).outcome, at.served()], ['admitted', 'good/3 x1']);
 });
 
 test('I13: a revoked build is not kept for the proxies', async () => {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { PastSilence } from '../../model/machine-evidence.ts';
-import { evidence, INCUMBENT, NOW } from '../../testing/samples.ts';
+import { evidence, INCUMBENT, NOW, TARGET } from '../../testing/samples.ts';
 import { awaitClusterProxies } from './cluster-proxies.ts';
 
 const NOW_MS = 1_000_000;
@@ -14,7 +14,8 @@ const outage = (lengthMs: number, agoMs = 0): PastSilence => ({
 
 function keptMs(silences: readonly PastSilence[], kind: { isCluster?: true } = { isCluster: true }): number {
   const link = { name: 'east', standing: 'attached', sinceMs: 0, bootId: 'cluster', attachedAtMs: 0 } as const;
-  const e = evidence({ machine: { ...link, ...kind, silences }, now: { ...NOW, monotonicMs: NOW_MS } });
+  const now = { ...NOW, monotonicMs: NOW_MS };
+  const e = evidence({ machine: { ...link, ...kind, silences }, now, target: { ...TARGET, queue: [] } });
   const [decision] = awaitClusterProxies(e, INCUMBENT);
   return decision?.kind === 'wait' ? Number(decision.untilMs) - NOW_MS : 0;
 }

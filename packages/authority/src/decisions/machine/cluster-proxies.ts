@@ -29,10 +29,10 @@ function proxiesCurrentAtMs({ silences }: MachineEvidence): number {
 /** Keeps replaced pods running while a proxy may still send requests to them. */
 export function* awaitClusterProxies(e: DeployEvidence, { plan, build }: Replica): Steps {
   if (e.machine?.isCluster !== true || planOf(e, plan).route === null) return;
-  // A command such as `down`, or a revocation, matters more than those requests.
-  if (e.target.awaitedBy !== null || isRevoked(e, build)) return;
+  // The next command or restart may need the old pods to be gone, and its deadline is shorter than this wait.
+  if (e.target.queue.length > 0 || e.target.restart !== null || isRevoked(e, build)) return;
   const untilMs = proxiesCurrentAtMs(e.machine);
   if (isPast(e, untilMs)) return;
   const what = 'the cluster’s proxies to reconnect after the outage of its API server';
-  yield selfEndingWait(what, 'the old pods stop within two minutes', { untilMs, wakeAtMs: untilMs });
+  yield selfEndingWait(what, 'the old pods stop within two minutes of its return', { untilMs, wakeAtMs: untilMs });
 }
