@@ -40,7 +40,7 @@ import { jobsOf, jobsOfAnyUser } from './lib/run-suite.mjs';
 import { judgeReport, REPORTS_DIRECTORY, writeReport } from './lib/shard-reports.mjs';
 import { parseShard, planLine, planShards } from './lib/shards.mjs';
 import { sliceOrder, startsNodes } from './lib/slice.mjs';
-import { SUITES } from './lib/suites.mjs';
+import { needsEveryCore, SUITES } from './lib/suites.mjs';
 import { requireEveryTest } from './lib/test-files.mjs';
 
 /** @typedef {import('./lib/run-jobs.mjs').Job} Job */
@@ -146,8 +146,8 @@ async function verify() {
   }
   process.env['IDUNN_E2E_COMMAND'] = TESTED_COMMAND;
   const listed = SUITES.flatMap((suite) => jobsOf(suite, missing));
-  // A job with nodes waits for all before it. In the middle of a run, it would leave the other places empty meanwhile.
-  allJobs = [...listed.filter((job) => !startsNodes(job)), ...listed.filter(startsNodes)];
+  // A job that runs alone waits for all before it. In the middle of a run, the other places would be empty meanwhile.
+  allJobs = [...listed.filter((job) => !needsEveryCore(job)), ...listed.filter(needsEveryCore)];
   for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, interrupt);
 
   // Tests run built files, which must be of these sources.

@@ -6,8 +6,7 @@ import { canOthersReadClone, NOBODY } from './open-clone.mjs';
 import { PROOF_RUNNER, proofNames, whySkipped } from './proofs.mjs';
 import { ROOT } from './root.mjs';
 import { runProgram } from './run-program.mjs';
-import { startsNodes } from './slice.mjs';
-import { EXCLUSIVE, suitesFor } from './suites.mjs';
+import { EXCLUSIVE, needsEveryCore, suitesFor } from './suites.mjs';
 import { declaredTests, filesOf } from './test-files.mjs';
 
 /** @typedef {import('./suites.mjs').Suite} Suite */
@@ -48,7 +47,7 @@ export function jobsOf(suite, missing) {
     name: `${suite.name}: ${what}`,
     suite: suite.name,
     tier: tier ?? suite.tier ?? 'verify',
-    alone: alone || startsNodes(job),
+    alone: alone || needsEveryCore(job),
     uses: Object.entries(EXCLUSIVE).flatMap(([thing, users]) =>
       job.files.some((file) => users.test(file)) ? thing : [],
     ),

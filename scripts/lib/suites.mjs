@@ -12,7 +12,7 @@ import { NARROW_SWEEPS, SLOW_UNITS, STORED_DATA } from './slow-tests.mjs';
 /**
  * What `npm run verify` can run. A suite is programs by argv, tests for Node's test runner, or the proofs. All run on
  * the repository's own Node. Suites are cut into jobs, which begin in this order and run side by side.
- * Jobs that start Kubernetes nodes come last.
+ * Jobs for which `needsEveryCore` holds come last.
  *
  * @typedef {object} Suite
  * @property {string} name
@@ -261,6 +261,12 @@ export const SUITES = suitesFor({ isRoot: process.getuid?.() === 0 });
 
 /** These start three Kubernetes nodes. That takes two cores and would make other jobs late, so each runs alone. */
 export const STARTS_NODES = /^tests\/cluster\/(?!ladder\.)|^proofs\/cluster-/;
+
+/** Its clients give up after 30 s. Beside three other jobs on two slow cores, an undo with MongoDB takes longer. */
+const NEEDS_IDLE_CORES = 'proofs/compose.proof.ts';
+
+/** @param {{ files: readonly string[] }} job Whether it runs alone, although the rest of its suite does not. */
+export const needsEveryCore = ({ files }) => files.some((file) => STARTS_NODES.test(file) || file === NEEDS_IDLE_CORES);
 
 /** What a machine has once, and the test files that use it: no two jobs with such files run at the same time. */
 export const EXCLUSIVE = {
