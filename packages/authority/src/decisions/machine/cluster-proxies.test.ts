@@ -16,7 +16,7 @@ function keptMs(silences: readonly PastSilence[], kind: { isCluster?: true } = {
   const link = { name: 'east', standing: 'attached', sinceMs: 0, bootId: 'cluster', attachedAtMs: 0 } as const;
   const now = { ...NOW, monotonicMs: NOW_MS };
   const e = evidence({ machine: { ...link, ...kind, silences }, now, target: { ...TARGET, queue: [] } });
-  const [decision] = awaitClusterProxies(e, INCUMBENT);
+  const decision = awaitClusterProxies(e, INCUMBENT).next().value;
   return decision?.kind === 'wait' ? Number(decision.untilMs) - NOW_MS : 0;
 }
 
