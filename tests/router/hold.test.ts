@@ -9,11 +9,11 @@ test('a hold ends by itself at its term, towards what is served', async () => {
   const contract = await ownContract();
   const one = await backend('one');
   await serve(contract, [one.member]);
-  value(await driver.hold(contract.name, 60));
+  value(await driver.hold(contract.name, 1_000));
   const reply = await ask(contract.listen.port);
   assert.equal(reply.body, 'one');
   const report = await driver.switchReport(contract.name);
-  assert.ok(report.kind === 'seen' && report.value.held === 1 && report.value.longestHoldMs >= 30);
+  assert.ok(report.kind === 'seen' && report.value.held === 1 && report.value.longestHoldMs >= 500);
 });
 
 test('a request is held no longer than the contract says in all, also when it is rejected after a hold', async () => {
