@@ -262,7 +262,7 @@ export const SUITES = suitesFor({ isRoot: process.getuid?.() === 0 });
 /** These start three Kubernetes nodes. That takes two cores and would make other jobs late, so each runs alone. */
 export const STARTS_NODES = /^tests\/cluster\/(?!ladder\.)|^proofs\/cluster-/;
 
-/** Its clients give up after 30 s. Beside three other jobs on two slow cores, an undo with MongoDB takes longer. */
+/** Its clients give up after 30 s. Beside three other jobs on two slow cores, a request can wait longer. */
 const NEEDS_IDLE_CORES = 'proofs/compose.proof.ts';
 
 /** @param {{ files: readonly string[] }} job Whether it runs alone, although the rest of its suite does not. */

@@ -9,6 +9,8 @@ import { failuresIn, sendRequests } from './requests.ts';
 import { type ClusterFindings, readyPods, statusOf, straysOf, whenHealthy, writesOf } from './stage.ts';
 
 const REPLICAS = 2;
+/** The longest that Idunn keeps old pods after an outage. */
+const KEPT_MS = 120_000;
 
 /** K4: the API server is killed behind the daemon's back, and then in the middle of a deployment. */
 export async function loseApiServer(scope: Scope, { note }: ProofRun): Promise<ClusterFindings> {
@@ -50,7 +52,7 @@ export async function loseApiServer(scope: Scope, { note }: ProofRun): Promise<C
   );
   const { outcome } = await deploying;
   note(`a deployment across a restart of the API server: ${outcome.outcome} ${outcome.refusal?.reason ?? ''}`);
-  const strays = await straysOf(fleet);
+  const strays = await straysOf(fleet, KEPT_MS);
   const answers = await requests.stop();
   const failures = failuresIn(answers);
   const failed = failures.length;

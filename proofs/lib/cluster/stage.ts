@@ -12,8 +12,8 @@ import { withScope } from '../stage.ts';
 export type ClusterFindings = Awaited<ReturnType<Proof['run']>>;
 
 const ACTIVATION = 'idunn/activation';
-/** Old pods stay for up to two minutes after an outage of the API server. Then they get a minute to stop. */
-const REMOVAL = { limitMs: 180_000, againMs: 500 };
+/** Far more than a pod needs to stop. */
+const REMOVAL = { limitMs: 60_000, againMs: 500 };
 
 export const inCluster =
   (act: (scope: Scope, run: ProofRun) => Promise<ClusterFindings>): Proof['run'] =>
@@ -57,8 +57,8 @@ export const readyPods = async (
 export const selectedBy = async ({ namespace }: ClusterFleet, target = 'web'): Promise<string | undefined> =>
   (await namespace.api<TestService>('GET', `services/${target}`)).spec.selector?.[ACTIVATION];
 
-/** The namespace's sets, Secrets and pods that no Service selects, and that do not go away. */
-export async function straysOf({ namespace }: ClusterFleet): Promise<readonly string[]> {
+/** The namespace's sets, Secrets and pods that no Service selects, and that do not go away soon after `keptMs`. */
+export async function straysOf({ namespace }: ClusterFleet, keptMs = 0): Promise<readonly string[]> {
   async function look(): Promise<readonly string[]> {
     const selectors = (await namespace.list<TestService>('services')).map(({ spec }) =>
       Object.entries(spec.selector ?? {}),
@@ -70,7 +70,7 @@ export async function straysOf({ namespace }: ClusterFleet): Promise<readonly st
     );
     return (await Promise.all(kinds)).flat();
   }
-  return until(look, ({ length }) => length === 0, REMOVAL).catch(look);
+  return until(look, ({ length }) => length === 0, { ...REMOVAL, limitMs: keptMs + REMOVAL.limitMs }).catch(look);
 }
 
 /** The daemon's calls so far that could change something. */
