@@ -67,6 +67,41 @@ test('I9, F22: a restart that gave way to a deployment which then aborts is brou
   assert.ok(left > 2, `${left} restarts gave way in vain`);
 });
 
+/** `diesOnce` kills after 900 ms, and the simulated clock starts at 1,000. */
+const KILLED_AT_MS = 1_900;
+
+/** From the kill on, a request through the proxy reaches only a build other than the first. */
+function firstBuildUnreachable(): (ports: EnginePorts) => EnginePorts {
+  let first: string | null | undefined;
+  return (ports) => {
+    const observe: typeof ports.route.observe = async (...request) => {
+      const observed = await ports.route.observe(...request);
+      if (observed.kind !== 'seen') return observed;
+      first ??= observed.value.incarnation;
+      const isAfterKill = ports.clock.monotonicMs() > KILLED_AT_MS;
+      return isAfterKill && observed.value.incarnation === first ? absent : observed;
+    };
+    return { ...ports, route: { ...ports.route, observe } };
+  };
+}
+
+for (const kind of ['up', 'down', 'remove'] as const) {
+  test(`F22: ${kind} takes the service from a restart whose route check never passes`, async () => {
+    const once = diesOnce('good', { stores: 1, routed: true });
+    const later = { target: 'app', atMs: 1_200 };
+    const scenario: Scenario =
+      kind === 'up'
+        ? { ...once, deploys: [...once.deploys, { ...later, behaviour: 'good', revision: 2 }] }
+        : { ...once, orders: [{ ...later, kind }] };
+    const { violations, world } = await run(scenario, { ports: firstBuildUnreachable() });
+    assert.deepEqual(violations, []);
+    assert.ok(world.ledger.of('told-ended').some(({ code }) => code === 'restart-yielded'));
+    const living = [...world.processes.values()].filter(({ alive }) => alive);
+    assert.equal(living.length, kind === 'up' ? 1 : 0);
+    assert.deepEqual((await sweep(scenario, { ports: firstBuildUnreachable() }, 7)).failing, []);
+  });
+}
+
 /** Whoever is stranded is once told to be gone, while it lives. */
 function toldGoneOnce({ store, workload, ...ports }: EnginePorts): EnginePorts {
   let stranded: string | undefined;

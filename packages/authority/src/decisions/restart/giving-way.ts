@@ -26,10 +26,19 @@ export function restartGivesWay(tx: TransactionRecord, e: DeployEvidence): Decis
   if (withdrawal !== null) {
     return decideBy(abortHandover(e, state.passage.successor, expiredBy(withdrawal.actor, 'its switch'), 'expired'));
   }
-  const hasProvenRoute = e.answers['confirm'] !== undefined || e.marks.reached['route-observed'] !== undefined;
-  if (awaitedBy === null || hasProvenRoute) return null;
+  if (awaitedBy === null || isAboutToFinish(tx, e)) return null;
   const h = handoverContext(tx, e, state, state.passage);
   return flagOverdue(tx, e, decideBy(supersede(h, yielded(awaitedBy), 'aborted')));
+}
+
+/**
+ * True while a restart checks its route, until the time of its recorded phase is up. The check usually takes only a
+ * moment. But it may never pass, and would then block every later command.
+ */
+function isAboutToFinish(tx: TransactionRecord, e: DeployEvidence): boolean {
+  const { phase } = tx.state;
+  const isCheckingRoute = e.answers['confirm'] !== undefined || e.marks.reached['route-observed'] !== undefined;
+  return isCheckingRoute && isPhase(phase) && !isPast(e, spanEndMs(tx, phase, planIn(tx, e)));
 }
 
 const yielded = (to: string): Refusal =>
