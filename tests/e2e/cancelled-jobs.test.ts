@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { mkdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { test } from 'node:test';
+import { type TestContext, test } from 'node:test';
 import { addAttended } from './lib/attended.ts';
 import { type Job, sweep } from './lib/cancel-sweep.ts';
 import { makeFleet } from './lib/fleet.ts';
@@ -21,7 +21,8 @@ profile = "build"
 argv = ["node", "echo/build.mjs"]
 `;
 
-test('cancelled jobs leave nothing behind in the daemon', { skip: needsGroups }, async (t) => {
+/** A daemon with one deployed service that has data. */
+async function setUp(t: TestContext) {
   const fleet = await makeFleet(t);
   const root = join(fleet.work, 'echo');
   await mkdir(root);
@@ -40,10 +41,21 @@ test('cancelled jobs leave nothing behind in the daemon', { skip: needsGroups },
   const cancel = (name: string, job: Job) => t.test(name, (inner) => sweep(inner, [daemon], job));
   await jobs.deployment.run(t.signal);
   await fillState(root);
+  return { fleet, daemon, jobs, cancel };
+}
 
+test('cancelled deployments leave nothing behind in the daemon', { skip: needsGroups }, async (t) => {
+  const { fleet, jobs, cancel } = await setUp(t);
   await cancel('a fetch', jobs.fetch);
   await cancel('a build and its deployment', jobs.deployment);
   await cancel('a trial', jobs.trial);
+  await rebind(fleet, (text) => `${withPushes(text)}\n[prebuilt]\nupload = true\n`);
+  await cancel('the upload of a commit', jobs.push);
+  await cancel('the upload of an artifact', jobs.artifact);
+});
+
+test('cancelled backups and restores leave nothing behind in the daemon', { skip: needsGroups }, async (t) => {
+  const { fleet, daemon, jobs, cancel } = await setUp(t);
   await cancel('a backup', jobs.backup);
   await cancel('the trial of a backup', jobs.backupTrial);
   await cancel('a restore', await jobs.restore());
@@ -63,7 +75,4 @@ test('cancelled jobs leave nothing behind in the daemon', { skip: needsGroups },
     assert.equal(code, 0, err);
     await sweep(inner, [daemon], jobs.offsite);
   });
-  await rebind(fleet, (text) => `${withPushes(text)}\n[prebuilt]\nupload = true\n`);
-  await cancel('the upload of a commit', jobs.push);
-  await cancel('the upload of an artifact', jobs.artifact);
 });
