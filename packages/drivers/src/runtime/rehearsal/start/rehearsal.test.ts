@@ -253,6 +253,18 @@ test('I6: what a killed daemon left of a rehearsal is found and removed, wheneve
   }
 });
 
+test('a rehearsal may resume while the new daemon still removes what the killed one left', async (t) => {
+  const bench = new RehearsalBench(t);
+  const program = await bench.program('service');
+  for (let index = 0; index < 50; index += 1) {
+    mkdirSync(join(bench.copies, `rehearsal-${index}/state`), { recursive: true });
+  }
+  const [left, rehearsed] = await Promise.all([bench.driver.endRehearsals(), bench.rehearse(program, http('/'))]);
+  assert.deepEqual(left, []);
+  assert.ok(rehearsed.ok);
+  assert.deepEqual(await bench.leftovers(), []);
+});
+
 /** Resolves once something of this name is below the directory. */
 async function appears(directory: string, name: string): Promise<void> {
   while (

@@ -68,6 +68,7 @@ export class Rehearsals {
   /** The ids of this daemon's rehearsals. Any other directory was left by a daemon that died. */
   readonly #running = new Set<string>();
   readonly #findSandbox: FindSandbox;
+  #sweeping: Promise<readonly string[]> | null = null;
 
   constructor(context: RehearsalContext, rehearsal: NonNullable<ProcessDriverOptions['rehearsal']>) {
     this.#context = context;
@@ -141,7 +142,15 @@ export class Rehearsals {
   /**
    * Cleans up rehearsals that a crash left: processes first, then copies (I6). Returns the reasons for any that remain.
    */
-  async sweep(): Promise<readonly string[]> {
+  sweep(): Promise<readonly string[]> {
+    // Concurrent callers share one sweep. Two sweeps would remove the same files, and the slower one would throw.
+    this.#sweeping ??= this.#endLeftovers().finally(() => {
+      this.#sweeping = null;
+    });
+    return this.#sweeping;
+  }
+
+  async #endLeftovers(): Promise<readonly string[]> {
     const reasons: string[] = [];
     for (const place of await this.#places.all()) {
       const why = this.#running.has(place.id) ? null : await this.#end(place);
