@@ -32,14 +32,19 @@ export async function removeTree(path: string | Buffer): Promise<void> {
   const remove = async (name: string | Buffer, depth: number): Promise<void> => {
     await using entry = await pin(name);
     if (entry === null) return;
-    if (!entry.status.isDirectory()) return await unlink(name);
+    if (!entry.status.isDirectory()) return await unlink(name).catch(ignoreAbsent);
     await takeDirectory(entry);
-    if (depth > DEPTH_LIMIT) return await rename(name, `${top.path}/${randomUUID()}`);
+    if (depth > DEPTH_LIMIT) return await rename(name, `${top.path}/${randomUUID()}`).catch(ignoreAbsent);
     for (let left = await entriesOf(entry); left.length > 0; left = await entriesOf(entry)) {
       // Most entries are files, which need no pin: `unlink` follows no link, and fails for a directory.
       for (const below of left) await unlink(below).catch(() => remove(below, depth + 1));
     }
-    await rmdir(name);
+    await rmdir(name).catch(ignoreAbsent);
   };
   await remove(path, 0);
+}
+
+/** The program, or a concurrent removal of the same tree, may have removed the entry first. */
+function ignoreAbsent(error: NodeJS.ErrnoException): void {
+  if (error.code !== 'ENOENT') throw error;
 }

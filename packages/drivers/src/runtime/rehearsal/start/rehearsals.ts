@@ -143,7 +143,7 @@ export class Rehearsals {
    * Cleans up rehearsals that a crash left: processes first, then copies (I6). Returns the reasons for any that remain.
    */
   sweep(): Promise<readonly string[]> {
-    // Concurrent callers share one sweep. Two sweeps would remove the same files, and the slower one would throw.
+    // After a crash, the new daemon and each resumed rehearsal call this. They share one sweep of the leftovers.
     this.#sweeping ??= this.#endLeftovers().finally(() => {
       this.#sweeping = null;
     });
