@@ -198,11 +198,12 @@ time.sleep(60)
 
   await t.test('F11: a program that goes bad is degraded, with how often and what it answered', async () => {
     await writeFile(sick, '');
-    const now = await until(
+    await until(
       () => view(fleet, 'clock'),
       (seen) => seen?.health === 'degraded',
     );
-    const attended = now?.attended[0];
+    // A status reads health and probes from different processes, so that status may lack the deciding probe.
+    const attended = (await view(fleet, 'clock'))?.attended[0];
     assert.ok(attended !== undefined && attended.inARow >= 3, JSON.stringify(attended));
     assert.match(attended.reading?.said ?? '', /answered 500/);
     assert.match((await fleet.idunn('status', 'clock')).out, /bad, \d+ times in a row, .*answered 500/);
