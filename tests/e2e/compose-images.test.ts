@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { readdir } from 'node:fs/promises';
+import { globSync } from 'node:fs';
 import { test } from 'node:test';
 import { git } from '../../scripts/lib/ghostlight-source.mjs';
 import { docker, enterComposeHost } from './lib/compose-host.ts';
@@ -51,11 +51,8 @@ test('a build gets what a clone has, and only Idunn’s own images go with the p
   const copy = `${fleet.work}/copy`;
   await docker('cp', `${after['web']?.id}:/source`, copy);
   assert.match(git(copy, 'describe', '--dirty'), /^v1\.0-1-g[0-9a-f]+\s*$/);
-  const kept = await readdir(fleet.work, { recursive: true });
-  assert.deepEqual(
-    kept.filter((path) => path.endsWith('/tree/.git')),
-    [],
-  );
+  // The daemon may still be removing the old version's files. Unlike `readdir`, a glob skips a directory that vanishes.
+  assert.deepEqual(globSync('**/tree/.git', { cwd: fleet.work }), []);
 
   await shop.must('env', 'set', 'shop', 'GREETING=welcome');
   assert.equal(await page(), 'welcome\n');
