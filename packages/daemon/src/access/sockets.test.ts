@@ -21,13 +21,11 @@ test('a role’s socket that was taken away, its directory too, is made again fo
   assert.equal((await listenForRole(server, path, systemTimers)).ok, true);
   await rm(runtime, { recursive: true });
   const signal = AbortSignal.timeout(10_000);
-  for (;;) {
-    const answer = await createClient(path).version();
-    if (answer.ok) break;
-    signal.throwIfAborted();
-    await new Promise((resolve) => setImmediate(resolve));
-  }
-  assert.equal((await stat(path)).mode & 0o777, 0o600);
+  // The socket answers its owner a moment before it gets its final mode, so wait for both.
+  const modeIfAnswering = async () =>
+    (await createClient(path).version()).ok ? (await stat(path)).mode & 0o777 : null;
+  while (!signal.aborted && (await modeIfAnswering()) !== 0o600) await new Promise((resolve) => setImmediate(resolve));
+  assert.equal(await modeIfAnswering(), 0o600);
 });
 
 test('what is made while a role’s socket is made keeps the mode that it was given', async (t) => {
