@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { createClient } from '@idunn/client';
 import { systemTimers } from '@idunn/kernel';
+import { until } from '@idunn/kernel/testing';
 import { pino } from 'pino';
 import { FakeEngine, fakeParts } from '../testing/fake-deps.ts';
 import { EventLog } from './api/event-log.ts';
@@ -20,11 +21,10 @@ test('a role’s socket that was taken away, its directory too, is made again fo
   t.after(() => server.close());
   assert.equal((await listenForRole(server, path, systemTimers)).ok, true);
   await rm(runtime, { recursive: true });
-  const signal = AbortSignal.timeout(10_000);
   // The socket answers its owner a moment before it gets its final mode, so wait for both.
   const modeIfAnswering = async () =>
     (await createClient(path).version()).ok ? (await stat(path)).mode & 0o777 : null;
-  while (!signal.aborted && (await modeIfAnswering()) !== 0o600) await new Promise((resolve) => setImmediate(resolve));
+  await until('a private socket that answers', async () => (await modeIfAnswering()) === 0o600, 10_000);
   assert.equal(await modeIfAnswering(), 0o600);
 });
 

@@ -60,7 +60,7 @@ function byName(name: string | Buffer): (Pinned & SyncPinned) | null {
   return { path: String(name), status, [Symbol.dispose]: () => {}, [Symbol.asyncDispose]: () => Promise.resolve() };
 }
 
-function absentAsNull(error: unknown): null {
+export function absentAsNull(error: unknown): null {
   if ((error as NodeJS.ErrnoException).code === 'ENOENT') return null;
   throw error;
 }

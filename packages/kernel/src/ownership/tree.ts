@@ -1,6 +1,6 @@
 import { randomUUID } from 'node:crypto';
 import { chmod, chown, readdir, rename, rmdir, unlink } from 'node:fs/promises';
-import { type Pinned, pin } from './pin.ts';
+import { absentAsNull, type Pinned, pin } from './pin.ts';
 
 /**
  * The removal keeps a descriptor open for each ancestor directory. To limit their number, it moves a directory that is
@@ -24,27 +24,22 @@ export const entriesOf = async ({ path }: Pinned): Promise<readonly Buffer[]> =>
 
 /**
  * Removes a directory that a program may have filled with anything and may still be changing. Never touches anything
- * outside it.
+ * outside it. The program, or a concurrent removal, may remove an entry first.
  */
 export async function removeTree(path: string | Buffer): Promise<void> {
   await using top = await pin(path);
   if (top === null) return;
-  const remove = async (name: string | Buffer, depth: number): Promise<void> => {
+  const remove = async (name: string | Buffer, depth: number): Promise<unknown> => {
     await using entry = await pin(name);
-    if (entry === null) return;
-    if (!entry.status.isDirectory()) return await unlink(name).catch(ignoreAbsent);
+    if (entry === null) return null;
+    if (!entry.status.isDirectory()) return await unlink(name).catch(absentAsNull);
     await takeDirectory(entry);
-    if (depth > DEPTH_LIMIT) return await rename(name, `${top.path}/${randomUUID()}`).catch(ignoreAbsent);
+    if (depth > DEPTH_LIMIT) return await rename(name, `${top.path}/${randomUUID()}`).catch(absentAsNull);
     for (let left = await entriesOf(entry); left.length > 0; left = await entriesOf(entry)) {
       // Most entries are files, which need no pin: `unlink` follows no link, and fails for a directory.
       for (const below of left) await unlink(below).catch(() => remove(below, depth + 1));
     }
-    await rmdir(name).catch(ignoreAbsent);
+    return await rmdir(name).catch(absentAsNull);
   };
   await remove(path, 0);
-}
-
-/** The program, or a concurrent removal of the same tree, may have removed the entry first. */
-function ignoreAbsent(error: NodeJS.ErrnoException): void {
-  if (error.code !== 'ENOENT') throw error;
 }
