@@ -52,7 +52,7 @@ test('a build gets what a clone has, and only Idunn’s own images go with the p
   await docker('cp', `${after['web']?.id}:/source`, copy);
   assert.match(git(copy, 'describe', '--dirty'), /^v1\.0-1-g[0-9a-f]+\s*$/);
   // The daemon may still be removing the old version's files. Unlike `readdir`, a glob skips a directory that vanishes.
-  assert.deepEqual(globSync('**/tree/.git', { cwd: fleet.work }), []);
+  assert.deepEqual(globSync(['**/tree/.git', '**/.*/**/tree/.git'], { cwd: fleet.work }), []);
 
   await shop.must('env', 'set', 'shop', 'GREETING=welcome');
   assert.equal(await page(), 'welcome\n');
