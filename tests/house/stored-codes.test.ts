@@ -49,6 +49,17 @@ test('no record gains by default a code that 5ad3813b cannot read', () => {
   assert.deepEqual(new Set(later), new Set(Object.keys(NOT_STORED_BY_DEFAULT)), ADVICE);
 });
 
+test('no record of a Compose project gains a code that 6cc5d56c cannot read', () => {
+  const known = readReleases()['6cc5d56c']?.codes ?? assert.fail();
+  const ofProjects = Object.entries(NOT_STORED_BY_DEFAULT).filter(([, why]) => why.startsWith('needs compose'));
+  assert.ok(ofProjects.length > 0);
+  assert.deepEqual(
+    ofProjects.filter(([code]) => !(`error ${code}` in known)),
+    [],
+    ADVICE,
+  );
+});
+
 test('no incident that 53424c07 reads has a code that it does not know', () => {
   const known = readReleases()['53424c07']?.codes ?? assert.fail();
   assert.deepEqual(

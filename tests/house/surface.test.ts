@@ -245,7 +245,7 @@ test('what is gone, means something else or has to be given is named', () => {
 });
 
 test('whatever is taken away from a release is named', () => {
-  for (const commit of new Set(['a3f8b42', '56900372', '5ad3813b', '53424c07', ...Object.keys(releases)])) {
+  for (const commit of new Set(['a3f8b42', '56900372', '5ad3813b', '53424c07', '6cc5d56c', ...Object.keys(releases)])) {
     const released = releases[commit] ?? {};
     const named = new Set(breaksOf(released, {}));
     const names = Object.values(released).flatMap((entries) => Object.keys(entries));

@@ -88,7 +88,7 @@ export const LATER_INCIDENT_CODES = [
   'writes-lost',
 ] as const satisfies readonly Code[];
 
-/** The codes of the record kind `further-incident`, which every earlier release ignores. New codes go here. */
+/** The codes of the record kind `further-incident`. A release skips those that it lacks, so new codes go here. */
 const FURTHER_INCIDENT_CODES = ['writes-refused'] as const satisfies readonly Code[];
 
 /** Every kind of incident. `docs/reference/incidents.md` describes each. */
