@@ -1,7 +1,7 @@
 // `npm run proof -- NAME [--quick]` runs one proof, `--all` every one; without words it lists them.
 // Builds first what they need.
 import { spawnSync } from 'node:child_process';
-import { installDockerHost, installMongodb } from './lib/docker-tools.mjs';
+import { installDockerHost, installMongodb, installNewestDocker } from './lib/docker-tools.mjs';
 import { installGuestTools } from './lib/guest-tools.mjs';
 import { OWN_NODE } from './lib/own-node.mjs';
 import {
@@ -34,6 +34,7 @@ if (['postgres-fence', 'undo', 'compose', 'compose-life', 'grow', '--all'].some(
   installPostgres();
 if (['compose', 'compose-life', 'grow', '--all'].some((word) => words.includes(word))) {
   installDockerHost();
+  if (process.env['IDUNN_TEST_DOCKER'] === 'newest') installNewestDocker();
   installMongodb();
 }
 process.exitCode = run(OWN_NODE, ['node_modules/typescript/bin/tsc', '-b']);

@@ -17,7 +17,7 @@ import {
 } from './lib/checkout.mjs';
 import { closingLines, countsLine, sumOf, timeLine } from './lib/closing-lines.mjs';
 import { DEBIAN_PACKAGES } from './lib/debian-packages.mjs';
-import { installDockerHost, installMongodb } from './lib/docker-tools.mjs';
+import { installDockerHost, installMongodb, installNewestDocker } from './lib/docker-tools.mjs';
 import { noteTiming, readDurations, secondsOf } from './lib/durations.mjs';
 import { installGuestTools } from './lib/guest-tools.mjs';
 import { howToInstall, installDebianPackages } from './lib/install-debian.mjs';
@@ -132,9 +132,10 @@ async function verify() {
   if (suites.length === 0 || SUITES.some(({ name, static: isStatic }) => suites.includes(name) && !isStatic)) {
     missing = await installDebianPackages(DEBIAN_PACKAGES);
     installRegionTools();
+    installDockerHost();
     if (all || ci || suites.length > 0) {
       installCompose();
-      installDockerHost();
+      installNewestDocker();
       installGitea();
       installGuestTools();
       installMoto();

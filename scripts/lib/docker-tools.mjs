@@ -9,8 +9,10 @@ const CACHE = '/var/cache/idunn-tests/docker';
 
 /** What the tests' own Docker host is made of. */
 export const DOCKER_TOOLS = {
-  /** The files of Debian's packages. */
+  /** The files of Debian 13's packages: Docker 26, Compose 2.26 and busybox. */
   engine: join(CACHE, 'engine'),
+  /** The files of the Docker in Debian 14. */
+  newestEngine: join(CACHE, 'newest-engine'),
   client: join(CACHE, 'client/bin/docker'),
   /** Compose 5 and its buildx, as Docker's own packages bring them. Debian's Compose is 2.26. */
   newerPlugins: join(CACHE, 'plugins/cli-plugins'),
@@ -19,17 +21,25 @@ export const DOCKER_TOOLS = {
   images: join(CACHE, 'images'),
 };
 
-/** Debian 12 has Docker 20.10 and Compose 1. These programs of Debian 13 run there too, but not its `docker`. */
-const SUITE = 'trixie';
-const PACKAGES = ['docker.io', 'containerd', 'tini', 'docker-compose', 'docker-buildx', 'busybox-static'];
+/** Debian 12 has Docker 20.10 and Compose 1. These programs of later releases run there too, but not their `docker`. */
+const PACKAGES = {
+  trixie: ['docker.io', 'containerd', 'tini', 'docker-compose', 'docker-buildx', 'busybox-static'],
+  forky: ['docker.io', 'containerd', 'tini-static'],
+};
 const BUILDX_VERSION = '0.34.1';
 const KEYRING = '/usr/share/keyrings/debian-archive-keyring.gpg';
 
 /** Installs the engine and its command. Only root can start that engine, so nobody else needs them. */
 export function installDockerHost() {
   if (process.geteuid?.() !== 0) return;
-  if (!existsSync(DOCKER_TOOLS.engine)) unpackEngine();
+  if (!existsSync(DOCKER_TOOLS.engine)) unpackEngine('trixie', DOCKER_TOOLS.engine);
   if (!existsSync(DOCKER_TOOLS.client)) createEnvironment(join(CACHE, 'client'), ['docker-cli=27'], ['docker']);
+}
+
+/** Installs the second engine, with Compose 5. It needs the command and the busybox of `installDockerHost`. */
+export function installNewestDocker() {
+  if (process.geteuid?.() !== 0) return;
+  if (!existsSync(DOCKER_TOOLS.newestEngine)) unpackEngine('forky', DOCKER_TOOLS.newestEngine);
   if (!existsSync(DOCKER_TOOLS.newerPlugins)) installNewerPlugins();
 }
 
@@ -53,13 +63,17 @@ export function installMongodb() {
   createEnvironment(join(CACHE, 'mongodb'), ['mongodb=7'], ['MongoDB']);
 }
 
-/** Uses package lists of its own, so the machine's sources and packages stay as they are. */
-function unpackEngine() {
-  console.log(`unpacking ${PACKAGES.join(', ')} of Debian ${SUITE}`);
+/**
+ * Uses package lists of its own, so the machine's sources and packages stay as they are.
+ *
+ * @type {(suite: keyof typeof PACKAGES, directory: string) => void}
+ */
+function unpackEngine(suite, directory) {
+  console.log(`unpacking ${PACKAGES[suite].join(', ')} of Debian ${suite}`);
   const draft = join(CACHE, 'draft');
   rmSync(draft, { recursive: true, force: true });
   for (const name of ['lists/partial', 'sources.list.d']) mkdirSync(join(draft, name), { recursive: true });
-  writeFileSync(join(draft, 'sources.list'), `deb [signed-by=${KEYRING}] ${debianMirror()} ${SUITE} main\n`);
+  writeFileSync(join(draft, 'sources.list'), `deb [signed-by=${KEYRING}] ${debianMirror()} ${suite} main\n`);
   const options = Object.entries({
     'Dir::Etc::SourceList': join(draft, 'sources.list'),
     'Dir::Etc::SourceParts': join(draft, 'sources.list.d'),
@@ -72,14 +86,14 @@ function unpackEngine() {
   const runs = (program, ...args) => spawnSync(program, args, { cwd: draft, stdio: 'inherit' }).status === 0;
   const isUnpacked =
     runs('apt-get', ...options, '-qq', 'update') &&
-    runs('apt-get', ...options, '-qq', 'download', ...PACKAGES) &&
+    runs('apt-get', ...options, '-qq', 'download', ...PACKAGES[suite]) &&
     readdirSync(draft).every((name) => !name.endsWith('.deb') || runs('dpkg-deb', '--extract', name, 'files'));
   if (isUnpacked) {
     const init = join(draft, 'files/usr/bin/docker-init');
     rmSync(init, { force: true });
     symlinkSync('tini-static', init);
-    renameSync(join(draft, 'files'), DOCKER_TOOLS.engine);
-  } else console.log('apt-get did not bring them: the tests of Compose projects are skipped');
+    renameSync(join(draft, 'files'), directory);
+  } else console.log('apt-get did not bring them: the tests on that Docker are skipped');
   rmSync(draft, { recursive: true });
 }
 

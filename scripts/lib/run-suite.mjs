@@ -126,6 +126,7 @@ async function runTests(suite, { job, built, unbundled = false }, allFiles, miss
   mkdirSync(COMPILED, { recursive: true });
   chmodSync(COMPILED, 0o1777);
   const environment = ['env', ...(unbundled ? ['--unset=IDUNN_E2E_COMMAND'] : []), `NODE_COMPILE_CACHE=${COMPILED}`];
+  environment.push(...Object.entries(suite.variables ?? {}).map(([name, value]) => `${name}=${value}`));
   const result = await runProgram([...user.argv, ...environment, 'node', ...options, ...files]);
   const { passed, failed, skipped } = tallyOf(result);
   for (const line of new Set(result.stdout.match(/(?<=^#)skipped .*$/gm))) console.log(line);

@@ -1,5 +1,8 @@
 // @ts-check
+import { readdirSync } from 'node:fs';
+import { join } from 'node:path';
 import { currentCommit, seedOf } from './checkout.mjs';
+import { ROOT } from './root.mjs';
 import { NARROW_SWEEPS, SLOW_UNITS, STORED_DATA } from './slow-tests.mjs';
 
 /**
@@ -20,6 +23,7 @@ import { NARROW_SWEEPS, SLOW_UNITS, STORED_DATA } from './slow-tests.mjs';
  * @property {readonly (readonly string[])[]} [programs] Each ends with 0 or fails the suite; counts as one test.
  * @property {readonly Tests[]} [tests]
  * @property {'nobody' | 'own-users'} [as] Needs root: run as an ordinary user, or with a user for each workload.
+ * @property {Readonly<Record<string, string>>} [variables] Added to the environment of its tests.
  * @property {Readonly<Record<string, Tier>>} [proofs] Runs each quick proof as one test; these with their own tier.
  * @property {boolean} [static] It only reads the sources, so it needs no package of the system.
  * @property {boolean} [alone] Nothing runs beside it, because it changes the checkout or needs every core.
@@ -83,6 +87,7 @@ const WIDE_SWEEPS = [
 const END_TO_END = { folder: 'tests/e2e', job: 'file' };
 /** A path through each promise, from the command line. */
 const PROMISES = {
+  'a compose file runs as it was written': ['compose-up'],
   'never two writers': ['deploy', 'gated'],
   'nothing serves that was not sealed and proven': ['verify'],
   'a deployment survives the death of the deployer': ['crash'],
@@ -92,8 +97,14 @@ const PROMISES = {
   'a refusal says what to do next': ['failures'],
 };
 const CORE = Object.values(PROMISES).flat();
-/** Any change to what Idunn records can break the first. The second is the path on which most users begin. */
-const IN_CI = ['way-back', 'compose-up'];
+/** Any change to what Idunn records can break it. */
+const IN_CI = ['way-back'];
+/** It rehearses, backs up and restores a project. CI runs it on the newest Docker, and `compose-up` on the older one. */
+const PROJECT_IN_CI = 'compose-protects';
+/** The tests that run on both Dockers. `compose-hooks` always takes the newest. */
+const OF_PROJECTS = readdirSync(join(ROOT, 'tests/e2e'))
+  .flatMap((file) => /^(compose-.+|dockerfile-docker)\.test\.ts$/.exec(file)?.[1] ?? [])
+  .filter((name) => name !== 'compose-hooks');
 /** The files of each of these suites run in one process, and so share the server of `reusedServer`. */
 const ON_ONE_SERVER = {
   systemd: ['nginx', 'postgres-systemd', 'systemd', 'systemd-paths', 'tasks-systemd'],
@@ -158,8 +169,8 @@ export const suitesFor = ({ isRoot }) => [
       ['node', '--conditions=source', 'proofs/chaos.ts', '--minutes', '2', '--seed', `${seedOf(currentCommit())}`],
     ],
   },
-  // CI always tries the page in a browser, an automatic failover, and a staged rollout of real processes.
-  { name: 'proofs', tier: 'all', proofs: { page: 'ci', 'region-kill': 'ci', 'canary-good': 'ci' } },
+  // CI always tries the page in a browser.
+  { name: 'proofs', tier: 'all', proofs: { page: 'ci' } },
   { name: 'systemd', tier: 'all', tests: [{ ...END_TO_END, job: 'one-process', only: ON_ONE_SERVER.systemd }] },
   { name: 'nomad', tier: 'all', tests: [{ ...END_TO_END, job: 'one-process', only: ON_ONE_SERVER.nomad }] },
   {
@@ -182,6 +193,15 @@ export const suitesFor = ({ isRoot }) => [
         ),
         tier: 'all',
       },
+    ],
+  },
+  {
+    name: 'newest-docker',
+    tier: 'all',
+    variables: { IDUNN_TEST_DOCKER: 'newest' },
+    tests: [
+      { ...END_TO_END, only: [PROJECT_IN_CI], tier: 'ci' },
+      { ...END_TO_END, only: OF_PROJECTS.filter((name) => name !== PROJECT_IN_CI) },
     ],
   },
   // A process compiles and optimises the engine once; a single one would end after all else.

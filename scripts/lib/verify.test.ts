@@ -22,6 +22,8 @@ const slow = jobs.filter(({ tier }) => tier === 'all');
 const namesOf = (some: readonly Job[]) => some.map(({ name }) => name);
 const PASSED = { passed: 1, failed: 0, skipped: 0 };
 
+const tierOf = (name: string) => jobs.find((job) => job.name === name)?.tier;
+
 test('every job has a name of its own, and every proof is a job', () => {
   assert.equal(new Set(namesOf(jobs)).size, jobs.length);
   assert.deepEqual(
@@ -30,14 +32,26 @@ test('every job has a name of its own, and every proof is a job', () => {
   );
 });
 
-test('the default runs every unit test that is not listed as slow, and CI a rollout, the page and a failover', () => {
+test('the default runs every unit test that is not listed as slow, and one Compose project', () => {
   const filesIn = (some: readonly Job[]) =>
     new Set(some.flatMap(({ files }) => files).filter((file) => /^packages\/(?!simulator\/)/.test(file)));
   // The suite `postgres` starts a server for each case, in versions that Debian does not have. `tools` downloads.
   const units = jobs.filter(({ suite }) => !['postgres', 'tools', 'slow-unit'].includes(suite));
   assert.deepEqual(filesIn(jobs.filter(({ tier }) => tier === 'verify')), filesIn(units));
-  const always = namesOf(jobs.filter(({ tier }) => tier !== 'all'));
-  for (const name of ['canary-good', 'page', 'region-kill']) assert.ok(always.includes(`proofs: ${name}`), name);
+  assert.equal(tierOf('end-to-end: tests/e2e/compose-up.test.ts'), 'verify');
+});
+
+test('CI always tries the page, the way back, and a project’s rehearsal and restore on the newest Docker', () => {
+  assert.equal(tierOf('proofs: page'), 'ci');
+  assert.equal(tierOf('end-to-end: tests/e2e/way-back.test.ts'), 'ci');
+  assert.equal(tierOf('newest-docker: tests/e2e/compose-protects.test.ts'), 'ci');
+});
+
+test('a change to the engine or the daemon brings tests of Compose projects into the slice', () => {
+  for (const name of ['authority', 'daemon', 'host']) {
+    const order = namesOf(sliceOrder(slow, [`packages/${name}/src/index.ts`], 'a'));
+    assert.ok(order.slice(0, 12).filter((job) => job.includes('compose')).length > 1, name);
+  }
 });
 
 test('the slice begins with a changed test, then with those named like a changed folder', () => {
@@ -73,7 +87,7 @@ test('a changed package brings the jobs that cover it to the front', () => {
 
 test('whatever has changed, each job is early in the slice of some commit, and a commit has one order', () => {
   const changed = ['packages/router/src/main.ts'];
-  const early = Array.from({ length: 150 }, (_, commit) => sliceOrder(slow, changed, `${commit}`).slice(0, 36));
+  const early = Array.from({ length: 400 }, (_, commit) => sliceOrder(slow, changed, `${commit}`).slice(0, 36));
   assert.equal(new Set(early.flat()).size, slow.length);
   assert.deepEqual(namesOf(sliceOrder(slow, changed, '0').slice(0, 36)), namesOf(early[0] ?? []));
 });

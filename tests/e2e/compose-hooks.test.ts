@@ -5,7 +5,7 @@ import { inEngine } from './lib/compose-project.ts';
 import { GUESTBOOK_COMPOSE, guestbookPage, liveGuestbook, shown } from './lib/guestbook.ts';
 
 // Compose has hooks since 2.30.
-const skip = await enterComposeHost('5');
+const skip = await enterComposeHost('newest');
 
 const withWeb = (lines: string) => ({ 'compose.yaml': GUESTBOOK_COMPOSE.replace('  web:\n', (head) => head + lines) });
 

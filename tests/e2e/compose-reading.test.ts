@@ -1,5 +1,4 @@
-// The real Compose reads projects in the sandbox. It needs no engine. IDUNN_TEST_COMPOSE names the directory of another
-// version of `docker-compose`.
+// The real Compose reads projects in the sandbox. It needs no engine.
 import assert from 'node:assert/strict';
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -10,13 +9,13 @@ import { Compose, type ComposeContext, loadProject, outlineProject, surveyProjec
 import { type Outcome, systemTimers } from '@idunn/kernel';
 import type { ProjectOrder } from '@idunn/release';
 import { findBubblewrap } from '@idunn/system';
-import { DOCKER_TOOLS } from '../../scripts/lib/docker-tools.mjs';
+import { DOCKERS, TESTED_DOCKER } from './lib/compose-host/engine.ts';
 import { NO_COMPOSE_HOST as skip } from './lib/compose-host.ts';
 
 const root = mkdtempSync(join(tmpdir(), 'idunn-reading-'));
 after(() => rmSync(root, { recursive: true }));
 
-const plugins = process.env['IDUNN_TEST_COMPOSE'] ?? join(DOCKER_TOOLS.engine, 'usr/libexec/docker/cli-plugins');
+const plugins = DOCKERS[TESTED_DOCKER]?.plugins;
 const configFile = join(root, 'config.json');
 writeFileSync(configFile, JSON.stringify({ cliPluginsExtraDirs: [plugins] }));
 const context = {

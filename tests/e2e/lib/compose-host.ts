@@ -6,12 +6,13 @@ import { delimiter, dirname, join } from 'node:path';
 import { DOCKER_TOOLS } from '../../../scripts/lib/docker-tools.mjs';
 import {
   configureEngine,
+  DOCKERS,
   HOME_VARIABLE,
   hostFile,
-  PLUGINS,
   SYSTEM_PATH,
   startEngine,
   stopEngine,
+  TESTED_DOCKER,
 } from './compose-host/engine.ts';
 import { serveMirror } from './compose-host/mirror.ts';
 import { until } from './until.ts';
@@ -29,7 +30,7 @@ export const NO_COMPOSE_HOST: string | false = whyNot();
 function whyNot(): string | false {
   if (process.geteuid?.() !== 0) return 'Docker needs root';
   if (!existsSync(DOCKER_TOOLS.engine) || !existsSync(DOCKER_TOOLS.client)) {
-    return 'the tests’ Docker is not installed; npm run verify -- --all installs it';
+    return 'the tests’ Docker is not installed; npm run verify installs it';
   }
   const missing = NEEDED.filter((name) => !SYSTEM_PATH.some((place) => existsSync(join(place, name))));
   if (missing.length > 0) return `the tests’ Docker needs ${missing.join(', ')}`;
@@ -45,12 +46,13 @@ function whyNot(): string | false {
  * Node cannot change its namespaces, so the program starts again from its beginning: call this once, before anything
  * else. Returns why there is no host, or `false`.
  */
-export async function enterComposeHost(
-  composeVersion: string = process.env['IDUNN_TEST_COMPOSE'] ?? '2',
-): Promise<string | false> {
+export async function enterComposeHost(name: string = TESTED_DOCKER): Promise<string | false> {
   if (NO_COMPOSE_HOST) return NO_COMPOSE_HOST;
-  const plugins = PLUGINS[composeVersion];
-  if (plugins === undefined || !existsSync(plugins)) return `Compose ${composeVersion} is not installed`;
+  const chosen = DOCKERS[name];
+  if (chosen === undefined) throw new Error(`There is no Docker ${name}: use ${Object.keys(DOCKERS).join(' or ')}.`);
+  if (!existsSync(chosen.plugins) || spawnSync(join(chosen.files, 'usr/sbin/dockerd'), ['--version']).status !== 0) {
+    return `the ${name} Docker is not installed, or does not run on this machine`;
+  }
   if (!isOnHost()) {
     const again = [process.execPath, ...process.execArgv, ...process.argv.slice(1)];
     const PATH = [dirname(DOCKER_TOOLS.client), process.env['PATH'] ?? [], SYSTEM_PATH].flat().join(delimiter);
@@ -60,7 +62,7 @@ export async function enterComposeHost(
   // Whatever the test starts must find this engine, and not the user's own.
   for (const name of ['DOCKER_HOST', 'DOCKER_CONTEXT', 'XDG_RUNTIME_DIR']) Reflect.deleteProperty(process.env, name);
   process.env['DOCKER_CONFIG'] = hostFile('client');
-  configureEngine(await serveMirror(), plugins);
+  configureEngine(await serveMirror(), chosen);
   await startEngine();
   return false;
 }

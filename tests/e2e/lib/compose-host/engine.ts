@@ -1,6 +1,6 @@
 import { type ChildProcess, execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync, mkdirSync, openSync, readFileSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, openSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { get } from 'node:http';
 import { basename, join } from 'node:path';
 import { promisify } from 'node:util';
@@ -30,17 +30,33 @@ export async function docker(...words: readonly string[]): Promise<string> {
   return (await run).stdout.trim();
 }
 
-/** The directory of the plugins, by Compose's major version. */
-export const PLUGINS: Readonly<Record<string, string>> = {
-  2: join(DOCKER_TOOLS.engine, 'usr/libexec/docker/cli-plugins'),
-  5: DOCKER_TOOLS.newerPlugins,
+export interface Docker {
+  /** The directory into which the engine's packages were unpacked. */
+  readonly files: string;
+  readonly plugins: string;
+  readonly hasContainerdStore: boolean;
+}
+
+export const DOCKERS: Readonly<Record<string, Docker>> = {
+  debian: {
+    files: DOCKER_TOOLS.engine,
+    plugins: join(DOCKER_TOOLS.engine, 'usr/libexec/docker/cli-plugins'),
+    hasContainerdStore: false,
+  },
+  // containerd's image store is the default since Docker 29.
+  newest: { files: DOCKER_TOOLS.newestEngine, plugins: DOCKER_TOOLS.newerPlugins, hasContainerdStore: true },
 };
 
-export function configureEngine(mirror: string, plugins: string): void {
+/** The name of the Docker that a test gets unless it asks for another. */
+export const TESTED_DOCKER: string = process.env['IDUNN_TEST_DOCKER'] ?? 'debian';
+
+export function configureEngine(mirror: string, { files, plugins, hasContainerdStore }: Docker): void {
+  symlinkSync(files, hostFile('engine'));
   const group = basename(hostFile('.'));
   const settings = {
     hosts: [`unix://${SOCKET}`],
     'data-root': hostFile('docker'),
+    features: { 'containerd-snapshotter': hasContainerdStore },
     'registry-mirrors': [mirror],
     'exec-opts': ['native.cgroupdriver=cgroupfs'],
     'cgroup-parent': `/${group}`,
@@ -58,7 +74,7 @@ export function configureEngine(mirror: string, plugins: string): void {
 
 export async function startEngine(): Promise<void> {
   const log = openSync(hostFile('dockerd.log'), 'a');
-  const own = ['usr/sbin', 'usr/bin'].map((directory) => join(DOCKER_TOOLS.engine, directory));
+  const own = ['usr/sbin', 'usr/bin'].map((directory) => join(hostFile('engine'), directory));
   const started = spawn('dockerd', ['--config-file', hostFile('daemon.json')], {
     env: { PATH: [...own, ...SYSTEM_PATH].join(':') },
     stdio: ['ignore', log, log],

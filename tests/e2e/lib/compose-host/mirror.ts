@@ -1,11 +1,12 @@
 import { createHash } from 'node:crypto';
 import { once } from 'node:events';
 import { createReadStream } from 'node:fs';
-import { createServer, type ServerResponse } from 'node:http';
+import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { pipeline } from 'node:stream/promises';
 import { imageNamed } from './images.ts';
 import { makeLayer } from './layers.ts';
+import { forwardToHub, isOfficial } from './official.ts';
 
 const OCI = 'application/vnd.oci.image';
 const REQUEST = /^\/v2\/library\/([^/]+)\/(?:manifests|blobs)\/([^/?]+)/;
@@ -22,10 +23,10 @@ const blobs = new Map<string, Blob>();
 
 /** Serves the images of `images.ts` as a mirror of Docker Hub. Returns its URL. */
 export async function serveMirror(address = '127.0.0.1'): Promise<string> {
-  const server = createServer(({ method, url = '' }, response) => {
-    answer(method === 'HEAD', url, response).catch((error: unknown) => {
+  const server = createServer((request, response) => {
+    answer(request, response).catch((error: unknown) => {
       // The engine would only report that it cannot reach Docker Hub.
-      if (!response.headersSent) console.error(`${url}:`, error);
+      if (!response.headersSent) console.error(`${request.url}:`, error);
       response.destroy();
     });
   });
@@ -34,14 +35,17 @@ export async function serveMirror(address = '127.0.0.1'): Promise<string> {
   return `http://${address}:${(server.address() as AddressInfo).port}`;
 }
 
-async function answer(isHead: boolean, url: string, response: ServerResponse): Promise<void> {
+async function answer(request: IncomingMessage, response: ServerResponse): Promise<void> {
+  const { method, url = '' } = request;
   if (url === '/v2/') return void response.end();
   const [, name = '', reference = ''] = REQUEST.exec(url) ?? [];
-  const blob = blobs.get(reference) ?? blobs.get(`${name}:${reference}`) ?? (await addImage(name, reference));
+  const published = blobs.get(reference) ?? blobs.get(`${name}:${reference}`);
+  if (published === undefined && isOfficial(name)) return forwardToHub(request, response);
+  const blob = published ?? (await addImage(name, reference));
   if (blob === null) return void response.writeHead(404).end();
   const { mediaType, digest, size, content } = blob;
   response.writeHead(200, { 'content-type': mediaType, 'content-length': size, 'docker-content-digest': digest });
-  if (isHead) response.end();
+  if (method === 'HEAD') response.end();
   else if ('text' in content) response.end(content.text);
   else await pipeline(createReadStream(content.file), response);
 }
