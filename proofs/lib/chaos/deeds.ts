@@ -10,6 +10,10 @@ import type { Supervisor } from './supervisor.ts';
 const LOOK_MS = 20;
 /** A launcher, or a phase, is waited for so long. */
 const WATCH_MS = 20_000;
+/** How long a signal waits for its process. On a busy machine, a process may take long to return from an earlier kill. */
+const RETURN = { limitMs: 60_000, lookMs: 250 };
+
+type Victim = Readonly<{ role: Role; which: number }>;
 
 /** Does what the schedule says, and counts what really was done. */
 export class Deeds {
@@ -22,6 +26,8 @@ export class Deeds {
   readonly #supervisor: Supervisor;
   readonly #underway = new Set<Promise<void>>();
   readonly #faults: unknown[] = [];
+  /** A killed process stays in the process table for a moment, and must not count twice. */
+  readonly #killed = new Set<number>();
 
   constructor(stage: Stage, orders: Orders, supervisor: Supervisor) {
     this.#stage = stage;
@@ -56,15 +62,12 @@ export class Deeds {
   async #do(deed: Planned): Promise<void> {
     switch (deed.kind) {
       case 'kill':
-        if (deed.role === 'daemon') return this.#killDaemon(deed.awayMs);
-        return this.#hit(deed.role, deed.which, (pid) => this.#kill(pid, `kill ${deed.role}`));
+        await this.#hit(deed, (pid) =>
+          deed.role === 'daemon' ? this.#killDaemon(pid, deed.awayMs) : this.#kill(pid, `kill ${deed.role}`),
+        );
+        return;
       case 'stop':
-        return this.#hit(deed.role, deed.which, async (pid) => {
-          if (!signal(pid, 'SIGSTOP')) return;
-          this.#count(`stop ${deed.role}`);
-          await pause(deed.forMs);
-          signal(pid, 'SIGCONT');
-        });
+        return this.#stop(deed, deed.forMs);
       case 'deploy':
         if ((await this.deploy(deed.target, deed.build)) !== null) this.#count(`deploy ${deed.build}`);
         return;
@@ -86,22 +89,39 @@ export class Deeds {
     }
   }
 
-  async #hit(role: Role, which: number, act: (pid: number) => void | Promise<void>): Promise<void> {
-    const all = found(this.#stage.fleet).filter((one) => one.role === role);
-    const one = all[Math.floor(which * all.length)];
-    if (one !== undefined) await act(one.pid);
+  /** Waits until `send` has reached a process of the role. Returns its pid, or `null` if none came in time. */
+  async #hit({ role, which }: Victim, send: (pid: number) => boolean): Promise<number | null> {
+    const until = performance.now() + RETURN.limitMs;
+    while (performance.now() < until) {
+      const all = found(this.#stage.fleet).filter((one) => one.role === role && !this.#killed.has(one.pid));
+      const one = all[Math.floor(which * all.length)];
+      if (one !== undefined && send(one.pid)) return one.pid;
+      await pause(RETURN.lookMs);
+    }
+    this.#count(`missed ${role}`);
+    return null;
   }
 
-  #kill(pid: number, name: string): void {
-    if (!signal(pid, 'SIGKILL')) return;
+  async #stop(victim: Victim, forMs: number): Promise<void> {
+    const stopped = await this.#hit(victim, (pid) => signal(pid, 'SIGSTOP'));
+    if (stopped === null) return;
+    this.#count(`stop ${victim.role}`);
+    await pause(forMs);
+    signal(stopped, 'SIGCONT');
+  }
+
+  #kill(pid: number, name: string): boolean {
+    if (this.#killed.has(pid) || !signal(pid, 'SIGKILL')) return false;
+    this.#killed.add(pid);
     this.kills += 1;
     this.#count(name);
+    return true;
   }
 
-  #killDaemon(awayMs: number): void {
-    if (!this.#supervisor.kill(awayMs)) return;
-    this.kills += 1;
-    this.#count('kill daemon');
+  #killDaemon(pid: number, awayMs: number, name = 'kill daemon'): boolean {
+    const isKilled = this.#kill(pid, name);
+    if (isKilled) this.#supervisor.noteKill(pid, awayMs);
+    return isKilled;
   }
 
   async #killIn(target: Target, phase: string, awayMs: number): Promise<void> {
@@ -116,8 +136,9 @@ export class Deeds {
             ? [followed.event.phase]
             : [];
       if (phases.includes(phase)) {
-        this.#count(`kill daemon in ${phase}`);
-        return this.#killDaemon(awayMs);
+        const daemons = found(this.#stage.fleet).filter(({ role }) => role === 'daemon');
+        for (const { pid } of daemons) this.#killDaemon(pid, awayMs, `kill daemon in ${phase}`);
+        return;
       }
       if (followed.kind === 'snapshot' && followed.transaction.result !== null) return;
       if (followed.kind === 'event' && followed.event.event === 'outcome') return;
@@ -129,7 +150,7 @@ export class Deeds {
     if ((await this.deploy('notes', 'good')) === null) return;
     while (performance.now() < until) {
       const launcher = found(this.#stage.fleet).find(({ role }) => role === 'launcher');
-      if (launcher !== undefined) return this.#kill(launcher.pid, 'kill launcher');
+      if (launcher !== undefined && this.#kill(launcher.pid, 'kill launcher')) return;
       await pause(LOOK_MS);
     }
   }

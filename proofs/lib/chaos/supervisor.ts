@@ -1,6 +1,6 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import type { Fleet } from '../../../tests/e2e/lib/fleet.ts';
-import { found, signal } from './processes.ts';
+import { found } from './processes.ts';
 
 const LOOK_MS = 200;
 
@@ -22,16 +22,10 @@ export class Supervisor {
     this.#loop = this.#run();
   }
 
-  /** `kill -9`, and no new one before `awayMs` have gone by. False when none ran. */
-  kill(awayMs: number): boolean {
-    const daemons = found(this.#fleet).filter(({ role }) => role === 'daemon');
+  /** This daemon did not end by itself, and no new one starts before `awayMs` have gone by. */
+  noteKill(pid: number, awayMs: number): void {
+    this.#killed.add(pid);
     this.#awayUntilMs = performance.now() + awayMs;
-    return (
-      daemons.filter(({ pid }) => {
-        this.#killed.add(pid);
-        return signal(pid, 'SIGKILL');
-      }).length > 0
-    );
   }
 
   async stop(): Promise<void> {
