@@ -265,6 +265,16 @@ test('a rehearsal may resume while the new daemon still removes what the killed 
   assert.deepEqual(await bench.leftovers(), []);
 });
 
+test('a leftover that cannot be removed is named, and blocks neither rehearsals nor the removal of others', async (t) => {
+  const bench = new RehearsalBench(t);
+  for (const name of ['a', 'b', 'c']) mkdirSync(join(bench.copies, `rehearsal-${name}/state`), { recursive: true });
+  // A power cut can leave a file without its content.
+  writeFileSync(join(bench.copies, 'rehearsal-b/contract.json'), '{');
+  assert.ok((await bench.rehearse(await bench.program('service'), http('/'))).ok);
+  assert.deepEqual(readdirSync(bench.copies), ['rehearsal-b']);
+  assert.match((await bench.driver.endRehearsals()).join('\n'), /^\S+\/rehearsal-b cannot be removed: .+$/);
+});
+
 /** Resolves once something of this name is below the directory. */
 async function appears(directory: string, name: string): Promise<void> {
   while (

@@ -2,7 +2,7 @@ import { randomUUID } from 'node:crypto';
 import { existsSync, realpathSync } from 'node:fs';
 import { REPLAY_MS, type RehearsalPass, type RehearsalRequest } from '@idunn/authority';
 import { longestSettleMs, type ManagerContract } from '@idunn/config';
-import { type Json, type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
+import { type Json, messageOf, type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
 import { noteKill } from '@idunn/kernel/helper';
 import type { ReleaseProgress } from '@idunn/release';
 import { type OverlayUse, onTrialCopy } from '@idunn/stores';
@@ -153,7 +153,11 @@ export class Rehearsals {
   async #endLeftovers(): Promise<readonly string[]> {
     const reasons: string[] = [];
     for (const place of await this.#places.all()) {
-      const why = this.#running.has(place.id) ? null : await this.#end(place);
+      if (this.#running.has(place.id)) continue;
+      // Every rehearsal waits for this sweep, and has directories of its own. So a leftover that stays must not throw.
+      const why = await this.#end(place).catch(
+        (error: unknown) => `${place.directory} cannot be removed: ${messageOf(error)}`,
+      );
       if (why !== null) reasons.push(why);
     }
     return reasons;
