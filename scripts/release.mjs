@@ -37,15 +37,16 @@ function release() {
     setVersion(ROOT, version);
     writeFileSync(CHANGELOG, changelog);
     git('commit', '--all', '--message', `Release ${version}`);
-    const released = git('rev-parse', 'HEAD');
+    // The tag comes first, because only a tagged commit builds with the plain version.
+    git('tag', '--annotate', '--message', `Idunn ${version}`, tag);
     run('archive');
     run('surface');
     git('add', 'tests/house');
     git('commit', '--message', `Record the surface of ${version}`);
-    git('tag', '--annotate', '--message', `Idunn ${version}`, tag, released);
   } catch (error) {
     git('add', 'tests/house');
     git('reset', '--hard', start);
+    if (git('tag', '--list', tag) !== '') git('tag', '--delete', tag);
     for (const name of ['x64', 'arm64'].map((kind) => `archives/idunn-${version}-linux-${kind}.tar.gz`)) {
       for (const file of [name, `${name}.sha256`]) rmSync(join(ROOT, file), { force: true });
     }

@@ -36,7 +36,8 @@ const EVERYDAY = {
  */
 export async function bundleAll(directory) {
   rmSync(directory, { recursive: true, force: true });
-  writeManifests(directory, '@idunn/cli');
+  const version = await sourcesVersion();
+  writeManifests(directory, '@idunn/cli', version);
   const modules = [
     await buildPage(join(directory, placeOf(PAGE))),
     await bundleCli(directory),
@@ -51,7 +52,7 @@ export async function bundleAll(directory) {
     writeFileSync(madePlace(directory, builtFile(former)), `import './${path}';\n`);
   }
   writeArchiveInputs(directory);
-  nameBuild(directory);
+  nameBuild(directory, version);
   return packagesIn(modules.flat());
 }
 
@@ -78,7 +79,7 @@ const packagesIn = (modules) => modules.flatMap((id) => /^\/.*\/node_modules\/(?
  * lists them. Answers the modules that went into them.
  */
 export async function bundleAgent(directory) {
-  const manifests = writeManifests(directory, '@idunn/agent');
+  const manifests = writeManifests(directory, '@idunn/agent', await sourcesVersion());
   const modules = await bundlePrograms(directory, AGENT_PROGRAMS);
   const files = [...manifests, ...AGENT_PROGRAMS.map((program) => placeOf(builtFile(program)))];
   cpSync(join(ROOT, 'packages/agent/folder'), join(directory, 'agent'), { recursive: true });
@@ -88,10 +89,13 @@ export async function bundleAgent(directory) {
   return modules;
 }
 
+/** The version with its commit. The kernel is loaded late, because a caller may first have to build it. */
+const sourcesVersion = async () => (await import(pathToFileURL(builtFile('kernel/helper/index')).href)).ownVersion();
+
 /** Those of one of our packages, and of ours that it needs. Answers their places. */
-function writeManifests(directory, top) {
+function writeManifests(directory, top, version) {
   return [...packagesOf(top, ROOT)].filter(isOurs).map((root) => {
-    const { name, version, type, exports, dependencies = {} } = manifestOf(root);
+    const { name, type, exports, dependencies = {} } = manifestOf(root);
     const ours = Object.entries(dependencies).filter(([dependency]) => dependency.startsWith('@idunn/'));
     const manifest = { name, version, type, exports, dependencies: Object.fromEntries(ours) };
     writeFileSync(madePlace(directory, join(root, 'package.json')), JSON.stringify(manifest));
@@ -135,13 +139,13 @@ function writeArchiveInputs(directory) {
 }
 
 /** Writes `version.json`, whose `build` is the digest of the bundles and of the pins of their Node. */
-function nameBuild(directory) {
+function nameBuild(directory, version) {
   const hash = createHash('sha256');
   const names = readdirSync(directory, { recursive: true }).toSorted((one, other) => (one < other ? -1 : 1));
   for (const name of names) {
     if (/\.(?:js|json|html|sh)$/.test(name)) hash.update(`${name}\0`).update(readFileSync(join(directory, name)));
   }
-  const named = { version: manifestOf(ROOT).version, build: hash.digest('hex').slice(0, 12) };
+  const named = { version, build: hash.digest('hex').slice(0, 12) };
   writeFileSync(join(directory, 'version.json'), `${JSON.stringify(named)}\n`);
 }
 

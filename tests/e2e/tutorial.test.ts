@@ -24,8 +24,9 @@ test('the tutorial does what it says on a bare server', { skip: NO_BARE_WORLD },
       continue;
     }
     const output = await type(block.words.map((word) => `'${word}'`).join(' '), block.code);
-    // Times and commits differ from run to run.
-    const general = (text: string): string => text.replaceAll(/ *[\d.]+ s\b|\b[\da-f]{7}\b|\d+\.\d+\.\d+| y$/gm, '');
+    // Times, commits and versions differ from run to run.
+    const general = (text: string): string =>
+      text.replaceAll(/ *[\d.]+ s\b|\b[\da-f]{7}\b|\d+\.\d+\.\d+(?:\+[\w.]*\w)?| y$/gm, '');
     for (const line of block.output.flatMap((one) => one.split('…'))) {
       assert.ok(general(output).includes(general(line)), `${line} is not in:\n${output}`);
     }

@@ -55,6 +55,7 @@ const STARTERS: Readonly<Record<string, readonly string[]>> = {
     'install/src/upgrade/package.ts',
   ],
   'is synchronous': [
+    'kernel/src/helper/version.ts',
     'simulator/src/main.ts',
     'stores/src/backups/parts/new-part.ts',
     'stores/src/copy/trial/mounter.ts',

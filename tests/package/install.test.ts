@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
+import { ownVersion } from '@idunn/kernel/helper';
 import { followPage, served } from '../e2e/lib/page.ts';
 import { USERS_PATH } from './lib/machine.ts';
 import { ROOT, User } from './lib/user.ts';
@@ -27,7 +28,10 @@ function installed(name: string, source: () => Promise<string>): void {
     assert.deepEqual(readdirSync(join(prefix, 'bin')), ['idunn'], 'no node is put beside the user’s own');
     assert.equal(await user.run(user.work, 'node', '--version'), node);
     assert.ok(!readdirSync(user.home).includes('.npmrc'), 'what npm is set to stays');
-    assert.match(await user.run(user.work, join(prefix, 'bin/idunn'), '--version'), /^\d+\.\d+\.\d+$/);
+    // Only the package has this clone's uncommitted changes.
+    const committed = (version: string): string => version.replace(/\.modified$/, '');
+    const version = await user.run(user.work, join(prefix, 'bin/idunn'), '--version');
+    assert.equal(committed(version), committed(ownVersion()));
   });
 
   test(`the command from ${name} does the main job`, async (t) => {

@@ -1,15 +1,12 @@
-import { readFileSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { inspect } from 'node:util';
 import type { HostSystem } from '@idunn/host';
 import { linuxSystem } from '@idunn/host';
 import { ON_WINDOWS, randomIds, systemClock, systemTimers } from '@idunn/kernel';
-import { isCollectedHandle } from '@idunn/kernel/helper';
+import { isCollectedHandle, ownVersion } from '@idunn/kernel/helper';
 import { agentProgram } from './program.ts';
 
-const { version } = JSON.parse(readFileSync(new URL('../package.json', import.meta.url), 'utf8')) as {
-  version: string;
-};
+const version = ownVersion();
 
 // Tighten the inherited umask, so that other users cannot write to files of the agent or its programs.
 process.umask(process.umask(0o077) | 0o022);

@@ -131,7 +131,7 @@ export interface FleetCheck {
   readonly inRoots?: readonly string[];
   /** The targets whose live image is sealed by its layers. Absent if the version could not load it. */
   readonly inLayers?: readonly string[];
-  /** The features in use that Idunn 0.2.0 would mishandle, each with a remedy. Versions up to 0.2.0 omit this field. */
+  /** The features in use that `53424c07` would mishandle, each with a remedy. Releases up to that one omit this. */
   readonly newerUses?: readonly { readonly what: string; readonly remedy: string }[];
 }
 

@@ -1,5 +1,5 @@
-import { readFileSync } from 'node:fs';
-import { Command, Option } from 'commander';
+import { ownVersion } from '@idunn/kernel/helper';
+import { Command, CommanderError, Option } from 'commander';
 import { addCommand } from '../add/program.ts';
 import { adoptCommand } from '../adopt/program.ts';
 import { backupCommands } from '../backups/program.ts';
@@ -41,9 +41,6 @@ import { orHere } from './here.ts';
 import { allowInference, serviceForExec } from './infer.ts';
 import { containerOption, type Finish, reason, verbose } from './options.ts';
 
-const manifest = readFileSync(new URL('../../package.json', import.meta.url), 'utf8');
-const { version } = JSON.parse(manifest) as { readonly version: string };
-
 /**
  * The command tree. A command's code is loaded when it runs, so that `--help` and completion stay quick. If `wanted`
  * is one of the most used commands, the tree ends after those, which saves a tenth of the start.
@@ -53,7 +50,12 @@ export function program(environment: Environment, finish: Finish, wanted?: strin
     .description('Deploys your apps to your own server, and keeps their data safe.')
     .option('--fleet <directory>', 'the directory that holds fleet.toml')
     .option('--json', 'print JSON: one document, or one object per line')
-    .version(version, '--version', 'print the version')
+    .option('--version', 'print the version')
+    // Commander's own option needs the version at once, and a clone would then ask Git at every start.
+    .on('option:version', () => {
+      environment.out.write(`${ownVersion()}\n`);
+      throw new CommanderError(0, 'commander.version', 'version');
+    })
     .helpOption('-h, --help', 'print this help')
     .configureHelp({ showGlobalOptions: true })
     .showSuggestionAfterError()

@@ -8,8 +8,8 @@ import { explicitWaits } from '../plan/waits.ts';
 import { restrictsBothDays } from '../schedule/schedule.ts';
 import { schedulesOf } from './warnings.ts';
 
-/** The releases of Idunn, oldest first. Several call themselves 0.1.0, so those are named by their commit. */
-const RELEASES = ['a3f8b42', '56900372', '5ad3813b', '0.2.0'] as const;
+/** The releases of Idunn, oldest first. Three call themselves 0.1.0 and two 0.2.0, so each is named by its commit. */
+const RELEASES = ['a3f8b42', '56900372', '5ad3813b', '53424c07', '6cc5d56c'] as const;
 
 type Binding = BindingDocument['binding'];
 type Changes = (bound: BindingDocument, live: AnyPlan | null) => readonly (string | false)[];
@@ -70,7 +70,7 @@ const CHANGED_AFTER: Readonly<Record<(typeof RELEASES)[number], Changes>> = {
         'wasmtime gets other directories, the network or precompiled files only by allowed_options in the binding.',
     ];
   },
-  '0.2.0': ({ binding }, live) => [
+  '53424c07': ({ binding }, live) => [
     (binding.state !== undefined || isReplayed(binding, live)) &&
       'Rehearsals, replays, scrubs and test restores no longer reach the machine’s Unix sockets and named pipes, ' +
         '/run, /tmp, the fleet’s directories or other services’ data. If the app needs one to start, ' +
@@ -79,6 +79,7 @@ const CHANGED_AFTER: Readonly<Record<(typeof RELEASES)[number], Changes>> = {
     Object.values(binding.runner).some(({ kind }) => kind === 'dockerfile') &&
       'On Docker, BuildKit builds its Dockerfile where the binding allows that, the first time without the old layers.',
   ],
+  '6cc5d56c': () => [],
 };
 
 function serverChange({ source, target }: Binding): string | false {
@@ -102,9 +103,13 @@ function isReplayed({ route, rehearsal, workload }: Binding, live: AnyPlan | nul
 const hasTestRestores = ({ state }: Binding): boolean =>
   state?.backup_schedule !== undefined && state.backup_try_days !== 0;
 
-/** How a service behaves differently than under the release `since`. Empty for a later version. */
+/** The oldest release that a version can stand for. Versions have named their commit only since `6cc5d56c`. */
+const releaseOf = (version: string): string =>
+  version === '0.2.0' ? '53424c07' : version.startsWith('0.2.0+') ? '6cc5d56c' : version;
+
+/** How a service behaves differently than under `since`, a release's commit or a version. Empty for a later release. */
 export function behaviourChanges(since: string, bound: BindingDocument, live: AnyPlan | null): readonly string[] {
-  const first = RELEASES.findIndex((release) => release === since);
+  const first = RELEASES.findIndex((release) => release === releaseOf(since));
   const releasesSince = first === -1 ? [] : RELEASES.slice(first);
   return releasesSince.flatMap((release) => CHANGED_AFTER[release](bound, live)).filter((text) => text !== false);
 }

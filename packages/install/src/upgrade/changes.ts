@@ -29,13 +29,15 @@ async function refusedBefore({ located }: InstallContext, { from, to }: VersionM
 }
 
 /**
- * The release that the fleet upgrades from. Three releases call themselves 0.1.0, so they are told apart by their
- * features, and named by commit. In doubt, the older one is assumed.
+ * The release that the fleet upgrades from. Three releases call themselves 0.1.0 and two 0.2.0, so they are told apart
+ * by their features, and named by commit. In doubt, the older one is assumed.
  */
 async function formerRelease(context: InstallContext, versions: string, move: VersionMove): Promise<string> {
   const { version, build } = move.from ?? move.to;
-  if (version !== '0.1.0' || move.from === null) return version;
+  if (move.from === null || (version !== '0.1.0' && version !== '0.2.0')) return version;
   if (build === null || move.fallback?.unnamed === true) return 'a3f8b42';
-  const check = move.fallback === null ? null : await askVersion(context, versions, move.fallback);
-  return check?.ok === true && check.value?.regionFormat !== undefined ? '5ad3813b' : '56900372';
+  const answer = move.fallback === null ? null : await askVersion(context, versions, move.fallback);
+  const check = answer?.ok === true ? answer.value : null;
+  if (version === '0.2.0') return check?.newerUses === undefined ? '53424c07' : '6cc5d56c';
+  return check?.regionFormat === undefined ? '56900372' : '5ad3813b';
 }

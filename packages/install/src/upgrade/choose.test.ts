@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { chooseMove, type Wish } from './choose.ts';
+import { chooseMove, isBefore, type Wish } from './choose.ts';
 import type { KeptVersion } from './versions.ts';
 
 const kept = (version: string, build: string): KeptVersion => ({
@@ -25,6 +25,30 @@ test('a command that was left behind does not take the fleet back, unless its pa
   for (const version of [PREVIOUS, kept('0.9.1', 'lower')]) {
     assert.equal(chosen({ kind: 'own', version }), 'upgrade-to-older');
     assert.equal(chosen({ kind: 'named', version }), version.build);
+  }
+});
+
+test('commits follow their release in the order of their time, whatever their hashes', () => {
+  const ordered = [
+    '0.9.0',
+    '0.9.0+20270103T0320.ffffffff',
+    '0.9.0+20270103T0321.00000000.modified',
+    '0.9.0+20280101T0000.12345678',
+    '0.10.0',
+    '0.10.0+unknown',
+  ];
+  for (const [at, version] of ordered.entries()) {
+    assert.deepEqual(
+      ordered.filter((other) => isBefore(other, version)),
+      ordered.slice(0, at),
+    );
+  }
+});
+
+test('builds whose order is not known may replace each other', () => {
+  const minute = '0.9.0+20270103T0320';
+  for (const other of [`${minute}.00000000`, `${minute}.ffffffff.modified`, '0.9.0+unknown']) {
+    assert.ok(!isBefore(`${minute}.ffffffff`, other) && !isBefore(other, `${minute}.ffffffff`), other);
   }
 });
 

@@ -50,5 +50,16 @@ export function chooseMove({ pending, previous, ...now }: Standing, wish: Wish):
 export const nameOf = ({ version, build }: IdunnVersion): string =>
   build === null ? version : `${version} (build ${build})`;
 
-export const isBefore = (a: string, b: string): boolean =>
-  a.replace(/-.*/, '').localeCompare(b.replace(/-.*/, ''), 'en', { numeric: true }) < 0;
+/** Whether `version` is certainly older. A release precedes its later commits, and those are ordered by their time. */
+export function isBefore(version: string, other: string): boolean {
+  const [one, two] = [partsOf(version), partsOf(other)];
+  if (one.release !== two.release) return one.release.localeCompare(two.release, 'en', { numeric: true }) < 0;
+  if (one.isPlain || two.isPlain) return !two.isPlain;
+  return one.time !== undefined && two.time !== undefined && one.time < two.time;
+}
+
+const partsOf = (version: string) => ({
+  release: version.replace(/[-+].*/, ''),
+  isPlain: !version.includes('+'),
+  time: /\+(\d{8}T\d{4})\./.exec(version)?.[1],
+});

@@ -51,7 +51,9 @@ async function keepRunning(versions: string, daemon: Version): Promise<KeptVersi
   if (installation === null || (daemon.build === undefined && installation.root === ownInstallation().root))
     return null;
   const unnamed = daemon.build === undefined ? { unnamed: true as const } : {};
-  return keep(versions, { ...installation, storeFormat: daemon.storeFormat ?? 1, ...unnamed }, [node]);
+  // Take the daemon's word for its version, because its clone may be at another commit by now.
+  const { version, storeFormat = 1 } = daemon;
+  return keep(versions, { ...installation, version, storeFormat, ...unnamed }, [node]);
 }
 
 /**

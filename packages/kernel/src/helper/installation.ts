@@ -2,9 +2,11 @@ import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { digestJson } from '../digest.ts';
+import { versionOfSources } from './version.ts';
 
 /** One installation of Idunn on disk. */
 export interface IdunnInstallation {
+  /** For another clone than this process's own, it lacks the commit. */
   readonly version: string;
   /** Twelve hexadecimal digits, which tell two builds of one version apart. */
   readonly build: string;
@@ -13,11 +15,31 @@ export interface IdunnInstallation {
   readonly root: string;
 }
 
+type Manifest = Pick<IdunnInstallation, 'version'>;
+
 /** The installation that this process runs from, as it is on the disk now. */
 export function ownInstallation(): IdunnInstallation {
   const installation = installationOf(fileURLToPath(import.meta.url));
   if (installation === null) throw new TypeError('this program lies in no installation of Idunn');
-  return installation;
+  if (installation.kind !== 'clone') return installation;
+  return {
+    ...installation,
+    // A getter, because a clone has to ask Git, and most commands need no version.
+    get version() {
+      return ownVersion();
+    },
+  };
+}
+
+let knownVersion: string | undefined;
+
+/** The version of this program, which may also be an agent. A bundle's manifests hold the whole version. */
+export function ownVersion(): string {
+  if (knownVersion !== undefined) return knownVersion;
+  const { version } = JSON.parse(readFileSync(new URL('../../package.json', import.meta.url), 'utf8')) as Manifest;
+  const installation = installationOf(fileURLToPath(import.meta.url));
+  knownVersion = installation?.kind === 'clone' ? versionOfSources(installation.root, version) : version;
+  return knownVersion;
 }
 
 /** Returns the installation that contains a module of Idunn, or `null` if there is none or it was removed. */
@@ -44,7 +66,7 @@ function bundleIn(directory: string): IdunnInstallation | null {
 function cloneIn(root: string): IdunnInstallation | null {
   const manifest = join(root, 'packages/daemon/package.json');
   if (!existsSync(manifest)) return null;
-  const { version } = JSON.parse(readFileSync(manifest, 'utf8')) as IdunnInstallation;
+  const { version } = JSON.parse(readFileSync(manifest, 'utf8')) as Manifest;
   const stamps = readdirSync(join(root, 'packages'))
     .toSorted()
     .map(

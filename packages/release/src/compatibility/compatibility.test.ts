@@ -49,6 +49,12 @@ test('each default of 0.2.0 that can stop a service is named, unless the service
   assert.match(named(binding(), '0.2.0'), /^[^\n]*Unix sockets and named pipes[^\n]*$/);
 });
 
+test('of the two releases that call themselves 0.2.0, only the earlier one lacks the closed sandbox', () => {
+  const isNamed = (since: string): boolean => /Unix sockets/.test(behaviourChanges(since, binding(), null).join());
+  const versions = ['53424c07', '6cc5d56c', '0.2.0+20270104T0900.0123abcd', '0.3.0'];
+  assert.deepEqual(versions.filter(isNamed), ['53424c07']);
+});
+
 test('the live commit is planned again against the binding and this machine', async () => {
   const faults = async (recipe: string, host: Partial<HostFacts> | null, text = PLAIN): Promise<string[]> => {
     const bound = binding(text);

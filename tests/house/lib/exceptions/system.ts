@@ -13,6 +13,7 @@ export const SYSTEM: readonly Exception[] = [
   { path: 'packages/host/src/backups/backups.ts', rule: 'write', because: 'makes their directory, deletes old ones' },
   { path: `${kernel}/system/clock.ts`, rule: 'wall-clock', because: 'is the machine’s clock' },
   { path: `${kernel}/system/platform.ts`, rule: 'environment', because: 'hands on where Windows and its tools are' },
+  { path: `${kernel}/helper/version.ts`, rule: 'environment', because: 'finds Git on the PATH' },
   { path: `${kernel}/system/windows-files.ts`, rule: 'write', because: 'flushes and replaces files on Windows' },
   { path: `${kernel}/system/spare-memory.ts`, rule: 'timers', because: 'its timer must keep no process alive' },
   { path: `${kernel}/system/timers.ts`, rule: 'timers', because: 'is the event loop’s timers' },

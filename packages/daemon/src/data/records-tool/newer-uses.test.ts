@@ -15,7 +15,7 @@ const tools = [{ name: 'node' }];
 const state = { stores: [], sharedWriters: {} };
 const scale = { count: 2, highest: 2 };
 
-test('what 0.2.0 can run does not bar the way back', () => {
+test('what 53424c07 can run does not bar the way back', () => {
   const harmless: Uses[] = [
     { plan: { tools }, scale },
     { plan: { machine: 'web2' } },
@@ -25,7 +25,7 @@ test('what 0.2.0 can run does not bar the way back', () => {
   for (const uses of harmless) assert.equal(wayOut(uses), '');
 });
 
-test('each use that 0.2.0 would get wrong has its way out', () => {
+test('each use that 53424c07 would get wrong has its way out', () => {
   assert.match(wayOut({ moves: [{ service: 'shop', state: 'returning' }] }), /^Wait/);
   assert.match(wayOut({ markers: [{ target: 'shop' }] }), /idunn remove shop/);
   assert.match(wayOut({ binding: { staging_of: 'live' } }), /idunn remove shop/);
