@@ -1,4 +1,5 @@
 // Gives one caller at a time access to a project's copy, and cleans up afterwards.
+import { rename } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { freeBytesAt, messageOf, type Outcome, ok } from '@idunn/kernel';
 import { backgroundWork } from '@idunn/kernel/helper';
@@ -89,11 +90,25 @@ async function removeFromDocker(context: ComposeContext, project?: string): Prom
   return removed.ok ? removeResources(context, labels) : removed;
 }
 
+/**
+ * Removes a directory whose path the next copy needs. If that fails, it moves the directory aside, so that it blocks no
+ * rehearsal. The next daemon tries again to remove it.
+ */
+async function vacate(context: ComposeContext, directory: string): Promise<void> {
+  try {
+    await removeTree(directory);
+  } catch (error) {
+    const aside = join(dirname(directory), context.ids.fresh('left'));
+    await rename(directory, aside);
+    context.warn(`A copy of a project was not removed, and is now in ${aside}: ${messageOf(error)}`);
+  }
+}
+
 /** Removes the containers and the stand-ins, so that the next start finds neither. */
 export async function clearCopy({ context, placement, standIns }: IsolatedCopy): Promise<Outcome<'cleared'>> {
   const removed = await removeFromDocker(context, placement.name);
   if (!removed.ok) return removed;
-  await removeTree(standIns);
+  await vacate(context, standIns);
   return ok('cleared');
 }
 
@@ -103,7 +118,7 @@ async function removeCopy(copy: IsolatedCopy, directory: string): Promise<void> 
   if (!cleared.ok) throw new Error(`${cleared.refusal.reason} The next rehearsal removes it.`);
   const isKept =
     copy.bytes >= KEEP_THRESHOLD.leastBytes && (await freeBytesAt(directory)) >= KEEP_THRESHOLD.freeTimes * copy.bytes;
-  if (!isKept) await removeTree(directory);
+  if (!isKept) await vacate(copy.context, directory);
 }
 
 /** Removes the copies that an earlier daemon left. No rehearsal begins before that has ended. */
@@ -113,7 +128,8 @@ export function removeLeftoverCopies(context: ComposeContext): void {
     const removed = await removeFromDocker(context);
     if (!removed.ok) throw new Error(`${removed.refusal.reason} The next rehearsal removes it.`);
     for (const target of await namesIn(dirname(projectDirectory(context, 'any')))) {
-      await removeTree(copiesDirectory(context, target));
+      const copies = copiesDirectory(context, target);
+      for (const name of await namesIn(copies)) await vacate(context, join(copies, name));
       for (const kind of ['trial', 'backup', 'upgrade'])
         await removeTree(copyPlacement(context, target, kind, '').privateDirectory);
     }
