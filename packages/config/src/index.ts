@@ -186,6 +186,7 @@ export {
   GENERATED_ORIGIN,
   GENERATED_RECIPE,
   hostKeyOf,
+  IMAGE_FACTS,
   IMAGE_ORIGIN,
   isSameServer,
   PUSHED_ORIGIN,

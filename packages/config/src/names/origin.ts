@@ -11,6 +11,8 @@ export const GENERATED_ORIGIN = 'idunn:generated';
 export const IMAGE_ORIGIN = 'idunn:image';
 /** The recipe among the files of a generated source. */
 export const GENERATED_RECIPE = 'recipe.toml';
+/** What a ready-made image declares, among the same files. So replanning the same digest needs no registry. */
+export const IMAGE_FACTS = 'image.json';
 
 export interface SshOrigin {
   readonly transport: 'ssh';

@@ -11,7 +11,6 @@ import type { PackageContract } from '../model/package.ts';
 import type { SecretGrant } from '../model/plan.ts';
 import {
   type ArtifactSpec,
-  type PhaseDeadlines,
   type Plan,
   type PlannedStep,
   type RehearsalContract,
@@ -34,6 +33,7 @@ import { checkRehearsal } from './check-rehearsal.ts';
 import { checkBindingForCluster, checkRecipeForCluster } from './cluster.ts';
 import { checkCompanions } from './companions.ts';
 import { checkComponent } from './component.ts';
+import { compileDeadlines } from './deadlines.ts';
 import { checkRelations } from './declaration.ts';
 import { checkDockerfile, withDockerfile } from './dockerfile.ts';
 import { checkErrorPages, compileErrorPages, errorPageArtifacts } from './error-pages.ts';
@@ -222,7 +222,7 @@ function compileCommon({ fleet, machine, binding: bound, facts, hostFacts, ...mo
     ...(binding.tenant === undefined ? {} : { tenant: binding.tenant }),
     ...(Object.keys(binding.roots).length > 0 && { roots: rootFolders(fleet.id, binding) }),
     route: compileRoute(bound, recipe.service?.protocol),
-    deadlines: compileDeadlines(binding),
+    deadlines: compileDeadlines(bound, facts),
     drainMs: binding.rollout.drain_ms,
     retainReleases: binding.retention.releases,
     signer: hostFacts.signer.value,
@@ -316,18 +316,4 @@ function compileRollout({ rollout: { strategy, reason } }: Binding): RolloutCont
   if (strategy === 'candidate-then-promote') return { strategy };
   if (reason === undefined) throw new TypeError('an unchecked binding');
   return { strategy, reason };
-}
-
-function compileDeadlines({ deadlines }: Binding): PhaseDeadlines {
-  return {
-    materializeMs: deadlines.materialize_ms,
-    sealMs: deadlines.seal_ms,
-    startMs: deadlines.start_ms,
-    warmingMs: deadlines.warming_ms,
-    handoverMs: deadlines.handover_ms,
-    relinquishMs: deadlines.relinquish_ms,
-    readyMs: deadlines.ready_ms,
-    routeMs: deadlines.route_ms,
-    stopMs: deadlines.stop_ms,
-  };
 }

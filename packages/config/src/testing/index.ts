@@ -1,4 +1,5 @@
 export { machinePath } from '../document/fields.ts';
+export { compileDeadlines } from '../plan/deadlines.ts';
 export { stillGrantsManager } from '../plan/managers/managers.ts';
 export { confinedForPreview } from '../plan/preview-build.ts';
 export { checkServerSecret } from '../plan/server-store.ts';

@@ -11,7 +11,7 @@ import {
   registryLogin,
   type SourceFacts,
 } from '@idunn/config';
-import { binding, faultLines, refusalOf, valueOf } from '@idunn/config/testing';
+import { binding, compileDeadlines, faultLines, refusalOf, valueOf } from '@idunn/config/testing';
 import { ok, refusal, refused } from '@idunn/kernel';
 import type { ImagePort } from '../ports/image-port.ts';
 import type { SourcePort } from '../ports/source-port.ts';
@@ -199,4 +199,20 @@ test('advice names the image that is planned, not a tag that was rolled back', a
     'docker.io/acme/wiki:3',
     `docker.io/acme/wiki@sha256:${unknown}`,
   ]);
+});
+
+test('an image’s start period adds to the default time to become healthy, but not to the binding’s own', async () => {
+  const secondsFor = async (Healthcheck: object, more = ''): Promise<readonly number[]> => {
+    const text = textOf(ROUTE + more);
+    const { facts } = await registryWith({ ...exposing(80), Healthcheck }).planned(text);
+    const { warmingMs, readyMs } = compileDeadlines(binding(text), facts);
+    return [warmingMs / 1_000, readyMs / 1_000];
+  };
+  const [Test, StartPeriod] = [['CMD', 'true'], 180e9];
+  assert.deepEqual(await secondsFor({ Test, StartPeriod }), [240, 240]);
+  assert.deepEqual(await secondsFor({ Test, StartPeriod }, '[deadlines]\nready_ms = 60_000\n'), [240, 60]);
+  assert.deepEqual(await secondsFor({ Test, StartPeriod: 1e18 }), [3_660, 3_660]);
+  for (const none of [{ Test }, { Test, StartPeriod: -1 }, { Test: ['NONE'], StartPeriod }]) {
+    assert.deepEqual(await secondsFor(none), [60, 60]);
+  }
 });

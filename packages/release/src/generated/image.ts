@@ -1,13 +1,17 @@
-import { type Binding, GENERATED_RECIPE, IMAGE_ORIGIN, parseImageName, type SourceFacts } from '@idunn/config';
+import {
+  type Binding,
+  GENERATED_RECIPE,
+  IMAGE_FACTS,
+  IMAGE_ORIGIN,
+  parseImageName,
+  type SourceFacts,
+} from '@idunn/config';
 import { type Digest, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { ImagePort } from '../ports/image-port.ts';
 import type { ResolvedSource } from '../ports/source-port.ts';
 import { type ImageFacts, imageFactsOf } from './image-facts.ts';
 import { imageRecipe } from './image-recipe.ts';
 import { resolvedOf } from './source.ts';
-
-/** The plan stores the image's facts in this file, so replanning the same digest needs no registry. */
-const FACTS_FILE = 'image.json';
 
 interface ImageRequest {
   readonly binding: Binding;
@@ -29,7 +33,7 @@ export async function resolveImage(
   const [commit, name] = found.value;
   const [repository, digest] = [parseImageName(name)?.repository ?? '', `sha256:${commit}`] as const;
 
-  const { [FACTS_FILE]: servedJson, [GENERATED_RECIPE]: servedRecipe = '' } = served?.files ?? {};
+  const { [IMAGE_FACTS]: servedJson, [GENERATED_RECIPE]: servedRecipe = '' } = served?.files ?? {};
   const servedFacts = servedJson === undefined ? null : (JSON.parse(servedJson) as ImageFacts);
   const readFacts = async (): Promise<Outcome<ImageFacts>> => {
     if (servedFacts !== null && served?.commit === commit) return ok(servedFacts);
@@ -44,7 +48,7 @@ export async function resolveImage(
   const completed = imageRecipe(binding, image, { recipe: servedRecipe, volumes: servedFacts?.volumes ?? [] });
   if (!completed.ok) return completed;
   const { recipe, notes } = completed.value;
-  const resolved = resolvedOf({ name, recipe, files: { [FACTS_FILE]: JSON.stringify(facts.value) } });
+  const resolved = resolvedOf({ name, recipe, files: { [IMAGE_FACTS]: JSON.stringify(facts.value) } });
   return ok({
     ...resolved,
     facts: { ...resolved.facts, origin: IMAGE_ORIGIN, commit, minimumRevision: commit },
