@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { mkdtemp, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import { test } from 'node:test';
 import { systemClock } from '@idunn/kernel';
 import { removeTree } from '../adapters/files.ts';
@@ -53,4 +53,13 @@ test('Python from conda-forge compiles an extension and has root certificates; Y
   const known = [{ ...yarn, packages: yarn.packages.map(({ file }) => ({ file, hash: 'sha512-AAAA' })) }];
   const altered = await store.provide({ ...order, asked: [asked[1]], known, pins: 'exact' }, t.signal);
   assert.match(altered.ok ? '' : altered.refusal.reason, /does not have the pinned digest/);
+});
+
+test('each Bun for x64 is a build that needs no AVX2', { skip: process.arch !== 'x64' && 'needs x64' }, async (t) => {
+  const installer = await openInstaller(tmpdir(), process.env, t.signal);
+  const files = ['1.3.14', '1.4.0'].map(async (version) => {
+    const found = await installer.resolve('bun', version);
+    return found.ok ? found.value.packages.map(({ file }) => basename(file)).join() : found.refusal.reason;
+  });
+  assert.deepEqual(await Promise.all(files), ['bun-linux-x64-baseline-1.3.14.tgz', 'bun-linux-x64-1.4.0.tgz']);
 });

@@ -2,7 +2,16 @@ import { existsSync } from 'node:fs';
 import { appendFile, chmod, mkdir, readFile, rename, rm, symlink, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import type { PinnedTool } from '@idunn/config';
-import { type Outcome, ok, refusal, refused, systemTimers, TOOL_PROGRAMS, type ToolName } from '@idunn/kernel';
+import {
+  compareToolVersions,
+  type Outcome,
+  ok,
+  refusal,
+  refused,
+  systemTimers,
+  TOOL_PROGRAMS,
+  type ToolName,
+} from '@idunn/kernel';
 import { backgroundWork, workTimers } from '@idunn/kernel/helper';
 import { runToEnd } from '@idunn/kernel/programs';
 import { byServerKind, INSTALLABLE_SERVER_KINDS, SERVERS } from '@idunn/kernel/server-kinds';
@@ -53,9 +62,11 @@ const CONDA: Partial<Record<ToolName, readonly string[]>> = {
  */
 const TRUSTED_EXTENSIONS = ['vector', 'postgis', 'earthdistance', 'pg_stat_statements'];
 
+const BUN_X64 = '@oven/bun-linux-x64';
+
 /** The npm package of a tool that is not listed in `CONDA`. Yarn moved to another package with version 2. */
 function npmPackage(name: ToolName, asked: string): string {
-  if (name === 'bun') return `@oven/bun-linux-${IS_ARM ? 'aarch64' : 'x64'}`;
+  if (name === 'bun') return IS_ARM ? '@oven/bun-linux-aarch64' : BUN_X64;
   return name === 'yarn' && !/^[01]\b/.test(asked) ? '@yarnpkg/cli-dist' : name;
 }
 
@@ -127,6 +138,10 @@ export async function openInstaller(
     const offered = Object.keys(versions).filter((one) => versions[one]?.dist.integrity !== undefined);
     const chosen = chooseVersion(name, asked, offered);
     if (!chosen.ok) return chosen;
+    // Before 1.4, Bun's usual build for x64 needs AVX2, which many virtual CPUs lack. This CPU does not decide, because a
+    // service takes its pins to other machines.
+    if (main === BUN_X64 && compareToolVersions(chosen.value, '1.4') < 0)
+      return fromNpm(name, asked, `${main}-baseline`);
     const [version, native] = [chosen.value, `@pnpm/exe.linux-${process.arch}`];
     const { dist, optionalDependencies = {} } = versions[version] ?? {};
     const own = { file: `${main}/-/${main.split('/').at(-1)}-${version}.tgz`, hash: dist?.integrity ?? '' };
