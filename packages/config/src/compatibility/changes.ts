@@ -79,7 +79,11 @@ const CHANGED_AFTER: Readonly<Record<(typeof RELEASES)[number], Changes>> = {
     Object.values(binding.runner).some(({ kind }) => kind === 'dockerfile') &&
       'On Docker, BuildKit builds its Dockerfile where the binding allows that, the first time without the old layers.',
   ],
-  '6cc5d56c': () => [],
+  '6cc5d56c': ({ binding }) => [
+    hasProcessMemoryLimit(binding) &&
+      'From its next start or build, a process under memory_bytes may use at most as much swap again. ' +
+        'If it needs more, raise that limit.',
+  ],
 };
 
 function serverChange({ source, target }: Binding): string | false {
@@ -99,6 +103,10 @@ function isReplayed({ route, rehearsal, workload }: Binding, live: AnyPlan | nul
   const runsOnCopy = !isStaticBinding({ workload }) && (live?.launch === undefined || live.health.kind !== 'idunn');
   return hasAccessLog(route) && runsOnCopy && rehearsal.network !== true && rehearsal.replay !== 'off';
 }
+
+const hasProcessMemoryLimit = ({ limits, runner, workload }: Binding): boolean =>
+  (limits.memory_bytes !== undefined && (workload.driver === 'process' || workload.driver === 'systemd')) ||
+  Object.values(runner).some(({ kind, memory_bytes }) => kind === 'bubblewrap' && memory_bytes !== undefined);
 
 const hasTestRestores = ({ state }: Binding): boolean =>
   state?.backup_schedule !== undefined && state.backup_try_days !== 0;

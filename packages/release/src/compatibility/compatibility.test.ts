@@ -46,7 +46,7 @@ test('each default of 0.2.0 that can stop a service is named, unless the service
   assert.match(named(backedUp('backup_schedule = "@daily"')), /backup_try_days = 0/);
   assert.doesNotMatch(named(backedUp('backup_schedule = "@daily"\nbackup_try_days = 0')), /Each week/);
   assert.doesNotMatch(named(binding(`${PLAIN}\n[rehearsal]\nnetwork = true\n`)), /replays recent/);
-  assert.match(named(binding(), '0.2.0'), /^[^\n]*Unix sockets and named pipes[^\n]*$/);
+  assert.match(named(binding(), '0.2.0'), /^[^\n]*Unix sockets and named pipes/);
 });
 
 test('of the two releases that call themselves 0.2.0, only the earlier one lacks the closed sandbox', () => {
@@ -71,4 +71,10 @@ test('the live commit is planned again against the binding and this machine', as
   );
   assert.deepEqual(await faults(recipe, null, withSecret), []);
   assert.deepEqual(await faults(`${recipe}\n[unknown]\n`, null), ['unknown-field']);
+});
+
+test('the limit on swap is named only to a service with a memory limit', () => {
+  const named = (text: string): string => behaviourChanges('6cc5d56c', binding(text), null).join();
+  assert.match(named(PLAIN), /as much swap again/);
+  assert.doesNotMatch(named(PLAIN.replaceAll(/^memory_bytes.*/gm, '')), /swap/);
 });

@@ -1,3 +1,4 @@
+import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import type { ResourceLimits } from '@idunn/config';
 import { isExecutable, type Outcome, ok, refusal, refused } from '@idunn/kernel';
@@ -47,15 +48,26 @@ export function holdLimits(limits: TreeLimits, deps: LimitDeps): Outcome<LimitPl
     const value = asked * unit;
     if (deps.group !== null && delegateController(deps.group.hierarchy, deps.group.path, controller)) {
       setGroup(deps.group.hierarchy, deps.group.path, unified, value);
+      if (controller === 'memory') limitSwap(deps.group.hierarchy, deps.group.path, 'memory.swap.max', value);
       continue;
     }
     const hierarchy = deps.hierarchies.find((candidate) => candidate.name === controller);
     const path = hierarchy && makeLegacyGroup(hierarchy, deps.name, legacy, value);
     if (hierarchy === undefined || path === undefined) return notEnforceable(limit);
+    // Version 1 limits the sum of memory and swap.
+    if (controller === 'memory') limitSwap(hierarchy, path, 'memory.memsw.limit_in_bytes', 2 * value);
     groups.push({ hierarchy, path });
   }
   const wrapper = openFilesWords(limits, deps.prlimit);
   return wrapper.ok ? ok({ groups, wrapper: wrapper.value }) : wrapper;
+}
+
+/**
+ * A group at its memory limit swaps, so a leak would fill the machine's swap. As by Docker's default, the group gets as
+ * much swap as memory. A kernel that does not count swap lacks the file.
+ */
+function limitSwap(hierarchy: Hierarchy, path: string, file: string, bytes: number): void {
+  if (existsSync(join(hierarchy.mount, path, file))) setGroup(hierarchy, path, file, bytes);
 }
 
 /** The argv prefix that limits open files; empty without that limit. */

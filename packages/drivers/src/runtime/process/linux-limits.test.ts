@@ -1,5 +1,7 @@
 import assert from 'node:assert/strict';
-import { readFileSync } from 'node:fs';
+import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { test } from 'node:test';
 import { findPrlimit, holdLimits } from '@idunn/system';
 import { Bench, codeOf, GROUPS, must } from '../../runtime/process/testing/bench.ts';
@@ -31,4 +33,21 @@ test('a limit of CPU becomes the quota of the group that the program is born in'
   const legacy = /^\d+:(?:\w+,)*cpu(?:,\w+)*:(.*)$/m.exec(groups)?.[1];
   const file = legacy === undefined ? `${/^0::(.*)$/m.exec(groups)?.[1]}/cpu.max` : `/cpu${legacy}/cpu.cfs_quota_us`;
   assert.equal(Number.parseInt(readFileSync(`/sys/fs/cgroup${file}`, 'utf8'), 10), 25_000);
+});
+
+test('a memory limit allows as much swap again, under both versions of control groups', (t) => {
+  const mount = mkdtempSync(join(tmpdir(), 'idunn-groups-'));
+  t.after(() => rmSync(mount, { recursive: true }));
+  writeFileSync(join(mount, 'cgroup.controllers'), 'memory\n');
+  const versions = [
+    [{ ...bare, group: { hierarchy: { name: '', mount }, path: '/' } }, 'memory.swap.max', '4096'],
+    [{ ...bare, hierarchies: [{ name: 'memory', mount }], name: '' }, 'memory.memsw.limit_in_bytes', '8192'],
+  ] as const;
+  for (const [deps, file, expected] of versions) {
+    must(holdLimits({ memoryBytes: 4_096 }, deps));
+    assert.ok(!existsSync(join(mount, file)), 'a kernel that does not count swap would refuse the write');
+    writeFileSync(join(mount, file), 'max');
+    must(holdLimits({ memoryBytes: 4_096 }, deps));
+    assert.equal(readFileSync(join(mount, file), 'utf8'), expected);
+  }
 });

@@ -59,10 +59,10 @@ test('each name relaxes its own protection, and none gives privileges', () => {
 
 test('limits are in systemd’s units', () => {
   const unit = propertiesOf({}, { memoryBytes: 4_096, processes: 20, openFiles: 64, cpuMillis: 250 });
-  const bounds = ['MemoryMax', 'TasksMax', 'LimitNOFILE', 'LimitNOFILESoft', 'CPUQuotaPerSecUSec'];
+  const bounds = ['MemoryMax', 'MemorySwapMax', 'TasksMax', 'LimitNOFILE', 'LimitNOFILESoft', 'CPUQuotaPerSecUSec'];
   assert.deepEqual(
     bounds.map((name) => unit[name]),
-    [4_096, 20, 64, 64, 250_000],
+    [4_096, 4_096, 20, 64, 64, 250_000],
   );
   assert.ok(bounds.every((name) => !(name in propertiesOf())));
 });

@@ -150,6 +150,7 @@ function mountProperties(start: Start, { unit, files, hiddenDirectories = [] }: 
 function limitProperties({ memoryBytes, processes, openFiles, cpuMillis }: ResourceLimits): readonly UnitProperty[] {
   const values = {
     MemoryMax: memoryBytes,
+    MemorySwapMax: memoryBytes,
     TasksMax: processes,
     LimitNOFILE: openFiles,
     LimitNOFILESoft: openFiles,
