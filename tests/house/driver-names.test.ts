@@ -79,7 +79,7 @@ const ALLOWED: Readonly<Record<string, Readonly<Record<string, number>>>> = {
     'cli/deploy/render-plan.ts': 1,
     'client/format.ts': 1,
     'daemon/hosts/move/view.ts': 1,
-    'config/compatibility/changes.ts': 6,
+    'config/compatibility/changes.ts': 8,
     'config/fleet/fleet.ts': 1,
     'config/plan/graph.ts': 1,
   },

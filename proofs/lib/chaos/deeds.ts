@@ -10,7 +10,7 @@ import type { Supervisor } from './supervisor.ts';
 const LOOK_MS = 20;
 /** A launcher, or a phase, is waited for so long. */
 const WATCH_MS = 20_000;
-/** How long a signal waits for its process. On a busy machine, a process may take long to return from an earlier kill. */
+/** How long a signal waits for its process. On a busy machine, it may take long to return from an earlier kill. */
 const RETURN = { limitMs: 60_000, lookMs: 250 };
 
 type Victim = Readonly<{ role: Role; which: number }>;

@@ -138,8 +138,8 @@ export async function openInstaller(
     const offered = Object.keys(versions).filter((one) => versions[one]?.dist.integrity !== undefined);
     const chosen = chooseVersion(name, asked, offered);
     if (!chosen.ok) return chosen;
-    // Before 1.4, Bun's usual build for x64 needs AVX2, which many virtual CPUs lack. This CPU does not decide, because a
-    // service takes its pins to other machines.
+    // Before 1.4, Bun's usual build for x64 needs AVX2, which many virtual CPUs lack. This CPU does not decide, because
+    // a service takes its pins to other machines.
     if (main === BUN_X64 && compareToolVersions(chosen.value, '1.4') < 0)
       return fromNpm(name, asked, `${main}-baseline`);
     const [version, native] = [chosen.value, `@pnpm/exe.linux-${process.arch}`];

@@ -38,6 +38,7 @@ export const DRIVERS: readonly Exception[] = [
   { path: `${drivers}/compose/watch/log-file.ts`, rule: 'write', because: 'keeps the logs of containers' },
   { path: `${drivers}/compose/watch/seed.ts`, rule: 'write', because: 'fills a new volume with saved files' },
   { path: `${drivers}/compose/watch/notes.ts`, rule: 'write', because: 'notes how far each log was read' },
+  { path: `${drivers}/compose/trial/copy.ts`, rule: 'write', because: 'moves aside a copy that it cannot remove' },
   { path: `${drivers}/compose/trial/stand-ins.ts`, rule: 'write', because: 'makes a copy’s stand-ins for host paths' },
   {
     path: `${drivers}/runtime/process/exec/streams.ts`,

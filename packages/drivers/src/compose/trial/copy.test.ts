@@ -10,23 +10,38 @@ import { randomIds } from '@idunn/kernel';
 import type { ComposeContext } from '../context.ts';
 import { clearCopy, copiesRemoved, onCopy, removeLeftoverCopies } from './copy.ts';
 
-test('files of a copy that cannot be removed block neither the next copy nor the removal of others', async (t) => {
+function write(file: string): string {
+  mkdirSync(dirname(file), { recursive: true });
+  writeFileSync(file, '');
+  return file;
+}
+
+const makeImmutable = (file: string): boolean => spawnSync('chattr', ['+i', write(file)]).status === 0;
+
+function removeAll(directory: string): void {
+  spawnSync('chattr', ['-R', '-i', directory]);
+  rmSync(directory, { recursive: true });
+}
+
+function canMakeImmutable(): boolean {
+  const directory = mkdtempSync(join(tmpdir(), 'idunn-copies-'));
+  const isPossible = makeImmutable(join(directory, 'file'));
+  removeAll(directory);
+  return isPossible;
+}
+
+const skip = !canMakeImmutable() && 'needs root, and a file system with chattr +i';
+
+test('files of a copy that cannot be removed block neither the next copy nor the sweep', { skip }, async (t) => {
   const root = mkdtempSync(join(tmpdir(), 'idunn-copies-'));
   const socket = join(root, 'docker.sock');
   const docker = createServer(({ url = '' }, answer) => answer.end(url.includes('/volumes') ? '{"Volumes":[]}' : '[]'));
   await once(docker.listen(socket), 'listening');
   t.after(() => {
     docker.close();
-    spawnSync('chattr', ['-R', '-i', join(root, 'projects')]);
-    rmSync(root, { recursive: true });
+    removeAll(root);
   });
-  const write = (file: string): string => {
-    mkdirSync(dirname(file), { recursive: true });
-    writeFileSync(file, '');
-    return file;
-  };
-  const makeImmutable = (file: string): boolean => spawnSync('chattr', ['+i', write(file)]).status === 0;
-  if (!makeImmutable(join(root, 'projects/blog/copies/trial/stand-ins/stuck'))) return t.skip('needs chattr +i');
+  assert.ok(makeImmutable(join(root, 'projects/blog/copies/trial/stand-ins/stuck')));
   write(join(root, 'projects/shop/copies/trial/data/file'));
   const warnings: string[] = [];
   const context = {

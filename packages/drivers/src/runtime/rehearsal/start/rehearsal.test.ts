@@ -265,7 +265,7 @@ test('a rehearsal may resume while the new daemon still removes what the killed 
   assert.deepEqual(await bench.leftovers(), []);
 });
 
-test('a leftover that cannot be removed is named, and blocks neither rehearsals nor the removal of others', async (t) => {
+test('a leftover that cannot be removed is named, and blocks neither rehearsals nor the sweep', async (t) => {
   const bench = new RehearsalBench(t);
   for (const name of ['a', 'b', 'c']) mkdirSync(join(bench.copies, `rehearsal-${name}/state`), { recursive: true });
   // A power cut can leave a file without its content.
