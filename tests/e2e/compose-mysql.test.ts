@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { enterComposeHost, noImages } from './lib/compose-host.ts';
 import { CUSTOMER, DB_PASSWORD, filesWith, previewedProject } from './lib/compose-preview.ts';
 
-const skip = (await enterComposeHost()) || noImages('mysql:8');
+const skip = (await enterComposeHost()) || noImages('mysql:9');
 
 const NAME = 'Zoë 李 🍎';
 const FILES = {
@@ -23,7 +23,7 @@ printf 'Content-Type: text/plain\\r\\n\\r\\n%s' "$rows"
     environment: { MYSQL_PWD: '\${DB_PASSWORD}' }
     depends_on: [db]
   db:
-    image: mysql:8
+    image: mysql:9
     environment:
       MYSQL_ROOT_PASSWORD: \${ROOT_PASSWORD}
       MYSQL_DATABASE: shop
@@ -32,7 +32,7 @@ printf 'Content-Type: text/plain\\r\\n\\r\\n%s' "$rows"
     volumes: ['data:/var/lib/mysql', './schema.sql:/docker-entrypoint-initdb.d/schema.sql:ro']
 volumes: { data: {} }
 `,
-  Dockerfile: 'FROM mysql:8\nCOPY cgi-bin /app/cgi-bin\nENTRYPOINT ["httpd", "-f", "-p", "80", "-h", "/app"]\n',
+  Dockerfile: 'FROM mysql:9\nCOPY cgi-bin /app/cgi-bin\nENTRYPOINT ["httpd", "-f", "-p", "80", "-h", "/app"]\n',
 };
 const COPY = `data = "copy"
 neutralise = [{ what = "addresses", statement = "UPDATE customers SET email = 'nobody'" }]`;
@@ -46,7 +46,9 @@ test('a project’s MySQL has a shell, a dump and a scrubbed copy', { skip }, as
   assert.match(refused.err, /READ ONLY/);
   await shop.must(...shell, '--with-lease', '-c', insert);
   assert.match(await shop.must(...shell, '-c', 'SELECT name FROM customers'), new RegExp(NAME));
-  assert.match(await shop.must(...shell, '--dump'), new RegExp(`VALUES \\('${NAME}','${CUSTOMER}'`));
+  const dump = await shop.must(...shell, '--dump');
+  assert.match(dump, new RegExp(`VALUES \\('${NAME}','${CUSTOMER}'`));
+  assert.doesNotMatch(dump, /GTID_PURGED/);
 
   await shop.allow(COPY);
   await shop.push('change', {});

@@ -15,7 +15,10 @@ export const mysqlContainer = (password: string): ImageSettings => likeMysql('my
 export const mariadbContainer = (password: string): ImageSettings =>
   likeMysql('mariadb-admin', password, { MARIADB_AUTO_UPGRADE: '1' });
 
-/** The script that runs the client or the dump program in the server's container. */
+/**
+ * The script that runs the client or the dump program in the server's container. A dump leaves out MySQL's GTIDs: the
+ * same server would refuse to load them, and only root may read them. MariaDB's program rejects that option.
+ */
 export const MYSQL_CLIENT = `${CLIENT_PRELUDE}
 database=$(setting MARIADB_DATABASE MYSQL_DATABASE)
 user=root
@@ -28,8 +31,9 @@ export MYSQL_PWD="$password"
 set -- --host=localhost --default-character-set=utf8mb4 --user="\${user:-root}" "$@"
 if [ "$mode" = dump ]; then
   [ -z "$database" ] || echo "This dump holds only the database $database." >&2
-  exec "$(command -v mariadb-dump || echo mysqldump)" --single-transaction --routines --events --no-tablespaces \\
-    "\${database:---all-databases}" "$@"
+  program=$(command -v mariadb-dump || echo mysqldump)
+  case $("$program" --help) in *--set-gtid-purged*) set -- --set-gtid-purged=OFF "$@" ;; esac
+  exec "$program" --single-transaction --routines --events --no-tablespaces "\${database:---all-databases}" "$@"
 fi
 if [ "$mode" = read ]; then set -- --init-command='SET SESSION TRANSACTION READ ONLY' "$@"; fi
 exec "$(command -v mariadb || echo mysql)" \${database:+"--database=$database"} "$@"`;

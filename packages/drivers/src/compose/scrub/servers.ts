@@ -45,7 +45,7 @@ const CLIENTS = {
 
 const LOADED = 'idunn-loaded';
 /** These lines differ between two dumps of the same rows. */
-const OF_ONE_DUMP = /^(?:\\(?:un)?restrict |-- Dump completed|SET @@GLOBAL\.GTID_PURGED)/;
+const OF_ONE_DUMP = /^(?:\\(?:un)?restrict |-- Dump completed)/;
 
 export interface CopiedServer {
   readonly kind: keyof typeof CLIENTS;
