@@ -54,6 +54,7 @@ export const DEBIAN_PACKAGES = [
     neededBy: /e2e\/dependencies/,
     unit: 'redis-server',
   },
+  { package: 'locales', program: '/usr/share/i18n/locales/en_US', because: 'PostgreSQL sorts text in two orders' },
   { package: 'iproute2', program: 'ip', because: 'the hosts of a region have a network of their own' },
   { package: 'dbus', program: 'dbus-daemon', because: 'a booted server has a system bus' },
   { package: 'nginx', program: '/usr/sbin/nginx', because: 'a guide puts it in front of a route', unit: 'nginx' },

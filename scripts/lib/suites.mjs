@@ -68,6 +68,8 @@ const INIT = 'packages/cli/src/init';
 const DATABASE_COPIES = [
   'drivers/src/runtime/rehearsal/migrate/rehearse-database',
   'drivers/src/runtime/rehearsal/migrate/live-database',
+  'drivers/src/compose/postgres/reindex',
+  'drivers/src/compose/scrub/servers',
   'stores/src/postgres/rehearsal/temporary-server',
   'stores/src/mysql/contract',
   'stores/src/mysql/store',

@@ -90,7 +90,7 @@ export type { BatchEntry, BatchRecord } from './records/batch.ts';
 export { digestSchema, incarnationSchema, refusalSchema } from './records/fields.ts';
 export { type JobProgress, jobProgressSchema } from './records/jobs.ts';
 export { type KindName, keyOf, RECORD_KINDS, type RecordOf } from './records/kinds.ts';
-export { type DatabaseFindings, databaseFindingsSchema, FINDINGS_LIMIT } from './records/migration.ts';
+export { type DatabaseFindings, databaseFindingsSchema, FINDINGS_LIMIT, onlyReindexes } from './records/migration.ts';
 export { RECEIPT_LIMIT } from './records/receipts.ts';
 export { type BarredBuilds, type ReleaseRecord, releaseSchema } from './records/release.ts';
 export { handleSchema } from './records/replica.ts';

@@ -48,8 +48,10 @@ function projectRows(findings: Findings, { replaced, notes, hasOldSurvived }: No
   const rows: [string, string][] = [
     ['containers', replaced.length === 0 ? 'none changed' : `changed: ${firstFew(replaced, ', ')}`],
   ];
-  for (const { service, from, to } of findings.containers?.upgrades ?? [])
-    rows.push(['upgrade', `${service}: PostgreSQL ${from} to ${to}, ${duration(findings.migrationMs)} on the copy`]);
+  for (const { service, from, to } of findings.containers?.upgrades ?? []) {
+    const what = from === to ? 'indexes rebuilt for the new image’s sort order' : `PostgreSQL ${from} to ${to}`;
+    rows.push(['upgrade', `${service}: ${what}, ${duration(findings.migrationMs)} on the copy`]);
+  }
   if (untried !== undefined) return rows.concat([['copy', `not rehearsed: ${untried}`]]);
   const leftOutText = leftOut.length === 0 ? [] : [`without ${firstFew(leftOut, ', ')}`];
   rows.push(['copy', [`${bytes(copiedBytes)} in ${duration(copyMs)}`, ...leftOutText, ...notes].join('; ')]);

@@ -27,6 +27,8 @@ export const OF_OTHER_PROGRAMS: AllowedReads = {
     'env file (',
     'ready to accept',
     'CLD_EXITED',
+    'NOAUTH|WRONGPASS',
+    'ERR|NOPERM',
   ],
   host: ['NO_RULE', 'note?.toString()'],
   init: ['no such table'],

@@ -34,7 +34,10 @@ export const beforeBreakSchema = z.strictObject({ backup: pathSchema, revision: 
 export const FINDINGS_LIMIT = 32;
 const findings = z.array(z.string().max(1_000)).max(FINDINGS_LIMIT).readonly();
 
-/** The containers whose data the migration must convert, with the major versions of their database. */
+/**
+ * The containers whose data the migration must convert, with the major versions of their database. If the two are
+ * equal, the migration only rebuilds indexes.
+ */
 const upgrades = z.array(z.strictObject({ service: nameSchema, from: z.number(), to: z.number() })).readonly();
 
 /** What a rehearsal found on a copy of a state whose every release is compared. */
@@ -127,6 +130,11 @@ export const overlapsAfterGrant = ({ migration }: { readonly migration?: Migrati
   migration?.overlap === true && migration.keepsUnchanged === true;
 
 export const breaksIncumbent = ({ database }: Migration): boolean => (database?.breaksOld.length ?? 0) > 0;
+
+/** Whether a migration converts data only by rebuilding indexes. A rollback can rebuild them for the old version. */
+export const onlyReindexes = (database?: {
+  readonly containers?: { readonly upgrades?: readonly { readonly from: number; readonly to: number }[] };
+}): boolean => database?.containers?.upgrades?.every(({ from, to }) => from === to) === true;
 
 /** The project outside Idunn whose data and ports this first deployment takes over. */
 export const movesFrom = (migration: Pick<Migration, 'database'> | undefined): string | undefined =>

@@ -18,6 +18,7 @@ const killWebsite: Deed = ({ sim }) => sim.kill('app');
 const BREAKING = { trial: 'breaks-old' } as const;
 const MOVING = { takeOver: 'works' } as const;
 const SHAREABLE = { isShareable: true } as const;
+const REINDEXING = { trial: 'reindexes' } as const;
 const [OLD, NEW] = ['good/1 database worker', 'good/2 database worker'];
 
 interface Course {
@@ -85,6 +86,25 @@ const COURSES: Readonly<Record<string, Course>> = {
   },
   'a failure after an upgrade': {
     project: { trial: 'upgrades' },
+    deeds: [FIRST, up('exits-after-grant/2')],
+    running: OLD,
+    starts: ['upgrade', 'migrate exits-after-grant/2', 'database', 'worker', 'database', 'worker'],
+    restores: 1,
+  },
+  'a rollback that rebuilds indexes': {
+    project: REINDEXING,
+    deeds: [FIRST, up('good/2'), { kind: 'rollback', to: null }],
+    running: OLD,
+    starts: ['upgrade', 'database', 'worker'],
+  },
+  'new indexes after a down': {
+    project: REINDEXING,
+    deeds: [FIRST, { kind: 'down' }, up('good/2')],
+    running: NEW,
+    starts: ['upgrade', 'migrate good/2', 'database', 'worker'],
+  },
+  'a failure after new indexes': {
+    project: REINDEXING,
     deeds: [FIRST, up('exits-after-grant/2')],
     running: OLD,
     starts: ['upgrade', 'migrate exits-after-grant/2', 'database', 'worker', 'database', 'worker'],

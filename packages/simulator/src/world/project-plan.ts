@@ -3,7 +3,7 @@ import type { Plan } from '@idunn/config';
 /** A Compose project. The target's process stands for the website's container. */
 export interface SimulatedProject {
   /** What the trial finds of the old version on the migrated copy. By default it survives. */
-  readonly trial?: 'breaks-old' | 'untried' | 'upgrades';
+  readonly trial?: 'breaks-old' | 'untried' | 'upgrades' | 'reindexes';
   readonly bypassesRoute?: true;
   /** Plain Compose runs the project, and the first deployment takes it over. */
   readonly takeOver?: 'works' | 'copy-fails';

@@ -11,6 +11,7 @@ export interface Image {
 
 const NODE_MODULES = join(import.meta.dirname, '../../../../node_modules');
 const NGINX = '/usr/sbin/nginx';
+const REDIS = { server: '/usr/bin/redis-server', cli: '/usr/bin/redis-cli' };
 const POSTGRES_PLACES = [process.env['IDUNN_TEST_POSTGRES'] ?? [], '/var/cache/idunn-tests/postgres'].flat();
 const MYSQL_PLACE = process.env['IDUNN_TEST_MYSQL'] ?? '/var/cache/idunn-tests/mysql';
 const PATH = '/usr/local/bin:/usr/sbin:/usr/bin:/bin';
@@ -87,6 +88,28 @@ ln -sf /var/run/mysqld/mysqld.sock /var/lib/mysql/mysql.sock
 exec "$@"
 `;
 
+/** Like the official images': only the server gives up root, and it answers other containers without a password. */
+const REDIS_ENTRYPOINT = `#!/bin/sh
+set -e
+case $1 in *-server) ;; *) exec "$@" ;; esac
+if [ "$(id -u)" = 0 ]; then
+  find . ! -user nobody -exec chown nobody {} +
+  exec start-stop-daemon --start --chuid nobody:nogroup --pidfile /none --exec "$0" -- "$@"
+fi
+umask 077
+exec "$@" --protected-mode no
+`;
+
+/** What each variant of `postgres` says about its C library, and the locale by which it sorts `en_US.utf8`. */
+const POSTGRES_VARIANTS: Readonly<Record<string, { readonly library: string; readonly sortsAs: string }>> = {
+  alpine: { library: 'musl libc (x86_64)', sortsAs: 'C' },
+  bookworm: { library: 'ldd (Debian GLIBC 2.36-9) 2.36', sortsAs: 'en_US' },
+};
+
+const lddOf = (library = 'ldd (GNU libc) 2.36'): string => `#!/bin/sh
+if [ "$1" = --version ]; then echo '${library}'; else LD_TRACE_LOADED_OBJECTS=1 exec "$1"; fi
+`;
+
 const MYSQL_CONF = `[mysqld]
 skip-name-resolve
 character-set-server=utf8mb4
@@ -122,11 +145,15 @@ function nginx(): Image | null {
 const inPlace = (paths: readonly string[]): Record<string, string> =>
   Object.fromEntries(paths.filter(existsSync).map((path) => [path, path]));
 
-/** With a variant, as in `18-trixie`, the files lie where the official image has them since version 18. */
+/**
+ * With a variant, as in `18-trixie`, the files lie where the official image of that version has them. `alpine` and
+ * `bookworm` also sort text as those images do.
+ */
 function postgres(tag: string): Image | null {
   const [major = '', variant] = tag.split('-');
   const prefix = POSTGRES_PLACES.map((place) => join(place, major)).find((one) => existsSync(join(one, 'bin/initdb')));
-  if (prefix === undefined) return null;
+  const { library, sortsAs } = POSTGRES_VARIANTS[variant ?? ''] ?? {};
+  if (prefix === undefined || (sortsAs && !existsSync(`/usr/share/i18n/locales/${sortsAs}`))) return null;
   const below = (directory: string, names: string): string[] =>
     names.split(' ').map((name) => join(prefix, directory, name));
   const data = '/var/lib/postgresql/data';
@@ -139,16 +166,27 @@ function postgres(tag: string): Image | null {
     texts: { '/usr/local/bin/docker-entrypoint.sh': POSTGRES_ENTRYPOINT },
     script: `mkdir -p .${data} docker-entrypoint-initdb.d; cd .${prefix}/share; rm -rf doc man terminfo`,
   };
-  const [volume, files] = variant ? [dirname(data), join(dirname(data), major, 'docker')] : [data, data];
-  return image([layer], {
+  const sorting = {
+    texts: { '/usr/bin/ldd': lddOf(library) },
+    script: sortsAs ? `mkdir -p usr/lib/locale; localedef -i ${sortsAs} -f UTF-8 ./usr/lib/locale/en_US.utf8` : '',
+  };
+  const [volume, files] =
+    variant && Number(major) >= 18 ? [dirname(data), join(dirname(data), major, 'docker')] : [data, data];
+  return image([layer, sorting], {
     ...server(5432, volume),
-    Env: [`PATH=${prefix}/bin:${PATH}`, `PGDATA=${files}`, `PG_MAJOR=${major}`],
+    Env: [
+      `PATH=${prefix}/bin:${PATH}`,
+      `PGDATA=${files}`,
+      `PG_MAJOR=${major}`,
+      ...(sortsAs ? ['LANG=en_US.utf8'] : []),
+    ],
     Entrypoint: ['docker-entrypoint.sh'],
     Cmd: ['postgres'],
     StopSignal: 'SIGINT',
   });
 }
 
+/** Oracle's MySQL. Version 9 has GTIDs on by default. */
 function mysql(major: string): Image | null {
   const prefix = join(MYSQL_PLACE, major);
   if (!existsSync(join(prefix, 'bin/mysqld'))) return null;
@@ -168,6 +206,22 @@ function mysql(major: string): Image | null {
     Env: [`PATH=${prefix}/bin:${PATH}`, `MYSQL_MAJOR=${major}`],
     Entrypoint: ['docker-entrypoint.sh'],
     Cmd: ['mysqld'],
+  });
+}
+
+/** Both are Debian's Redis. Valkey's image has its own names for the programs, and declares no `VOLUME`. */
+function redis(product: 'redis' | 'valkey'): Image | null {
+  if (!existsSync(REDIS.server)) return null;
+  const layer = {
+    programs: { [`/usr/local/bin/${product}-server`]: REDIS.server, [`/usr/local/bin/${product}-cli`]: REDIS.cli },
+    texts: { '/usr/local/bin/docker-entrypoint.sh': REDIS_ENTRYPOINT },
+    script: 'mkdir data',
+  };
+  return image([layer], {
+    ...(product === 'redis' ? server(6379, '/data') : { ExposedPorts: { '6379/tcp': {} } }),
+    WorkingDir: '/data',
+    Entrypoint: ['docker-entrypoint.sh'],
+    Cmd: [`${product}-server`],
   });
 }
 
@@ -192,9 +246,11 @@ const IMAGES: Readonly<Record<string, (tag: string) => Image | null>> = {
   postgres,
   mysql,
   mongo,
+  redis: () => redis('redis'),
+  'valkey/valkey': () => redis('valkey'),
 };
 
-/** `null` if this machine lacks its programs. A tag matters only as the major version of `postgres` or `mysql`. */
+/** `null` if this machine lacks its programs. A tag matters only for `postgres` or `mysql`. */
 export const imageNamed = (name: string, tag: string): Image | null => IMAGES[name]?.(tag) ?? null;
 
 /** Why a test cannot have all of these images, each named as `NAME` or `NAME:TAG`; `false` if it can. */

@@ -9,7 +9,7 @@ import { makeLayer } from './layers.ts';
 import { forwardToHub, isOfficial } from './official.ts';
 
 const OCI = 'application/vnd.oci.image';
-const REQUEST = /^\/v2\/library\/([^/]+)\/(?:manifests|blobs)\/([^/?]+)/;
+const REQUEST = /^\/v2\/(?:library\/)?(.+)\/(?:manifests|blobs)\/([^/?]+)/;
 
 interface Blob {
   readonly mediaType: string;

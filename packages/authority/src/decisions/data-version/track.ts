@@ -4,7 +4,7 @@ import { codeVersionOf, codeVersionOfPlan, type Plan, projectOf } from '@idunn/c
 import { canonicalJson } from '@idunn/kernel';
 import { isFurther } from '../../model/replica-name.ts';
 import { COMMITS_LIMIT, type DataVersion, type DataVersionRecord } from '../../records/data-version.ts';
-import { breaksIncumbent } from '../../records/migration.ts';
+import { breaksIncumbent, onlyReindexes } from '../../records/migration.ts';
 import { isMove } from '../../records/move.ts';
 import { lastServed, onDuty, type TargetRecord } from '../../records/target.ts';
 import type { TransactionRecord } from '../../records/transaction.ts';
@@ -136,9 +136,8 @@ function afterDeployment({ request, migration }: TransactionRecord, version: Dat
 /** The commit that served until this deployment, if it failed on the migrated copy. */
 function brokenBy({ migration }: TransactionRecord, e: DeployEvidence, plan: Plan): Pick<DataVersion, 'breaks'> {
   const old = servedCode(e.target);
-  return migration && breaksIncumbent(migration) && old !== undefined && old !== codeVersionOfPlan(plan)
-    ? { breaks: old }
-    : {};
+  const isBroken = migration !== undefined && breaksIncumbent(migration) && !onlyReindexes(migration.database);
+  return isBroken && old !== undefined && old !== codeVersionOfPlan(plan) ? { breaks: old } : {};
 }
 
 /** A start on restored data changes its version only if the build migrates when it starts. */

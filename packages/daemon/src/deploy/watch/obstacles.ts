@@ -1,5 +1,6 @@
 // Decides what stands in the way of an automatic rollback, such as another cause of the errors or a migration. Pure.
 
+import { onlyReindexes } from '@idunn/authority';
 import type { DeepReadonly, TargetStatus } from '@idunn/client';
 import type { Refusal } from '@idunn/kernel';
 import type { Blame } from './record.ts';
@@ -41,7 +42,7 @@ export interface DataStep {
     readonly database?: {
       readonly changes: readonly string[];
       readonly breaksOld: readonly string[];
-      readonly containers?: object;
+      readonly containers?: { readonly upgrades?: readonly { readonly from: number; readonly to: number }[] };
     };
   };
   /** Set if a restore came after this deployment, and may have undone its migration. */
@@ -94,10 +95,10 @@ export function dataChangeOf({ hasState, deployed }: WayBack): Blame['data'] {
 
 export const mayBeMigrated = (way: WayBack): boolean => ['migrated', 'unknown'].includes(dataChangeOf(way));
 
-/** The first change of the data that is known to break the versions before it. */
+/** The first change of the data that is known to break the versions before it. A rollback can rebuild indexes. */
 export const breakOf = ({ deployed }: WayBack): string | undefined =>
   deployed.flatMap(({ migration, isBeforeRestore }) =>
-    isBeforeRestore ? [] : (migration?.database?.breaksOld ?? []),
+    isBeforeRestore || onlyReindexes(migration?.database) ? [] : (migration?.database?.breaksOld ?? []),
   )[0];
 
 /** The backup from before the first breaking change. Where none is known, any of the changes may be the cause. */

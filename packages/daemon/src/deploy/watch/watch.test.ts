@@ -44,11 +44,18 @@ test('an outage of the store, a dependency or the disk, or a restore, is not bla
   }
 });
 
+const REINDEXED = { changes: [], breaksOld: ['other indexes'], containers: { upgrades: [{ from: 17, to: 17 }] } };
+
 for (const [wayBack, why, client, trial] of [
   [{ isAllowed: false }, /rollback is off/],
   [{ isFrozen: true }, /frozen/],
   [migration(['drops a.b']), /breaks the old version/],
   [migration([]), /unproven on it \(no sandbox/],
+  // New indexes do not rule the old version out, so it is tried.
+  [
+    { hasState: true, deployed: [{ migration: { from: 'a', to: 'a', backup: '/b/1', database: REINDEXED } }] },
+    /is unproven/,
+  ],
   [{ hasState: true }, /may have been migrated/],
   [{ hasState: true }, /fails on a copy/, undefined, { kind: 'failed', because: 'GET / answered 500' }],
   [{}, /one client/, 'scanner'],

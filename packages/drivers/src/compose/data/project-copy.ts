@@ -6,6 +6,7 @@ import type { ReleaseProgress } from '@idunn/release';
 import { makeDirectory } from '@idunn/system/files';
 import type { ComposeContext } from '../context.ts';
 import type { DataCopy } from '../ports.ts';
+import { saveBeforeCopy } from '../redis/before-copy.ts';
 import { FREEZE_BUDGET_MS, freezeLimitMs, planFreeze } from './budget.ts';
 import type { Freezable } from './freezer.ts';
 import { type CopiedPass, type CopierAnswer, type CopierStep, type MirrorPaths, runDataCopier } from './orders.ts';
@@ -55,6 +56,11 @@ export class ProjectDataCopy {
     this.#signal = signal;
   }
 
+  /** Makes Redis and Valkey save. That takes time, so no visitor may be waiting. Returns the notes for the copy. */
+  save(): Promise<readonly string[]> {
+    return saveBeforeCopy(this.#context, this.#request, this.#signal);
+  }
+
   /** Copies while the containers run, until little is left. It freezes nothing. */
   async approach(): Promise<Outcome<CopiedPass>> {
     return this.#copied(await this.#run({ kind: 'approach' }, await this.#containers()));
@@ -62,6 +68,7 @@ export class ProjectDataCopy {
 
   /** Makes the whole copy, and keeps the freeze within its budget where possible. */
   async complete(): Promise<Outcome<FinishedCopy>> {
+    this.#notes.push(...(await this.save()));
     const containers = await this.#containers();
     const near = this.#copied(await this.#run({ kind: 'approach' }, containers));
     if (!near.ok) return near;
@@ -88,8 +95,9 @@ export class ProjectDataCopy {
     return this.#finish(expectedMs, { checksCopy: failures.length > 0, isNear: false });
   }
 
-  /** Updates a copy that `approach` has made. Nothing may have used that copy since. */
-  async catchUp(): Promise<Outcome<FinishedCopy>> {
+  /** Updates a copy that `approach` has made. Nothing may have used that copy since. `notes` are those of `save`. */
+  async catchUp(notes: readonly string[] = []): Promise<Outcome<FinishedCopy>> {
+    this.#notes.push(...notes);
     const { from, to, index } = this.#request;
     // Before the first start there is no data. Empty the copy, so that an undo restores no stale files.
     if (!isThere(from)) {

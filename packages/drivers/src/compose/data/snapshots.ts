@@ -39,6 +39,8 @@ export class ProjectSnapshots {
   readonly #turns = new Turns();
   /** The abort controller of each running call, by grant. */
   readonly #busy = new Map<string, AbortController>();
+  /** By target, the notes of the save before its pause. The snapshot in that pause makes no server save. */
+  readonly #saveNotes = new Map<string, readonly string[]>();
 
   constructor(store: ProjectStore) {
     this.#store = store;
@@ -61,7 +63,9 @@ export class ProjectSnapshots {
     const approach = (stop: AbortSignal) =>
       backup.inTurn(state.root, async () => {
         const copy = await this.#store.openSnapshot(plan.target, state, stop, { isDurable: true });
-        return copy.ok ? copy.value.approach() : copy;
+        if (!copy.ok) return copy;
+        this.#saveNotes.set(plan.target, await copy.value.save());
+        return copy.value.approach();
       });
     const approached = await context.inBackground('backup', signal, approach, { directories: [state.root], progress });
     if (!approached.ok) return approached;
@@ -153,7 +157,7 @@ export class ProjectSnapshots {
       // Take the time first. The old version may keep writing, so only earlier writes are certain to be in the copy.
       const takenAt = new Date(context.clock.wallMs()).toISOString();
       // With overlap, the old version still serves, so only the freeze delays visitors. `complete` keeps it short.
-      const copied = await (grant.overlap ? copy.value.complete() : copy.value.catchUp());
+      const copied = await (grant.overlap ? copy.value.complete() : copy.value.catchUp(this.#saveNotes.get(target)));
       if (!copied.ok) return copied;
 
       const directory = await directoryOf(target, grant.backupRoot);

@@ -78,7 +78,7 @@ export async function whyIncomplete(
 /** The differences from the old project that deserve a warning, but do not stop the take-over. */
 export async function differences(
   context: ComposeContext,
-  { containers, pairs, leftBehind, readers }: OldProject,
+  { containers, pairs, unmounted, leftBehind, readers }: OldProject,
   { target, uploads, launch }: RunnableProject,
 ): Promise<readonly string[]> {
   const warnings = leftBehind.length === 0 ? [] : [`Not taken over: ${leftBehind.join(', ')}.`];
@@ -88,8 +88,10 @@ export async function differences(
   }
   for (const { id, service } of containers.filter(({ isOneOff }) => !isOneOff)) {
     const found = await inspect(context, id);
-    const places = found.ok && found.value ? await writtenPlaces(context, found.value, layersOf(found.value)) : null;
-    if (places === null || places.length === 0) continue;
+    const written = found.ok && found.value ? await writtenPlaces(context, found.value, layersOf(found.value)) : null;
+    const copied = unmounted.filter(({ container }) => container === id);
+    const places = (written ?? []).filter((place) => copied.every((volume) => below(volume.target, place) === null));
+    if (places.length === 0) continue;
     warnings.push(
       `${service} wrote ${places.slice(0, PLACES_SHOWN).join(', ')} outside its volumes, and ${target} starts ` +
         `without that. To get the files: docker cp ${id.slice(0, 12)}:${places[0]} .`,

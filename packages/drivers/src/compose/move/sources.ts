@@ -8,7 +8,7 @@ import { escaped } from '../model.ts';
 import { LABEL, placeOfPath, TREE_PATH, volumePath } from '../names.ts';
 import type { RunnableProject } from '../ports.ts';
 import type { WithEngine } from '../run/engine-api.ts';
-import { mountsInData } from '../run/mounts.ts';
+import { type ImplicitVolume, implicitVolumes, mountsInData } from '../run/mounts.ts';
 import { mapValues } from '../run/services.ts';
 import { below, deviceOf, pathsOf } from '../run/storage.ts';
 import { type MountPair, type OldMount, pairMounts, type SharedMounts, unpaired } from './pairing.ts';
@@ -25,10 +25,16 @@ export interface OldProject {
   readonly name: string;
   readonly containers: readonly PlainContainer[];
   readonly pairs: readonly MountPair[];
+  readonly unmounted: readonly UnmountedData[];
   /** The volumes and paths with data that the new project does not mount. */
   readonly leftBehind: readonly string[];
   /** The running containers outside the project that read its data, each as `NAME also mounts PATH`. */
   readonly readers: readonly string[];
+}
+
+/** An implicit volume whose data lies in an old container's own files. */
+export interface UnmountedData extends ImplicitVolume {
+  readonly container: string;
 }
 
 type FoundMount = OldMount & { readonly isWritable: boolean };
@@ -59,7 +65,13 @@ export async function readOldProject(
 
   const readers = await outsideReaders(context, name, pairs);
   if (!readers.ok) return readers;
-  return ok({ name, containers: containers.value, pairs, leftBehind: [...leftBehind], readers: readers.value });
+  const unmounted = implicitVolumes(project).flatMap((volume) => {
+    const container = containers.value.find(({ service, isOneOff }) => service === volume.service && !isOneOff);
+    const isPaired = pairs.some(({ path }) => path === volume.path);
+    return container === undefined || isPaired ? [] : [{ ...volume, container: container.id }];
+  });
+  const found = { pairs, unmounted, leftBehind: [...leftBehind], readers: readers.value };
+  return ok({ name, containers: containers.value, ...found });
 }
 
 /**

@@ -1,11 +1,15 @@
-// Compares the version of each PostgreSQL server's files with that of its next image.
+// Compares each PostgreSQL server's files with its next image: their version, and the libraries that sort their text.
+import { join } from 'node:path';
 import { type Outcome, ok } from '@idunn/kernel';
+import { isThere } from '@idunn/kernel/state-files';
 import type { ComposeContext } from '../context.ts';
 import type { RunnableProject } from '../ports.ts';
+import { readLedger } from '../run/stored.ts';
 import { changedServices } from '../trial/services.ts';
 import { askVersion } from './containers.ts';
 import { judgeChange, type PostgresUpgrade, type VersionedService } from './judge.ts';
-import { checkNoFilesMissed, majorOfFiles, type PostgresService, postgresService } from './locate.ts';
+import { askLibraries, changedLibraries } from './libraries.ts';
+import { checkNoFilesMissed, majorOfFiles, type PostgresService, postgresService, serversOf } from './locate.ts';
 
 export interface UpgradeSearch {
   /** The live data directory. */
@@ -37,10 +41,11 @@ export async function findUpgrades(
 
 async function findUpgrade(
   context: ComposeContext,
-  { data, old, next, leavesData }: UpgradeSearch,
+  search: UpgradeSearch,
   service: string,
   signal: AbortSignal,
 ): Promise<Outcome<PostgresUpgrade | null>> {
+  const { data, old, next, leavesData } = search;
   const after = await postgresService(context, next, service);
   if (!after.ok) return after;
   if (after.value === null) return ok(null);
@@ -63,5 +68,30 @@ async function findUpgrade(
   // Plan no upgrade if the image's version is unknown. The rehearsal still tests that image.
   if (to === null) return ok(null);
   const from = old && before.value && files.major < to.major ? await withVersion(old, before.value) : null;
-  return judgeChange({ target: next.target, service, files, old: from, next: to });
+  const judged = judgeChange({ target: next.target, service, files, old: from, next: to });
+  return judged.ok && judged.value === null ? findReindex(context, search, { service, to }, signal) : judged;
+}
+
+/** Finds out whether files of the right version were last used with other libraries. */
+async function findReindex(
+  context: ComposeContext,
+  { data, old, next }: UpgradeSearch,
+  { service, to }: Pick<PostgresUpgrade, 'service' | 'to'>,
+  signal: AbortSignal,
+): Promise<Outcome<PostgresUpgrade | null>> {
+  const earlier = old?.images[service]?.id ?? (await readLedger({ data })).postgresImages?.[to.directory];
+  if (earlier === undefined || earlier === next.images[service]?.id) return ok(null);
+  // A standby cannot write. It gets the new indexes from its primary.
+  if (isThere(join(data, to.directory, 'standby.signal'))) return ok(null);
+  const servers = await serversOf(context, next);
+  if (!servers.ok) return servers;
+  if (servers.value.get(to.directory) !== service) return ok(null);
+  const libraries = await askLibraries(context, { next, service, earlier }, signal);
+  if (libraries !== null)
+    return ok(changedLibraries(libraries).length > 0 ? { service, from: to, to, libraries } : null);
+  const text =
+    `Idunn could not tell whether the new image of ${service} has the old one’s C library. ` +
+    `If it does not, run: idunn exec ${next.target} ${service} -- reindexdb --all --username USER`;
+  if (!signal.aborted) context.warn(text, next.target);
+  return ok(null);
 }

@@ -1,11 +1,14 @@
 // Decides whether a release can open a PostgreSQL server's files, or must upgrade them. Pure.
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { describeLibraries, type LibraryChange } from './libraries.ts';
 import type { PostgresService } from './locate.ts';
 
 export interface PostgresUpgrade {
   readonly service: string;
   readonly from: VersionedService;
   readonly to: VersionedService;
+  /** Set if the version stays, and the files need only new indexes. `from` then equals `to`. */
+  readonly libraries?: LibraryChange;
 }
 
 export type VersionedService = PostgresService & { readonly major: number };
@@ -48,5 +51,5 @@ export function judgeChange({ target, service, files, old, next }: PostgresChang
   return ok({ service, from: old, to: next });
 }
 
-export const describeUpgrade = ({ service, from, to }: PostgresUpgrade): string =>
-  `${service} from PostgreSQL ${from.major} to ${to.major}`;
+export const describeUpgrade = ({ service, from, to, libraries }: PostgresUpgrade): string =>
+  `${service} from ${libraries ? describeLibraries(libraries) : `PostgreSQL ${from.major} to ${to.major}`}`;

@@ -28,12 +28,11 @@ export async function upgradeLive(
 async function upgradeGranted(context: ComposeContext, grant: MigrationGrant, signal: AbortSignal): Promise<string> {
   const { target } = grant.plan;
   const placement = livePlacement(context, target, stateOf(grant.plan));
-  if (grant.incumbent === undefined) throw new Error('The old version is not known any more.');
   const running = orThrow(await containersOf(context, placement.name)).find(({ isRunning }) => isRunning);
   if (running !== undefined) throw new Error(`The container ${running.service} still runs.`);
   const prepare = async ({ plan, release }: Pick<MigrationGrant, 'plan' | 'release'>) =>
     orThrow(await prepareProject(context, { target, release, launch: plan.launch }, placement, signal));
-  const [old, next] = [await prepare(grant.incumbent), await prepare(grant)];
+  const [old, next] = [grant.incumbent ? await prepare(grant.incumbent) : null, await prepare(grant)];
   const upgrades = orThrow(await findUpgrades(context, { data: placement.data, old, next, leavesData: false }, signal));
   if (upgrades.map(({ service }) => service).join() !== grant.upgrades?.join())
     throw new Error('The databases are not those of the rehearsal.');

@@ -10,7 +10,7 @@ import { volumePath } from '../names.ts';
 import type { RunnableProject } from '../ports.ts';
 import { walk } from '../run/pinned.ts';
 import { anonymousVolume, below, pathsOf } from '../run/storage.ts';
-import { readLedger } from '../run/stored.ts';
+import { readLedger, updateLedger } from '../run/stored.ts';
 
 /** The `VOLUME` of the official image. */
 const VOLUMES = { before18: '/var/lib/postgresql/data', since18: '/var/lib/postgresql' } as const;
@@ -67,6 +67,40 @@ export async function postgresService(
     isAnonymous: mount === volumePath(anonymousVolume(name, posix.resolve(dataMount.target))),
     options: serverOptions(command),
   });
+}
+
+/**
+ * Maps each directory of PostgreSQL's files to the service that runs its server. A backup container may have the same
+ * image and volume, so a service whose command is the server wins.
+ */
+export async function serversOf(
+  context: Pick<ComposeContext, 'engine'>,
+  project: RunnableProject,
+  services: readonly string[] = Object.keys(project.model.services),
+): Promise<Outcome<ReadonlyMap<string, string>>> {
+  const servers = new Map<string, string>();
+  for (const name of services) {
+    const found = await postgresService(context, project, name);
+    if (!found.ok) return found;
+    if (found.value !== null && (found.value.options !== null || !servers.has(found.value.directory)))
+      servers.set(found.value.directory, name);
+  }
+  return ok(servers);
+}
+
+/** Records which image uses each server's files. While the project is down, no live release says that. */
+export async function recordImages(
+  context: Pick<ComposeContext, 'engine'>,
+  project: RunnableProject,
+  services: readonly string[],
+): Promise<Outcome<unknown>> {
+  const { images, placement } = project;
+  const isLikeOfficial = (name: string) => images[name]?.volumes.some((path) => below(VOLUMES.since18, path) !== null);
+  if (placement.isCopy || !services.some(isLikeOfficial)) return ok(null);
+  const servers = await serversOf(context, project, Object.keys(project.model.services).filter(isLikeOfficial));
+  if (!servers.ok) return servers;
+  const postgresImages = Object.fromEntries([...servers.value].map(([path, name]) => [path, images[name]?.id ?? '']));
+  return ok(await updateLedger(placement, (ledger) => ({ ...ledger, postgresImages })));
 }
 
 function serverOptions(command: readonly string[]): readonly string[] | null {

@@ -6,6 +6,9 @@ const SCRATCH = '/dev/shm';
 export const PRINT_LOGIN = `if [ -n "$POSTGRES_USER_FILE" ]; then cat "$POSTGRES_USER_FILE"
 else printf %s "\${POSTGRES_USER:-postgres}"; fi`;
 
+/** Prints the C library's name and version, and the server's libraries. musl's ldd prints its name as an error. */
+export const PRINT_LIBRARIES = 'ldd --version 2>&1; ldd "$(command -v postgres)" || true';
+
 /**
  * Gives the files to the server's user, as the official entry point does. The user postgres is 70 on Alpine, and 999 on
  * Debian.
@@ -21,7 +24,7 @@ export const START_SERVER = `rm -f "$PGDATA/postmaster.pid"
 chmod 700 "$PGDATA"
 echo 'host all all 127.0.0.1/32 trust' > ${SCRATCH}/hba
 postgres "$@" -c hba_file=${SCRATCH}/hba -c listen_addresses=127.0.0.1 -c port=5432 -c unix_socket_directories= \\
-  -c ssl=off -c fsync=off -c full_page_writes=off -c autovacuum=off -c archive_mode=off -c synchronous_standby_names= \\
+  -c ssl=off -c fsync=off -c full_page_writes=off -c autovacuum=off -c synchronous_standby_names= \\
   -c max_worker_processes=0 -c logging_collector=off -c log_destination=stderr > ${SCRATCH}/log 2>&1 &
 until pg_isready --quiet; do
   kill -0 $! 2> /dev/null || { cat ${SCRATCH}/log >&2; exit 1; }
@@ -60,3 +63,31 @@ export const CLUSTER_FACTS = `SELECT json_build_object(
       WHERE current_setting('shared_preload_libraries') ~ name
   )
 ) FROM pg_database template WHERE datname = 'template0'`;
+
+/** Queries the names of the databases that can be entered, as a JSON list. */
+export const OPEN_DATABASES = 'SELECT json_agg(datname) FROM pg_database WHERE datallowconn';
+
+/**
+ * Rebuilds one database's indexes that depend on a changed library. psql's variable `providers` has `c` for the C
+ * library, and `i` for ICU. An expression or a condition may use either, as `lower` does.
+ *
+ * It then records the libraries' versions, or the server would warn at each connection and refuse CREATE DATABASE.
+ * REFRESH VERSION cannot do that, because it rejects a change to or from musl, which has no version.
+ */
+export const REINDEX = String.raw`SET search_path = pg_catalog;
+SELECT coalesce(to_jsonb(own) ->> 'datlocprovider', 'c') AS own_provider,
+    to_jsonb(own) ? 'datcollversion' AS has_version
+  FROM pg_database own WHERE datname = current_database() \gset
+SELECT format('REINDEX INDEX %s', indexrelid::regclass) FROM pg_index JOIN pg_class ON pg_class.oid = indexrelid
+  WHERE relkind = 'i' AND relpersistence <> 't' AND indisvalid AND (
+    indexprs IS NOT NULL OR indpred IS NOT NULL OR EXISTS (
+      SELECT FROM pg_collation WHERE oid = ANY (indcollation) AND collname NOT IN ('C', 'POSIX')
+        AND strpos(:'providers', replace(collprovider::text, 'd', :'own_provider')) > 0
+    )
+  ) \gexec
+UPDATE pg_collation SET collversion = pg_collation_actual_version(oid)
+  WHERE collprovider <> 'd' AND strpos(:'providers', collprovider::text) > 0 AND collversion IS NOT NULL;
+\if :has_version
+UPDATE pg_database SET datcollversion = pg_database_collation_actual_version(oid) WHERE datname = current_database();
+\endif
+`;

@@ -13,16 +13,19 @@ import { dataDirectory } from '../names.ts';
 import { yielding } from '../trial/attempt.ts';
 import { clearCopy, type IsolatedCopy } from '../trial/copy.ts';
 import { findUpgrades, type UpgradeSearch } from './find.ts';
-import { describeUpgrade } from './judge.ts';
+import { describeUpgrade, type PostgresUpgrade } from './judge.ts';
 import { type UpgradeOrders, upgradeData } from './upgrade.ts';
 
+/** New indexes need no permission, unless they take longer than this on the copy. */
+const UNASKED_LIMIT_MS = 30_000;
+
 /**
- * Prepares the rehearsal of an upgrade. Returns `null` if no database needs one. Refuses if an upgrade is needed but
- * the operator has not asked for it.
+ * Prepares the rehearsal of an upgrade. Returns `null` if no database needs one. Refuses if a major upgrade is needed
+ * but the operator has not asked for it.
  */
 export async function upgradeTrialFor(
   copy: IsolatedCopy,
-  { plan, newState, upgradeDatabase }: StateChange,
+  { plan, newState, upgradeDatabase, migrations }: StateChange,
   { old, next, progress }: Pick<UpgradeSearch, 'old' | 'next'> & { readonly progress: ReleaseProgress },
   signal: AbortSignal,
 ): Promise<Outcome<UpgradeTrial | null>> {
@@ -30,31 +33,42 @@ export async function upgradeTrialFor(
   const found = await findUpgrades(copy.context, { data: dataDirectory(state), old, next, leavesData }, signal);
   if (!found.ok) return found;
   const upgrades = found.value;
-  if (old === null || upgrades.length === 0) return ok(null);
+  if (upgrades.length === 0) return ok(null);
+  const majors = upgrades.filter(({ libraries }) => libraries === undefined);
   // Look for replication slots in the live data, because a copy by pg_basebackup has none.
-  for (const { service, from } of upgrades) {
+  for (const { service, from } of majors) {
     const [slot] = await namesIn(join(dataDirectory(state), from.directory, 'pg_replslot'));
     if (slot === undefined) continue;
     const remedy = 'Drop it with pg_drop_replication_slot, and create it again after the upgrade.';
     return refused(refusal('migration-unsupported', `A dump of ${service} cannot carry its slot ${slot}.`, { remedy }));
   }
-  if (upgradeDatabase) return ok(new UpgradeTrial(copy, { old, next, upgrades }, state, progress));
-  const reason = `This version takes ${upgrades.map(describeUpgrade).join(' and ')}, which cannot read the old files.`;
+  // A rollback has no migrations, and no flag that could permit a long pause.
+  const limitMs = upgradeDatabase || migrations.length === 0 ? Infinity : UNASKED_LIMIT_MS;
+  if (upgradeDatabase || majors.length === 0)
+    return ok(new UpgradeTrial(copy, { old, next, upgrades, limitMs }, state, progress));
+  const reason = `This version takes ${majors.map(describeUpgrade).join(' and ')}, which cannot read the old files.`;
   const remedy =
     'Idunn can dump the data and load it into the new version. It rehearses that, takes a snapshot, and stops ' +
     `every container meanwhile. Run idunn up ${plan.target} --upgrade-database`;
   return refused(refusal('compose-database-older', reason, { remedy }));
 }
 
+type TrialOrders = UpgradeOrders & { readonly limitMs: number };
+
+const whyOldBreaks = ({ service, to, libraries }: PostgresUpgrade): string =>
+  libraries
+    ? `${service} needs its indexes rebuilt again, as a rollback does`
+    : `${service} cannot read the files of PostgreSQL ${to.major}`;
+
 export class UpgradeTrial {
   readonly #copy: IsolatedCopy;
-  readonly #orders: UpgradeOrders;
+  readonly #orders: TrialOrders;
   readonly #state: StateContract;
   readonly #progress: ReleaseProgress;
   /** `null` until the upgrade has worked on the copy. */
   #tookMs: number | null = null;
 
-  constructor(copy: IsolatedCopy, orders: UpgradeOrders, state: StateContract, progress: ReleaseProgress) {
+  constructor(copy: IsolatedCopy, orders: TrialOrders, state: StateContract, progress: ReleaseProgress) {
     this.#copy = copy;
     this.#orders = orders;
     this.#state = state;
@@ -84,6 +98,15 @@ export class UpgradeTrial {
     const [{ database, programMs = 0 }, { upgrades, next }, tookMs] = [rehearsal, this.#orders, this.#tookMs];
     if (database?.containers === undefined || tookMs === null) throw new TypeError('the upgrade has been tried');
     const expectedGapMs = rehearsal.expectedGapMs + tookMs;
+    if (tookMs > this.#orders.limitMs) {
+      const reason =
+        `This version takes ${upgrades.map(describeUpgrade).join(' and ')}, which may sort text differently. ` +
+        `Rebuilding the indexes would stop ${next.target} for about ${seconds(expectedGapMs)}.`;
+      const remedy =
+        `Keep the old image, or run idunn up ${next.target} --upgrade-database at a quiet hour. ` +
+        'For a tag that has moved, add --no-cache.';
+      return refused(refusal('compose-database-older', reason, { remedy }));
+    }
     this.#progress({ step: 'upgrade', text: `${next.target} will pause for about ${seconds(expectedGapMs)}` });
     const versions = upgrades.map(({ service, from, to }) => ({ service, from: from.major, to: to.major }));
     return ok({
@@ -95,7 +118,7 @@ export class UpgradeTrial {
         migrationMs: tookMs,
         changesState: true,
         // Declaring that the old version breaks makes every container stop, and makes a failure restore the snapshot.
-        breaksOld: versions.map(({ service, to }) => `${service} cannot read the files of PostgreSQL ${to}`),
+        breaksOld: upgrades.map(whyOldBreaks),
         containers: { ...database.containers, upgrades: versions },
       },
     });

@@ -12,16 +12,18 @@ import { clearCopy, type IsolatedCopy, onCopy } from '../trial/copy.ts';
 import { yieldCopy } from '../trial/start.ts';
 import { isLargerThan } from '../trial/written.ts';
 import { seedVolumes } from '../watch/seed.ts';
-import { dumpCluster, loadCluster } from './cluster.ts';
+import { dumpCluster, loadCluster, reindexCluster } from './cluster.ts';
 import { programsOf, standingAlone, startIdle } from './containers.ts';
 import { clearCluster } from './files.ts';
 import { describeUpgrade, type PostgresUpgrade } from './judge.ts';
+import type { LibraryChange } from './libraries.ts';
+import { recordImages } from './locate.ts';
 
 const QUOTED_LINES = 5;
 
 export interface UpgradeOrders {
-  /** `old` and `next` are both prepared for the placement whose data is upgraded. */
-  readonly old: RunnableProject;
+  /** `old` and `next` are both prepared for the placement whose data is upgraded. New indexes need no `old`. */
+  readonly old: RunnableProject | null;
   readonly next: RunnableProject;
   readonly upgrades: readonly PostgresUpgrade[];
 }
@@ -37,14 +39,17 @@ export function upgradeData(
     yieldCopy(copy);
     for (const upgrade of upgrades) {
       try {
-        await upgradeServer(copy, orders, upgrade, signal);
+        if (upgrade.libraries === undefined) await upgradeServer(copy, orders, upgrade, signal);
+        else await reindexServer(copy, next, { ...upgrade, libraries: upgrade.libraries }, signal);
       } catch (error) {
-        const lines = next.redact(old.redact(messageOf(error))).split('\n');
+        const lines = next.redact(old?.redact(messageOf(error)) ?? messageOf(error)).split('\n');
         const where = next.placement.isCopy ? ' on a copy' : '';
         const because = lines.slice(-QUOTED_LINES).join('\n');
         const reason = `The upgrade of ${describeUpgrade(upgrade)} failed${where}: ${because}`;
+        const duplicates = upgrade.libraries ? 'A unique index needs a table without duplicates. ' : '';
         const remedy =
-          'The new image needs every extension and locale of the old one. To drop what stands in the way, or to ' +
+          `${duplicates}The new image needs every extension and locale of the old one. ` +
+          'To drop what stands in the way, or to ' +
           `reset a setting, use idunn postgres shell ${next.target} --with-lease. Then try again.`;
         return refused(refusal('migration-failed', reason, { remedy }));
       }
@@ -59,6 +64,7 @@ async function upgradeServer(
   { service, from, to }: PostgresUpgrade,
   signal: AbortSignal,
 ): Promise<void> {
+  if (orders.old === null) throw new Error('the old version is not known any more');
   const { data } = copy.placement;
   const scratch = dirname(copy.standIns);
   const file = join(scratch, 'dump.sql');
@@ -79,6 +85,21 @@ async function upgradeServer(
   await loadCluster({ server: after('server'), options: to.options ?? [], file }, dumped);
   orThrow(await clearCopy(copy));
   await updateLedger(orders.next.placement, (ledger) => ({ ...ledger, upgrading: undefined }));
+}
+
+async function reindexServer(
+  copy: IsolatedCopy,
+  release: RunnableProject,
+  { service, to, libraries }: PostgresUpgrade & { readonly libraries: LibraryChange },
+  signal: AbortSignal,
+): Promise<void> {
+  const next = await withMounts(copy, release, signal);
+  await updateLedger(release.placement, (ledger) => ({ ...ledger, upgrading: service }));
+  const inside = await startIdle(copy, next, { server: standingAlone(next, service) }, signal);
+  await reindexCluster({ server: inside('server'), options: to.options ?? [] }, libraries);
+  orThrow(await clearCopy(copy));
+  orThrow(await recordImages(copy.context, release, [service]));
+  await updateLedger(release.placement, (ledger) => ({ ...ledger, upgrading: undefined }));
 }
 
 /** Prepares a release under the upgrade's names, and its mounted files as its own start would. */

@@ -15,6 +15,7 @@ import { entryOf, type ImageEntry, type ImageList } from '../images/list.ts';
 import { imageSource } from '../images/source.ts';
 import { withDeclaredArgs } from '../images/stage.ts';
 import { unescaped } from '../model.ts';
+import { undeclaredDataPath } from '../redis/volume.ts';
 import { buildConfined, type PreviewBuild } from './build.ts';
 import { previewUser } from './confine.ts';
 import { noImage, obtainForPreview } from './pull.ts';
@@ -75,8 +76,11 @@ async function finishImage(
   if (!user.ok) return user;
   if (!image.ok) return image;
   if (user.value === null) return hold(work, image.value);
-  const mounts = services.flatMap((service) => work.loaded.model.services[service]?.volumes ?? []);
-  const volumes = mounts.filter(({ type }) => type === 'volume').map(({ target }) => unescaped(target));
+  const definitions = services.map((service) => work.loaded.model.services[service] ?? {});
+  const volumes = definitions.flatMap(({ image: name = null, volumes: mounts = [] }) => [
+    ...mounts.filter(({ type }) => type === 'volume').map(({ target }) => unescaped(target)),
+    ...[undeclaredDataPath(entryOf(image.value, { name, pulledAs: null })) ?? []].flat(),
+  ]);
   work.line(`preparing ${services.join(' and ')} to run without root`);
   const name = await withUserLayer(work, image.value, { user: user.value, volumes, owner });
   const opened = name.ok ? await requireImage(work, name.value) : name;

@@ -1,6 +1,7 @@
 // Decides which containers a new model keeps. Pure.
 import { type Digest, digestJson } from '@idunn/kernel';
 import type { ComposeModel, ModelService } from '../model.ts';
+import { isImplicit } from '../redis/volume.ts';
 import type { ProjectContainer } from './engine-api.ts';
 import { closureOf, countOf, joinedBy, lendersOf, mapValues, RUN_LABEL, without } from './services.ts';
 import { filesNamedBy, pathsOf } from './storage.ts';
@@ -17,13 +18,20 @@ export const digestOf = (value: unknown): Digest => digestJson(JSON.parse(JSON.s
 
 /** Labels each service with a digest of all that its containers are made from. */
 export function withDigests(model: ComposeModel, inputs: DigestInputs): ComposeModel {
-  const ownDigests = mapValues(model.services, (service) => ownDigest(model, service, inputs));
+  const ownDigests = mapValues(model.services, (service) => ownDigest(model, withoutImplicit(service), inputs));
   const services = mapValues(model.services, (service, name) => {
     const followed = closureOf([name], (one) => replacedWith(model, one));
     const digest = digestOf([...followed].map((one) => ownDigests[one] ?? null));
     return { ...service, labels: { ...service.labels, [RUN_LABEL.digest]: digest } };
   });
   return { ...model, services };
+}
+
+/** A container that an earlier version of Idunn started has no implicit volume. That alone must not replace it. */
+function withoutImplicit(service: ModelService): ModelService {
+  if (!service.volumes?.some(isImplicit)) return service;
+  const volumes = service.volumes.filter((mount) => !isImplicit(mount));
+  return volumes.length > 0 ? { ...service, volumes } : without(service, 'volumes');
 }
 
 function ownDigest(model: ComposeModel, service: ModelService, { variables, contentAt }: DigestInputs): Digest {

@@ -1,6 +1,6 @@
 // Creates and checks a placement's mounted paths first, so that Docker neither creates one nor follows a link.
 import { chmod, open, rename, writeFile } from 'node:fs/promises';
-import { basename, dirname, join } from 'node:path';
+import { basename, dirname, join, relative } from 'node:path';
 import { PROJECT_ARTIFACTS } from '@idunn/config';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { removeTree } from '@idunn/kernel/ownership';
@@ -8,6 +8,7 @@ import { makeDirectory, namesIn, unlinkIfThere } from '@idunn/system/files';
 import type { ComposeContext } from '../context.ts';
 import { PLAIN_PATH, type ProjectPlacement } from '../names.ts';
 import type { RunnableProject } from '../ports.ts';
+import { isImplicit } from '../redis/volume.ts';
 import { MODES, makeOpenDirectory, walk } from './pinned.ts';
 import { below, type MountedPath, pathsOf, uploadFile } from './storage.ts';
 import { readLedger, updateLedger } from './stored.ts';
@@ -15,6 +16,14 @@ import { syncFiles } from './sync-files.ts';
 import { trackedAt } from './tracked.ts';
 
 type Mounting = Pick<RunnableProject, 'model' | 'placement'>;
+
+export interface ImplicitVolume {
+  readonly service: string;
+  /** Relative to the data directory. */
+  readonly path: string;
+  /** Its path in the container. */
+  readonly target: string;
+}
 
 /** Lists these services' mounts that lie in the data directory, with paths relative to that directory. */
 export function mountsInData({ model, placement }: Mounting, services: readonly string[]): readonly MountedPath[] {
@@ -30,6 +39,16 @@ const refuseGone = ({ data, target }: ProjectPlacement, path: string): Outcome<n
     refusal('compose-volume-gone', `${join(data, path)} held data of ${target}, and is gone.`, {
       remedy: `Put it back, or run idunn restore ${target}. To start without that data, create the empty directory.`,
     }),
+  );
+
+/** Lists the implicit volumes of a project's services. */
+export const implicitVolumes = ({ model, placement }: Mounting): readonly ImplicitVolume[] =>
+  Object.entries(model.services).flatMap(([service, { volumes = [] }]) =>
+    pathsOf(model, { volumes: volumes.filter(isImplicit) }).map(({ path, target }) => ({
+      service,
+      path: relative(placement.data, path),
+      target,
+    })),
   );
 
 /** Refuses unless each path exists, and leads through no link. */

@@ -5,6 +5,7 @@ import type { ComposeModel, ModelService } from '../model.ts';
 import { type ProjectPlacement, TREE_PATH } from '../names.ts';
 import { modelForCompose } from './compose-up.ts';
 import { keptServices, withDigests } from './digests.ts';
+import { implicitVolumes } from './mounts.ts';
 import { withSubpaths } from './nested-mounts.ts';
 import { rewriteModel } from './rewrite.ts';
 import { mapValues, RUN_LABEL } from './services.ts';
@@ -20,9 +21,9 @@ const LIVE: ProjectPlacement = {
 const ON_DEFAULT = { networks: { default: null } };
 
 function rewritten(model: ComposeModel, { isCopy = false, volumes = [] as string[] } = {}): ComposeModel {
-  const images = mapValues(model.services, (_, name) => ({
+  const images = mapValues(model.services, ({ image }, name) => ({
     id: digestBytes(name),
-    name,
+    name: image ?? name,
     pulledAs: null,
     volumes,
     ports: [],
@@ -167,4 +168,35 @@ test('Compose gets fixed addresses, existing networks, and only the order of the
   });
   assert.deepEqual(services['pool']?.networks, { default: null });
   assert.deepEqual(networks, { default: { name: 'n', external: true } });
+});
+
+test('Redis and Valkey get a volume if nothing else holds their data', () => {
+  const implicitOf = (cache: ModelService, volumes: string[] = []) =>
+    implicitVolumes({ model: rewritten({ services: { cache } }, { volumes }), placement: LIVE });
+  const PATHS = {
+    'valkey/valkey:9-alpine': '/data',
+    'host:5000/valkey/valkey:8@sha256:00': '/data',
+    'redis/redis-stack-server': '/data',
+    'docker.io/bitnamilegacy/redis:7.4': '/bitnami/redis/data',
+    'bitnami/valkey': '/bitnami/valkey/data',
+    'redis/redisinsight': undefined,
+    'oliver006/redis_exporter': undefined,
+    'redis:5000/shop': undefined,
+  };
+  for (const [image, path] of Object.entries(PATHS)) assert.equal(implicitOf({ image })[0]?.target, path, image);
+  // An image that declares the volume finds the same data.
+  assert.equal(implicitOf({ image: 'valkey/valkey' })[0]?.path, `volumes/${anonymousVolume('cache', '/data')}`);
+  assert.deepEqual(implicitOf({ image: 'redis' }, ['/data']), []);
+  assert.deepEqual(implicitOf({ image: 'valkey/valkey', tmpfs: ['/data:size=1m'] }), []);
+  assert.deepEqual(implicitOf({ image: 'bitnami/redis', volumes: [{ type: 'volume', target: '/bitnami' }] }), []);
+});
+
+test('an implicit volume does not replace the container that runs without it', () => {
+  const digestWith = (cache: ModelService) =>
+    withDigests(rewritten({ services: { cache } }), { variables: {}, contentAt: () => null }).services['cache']
+      ?.labels?.[RUN_LABEL.digest] ?? assert.fail();
+  for (const more of [{}, { volumes: [{ type: 'bind', source: '/etc/kv', target: '/etc/kv' }] }])
+    assert.equal(digestWith({ image: 'valkey/valkey', ...more }), digestWith({ image: 'unknown', ...more }));
+  const written = { image: 'valkey/valkey', volumes: [{ type: 'volume', target: '/data' }] };
+  assert.notEqual(digestWith(written), digestWith({ image: 'valkey/valkey' }));
 });

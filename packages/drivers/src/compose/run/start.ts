@@ -4,9 +4,9 @@ import { sortGenerations, type WebsiteOverlap, withSuccessorLabel } from '../ove
 import { whyMountsUnshared } from '../overlap/mounts.ts';
 import { lateObstacle } from '../overlap/obstacles.ts';
 import type { RunnableProject, StartOrders, StartProject } from '../ports.ts';
-import { checkNoFilesMissed } from '../postgres/locate.ts';
+import { checkNoFilesMissed, recordImages } from '../postgres/locate.ts';
 import { preparePreview, withRootAdvice } from '../preview/start.ts';
-import { seedVolumes } from '../watch/seed.ts';
+import { seedImplicitVolumes, seedVolumes } from '../watch/seed.ts';
 import { writeModel } from './compose-up.ts';
 import { ContainerFeed } from './feed.ts';
 import { savePreStopHooks } from './hooks.ts';
@@ -68,6 +68,9 @@ async function start(context: ComposeContext, request: StartRequest): Promise<Ou
   await seedVolumes(context, project, (await readLedger(placement)).volumes, request.signal);
   const mounted = await prepareMounts(context, project);
   if (!mounted.ok) return mounted;
+  await seedImplicitVolumes(context, project, starting, request.signal);
+  const recorded = await recordImages(context, project, starting);
+  if (!recorded.ok) return recorded;
   const guarded = await guardNestedMounts(context, model, placement);
   const addresses = await ensureResources(context, guarded, placement, {
     kept: found.value.filter((one) => one !== spared && !leaving.includes(one)),

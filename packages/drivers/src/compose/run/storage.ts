@@ -4,6 +4,7 @@ import { digestBytes } from '@idunn/kernel';
 import { type ComposeModel, escaped, type ModelMount, type ModelService, unescaped } from '../model.ts';
 import { type ProjectPlacement, placeOfPath, volumePath } from '../names.ts';
 import type { ProjectImage } from '../ports.ts';
+import { IMPLICIT, undeclaredDataPath } from '../redis/volume.ts';
 import { closureOf, countOf, lendersOf, mapValues } from './services.ts';
 
 export type Resource = NonNullable<ComposeModel['volumes']>[string];
@@ -126,7 +127,7 @@ function placedBinds(mount: ModelMount, service: ModelService, storage: Storage)
   return [{ ...mount, source: placed(source, storage) }, ...inner];
 }
 
-/** The image's `VOLUME`s for which the service has no mount of its own or of another service. */
+/** The image's `VOLUME`s, or its implicit volume, for which the service has no mount of its own or of another. */
 function imageVolumes(model: ComposeModel, name: string, { images }: Storage): readonly ModelMount[] {
   const lending = closureOf([name], (one) => lendersOf(model.services[one] ?? {}));
   const mounted = [...lending].flatMap((one) => [
@@ -135,6 +136,13 @@ function imageVolumes(model: ComposeModel, name: string, { images }: Storage): r
   ]);
   const temporary = ([model.services[name]?.['tmpfs'] ?? []].flat() as string[]).map((one) => one.split(':')[0] ?? '');
   const taken = new Set([...mounted, ...temporary].map(cleaned));
-  const missing = [...new Set(images[name]?.volumes.map(cleaned))].filter((target) => !taken.has(target));
+  const image = images[name];
+  const implicit = image && countOf(model.services[name] ?? {}) === 1 ? undeclaredDataPath(image) : null;
+  if (implicit !== null) {
+    // An implicit volume must not hide the data in a mount above it.
+    const isMounted = [...taken].some((target) => below(target, implicit) !== null);
+    return isMounted ? [] : [{ type: 'volume', target: implicit, [IMPLICIT]: true }];
+  }
+  const missing = [...new Set(image?.volumes.map(cleaned))].filter((target) => !taken.has(target));
   return missing.map((target) => ({ type: 'volume', target: escaped(target) }));
 }

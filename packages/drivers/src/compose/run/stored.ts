@@ -57,6 +57,8 @@ const ledgerSchema = z.object({
   hasFrontPageFailed: z.boolean().nullable().default(null),
   /** The service whose database is half loaded. Only the upgrade's end or a restore clears it. */
   upgrading: z.string().optional(),
+  /** By the directory of a PostgreSQL's files, the id of the image that used them last. */
+  postgresImages: z.record(z.string(), z.string()).optional(),
   /** The project of plain Compose from which the data was taken over. */
   movedFrom: z.string().optional(),
   /** A digest of when the old project's containers had last started, at the time of the copy. */

@@ -2,6 +2,8 @@
 import type { DatabaseFindings, MigrationRehearsal } from '@idunn/authority';
 import { type Plan, projectOf } from '@idunn/config';
 import { bounded } from '@idunn/stores';
+import type { ImplicitVolume } from '../run/mounts.ts';
+import { below } from '../run/storage.ts';
 import type { ProjectWrites } from '../watch/status.ts';
 import type { PassedTrial } from './after-start.ts';
 import { describeLeftOut, type LeftOut } from './selection.ts';
@@ -95,16 +97,23 @@ export function passed(trial: PassedTrial, { plan, changed, leftOut, hostPaths }
 
 const PLACES_SHOWN = 5;
 
-/** Warns of what a container that this deployment replaces has written outside its volumes. */
+/**
+ * Warns of what a container that this deployment replaces has written outside its volumes. That leaves out the files
+ * with which an `implicit` volume starts.
+ */
 export function withWritesLeftBehind(
   rehearsal: MigrationRehearsal,
   target: string,
   writes: readonly ProjectWrites[],
+  implicit: readonly ImplicitVolume[] = [],
 ): MigrationRehearsal {
   const { breaksOld = [], containers } = rehearsal.database ?? {};
   const isReplaced = (service: string): boolean => breaksOld.length > 0 || !!containers?.replaced.includes(service);
+  const isTakenOver = (service: string, place: string): boolean =>
+    implicit.some((volume) => volume.service === service && below(volume.target, place) !== null);
   const warnings = writes
-    .filter(({ service, savedIn }) => savedIn === null && isReplaced(service))
+    .map((one) => ({ ...one, places: one.places.filter((place) => !isTakenOver(one.service, place)) }))
+    .filter(({ service, savedIn, places }) => savedIn === null && places.length > 0 && isReplaced(service))
     .map(
       ({ service, places }) =>
         `The container ${service} wrote ${places.slice(0, PLACES_SHOWN).join(', ')} outside its volumes, so its ` +

@@ -10,7 +10,7 @@ import { withPauseCause } from '../overlap/judge.ts';
 import type { RunnableProject } from '../ports.ts';
 import { type UpgradeTrial, upgradeTrialFor } from '../postgres/trial.ts';
 import { abandonedAnonymous } from '../read/abandoned.ts';
-import { checkVolumes, mountsInData } from '../run/mounts.ts';
+import { checkVolumes, implicitVolumes, mountsInData } from '../run/mounts.ts';
 import { prepareProject } from '../run/prepare.ts';
 import { projectWrites } from '../watch/status.ts';
 import { afterStart, type FollowUp } from './after-start.ts';
@@ -86,7 +86,7 @@ export async function rehearseProject(
     const rehearsed = tried.ok && upgrade ? await upgrade.complete(tried.value, signal) : tried;
     if (!rehearsed.ok) return rehearsed;
     const judged = await withPauseCause(context, { change, rehearsed: rehearsed.value, onCopy: model }, signal);
-    return ok(withWritesLeftBehind(judged, target, writes));
+    return ok(withWritesLeftBehind(judged, target, writes, implicitVolumes(project.value)));
   });
 }
 

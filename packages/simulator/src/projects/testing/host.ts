@@ -18,7 +18,16 @@ const UPGRADE = {
   containers: { replaced: [], notes: [], hasOldSurvived: false, upgrades: [{ service: 'database', from: 1, to: 2 }] },
 };
 
-function findingsOf({ trial, isShareable }: SimulatedProject, hasIncumbent: boolean): DatabaseFindings {
+const REINDEX = {
+  breaksOld: ['its database needs other indexes'],
+  containers: { ...UPGRADE.containers, upgrades: [{ service: 'database', from: 1, to: 1 }] },
+};
+
+function findingsOf(
+  { trial, isShareable }: SimulatedProject,
+  hasIncumbent: boolean,
+  hasRun: boolean,
+): DatabaseFindings {
   return {
     copiedBytes: 0,
     copyMs: 0,
@@ -32,6 +41,7 @@ function findingsOf({ trial, isShareable }: SimulatedProject, hasIncumbent: bool
     ...(!isShareable && { unshared: 'its website writes to a volume' }),
     containers: { replaced: [], notes: [], hasOldSurvived: trial === undefined && hasIncumbent },
     ...(trial === 'upgrades' && hasIncumbent && UPGRADE),
+    ...(trial === 'reindexes' && hasRun && REINDEX),
   };
 }
 
@@ -76,11 +86,11 @@ export function withContainers(at: ProjectWorld, life: Life, given: EnginePorts)
       ...migration,
       async rehearse(change, ...rest) {
         const passed = await migration.rehearse(change, ...rest);
-        const database = findingsOf(project, change.incumbent !== undefined);
+        const database = findingsOf(project, change.incumbent !== undefined, containers.starts.length > 0);
         return passed.ok ? ok({ ...passed.value, database }) : passed;
       },
       run(grant, signal) {
-        if (grant.upgrades && grant.incumbent) containers.starts.push('upgrade');
+        if (grant.upgrades && (grant.incumbent || project.trial === 'reindexes')) containers.starts.push('upgrade');
         return migration.run(grant, signal);
       },
       async backUp(...asked) {

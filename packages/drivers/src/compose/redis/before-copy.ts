@@ -1,0 +1,57 @@
+// Makes the Redis and Valkey servers of a project save, so that a copy of its files holds their data.
+import { z } from 'zod';
+import type { ComposeContext } from '../context.ts';
+import { type Freezable, processesOf } from '../data/freezer.ts';
+import { runningContainers } from '../data/thaw.ts';
+import { type RunInContainer, runIn } from '../postgres/containers.ts';
+import { readJson } from '../run/engine-api.ts';
+import { directoryOfServer, type RedisProcess, redisProcesses } from './processes.ts';
+import { saveServer } from './save.ts';
+
+/** A server that saves elsewhere in its container's own files is taken for a part of an app, such as its cache. */
+const USUAL_DIRECTORY = /^\/(?:data|bitnami\/\w+\/data)$/;
+
+const words = z.array(z.string()).nullish();
+const inspected = z.object({ Config: z.object({ Env: words, Entrypoint: words, Cmd: words }) });
+
+export interface SaveRequest {
+  readonly target: string;
+  /** The Compose project, if that is not the target's own. */
+  readonly project?: string;
+  /** The directory that is about to be copied. */
+  readonly from: string;
+}
+
+/** The servers save side by side, and keep serving. Returns a note for each whose data the copy may lack. */
+export async function saveBeforeCopy(
+  context: ComposeContext,
+  { target, project, from }: SaveRequest,
+  signal: AbortSignal,
+): Promise<readonly string[]> {
+  // If Docker does not answer, the copy reports that.
+  const containers = await runningContainers(context, target, project);
+  const saves = (containers.ok ? containers.value : []).flatMap((container) =>
+    redisProcesses(processesOf(container)).map(async (server) => {
+      const because = await whyUnsaved(context, { container, server, from }, signal);
+      return because === null ? [] : [`it may lack the latest writes to ${container.service}: ${because}`];
+    }),
+  );
+  return [...new Set((await Promise.all(saves)).flat())];
+}
+
+async function whyUnsaved(
+  context: ComposeContext,
+  { container, server, from }: { readonly container: Freezable; readonly server: RedisProcess; readonly from: string },
+  outer: AbortSignal,
+): Promise<string | null> {
+  const directory = await directoryOfServer(server.pid, from).catch(() => null);
+  if (directory === null) return 'Idunn could not look at its directory';
+  if (directory.kind === 'unused' || (directory.kind === 'layer' && !USUAL_DIRECTORY.test(directory.path))) return null;
+  const found = await readJson(context, { method: 'GET', path: `/containers/${container.id}/json` }, inspected);
+  if (!found.ok) return 'Docker did not describe its container';
+  const ended = new AbortController();
+  const signal = AbortSignal.any([outer, ended.signal]);
+  const run: RunInContainer = (argv, options = {}) => runIn(context, container.id, argv, options, signal);
+  const saving = saveServer({ run, client: server.client, settings: found.value.Config, directory }, context.timers);
+  return saving.finally(() => ended.abort());
+}
