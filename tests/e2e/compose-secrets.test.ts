@@ -1,21 +1,57 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { enterComposeHost } from './lib/compose-host.ts';
-import { GUESTBOOK_COMPOSE, liveGuestbook } from './lib/guestbook.ts';
+import { addProject, composeFleet } from './lib/compose-project.ts';
 
 const skip = await enterComposeHost();
 
-// A variable of this name would send Compose to another engine, if it got into Compose's own environment.
-const COMPOSE = `${GUESTBOOK_COMPOSE.replace('  web:\n', '  web:\n    secrets: [token]\n    configs: [note]\n')}
-secrets: { token: { environment: TOKEN } }
-configs: { note: { environment: DOCKER_CONTEXT } }
+/** The volume remembers its first key. With the key `late-failure`, only a copy starts, because it has no route out. */
+const START = `#!/bin/sh
+[ -e /data/key ] || printf "$KEY" > /data/key
+[ "$KEY" = late-failure ] && ! grep -q '^eth0.00000000' /proc/net/route || [ "$KEY" = "$(cat /data/key)" ] || exit 1
+printf "$KEY" > /tmp/index.html
+exec httpd -f -h /tmp
 `;
 
-test('secrets and configs come from a tracked .env, until a variable overrides it', { skip }, async (t) => {
-  const dotEnv = "TOKEN='pa$$ word'\r\nDOCKER_CONTEXT=-only-text\r\n";
-  const project = await liveGuestbook(t, { 'compose.yaml': COMPOSE, '.env': dotEnv });
-  const given = async () => (await project.idunn('exec', 'guestbook', '--', 'cat', '/run/secrets/token', '/note')).out;
-  assert.equal(await given(), 'pa$$ word-only-text');
-  await project.must('env', 'set', 'guestbook', 'TOKEN=new');
-  assert.equal(await given(), 'new-only-text');
+const COMPOSE = `services:
+  web:
+    image: busybox
+    init: true
+    command: /start
+    environment: { KEY: "\${KEY}" }
+    ports: ["8080:80"]
+    volumes: ["data:/data", "./start:/start:ro"]
+volumes: { data: {} }
+`;
+
+test('a project keeps the secret that opens its data', { skip }, async (t) => {
+  const fleet = await composeFleet(t);
+  await fleet.daemon();
+  const files = { 'compose.yaml': COMPOSE, start: START, '.gitignore': '.env\n', '.env': 'KEY=opens-the-data\n' };
+  const project = await addProject(fleet, 'safe', files);
+  await project.firstUp();
+  const page = async (): Promise<string> => (await fetch(await project.url())).text();
+  const website = async () => (await project.containers())['web']?.id;
+
+  await t.test('the rehearsal refuses a wrong value, and the live container is not touched', async () => {
+    const before = await website();
+    assert.notEqual((await project.idunn('env', 'set', 'safe', 'KEY=a-wrong-key')).code, 0);
+    assert.deepEqual([await website(), await page()], [before, 'opens-the-data']);
+  });
+
+  await t.test('after a failed start, the old version returns with its value', async () => {
+    const { code, out, err } = await project.idunn('env', 'set', 'safe', 'KEY=late-failure');
+    assert.deepEqual([code, await page()], [6, 'opens-the-data'], out + err);
+    assert.match(await project.must('env', 'list', 'safe'), /not deployed yet/);
+    assert.match(await project.must('env', 'set', 'safe', 'KEY=opens-the-data'), /already/);
+  });
+
+  await t.test('remove keeps it with the data, and --delete-state deletes it', async () => {
+    const remove = ['remove', 'safe', '--confirm', 'safe', '--no-backup'];
+    assert.match(await project.must(...remove), /secrets stay with its data.*\n +KEY/);
+    await project.firstUp();
+    assert.equal(await page(), 'opens-the-data');
+    await project.must(...remove, '--delete-state');
+    assert.match(await project.must('secret', 'list', 'safe'), /KEY.*not set/);
+  });
 });

@@ -65,17 +65,20 @@ test('secrets reach a program as it expects them, and are shown nowhere', async 
     hasAll(await service.told());
   });
 
-  await t.test('I9: a restart gets new values, and the last ones of a source that fails', async () => {
-    const told = await crash(async () => {
-      [values.variable, values.directory] = [freshValue(), freshValue()];
-      done(await piped(fleet, `${values.variable}\n`, 'secret', 'set', 'teller', 'DATABASE_URL'));
-      await keep(service.sources.file, values.directory);
-      await rm(service.sources.vault);
-    });
-    hasAll(told);
-    assert.equal(refusalOf((await fleet.up('teller')).outcome).code, 'secret-command-failed');
-    await keep(service.sources.vault, values.command);
-  });
+  await t.test(
+    'I9: a restart gets a file’s new value, the stored one that it had, and the last one of a failing source',
+    async () => {
+      const told = await crash(async () => {
+        values.directory = freshValue();
+        done(await piped(fleet, `${freshValue()}\n`, 'secret', 'set', 'teller', 'DATABASE_URL'));
+        await keep(service.sources.file, values.directory);
+        await rm(service.sources.vault);
+      });
+      hasAll(told);
+      assert.equal(refusalOf((await fleet.up('teller')).outcome).code, 'secret-command-failed');
+      await keep(service.sources.vault, values.command);
+    },
+  );
 
   await t.test('rotate hands over, and is recorded; what a restart needs is not removed', async () => {
     values.variable = freshValue();
@@ -98,8 +101,7 @@ test('secrets reach a program as it expects them, and are shown nowhere', async 
     const old = values.variable;
     const before = await fleet.client.logs('teller', {});
     const log = join(fleet.work, 'logs/teller', `${before.ok ? before.value.activation : ''}.log`);
-    values.variable = freshValue();
-    done(await piped(fleet, values.variable, 'secret', 'set', 'teller', 'DATABASE_URL'));
+    done(await piped(fleet, freshValue(), 'secret', 'set', 'teller', 'DATABASE_URL'));
     done(await fleet.idunn('secret', 'rotate', '--key'));
     done(await fleet.idunn('hold', 'engage', 'teller', '--reason', 'a reboot'));
     await service.wipeRuntime();

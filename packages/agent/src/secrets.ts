@@ -1,6 +1,6 @@
 import { type KeyFile, ok, refusal, refused } from '@idunn/kernel';
 import type { SecretsPort } from '@idunn/machine';
-import { notSet, openBox, type StoredSecrets } from '@idunn/system';
+import { currentName, notSet, openBox, type StoredSecrets } from '@idunn/system';
 
 /**
  * Keeps the stored secrets that the daemon sends. Memory is enough, because the daemon resends them before each use.
@@ -9,7 +9,9 @@ export function receiveSecrets({ record, signingKey }: KeyFile) {
   const byTarget = new Map<string, Map<string, Buffer>>();
   const store: StoredSecrets = {
     async read(target, name) {
-      const value = byTarget.get(target)?.get(name);
+      const values = byTarget.get(target);
+      // A new agent recalls what its projects run with under the secrets' own names, even if those are previous values.
+      const value = values?.get(name) ?? values?.get(currentName(name));
       return value === undefined ? notSet(target, [name]) : ok(value);
     },
     list: async (target) => [...(byTarget.get(target)?.keys() ?? [])].map((name) => ({ name })),

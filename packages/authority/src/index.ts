@@ -35,6 +35,8 @@ export {
 export type * from './engine/api.ts';
 export type * from './engine/batches/batches-api.ts';
 export { createEngine } from './engine/create-engine.ts';
+export { operationUser } from './engine/effects/secret-values.ts';
+export { launchIn } from './engine/evidence/read-evidence.ts';
 export { inSlices } from './engine/in-slices.ts';
 export { blankTarget } from './engine/intake/intake.ts';
 export type * from './engine/life/releases-api.ts';
@@ -80,6 +82,7 @@ export { REPLAY_LIMIT, REPLAY_MS, replayedPageSchema, replayOrdersSchema } from 
 export type * from './ports/restore-port.ts';
 export type * from './ports/revocation-port.ts';
 export type * from './ports/route-port.ts';
+export type * from './ports/secrets-port.ts';
 export type * from './ports/share-port.ts';
 export type * from './ports/site-port.ts';
 export type { SleepOrder, SleepPort } from './ports/sleep-port.ts';

@@ -13,7 +13,7 @@ export const removal = z.object({
   database: z.exactOptional(z.string()),
   /** The kind of that database's server. */
   server: z.exactOptional(z.enum(SERVER_STORE_KINDS)),
-  /** The generated secrets that are kept, because the remaining data needs them. */
+  /** The stored secrets that are kept, because the remaining data may need them. */
   keptSecrets: z.exactOptional(z.array(z.string())),
   leaves: z.array(
     z.object({

@@ -18,6 +18,7 @@ import type { ReplicaPort } from './replica-port.ts';
 import type { RestorePort } from './restore-port.ts';
 import type { RevocationPort } from './revocation-port.ts';
 import type { RoutePort } from './route-port.ts';
+import type { PreviousSecretsPort } from './secrets-port.ts';
 import type { SitePort } from './site-port.ts';
 import type { SleepPort } from './sleep-port.ts';
 import type { TrustPort } from './trust-port.ts';
@@ -90,6 +91,8 @@ export interface FleetPorts {
   readonly sleep?: SleepPort | undefined;
   /** If omitted, only the newest releases are retained. */
   readonly watch?: WatchPort | undefined;
+  /** If omitted, every launch gets the current values of its secrets. */
+  readonly secrets?: PreviousSecretsPort | undefined;
   /** Returns a warning that applies if the plan goes live, or `null`. `retained` is the release of a rollback. */
   readonly planWarning?: ((plan: Plan, retained?: string) => Promise<string | null>) | undefined;
   /** The region. If omitted, a plan that has `region` is refused. */
@@ -126,6 +129,7 @@ export function fleetPortsOf(ports: FleetPorts | EnginePorts, machine: string): 
     fullDisk: ports.fullDisk,
     sleep: ports.sleep,
     watch: ports.watch,
+    secrets: ports.secrets,
     planWarning: ports.planWarning,
     policies,
     trust,

@@ -35,7 +35,7 @@ export const renderBatchPlan = ({ targets, reused, parallel }: BatchPlan, style:
     reused,
     style,
   ),
-  'Nothing was changed. idunn plan SERVICE shows the whole plan of one.',
+  'Nothing was deployed. idunn plan SERVICE shows the whole plan of one.',
 ];
 
 function dueText({ dueAt, timeZone }: NonNullable<BatchAnswer['schedule']>, nowMs: number): string {

@@ -30,7 +30,7 @@ export function renderPlan(plan: AnyPlanAnswer, style: Style): string[] {
     ...policyRows(plan.policy),
   ];
   return [
-    `plan for ${style.bold(plan.target)}; nothing was touched`,
+    `plan for ${style.bold(plan.target)}; nothing was deployed`,
     ...table(rows.map(([name, text]) => [`  ${style.dim(name)}`, text])),
     ...warningLines(plan, style),
   ];

@@ -91,7 +91,7 @@ function headline(event: OutcomeEvent, style: Style): string {
         'use it.'
       );
     case 'rejected':
-      return `${bad} ${target} was left as it is; nothing changed (${took}).`;
+      return `${bad} ${target} was left as it is; nothing was started or stopped (${took}).`;
     case 'aborted':
     case 'cancelled':
     case 'expired':

@@ -63,7 +63,7 @@ function headline({ stageHistory, request = 'up' }: TransactionProgress, event: 
     case 'unchanged':
       return `${style.good(signs.yes)} ${target} is live${commit} already; nothing was done.`;
     case 'rejected':
-      return `${notDone}: it was refused at ${quoted}. Nothing changed.`;
+      return `${notDone}: it was refused at ${quoted}. Nothing was started or stopped.`;
     case 'aborted':
       return `${notDone}: it failed at ${quoted}.${earlierStaysText}`;
     case 'cancelled':

@@ -102,5 +102,5 @@ test('a serverâ€™s data is deleted without a backup only after that of its appâ€
 test('the prompt names the secrets that stay', () => {
   const about = { schema: 'idunn.removal/v1', target: 'shop', deleteState: false } as const;
   const lines = renderRemoval({ ...about, stores: [], leaves: [], keptSecrets: ['SERVICE_PASSWORD_DB'] });
-  assert.match(lines.join('\n'), /not deleted.*\n {2}SERVICE_PASSWORD_DB/);
+  assert.match(lines.join('\n'), /keys and records\.\n.*stay with its data.*\n {2}SERVICE_PASSWORD_DB/);
 });

@@ -10,7 +10,7 @@ import { EXIT } from '../exit.ts';
 import { run } from '../follow/submit.ts';
 import { agrees, confirmName } from '../render/confirm.ts';
 import { printJson, printLines } from '../render/print.ts';
-import { keptOnServer, renderLeftovers, renderRemoval } from './render.ts';
+import { keptOnServer, keptSecretLines, renderLeftovers, renderRemoval } from './render.ts';
 
 export interface RemoveOptions extends OperationOptions {
   readonly confirm?: string;
@@ -150,6 +150,7 @@ async function removeOne(
   if (!json && wasAccepted)
     printLines(environment.out, [
       ...renderLeftovers(head, removal.value.leaves, keptOnServer(removal.value)),
+      ...keptSecretLines(removal.value),
       ...previews,
     ]);
   return code;

@@ -43,16 +43,23 @@ export function keptOnServer({ database, deleteState, server = 'postgres' }: Rem
   return [...(deleteState ? [] : [[indented(database), `the ${SERVERS[server].title} database`]]), idunnRows[server]];
 }
 
+export const keptSecretLines = ({ keptSecrets }: Removal): string[] =>
+  keptSecrets === undefined
+    ? []
+    : [
+        'These stored secrets stay with its data, for the next idunn up. Any others are deleted:',
+        ...keptSecrets.map(indented),
+      ];
+
 /** The text that the user confirms. */
 export function renderRemoval(removal: Removal): string[] {
   const { target, deleteState, stores, database, keptSecrets, server = 'postgres' } = removal;
   const allStores = database === undefined ? stores : [`the ${SERVERS[server].title} database ${database}`, ...stores];
+  const secrets = keptSecrets ? '' : ', stored secrets';
   const state = deleteState && allStores.length > 0 ? ['It also DELETES its state:', ...allStores.map(indented)] : [];
   return [
-    `This stops ${target}, and deletes its route, releases, caches, logs, keys, stored secrets and records.`,
-    ...(keptSecrets
-      ? ['These generated secrets are not deleted, because its data needs them:', ...keptSecrets.map(indented)]
-      : []),
+    `This stops ${target}, and deletes its route, releases, caches, logs, keys${secrets} and records.`,
+    ...keptSecretLines(removal),
     ...state,
     ...renderLeftovers('It leaves:', removal.leaves, keptOnServer(removal)),
   ];

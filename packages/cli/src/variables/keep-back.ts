@@ -1,5 +1,6 @@
 import type { RefusalAnswer } from '@idunn/client';
 import type { Context } from '../context.ts';
+import { printLines } from '../render/print.ts';
 
 /**
  * A deployment would bring back the changes of variables that a rollback has undone. On a terminal, this offers to keep
@@ -32,5 +33,8 @@ export async function offerToKeepBack(
   }
   if (/^no?$/i.test(answer.trim())) return null;
   const saved = await client.changeVariables(target, { variables: [], from: { release: rolledBack.release, names } });
-  return saved.ok ? null : saved.refusal;
+  if (!saved.ok) return saved.refusal;
+  // This stays saved even if the command is then refused.
+  printLines(environment.err, [`Saved ${names.join(', ')} as in the live release.`]);
+  return null;
 }

@@ -79,7 +79,7 @@ export function renderNotDeployed({ target, file, changes, editedOn }: VariableC
   return [
     `The change is saved, but not deployed. The next up or restart of ${target} tries it again:`,
     ...table(changes.map(({ name, after }) => [`  ${name}`, settingText(after)])),
-    ...(hasSecret ? ['A restart after a crash reads the new value of a secret too.'] : []),
+    ...(hasSecret ? ['The live version keeps the previous value of a secret, also after a crash or a reboot.'] : []),
     ...localOnlyWarning(editedOn),
     ...(undo.length === 0 ? [] : ['To undo it:', ...undo.map((line) => `  ${line}`)]),
   ];

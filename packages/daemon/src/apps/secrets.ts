@@ -1,7 +1,7 @@
 import type { SecretChanges, SecretList } from '@idunn/client';
 import { boundSecrets, pinnedRef, type SecretGrant, serverStoreOf, withCommandSecrets } from '@idunn/config';
 import { isWildcardName } from '@idunn/drivers';
-import { ok, refusal, refused, SERVERS } from '@idunn/kernel';
+import { ok, type Refusal, refusal, refused, SERVERS } from '@idunn/kernel';
 import type { SecretChange } from '@idunn/system';
 import type { SecretParts } from '../access/api/deps.ts';
 import type { DaemonContext } from '../core/context.ts';
@@ -19,6 +19,12 @@ const sourceOf = (secret: SecretGrant): Listed['source'] =>
 
 const isStored = (secrets: readonly SecretGrant[], name: string): boolean =>
   secrets.some((secret) => secret.name === name && 'storedFor' in secret && secret.storedAs === undefined);
+
+/** Adds to the refusal of a change that its secrets were stored before it failed. */
+export const withStoredSecrets = (why: Refusal, names: readonly string[]): Refusal =>
+  names.length === 0
+    ? why
+    : { ...why, reason: `${why.reason} The new value of ${names.join(', ')} is stored already.` };
 
 /** The API handlers for stored secrets. They check against the bindings as last read and the admitted releases. */
 export function secretParts({ secrets, fleet, store }: DaemonContext): SecretParts {
@@ -96,7 +102,8 @@ export function secretParts({ secrets, fleet, store }: DaemonContext): SecretPar
         const remedy = `Run idunn secret list ${target}, or idunn secret set ${target} ${unset.name}.`;
         return refused(refusal('secret-not-set', `${target} has no stored secret ${unset.name}.`, { remedy }));
       }
-      const changes = await secrets.set(target, values, by);
+      // Only a rotation asks for existing secrets. The old value may have leaked, so nothing may start with it again.
+      const changes = await secrets[request.existing === true ? 'rotate' : 'set'](target, values, by);
       return changes.ok ? ok(await describeChanges(target, changes.value)) : changes;
     },
     async remove(target, name, by) {

@@ -28,6 +28,7 @@ import { PAGE_KINDS } from '../access/page/record.ts';
 import { checkSocketPath } from '../access/sockets.ts';
 import { EXEC_KINDS } from '../apps/exec/record.ts';
 import { FOLLOWED_KIND, PREVIEW_KIND } from '../apps/previews/record.ts';
+import { secretUsers } from '../apps/secret-users.ts';
 import { TRIAL_KIND } from '../data/backups/trial-record.ts';
 import { BUILD_SECRETS_KIND } from '../deploy/build-secrets.ts';
 import { TAGS_KIND } from '../deploy/followed-tags/record.ts';
@@ -132,6 +133,7 @@ export async function openDaemonContext(
       records: store.value,
       keyFile: join(directories.state, 'secrets.key'),
       clock: machine.clock,
+      usersOf: (target) => secretUsers(store.value, target),
     }),
     authority: authority.value,
     log,

@@ -99,6 +99,7 @@ export async function wireEngine(
         return full;
       },
       ...ports,
+      secrets: context.secrets.previous,
       planWarning: (plan, retained) => rolledBackWarning(context, plan, retained),
       observerFor: (target) => (target === OBSERVER_TARGET ? own : choose(target)),
       links: {

@@ -36,6 +36,24 @@ export interface BackgroundWork {
  */
 export const backgroundWork = new AsyncLocalStorage<BackgroundWork>();
 
+const awaitedWork = new AsyncLocalStorage<{ isRunning: boolean }>();
+
+/**
+ * Runs work that brings back a service which is down. Nothing in it becomes background work. What it leaves running
+ * after its end does again.
+ */
+export async function asAwaited<T>(work: () => Promise<T>): Promise<T> {
+  const scope = { isRunning: true };
+  try {
+    return await awaitedWork.run(scope, work);
+  } finally {
+    scope.isRunning = false;
+  }
+}
+
+/** Whether the calling code is a part of work that `asAwaited` runs. */
+export const isAwaited = (): boolean => awaitedWork.getStore()?.isRunning === true;
+
 /** Reports a possible kill to the caller's background work, which decides whether its refusal blames memory. */
 export function noteKill(note: KillNote): void {
   backgroundWork.getStore()?.noteKill?.(note);

@@ -1,4 +1,12 @@
-export { type BackgroundWork, backgroundWork, type KillNote, noteKill, queued } from './background.ts';
+export {
+  asAwaited,
+  type BackgroundWork,
+  backgroundWork,
+  isAwaited,
+  type KillNote,
+  noteKill,
+  queued,
+} from './background.ts';
 export { boundedLog, type EventLogFile } from './bounded-log.ts';
 export { installedBuild } from './build.ts';
 export { ownBundles } from './bundles.ts';

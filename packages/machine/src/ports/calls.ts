@@ -140,11 +140,14 @@ export const TIMED_REHEARSAL = 'field:workload.rehearse.timed';
 /** An agent names this in its greeting if it can seal and load an image by its layers. */
 export const SEALED_LAYERS = 'field:service.image.seal';
 
+/** The prefix of a call that a service which is down waits for. An agent that knows it names it in its greeting. */
+export const AWAITED = 'awaited:';
+
 /** Builds `Greeting.reads`: the supported schemas and fields, and the calls that these ports serve. */
 export function readsOf(ports: AgentPorts): readonly string[] {
   const served = [...CALLS].filter(([, { port, name, optional }]) => {
     if (port === 'agent') return true;
     return ports[port] !== undefined && (optional !== true || Reflect.get(ports[port], name) !== undefined);
   });
-  return [...SCHEMAS, TIMED_REHEARSAL, SEALED_LAYERS, ...served.map(([method]) => method)];
+  return [...SCHEMAS, TIMED_REHEARSAL, SEALED_LAYERS, AWAITED, ...served.map(([method]) => method)];
 }

@@ -5,6 +5,7 @@ import { MachineSilent } from '@idunn/authority';
 import { must, mustSee, SAMPLE_BUILD } from '@idunn/authority/testing';
 import { planDigest, type SealedRelease } from '@idunn/config';
 import { type Digest, digestJson, ok, refusal, seen } from '@idunn/kernel';
+import { asAwaited, isAwaited } from '@idunn/kernel/helper';
 import { releaseDigest } from '@idunn/release';
 import { PROGRESS_SHARE } from './progress.ts';
 import { AgentRefused } from './stubs.ts';
@@ -44,6 +45,15 @@ test('ages and moments arrive on the daemon’s clock', async (t) => {
   near(events.find((event) => event.kind === 'first-write')?.atMs ?? 0, atMs);
   const answer = await remote.channel.relinquish(activation, { requestId: 'r', epoch: 1, termMs: 1 }, 1);
   near(answer.kind === 'relinquished' ? (answer.lastWriteAtMs ?? 0) : 0, atMs);
+});
+
+test('an agent learns which calls a stopped service waits for', async (t) => {
+  const logTail = async () => [String(isAwaited())];
+  const { remote } = await bench(t, { workload: { logTail } });
+  const ask = () => remote.workload.logTail('game', activation, 1);
+  // The call leaves the daemon's scope before the agent serves it, as it does between two machines.
+  const { answer } = await asAwaited(async () => ({ answer: ask() }));
+  assert.deepEqual([await answer, await ask()], [['true'], ['false']]);
 });
 
 test('I10: only the time that the agent has reported counts as listened', async (t) => {

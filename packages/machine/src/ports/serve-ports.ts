@@ -1,8 +1,9 @@
 import type { Socket } from 'node:net';
 import { type Clock, digestBytes, type Json, type Refusal, refusal, type Timers } from '@idunn/kernel';
+import { asAwaited } from '@idunn/kernel/helper';
 import type { CallDeps, Callee, PortCall, Welcome } from '../connection.ts';
 import type { AgentPorts } from './agent-ports.ts';
-import { CALLS, type CarriedPorts, PART_BYTES, readsOf } from './calls.ts';
+import { AWAITED, CALLS, type CarriedPorts, PART_BYTES, readsOf } from './calls.ts';
 import { readStrictly } from './common-shapes.ts';
 import type { AgentEvent } from './events.ts';
 import { serveExec } from './exec-calls.ts';
@@ -98,6 +99,8 @@ export function servePorts(ports: AgentPorts, options: ServeOptions): ServedPort
   };
 
   async function carryOut({ method, args }: PortCall, deps: CallDeps): Promise<object> {
+    if (method.startsWith(AWAITED))
+      return asAwaited(() => carryOut({ method: method.slice(AWAITED.length), args }, deps));
     const row = supportedCalls.has(method) ? CALLS.get(method) : undefined;
     const parsedArgs = row === undefined ? { fault: 'it knows no such call' } : readStrictly(row.args, args);
     if (row === undefined || 'fault' in parsedArgs) {

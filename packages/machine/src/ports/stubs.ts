@@ -1,9 +1,10 @@
 import { MachineSilent } from '@idunn/authority';
 import { type Json, type Refusal, refusal, refused, unknown } from '@idunn/kernel';
+import { isAwaited } from '@idunn/kernel/helper';
 import type { ReleaseProgress } from '@idunn/release';
 import { z } from 'zod';
 import type { Caller } from '../connection.ts';
-import { CALLS, type CarriedPorts, replySchema } from './calls.ts';
+import { AWAITED, CALLS, type CarriedPorts, replySchema } from './calls.ts';
 import { count, list, object, text } from './common-shapes.ts';
 import type { CallRow } from './row.ts';
 import { type SealSecret, sendSecrets, storedSecretsOf } from './secret-calls.ts';
@@ -40,7 +41,9 @@ export function stubOf<Port extends keyof CarriedPorts>(
       for (const note of notesSchema.safeParse(notes).data ?? []) listener?.(note);
     };
     const deps = { progress, ...(signal && { signal }), ...(row.bulk && { bulk: row.bulk }) };
-    let reply = replySchema.safeParse(await caller.call({ method, args: JSON.parse(JSON.stringify(sent)) }, deps)).data;
+    const prefix = isAwaited() && caller.greeting()?.reads.includes(AWAITED) === true ? AWAITED : '';
+    const call = { method: prefix + method, args: JSON.parse(JSON.stringify(sent)) };
+    let reply = replySchema.safeParse(await caller.call(call, deps)).data;
     if (reply !== undefined && 'parts' in reply && port !== 'agent') reply = await fetchParts(reply);
     if (reply !== undefined && 'refusal' in reply) return answerFor(row, reply.refusal);
 

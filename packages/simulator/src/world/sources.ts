@@ -60,6 +60,8 @@ export interface TargetShape {
   /** It provides `events`, in the schema of its state. */
   readonly provides?: true;
   readonly graph?: Plan['graph'];
+  /** Its program gets one stored secret. */
+  readonly secret?: true;
   /** Its revisions have contract documents. */
   readonly contract?: true;
   /** The fleet that deploys it. Defaults to ours. */
@@ -169,7 +171,7 @@ function compiled(target: string, ref: string, shape: TargetShape, schema: strin
       program: { kind: 'artifact', artifact: 'app', path: 'main' },
       args: [],
       environment: {},
-      secrets: [],
+      secrets: shape.secret === undefined ? [] : [{ name: 'password', storedFor: target }],
       endpoint: shape.routed ? { protocol: 'http', host: '127.0.0.1', ...ports } : null,
       limits: { memoryBytes: null, processes: null, openFiles: null, logBytes: 1_000_000, logFiles: 2 },
       singleProcess: true,

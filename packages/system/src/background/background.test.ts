@@ -6,7 +6,7 @@ import { getPriority } from 'node:os';
 import { test } from 'node:test';
 import { setImmediate as turn } from 'node:timers/promises';
 import { type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
-import { backgroundWork, type KillNote, noteKill } from '@idunn/kernel/helper';
+import { asAwaited, backgroundWork, type KillNote, noteKill } from '@idunn/kernel/helper';
 import { FakeTime } from '@idunn/kernel/testing';
 import { createBackground } from './background.ts';
 import { canRaisePriority, PERMANENT_NICE } from './priority.ts';
@@ -33,6 +33,26 @@ function machineWith(free: { memory: number; disk: number }, isSlowToStop = fals
   });
   return { free, timers, counts, inBackground };
 }
+
+test('work that a stopped service waits for does not yield, but what it leaves running does', async (t) => {
+  const { free, timers, inBackground } = machineWith({ memory: 600, disk: 9_000 });
+  const hasEnded = Promise.withResolvers<void>();
+  let leftover: Promise<Outcome<unknown>> | undefined;
+  const awaited = await asAwaited(() =>
+    inBackground('rehearsal', t.signal, async (signal) => {
+      leftover = hasEnded.promise.then(() => inBackground('backup', t.signal, untilStopped));
+      free.memory = 95;
+      timers.pass(250);
+      return ok([signal.aborted, backgroundWork.getStore()]);
+    }),
+  );
+  assert.deepEqual(awaited, ok([false, undefined]));
+  hasEnded.resolve();
+  await turn();
+  free.memory = 10;
+  timers.pass(250);
+  assert.match(reasonOf(await (leftover ?? assert.fail())), /^The backup was stopped/);
+});
 
 test('work is cancelled before memory runs out, and the way out is named', async (t) => {
   const { free, timers, counts, inBackground } = machineWith({ memory: 600, disk: 9_000 });

@@ -1,5 +1,5 @@
 import { type Clock, type Outcome, type Refusal, refusal, refused, type Timers } from '@idunn/kernel';
-import { backgroundWork, type KillNote, noteKill, sampleCpu } from '@idunn/kernel/helper';
+import { backgroundWork, isAwaited, type KillNote, noteKill, sampleCpu } from '@idunn/kernel/helper';
 import type { ReleaseProgress } from '@idunn/release';
 import { oomKills } from '../memory.ts';
 import { reportWaiting } from './report-waiting.ts';
@@ -61,10 +61,14 @@ export type InBackground = <T>(
 /** For a driver that was given no `InBackground`. */
 export const inForeground: InBackground = (_kind, signal, work) => work(signal);
 
-/** The work's programs get less CPU and are killed first. It is cancelled before memory or a disk runs out. */
+/**
+ * The work's programs get less CPU and are killed first. It is cancelled before memory or a disk runs out. None of that
+ * applies while a service that is down waits for the work.
+ */
 export function createBackground(options: BackgroundOptions): InBackground {
   const { clock, timers, gaugesOf, freeCaches, countKills = oomKills, sample = sampleCpu } = options;
   return async (kind, outer, work, { directories = [], progress = () => {} } = {}) => {
+    if (isAwaited()) return work(outer);
     const { name, code, nice, otherwise } = KINDS[kind];
     const [killsBefore, startedMs] = [countKills(), clock.monotonicMs()];
     const gauges = [...gaugesOf(kind), ...directories.flatMap(diskGauges)];

@@ -26,6 +26,23 @@ export type SecretRecord = z.infer<typeof secretSchema>;
 /** A value that an activation was given. It outlives the runtime directory, as the activation's log does. */
 export const givenSchema = z.strictObject({ schema: z.literal('idunn.given-secret/v1'), ...common });
 
+/** A value that was replaced while a running version had it. */
+export const previousSchema = z.strictObject({
+  schema: z.literal('idunn.previous-secret/v1'),
+  ...common,
+  version: z.int().positive(),
+  /** The activations, transactions and operations that get this value, the latest last. */
+  users: z.array(z.string()),
+});
+export type PreviousRecord = z.infer<typeof previousSchema>;
+
+/** The name under which a launch reads a previous value. No secret has `@` in its name. */
+export const previousName = ({ name, version }: Pick<PreviousRecord, 'name' | 'version'>): string =>
+  `${name}@${version}`;
+
+/** The secret's own name, if given the name of one of its previous values. */
+export const currentName = (name: string): string => name.replace(/@\d+$/, '');
+
 /** Ids are `TARGET/NAME`. */
 export const SECRET_KIND: RecordKind = {
   space: 'catalogue',
@@ -40,7 +57,14 @@ export const GIVEN_SECRET_KIND: RecordKind = {
   versions: { 'idunn.given-secret/v1': givenSchema },
 };
 
-export const SECRET_KINDS: readonly RecordKind[] = [SECRET_KIND, GIVEN_SECRET_KIND];
+/** Ids are `TARGET/NAME@VERSION`. */
+export const PREVIOUS_SECRET_KIND: RecordKind = {
+  space: 'catalogue',
+  kind: 'previous-secret',
+  versions: { 'idunn.previous-secret/v1': previousSchema },
+};
+
+export const SECRET_KINDS: readonly RecordKind[] = [SECRET_KIND, GIVEN_SECRET_KIND, PREVIOUS_SECRET_KIND];
 
 export const keyIn = ({ space, kind }: RecordKind, owner: string, name: string): RecordKey => ({
   space,

@@ -8,10 +8,21 @@ import {
   ok,
   refusal,
   refused,
+  type StoredRecord,
 } from '@idunn/kernel';
 import { deletionOf, type GivenSecrets, givenSecrets } from './given.ts';
 import { decrypt, encrypt } from './machine-key.ts';
-import { GIVEN_SECRET_KIND, keyIn, SECRET_KIND, type SecretRecord, type SecretValue, secretSchema } from './records.ts';
+import { keeping, type PreviousSecrets, previousSecrets, previousValues, type SecretUsers } from './previous.ts';
+import {
+  currentName,
+  GIVEN_SECRET_KIND,
+  keyIn,
+  PREVIOUS_SECRET_KIND,
+  SECRET_KIND,
+  type SecretRecord,
+  type SecretValue,
+  secretSchema,
+} from './records.ts';
 import { Vault, type VaultRecords } from './vault.ts';
 
 /** The limit on stored secrets per target. */
@@ -25,11 +36,14 @@ export interface SecretChange {
 
 /** The secrets of each target, encrypted under the machine's key. A change and its history entry are one commit. */
 export interface SecretStore {
+  /** Also reads a previous value by its name. If that is no longer kept, returns the current one. */
   read(target: string, name: string): Promise<Outcome<Buffer>>;
   /** Lists the secrets of one target, or of all. */
   list(target?: string): Promise<readonly Omit<SecretRecord, 'schema' | 'encrypted'>[]>;
-  /** Stores all of the values or none. */
+  /** Stores all of the values or none. A running version keeps the values that it has. */
   set(target: string, values: readonly SecretValue[], by: Requester): Promise<Outcome<readonly SecretChange[]>>;
+  /** Like `set`, but no earlier value of these secrets is ever read again. */
+  rotate(target: string, values: readonly SecretValue[], by: Requester): Promise<Outcome<readonly SecretChange[]>>;
   /** Stores only the values whose names are not set yet. */
   add(target: string, values: readonly SecretValue[], by: Requester): Promise<Outcome<readonly SecretChange[]>>;
   remove(target: string, name: string, by: Requester): Promise<Outcome<SecretChange>>;
@@ -38,6 +52,7 @@ export interface SecretStore {
   /** Replaces the machine's key, and returns how many secrets were re-encrypted. */
   rotateKey(by: Requester): Promise<Outcome<number>>;
   readonly given: GivenSecrets;
+  readonly previous: PreviousSecrets;
 }
 
 export interface SecretStoreOptions {
@@ -45,16 +60,23 @@ export interface SecretStoreOptions {
   readonly records: VaultRecords;
   readonly keyFile: string;
   readonly clock: Clock;
+  /** Who runs with a target's secrets, and which of them. If omitted, no previous value is kept. */
+  readonly usersOf?: (target: string) => Promise<SecretUsers & { readonly names: readonly string[] }>;
 }
 
-export function createSecretStore({ records, keyFile, clock }: SecretStoreOptions): SecretStore {
+export function createSecretStore({ records, keyFile, clock, usersOf }: SecretStoreOptions): SecretStore {
   const vault = new Vault(records, keyFile);
   const stored = async (target?: string): Promise<readonly SecretRecord[]> =>
     (await vault.all(SECRET_KIND, target)).map(({ value }) => secretSchema.parse(value));
   const entry = (kind: string, subject: string, by: Requester, body: Record<string, Json>): HistoryDraft =>
     askedEntry(by, { kind, subject, atMs: clock.wallMs(), body });
 
-  async function set(target: string, values: readonly SecretValue[], by: Requester): Promise<Outcome<SecretChange[]>> {
+  async function set(
+    target: string,
+    values: readonly SecretValue[],
+    by: Requester,
+    isRotation = false,
+  ): Promise<Outcome<SecretChange[]>> {
     const before = await stored(target);
     const count = new Set([...before, ...values].map(({ name }) => name)).size;
     if (count > SECRETS_LIMIT) {
@@ -64,13 +86,21 @@ export function createSecretStore({ records, keyFile, clock }: SecretStoreOption
     }
     const keys = await vault.keysToWrite();
     if (!keys.ok) return keys;
+    const users = isRotation ? undefined : await usersOf?.(target);
+    const previous = await previousValues(vault, target);
     const mutations: Mutation[] = [];
     const history: HistoryDraft[] = [];
     const changes = values.map(({ name, bytes }): SecretChange => {
       const key = keyIn(SECRET_KIND, target, name);
       const old = before.find((one) => one.name === name);
-      if (old !== undefined && decrypt(keys.value, key, old.encrypted)?.equals(bytes) === true) {
-        return { name, change: 'unchanged', version: old.version };
+      const oldBytes = old === undefined ? null : decrypt(keys.value, key, old.encrypted);
+      const kept = previous.filter((one) => one.name === name);
+      if (isRotation) mutations.push(...kept.map(({ record }) => deletionOf(record)));
+      if (old !== undefined && oldBytes !== null) {
+        const { version } = old;
+        if (oldBytes.equals(bytes)) return { name, change: 'unchanged', version };
+        const replaced = { target, name, version, bytes: oldBytes };
+        if (users?.names.includes(name)) mutations.push(...keeping(keys.value, replaced, users, kept));
       }
       const version = (old?.version ?? 0) + 1;
       const changed = { version, changedAtMs: clock.wallMs(), changedBy: by.actor };
@@ -83,24 +113,30 @@ export function createSecretStore({ records, keyFile, clock }: SecretStoreOption
     return ok(changes);
   }
 
-  const remove = (secrets: readonly SecretRecord[], by: Requester): Promise<void> =>
+  const remove = (secrets: readonly SecretRecord[], copies: readonly StoredRecord[], by: Requester): Promise<void> =>
     vault.commit({
-      mutations: secrets.map(({ target, name }) => ({
-        key: keyIn(SECRET_KIND, target, name),
-        expect: 'any',
-        next: null,
-      })),
+      mutations: [
+        ...copies.map(deletionOf),
+        ...secrets.map(
+          ({ target, name }): Mutation => ({ key: keyIn(SECRET_KIND, target, name), expect: 'any', next: null }),
+        ),
+      ],
       history: secrets.map(({ target, name, version }) => entry('secret.removed', target, by, { name, version })),
     });
 
   return {
     read: (target, name) =>
       vault.inTurn(async () => {
-        const record = await records.get(keyIn(SECRET_KIND, target, name));
-        return record === null ? notSet(target, [name]) : vault.open(await vault.keys(), record);
+        const own = currentName(name);
+        const previous = own === name ? null : await records.get(keyIn(PREVIOUS_SECRET_KIND, target, name));
+        const opened = previous && vault.open(await vault.keys(), previous);
+        if (opened?.ok === true) return opened;
+        const record = await records.get(keyIn(SECRET_KIND, target, own));
+        return record === null ? notSet(target, [own]) : vault.open(await vault.keys(), record);
       }),
     list: stored,
     set: (target, values, by) => vault.inTurn(() => set(target, values, by)),
+    rotate: (target, values, by) => vault.inTurn(() => set(target, values, by, true)),
     add: (target, values, by) =>
       vault.inTurn(async () => {
         const before = await stored(target);
@@ -114,19 +150,20 @@ export function createSecretStore({ records, keyFile, clock }: SecretStoreOption
           const remedy = `Run idunn secret list ${target}.`;
           return refused(refusal('secret-not-set', `${target} has no stored secret ${name}.`, { remedy }));
         }
-        await remove([secret], by);
+        const previous = (await vault.all(PREVIOUS_SECRET_KIND, target)).filter(({ value }) => value['name'] === name);
+        await remove([secret], previous, by);
         return ok({ name, change: 'removed', version: secret.version });
       }),
     removeAll: (target, by, except = []) =>
       vault.inTurn(async () => {
         const given = (await vault.all(GIVEN_SECRET_KIND)).filter(({ value }) => value['target'] === target);
-        await vault.commit({ mutations: given.map(deletionOf) });
         const secrets = (await stored(target)).filter(({ name }) => !except.includes(name));
-        await remove(secrets, by);
+        await remove(secrets, [...given, ...(await vault.all(PREVIOUS_SECRET_KIND, target))], by);
         return secrets.map(({ name }) => name);
       }),
     rotateKey: (by) => vault.inTurn(() => vault.rotateKey(entry('secret.key-rotated', WHOLE_FLEET, by, {}))),
     given: givenSecrets(vault),
+    previous: previousSecrets(vault, async (target) => (await usersOf?.(target))?.live ?? []),
   };
 }
 

@@ -10,7 +10,7 @@ import {
   type StoredRecord,
 } from '@idunn/kernel';
 import { decrypt, encrypt, freshKey, type MachineKeys, readKeys, writeKeys } from './machine-key.ts';
-import { GIVEN_SECRET_KIND, SECRET_KIND } from './records.ts';
+import { GIVEN_SECRET_KIND, PREVIOUS_SECRET_KIND, SECRET_KIND } from './records.ts';
 
 /** Records that are read or written at once. */
 const PAGE = 500;
@@ -94,7 +94,8 @@ export class Vault {
 
     const keys = await writeKeys(this.#keyFile, [freshKey(), ...oldKeys.value]);
     if (!keys.ok) return keys;
-    const mutations = [...stored, ...(await this.all(GIVEN_SECRET_KIND))].flatMap((record) => {
+    const copies = [...(await this.all(GIVEN_SECRET_KIND)), ...(await this.all(PREVIOUS_SECRET_KIND))];
+    const mutations = [...stored, ...copies].flatMap((record) => {
       const { key, generation, value } = record;
       const bytes = decryptRecord(oldKeys.value, record);
       if (bytes === null) return [];

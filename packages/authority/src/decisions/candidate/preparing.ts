@@ -39,7 +39,15 @@ import { restoredImages } from '../operator/restore-code.ts';
 import { whyNotBesideReplicas } from '../replicas/joining.ts';
 import { kindChanged } from '../site/flips.ts';
 import { asksForNewState, beginNewState } from '../state/steps.ts';
-import { deadlineMs, isPast, nextLookMs, outOfTime, plannedUntilMs, unplanned } from '../steps/deadline.ts';
+import {
+  deadlineMs,
+  isPast,
+  nextLookMs,
+  outOfTime,
+  patientUntilMs,
+  plannedUntilMs,
+  unplanned,
+} from '../steps/deadline.ts';
 import {
   conclude,
   type Decision,
@@ -195,7 +203,7 @@ export const unasked = ({ unasked: names }: AnyPlan): { readonly note?: string }
 
 /**
  * Ends the transaction as `unchanged` if the admitted plan still serves, and waits if that plan is restarting. If the
- * restart is held or delayed, the deployment goes on.
+ * restart is held, is delayed or takes too long, the deployment goes on, and later makes it yield.
  */
 function* endIfUnchanged(tx: TransactionRecord, e: DeployEvidence, admitted: Admitted, untilMs: number | null): Steps {
   if (e.isTakingOff === true) {
@@ -211,7 +219,9 @@ function* endIfUnchanged(tx: TransactionRecord, e: DeployEvidence, admitted: Adm
   const limitMs = tx.clock.startedAt.monotonicMs + (status === 'unknown' ? UNCHANGED_REPORT_MS : RESTART_SOON_MS);
   const briefly = { untilMs: limitMs, wakeAtMs: e.now.monotonicMs + 50 };
   const restart = selfEndingWait('the restart of the live version', 'it ends by itself', briefly);
-  if (status === 'fallen' && e.target.restart !== null) yield { ...restart, untilMs };
+  const patientMs = patientUntilMs(tx);
+  if (status === 'fallen' && e.target.restart !== null && !isPast(e, patientMs))
+    yield { ...restart, untilMs: patientMs };
   if (isPast(e, limitMs)) return;
   if (status === 'unknown') yield wait('the status of the live version', 'idunn status', briefly);
   if (isGone(e, admitted.document.activation)) yield restart;

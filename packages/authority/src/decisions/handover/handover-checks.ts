@@ -2,7 +2,7 @@ import { type PhaseDeadlines, serverStoreOf } from '@idunn/config';
 import { type Refusal, refusal, SERVERS } from '@idunn/kernel';
 import { phaseRow } from '../../model/phase-table.ts';
 import { loginState } from '../../model/replica-plan.ts';
-import type { Handover, LeasePosition } from '../../records/handover.ts';
+import type { LeasePosition } from '../../records/handover.ts';
 import { unrecordedRefusal } from '../checks/lease-check.ts';
 import { observerAway } from '../checks/receipt.ts';
 import { checkFiles } from '../checks/release-files.ts';
@@ -10,6 +10,7 @@ import { readRows } from '../checks/rows.ts';
 import { handoverStandsAlone } from '../checks/strategy.ts';
 import { isExpired } from '../operator/withdrawing.ts';
 import { abandon } from '../recovery/abandon.ts';
+import { neverLasting } from '../recovery/supersede.ts';
 import { isPast, nextLookMs, overdue } from '../steps/deadline.ts';
 import { wait } from '../steps/decision.ts';
 import { slotOf } from '../steps/evidence.ts';
@@ -123,11 +124,3 @@ function explainTimeout(h: HandoverContext, progress: HandoverProgress): Refusal
   const order = phaseRow('route-observed').order;
   return refusal('route-not-observed', `The route was not observed by the deadline of phase ${order}.`);
 }
-
-const neverLasting = ({ relaunches, successor }: Handover): Refusal => ({
-  ...refusal(
-    'phase-deadline',
-    `Commit ${successor.subject.revision.slice(0, 7)} was started ${relaunches + 1} times and never stayed up.`,
-  ),
-  remedy: 'idunn logs shows why; it is started again and again, and idunn up replaces it.',
-});

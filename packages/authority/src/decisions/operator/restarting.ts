@@ -10,7 +10,7 @@ import { checkFiles, checkServingFiles, isSharedByReplicas, recordWarning } from
 import { endIsProvable } from '../checks/strategy.ts';
 import { checkSharing } from '../database/overlap.ts';
 import { whyUnfit } from '../migration/cut.ts';
-import { isPast, nextLookMs, plannedUntilMs } from '../steps/deadline.ts';
+import { isPast, nextLookMs, patientUntilMs, plannedUntilMs } from '../steps/deadline.ts';
 import { conclude, type Decision, persist, resultAbout, wait } from '../steps/decision.ts';
 import { type DeployEvidence, isGone, planOf } from '../steps/evidence.ts';
 import { type Fallible, fail, failOn } from '../steps/steps.ts';
@@ -56,8 +56,8 @@ function* passFiles(tx: TransactionRecord, e: DeployEvidence, replica: Replica, 
 }
 
 /**
- * Waits for another restart of the target. An automatic restart may retry indefinitely, so this wait has a deadline and
- * does not block the queue.
+ * Waits for another restart of the target. An automatic restart may never succeed, and it lacks the new values of
+ * secrets. So an operator's restart makes it yield after a while. The wait has a deadline, so it blocks no queue.
  */
 export function* awaitOtherRestart(tx: TransactionRecord, e: DeployEvidence): Fallible {
   const other = e.target.takenBy ?? e.target.restart;
@@ -66,6 +66,10 @@ export function* awaitOtherRestart(tx: TransactionRecord, e: DeployEvidence): Fa
   if (isPast(e, untilMs)) {
     const remedy = `idunn incidents shows what it waits on; run idunn ${tx.request.kind} again when that has ended.`;
     yield fail({ ...refusal('phase-deadline', `${other} is already restarting the service.`), remedy });
+  }
+  if (tx.request.kind === 'restart' && e.target.awaitedBy !== tx.id && isPast(e, patientUntilMs(tx))) {
+    yield* passFreeze(tx, e, 'planned');
+    yield persist(tx.state, { target: { awaitedBy: tx.id } });
   }
   const what = `${other}, which restarts the service already`;
   yield wait(what, 'idunn incidents, for what that one waits on', { untilMs, wakeAtMs: nextLookMs(e) });

@@ -3,6 +3,7 @@
 import { type BuildChoices, codeVersionOf, codeVersionOfPlan, commitOfVersion } from '@idunn/config';
 import { refusal } from '@idunn/kernel';
 import type { VerifiedBackup } from '../../ports/restore-port.ts';
+import type { DataVersion } from '../../records/data-version.ts';
 import { onDuty } from '../../records/target.ts';
 import type { TransactionRecord } from '../../records/transaction.ts';
 import { whySourceRevoked } from '../checks/permit.ts';
@@ -67,6 +68,10 @@ export function deploymentAfter(tx: TransactionRecord, e: DeployEvidence): Persi
   if (restore?.transaction !== tx.id || restore.deployment === undefined || restore.revision === null) return undefined;
   return { transaction: restore.deployment, ref: commitOfVersion(restore.revision) };
 }
+
+/** True for a rollback, a restore, and the deployment that a restore ends with. */
+export const goesBack = ({ id, request }: TransactionRecord, version?: DataVersion): boolean =>
+  request.kind === 'rollback' || request.kind === 'restore' || version?.restore?.deployment === id;
 
 /** Until a project has served on restored data, a deployment of the backup's commit takes the backup's images. */
 export function restoredImages(tx: TransactionRecord, e: DeployEvidence): { readonly choices?: BuildChoices } {

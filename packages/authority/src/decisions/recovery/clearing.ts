@@ -11,14 +11,14 @@ import type { StateOf, TransactionRecord } from '../../records/transaction.ts';
 import { isCandidate } from '../checks/retention.ts';
 import { agreedPosition } from '../checks/rows.ts';
 import { endsFirst, isFencedByServer, runsBeforeGrant, standsAlone } from '../checks/strategy.ts';
-import { lockOut } from '../database/roles.ts';
+import { lockOut, lockOutOf } from '../database/roles.ts';
 import { keptAfterAbort } from '../handover/kept.ts';
 import { awaitClusterProxies } from '../machine/cluster-proxies.ts';
 import { endOverlappingRun } from '../migration/overlap.ts';
 import { bindingFile, isPast } from '../steps/deadline.ts';
 import { conclude, type Decision, enter, persist, resultAbout, selfEndingWait, wait } from '../steps/decision.ts';
 import type { NextBuild } from '../steps/effects.ts';
-import { can, type DeployEvidence, isGone, planOf } from '../steps/evidence.ts';
+import { answerTo, can, type DeployEvidence, isGone, planOf } from '../steps/evidence.ts';
 import { ask, BEST_EFFORT_ATTEMPTS, bestEffort, retryAfter, retryAtMs, type Steps } from '../steps/steps.ts';
 
 /** `aborting`: Idunn stops the candidate and withdraws its records. The incumbent keeps serving (I7). */
@@ -118,9 +118,22 @@ export function* awaitRequests(
 /** Stops a launch, and then locks it out of PostgreSQL (P2). It may use its database while it shuts down. */
 export function* endProcess(...[e, launch, plan, options]: Parameters<typeof stopProcess>): Steps {
   yield* stopProcess(e, launch, plan, options);
+  if (leavesRoleOpen(e, launch, plan)) return;
   // A launch that is only `issued` has no database role to lock. Restored records may lack its later steps, though, and
   // then the lease row names the launch.
   if (launch.step !== 'issued' || agreedPosition(e.rows)?.activation === launch.id) yield* lockOut(e, plan, launch.id);
+}
+
+/**
+ * True if a stop has waited too long for a lock-out, because the server may be gone for good. As in the stop itself, it
+ * is then enough that the processes are gone. The next deployment locks every earlier role.
+ */
+function leavesRoleOpen(e: DeployEvidence, { id }: Launch, plan: Plan): boolean {
+  const effect = lockOutOf(plan, id);
+  if (e.overdueStop === undefined || effect === null || can(e).runsPods) return false;
+  const stopped = answerTo(e, { kind: 'end-process', activation: id, handle: null, graceMs: 0 })?.outcome;
+  const isProvenGone = stopped?.ok === true && stopped.value.kind !== 'unknown';
+  return isProvenGone && (answerTo(e, effect)?.attempts ?? 0) >= BEST_EFFORT_ATTEMPTS;
 }
 
 type StopOptions = NextBuild & { readonly wholeTree?: boolean; readonly graceMs?: number };

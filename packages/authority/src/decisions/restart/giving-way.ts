@@ -8,7 +8,7 @@ import { planFor, progressOf } from '../handover/progress.ts';
 import { expiredBy } from '../operator/withdrawing.ts';
 import { abortHandover } from '../recovery/abandon.ts';
 import { abort } from '../recovery/failing.ts';
-import { supersede } from '../recovery/supersede.ts';
+import { isLeftUnread, supersede } from '../recovery/supersede.ts';
 import { isPast, spanEndMs } from '../steps/deadline.ts';
 import { type Decision, earliest } from '../steps/decision.ts';
 import { type DeployEvidence, planOf } from '../steps/evidence.ts';
@@ -22,12 +22,13 @@ export function restartGivesWay(tx: TransactionRecord, e: DeployEvidence): Decis
   const { awaitedBy } = e.target;
   if (state.phase === 'aborting' || state.phase === 'returning') return null;
   if ('launch' in state && awaitedBy !== null) return decideBy(abort(e, state, yielded(awaitedBy)));
-  if (!('passage' in state) || isTorn(e, state.passage)) return null;
+  if (!('passage' in state)) return null;
+  const h = handoverContext(tx, e, state, state.passage);
+  if (isTorn(e, state.passage) && !isLeftUnread(h)) return null;
   if (withdrawal !== null) {
     return decideBy(abortHandover(e, state.passage.successor, expiredBy(withdrawal.actor, 'its switch'), 'expired'));
   }
   if (awaitedBy === null || isAboutToFinish(tx, e)) return null;
-  const h = handoverContext(tx, e, state, state.passage);
   return flagOverdue(tx, e, decideBy(supersede(h, yielded(awaitedBy), 'aborted')));
 }
 

@@ -13,6 +13,8 @@ import type { CommonEvidence, DeployEvidence } from './evidence.ts';
 export const PLAN_DEADLINE_MS = 120_000;
 /** The extra time for planning, if it has to install a language or a package tool. */
 export const TOOLS_DEADLINE_MS = 1_800_000;
+/** How long a command waits for a transaction that may never succeed, before it makes that transaction yield. */
+export const PATIENCE_MS = 30_000;
 /** The polling interval for a condition that no event announces. */
 export const LOOK_AGAIN_MS = 500;
 
@@ -72,6 +74,10 @@ export function deadlineMs(tx: TransactionRecord, phase: Phase, plan: Plan | nul
   if (isInStages(tx) && (phase === 'warming' || fencedMigration(tx) !== undefined)) return null;
   return spanEndMs(tx, phase, plan);
 }
+
+/** When a command in `planned` stops waiting for an automatic restart. */
+export const patientUntilMs = ({ clock }: TransactionRecord): number =>
+  clock.startedAt.monotonicMs + clock.pausedMs + PATIENCE_MS;
 
 export function plannedUntilMs(tx: TransactionRecord, { installsTools }: DeployEvidence): number | null {
   const untilMs = deadlineMs(tx, 'planned', null);

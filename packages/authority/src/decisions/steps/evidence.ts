@@ -142,6 +142,8 @@ export interface DeployEvidence extends CommonEvidence {
   readonly trust?: TrustEvidence;
   /** Idunn is taking a revoked or lapsed build off the target, concurrently with this transaction. */
   readonly isTakingOff?: true;
+  /** A `down`, `remove` or `restore` has waited for `PATIENCE_MS`. Read only during a wait for a store. */
+  readonly overdueStop?: 'keeps-state' | 'drops-state';
   /** The target's other launches that may be running. Read before a launch that cannot overlap. */
   readonly others: Evidence<readonly RunningLaunch[]>;
   /** Absent if the phase needs nothing from other targets. */

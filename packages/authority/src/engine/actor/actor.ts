@@ -1,5 +1,6 @@
 import { catalogue, messageOf, moment, ok, StoreFault } from '@idunn/kernel';
 import { awaitMachine } from '../../decisions/machine/silence.ts';
+import { goesBack } from '../../decisions/operator/restore-code.ts';
 import type { Concern } from '../../decisions/restart/restart-steps.ts';
 import { type Act, type Persist, type Wait, wait } from '../../decisions/steps/decision.ts';
 import type { DeployEvidence } from '../../decisions/steps/evidence.ts';
@@ -363,6 +364,8 @@ export class TargetActor {
   carryOut(run: TransactionRun, key: string): Promise<void> {
     return run.effects.carryOut(this.#core, key, {
       target: this.target,
+      tx: run.tx,
+      isAwaited: goesBack(run.tx, this.#dataVersion?.version) && this.standing === null,
       progress: (note) => this.#publisher.progress(run.tx.id, note),
       onAnswer: ({ effect, outcome }) => {
         if (changesTheWorld(effect, { outcome })) run.dropReadings();

@@ -1,4 +1,5 @@
 import { refusal, refused } from '@idunn/kernel';
+import { asAwaited } from '@idunn/kernel/helper';
 import { effectKey } from '../../decisions/steps/effect-keys.ts';
 import { type Effect, type EffectAnswer, isLong } from '../../decisions/steps/effects.ts';
 import { machineFor } from '../../ports/engine-ports.ts';
@@ -64,13 +65,17 @@ export class EffectRunner {
   async carryOut(
     core: EngineCore,
     key: string,
-    owner: Pick<Performing, 'target' | 'progress'> & { readonly onAnswer: (answer: EffectAnswer) => void },
+    owner: Pick<Performing, 'target' | 'tx' | 'progress'> & {
+      /** The service is down until this effect's transaction has ended. */
+      readonly isAwaited?: boolean;
+      readonly onAnswer: (answer: EffectAnswer) => void;
+    },
   ): Promise<void> {
     const begun = this.#running.get(key);
     if (begun === undefined) return;
     const { effect, abort } = begun;
     const { ports, library, takenPorts } = core;
-    const { target, onAnswer } = owner;
+    const { target, tx, onAnswer } = owner;
     const progress: Performing['progress'] = ({ waitedMs = 0, ...note }) => {
       if (!abort.signal.aborted) this.waitedMs += waitedMs;
       if (waitedMs === 0 || note.text !== '') owner.progress(note);
@@ -78,11 +83,12 @@ export class EffectRunner {
     const attempts = (this.answers[key]?.attempts ?? 0) + 1;
     const machine = machineFor(ports, target);
     const onInstall = (): void => void (this.installsTools = true);
-    const context = { ports, machine, library, target, signal: abort.signal, progress, takenPorts, onInstall };
+    const context = { ports, machine, library, target, tx, signal: abort.signal, progress, takenPorts, onInstall };
     if (effect.kind === 'erase' && effect.part === 'files') core.removing?.(context.target, effect.by.actor);
     let outcome: EffectAnswer['outcome'] | null = null;
     try {
-      outcome = await core.building(effect.kind, target, () => perform(context, effect, core.states));
+      const work = () => perform(context, effect, core.states);
+      outcome = await core.building(effect.kind, target, owner.isAwaited === true ? () => asAwaited(work) : work);
     } catch (fault) {
       if (!(fault instanceof MachineSilent)) throw fault;
       // If the target waits for the silent machine, record no result (I10). The target is woken when the machine

@@ -3,6 +3,7 @@ import { absent, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { EffectOf } from '../../decisions/steps/effects.ts';
 import { withReplay } from './perform-replay.ts';
 import { type Performing, planOf } from './performing.ts';
+import { launchedPlanOf, livePlanOf } from './secret-values.ts';
 
 export async function readState(context: Performing, effect: EffectOf<'read-state'>): Promise<Outcome<unknown>> {
   const { state } = await planOf(context, effect);
@@ -28,11 +29,14 @@ export async function migration(
     return refused(refusal('migration-unsupported', `The machine of ${target} has no driver that migrates.`));
   }
   const { subject, from, migrations } = effect;
-  const change = { plan: await planOf(context, subject), release: subject.release, from, migrations };
+  const change = { plan: await launchedPlanOf(context, subject), release: subject.release, from, migrations };
   if (effect.kind === 'rehearse-migration') {
     const begunMs = ports.clock.monotonicMs();
     const { incumbent: old, explicit, isSkippable, newState, isIncumbentBehind } = effect;
-    const incumbent = old && { plan: withRehearsalTime(await planOf(context, old), explicit), release: old.release };
+    const incumbent = old && {
+      plan: withRehearsalTime(await livePlanOf(context, old), explicit),
+      release: old.release,
+    };
     const plan = withRehearsalTime(change.plan, explicit);
     const flags = {
       ...(isSkippable && { isSkippable }),
@@ -62,7 +66,7 @@ export async function migration(
   if (effect.kind === 'back-up') return port.backUp({ ...grant, ...effect.version }, signal);
   if (effect.kind === 'migrate') {
     const { incumbent: old } = effect;
-    const incumbent = old && { plan: await planOf(context, old), release: old.release };
+    const incumbent = old && { plan: await livePlanOf(context, old), release: old.release };
     return port.run({ ...grant, ...(incumbent && { incumbent }) }, signal);
   }
   if (effect.kind === 'compare-state') return ok((await port.isUnchanged?.(grant)) ? 'unchanged' : 'may-differ');

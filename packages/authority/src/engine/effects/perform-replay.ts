@@ -1,15 +1,16 @@
 import type { Outcome } from '@idunn/kernel';
 import type { ReplayAsks } from '../../decisions/steps/effects.ts';
 import type { ConfinedReplay, ReplayedBuilds, ReplayedStart } from '../../ports/replay-port.ts';
-import { type Performing, planOf } from './performing.ts';
+import type { Performing } from './performing.ts';
+import { launchedPlanOf, livePlanOf } from './secret-values.ts';
 
 export async function buildsOf(
   context: Performing,
   { subject, live, migrations, from }: ReplayAsks,
 ): Promise<ReplayedBuilds> {
   return {
-    candidate: { plan: await planOf(context, subject), release: subject.release, migrations, from },
-    live: { plan: await planOf(context, live), release: live.release, migrations: [] },
+    candidate: { plan: await launchedPlanOf(context, subject), release: subject.release, migrations, from },
+    live: { plan: await livePlanOf(context, live), release: live.release, migrations: [] },
   };
 }
 

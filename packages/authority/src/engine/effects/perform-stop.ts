@@ -1,7 +1,8 @@
 import { type Outcome, ok } from '@idunn/kernel';
 import type { EffectOf, NextBuild } from '../../decisions/steps/effects.ts';
 import type { NextLaunch, StopAnswer } from '../../ports/workload-port.ts';
-import { type Performing, planOf } from './performing.ts';
+import type { Performing } from './performing.ts';
+import { launchedPlanOf } from './secret-values.ts';
 
 const NOTHING_RUNS: StopAnswer = { kind: 'gone', proof: 'tree-empty', forced: false };
 
@@ -29,6 +30,6 @@ export async function stopKept(context: Performing, effect: EffectOf<'stop-kept'
 
 async function nextLaunch(context: Performing, { next }: NextBuild): Promise<NextLaunch | undefined> {
   if (next === undefined) return undefined;
-  const { launch, state } = await planOf(context, next);
+  const { launch, state } = await launchedPlanOf(context, next);
   return { target: context.target, release: next.release, launch, state };
 }

@@ -22,6 +22,7 @@ import { replaceKnownState, restore } from './perform-restore.ts';
 import { endProcess, stopKept } from './perform-stop.ts';
 import { anyPlanOf, type Performing, planOf, unfit } from './performing.ts';
 import { restoreRoute } from './restore-route.ts';
+import { asLaunched, launchedPlanOf, startedPlanOf } from './secret-values.ts';
 
 /** Number of log lines attached to the refusal when a candidate dies. */
 const LAST_LINES = 20;
@@ -51,10 +52,10 @@ async function carryOut(context: Performing, effect: Effect): Promise<Outcome<un
       const order = { ...request, ...retainedRelease, progress, onInstall: context.onInstall };
       const planned = await (machine.release.planAny?.(order, signal) ?? machine.release.plan(order, signal));
       if (!planned.ok || isStaticPlan(planned.value.plan)) return planned;
-      const { launch, state } = planned.value.plan;
       const warning = await context.ports.planWarning?.(planned.value.plan, retained?.release);
       const value = { ...planned.value, ...(warning && { warningIfLive: warning }) };
       if (effect.running === undefined) return ok(value);
+      const { launch, state } = await asLaunched(context, planned.value.plan);
       const withLogin = state !== null && traitsOf(state).hasServer ? state : undefined;
       const changed = await machine.workload.secretsChanged?.(effect.running, launch, withLogin);
       return ok(changed === true ? { ...value, otherSecrets: true } : value);
@@ -254,7 +255,7 @@ async function performWorkload(
   switch (effect.kind) {
     case 'mint': {
       const { subject, activation } = effect;
-      const plan = await planOf(context, subject);
+      const plan = await launchedPlanOf(context, subject);
       const incarnation = await library.incarnation(subject.incarnation);
       if (incarnation === null) throw new Error('the incarnation is not recorded');
       return workload.mint({
@@ -273,7 +274,7 @@ async function performWorkload(
     }
     case 'start': {
       const { kind: _, subject, document, ...size } = effect;
-      const plan = await planOf(context, subject);
+      const plan = await startedPlanOf(context, subject, document.activation);
       const request = {
         requestId: document.activation,
         target,
@@ -301,7 +302,8 @@ async function performWorkload(
 async function rehearse(context: Performing, effect: EffectOf<'rehearse'>): Promise<Outcome<EffectResult<'rehearse'>>> {
   const { ports, machine, target, signal } = context;
   const { subject } = effect;
-  const { launch, state, health, rehearsal } = withRehearsalTime(await planOf(context, subject), effect.explicit);
+  const plan = await launchedPlanOf(context, subject);
+  const { launch, state, health, rehearsal } = withRehearsalTime(plan, effect.explicit);
   if (state === null || rehearsal === null) return unfit(effect);
   const begunMs = ports.clock.monotonicMs();
   const { release } = subject;

@@ -2,6 +2,7 @@ import type { AnyPlan, Plan } from '@idunn/config';
 import type { ReleaseProgress } from '@idunn/release';
 import type { EffectKind } from '../../decisions/steps/effects.ts';
 import { type FleetPorts, type MachinePorts } from '../../ports/engine-ports.ts';
+import type { TransactionRecord } from '../../records/transaction.ts';
 import type { Library } from '../library.ts';
 
 /** The context available to an effect. */
@@ -11,6 +12,8 @@ export interface Performing {
   readonly machine: MachinePorts;
   readonly library: Library;
   readonly target: string;
+  /** The transaction that asked for the effect. Continuity's own effects have none. */
+  readonly tx?: TransactionRecord | undefined;
   readonly signal: AbortSignal;
   readonly progress: ReleaseProgress;
   readonly onInstall?: () => void;

@@ -11,6 +11,7 @@ import { type EngineCore, readOn } from '../core.ts';
 import { readRollout } from '../rollout/rollout-ports.ts';
 import { readSite } from '../site/read-site.ts';
 import { launchIn, NOTHING_READ, read, readingsOf, STOPS_NOT_READ, stops, wantsStops, words } from './read-evidence.ts';
+import { awaitsStore, readOverdueStop } from './read-overdue-stop.ts';
 import { readPods } from './read-pods.ts';
 import { readRestoreGroup } from './read-restore-group.ts';
 import { currentPlan } from './readings.ts';
@@ -64,6 +65,9 @@ export async function gather(
   const contract = (plan ?? (current && plans[current.plan]))?.state;
   const state = contract && core.states && { state: await core.states.evidence(run.tx, contract, readings.rows) };
 
+  const isWaitedFor = target.queue.some((id) => id !== run.tx.id);
+  const overdueStop = isWaitedFor && awaitsStore(run, readings) && (await readOverdueStop(core, run, target));
+
   const slots = words(context, run, target, readings);
   run.hear(slots);
   const otherRestart = target.restart === null || target.restart === run.tx.id ? undefined : runs.get(target.restart);
@@ -83,6 +87,7 @@ export async function gather(
     ...state,
     ...(trust === null ? null : { trust }),
     ...(otherRestart !== undefined && isForcedStop(otherRestart.tx) ? { isTakingOff: true } : null),
+    ...(overdueStop ? { overdueStop } : null),
     ...(machine === undefined ? null : { machine }),
     ...(isPlanning ? { boundTo } : null),
     ...(boundTo !== undefined && isCluster(core.ports.on(boundTo)) ? { isBoundToCluster: true } : null),

@@ -1,6 +1,7 @@
 import { once } from 'node:events';
 import { API_HEADER, API_VERSION } from '@idunn/client';
 import type { FastifyInstance } from 'fastify';
+import { forRestore } from '../../data/backups/for-restore.ts';
 import { backupsAfter, withBackupPath } from '../../data/backups/own-backup.ts';
 import { initFromPage } from '../../data/offsite/from-page.ts';
 import { NOT_CONFIGURED } from '../../data/offsite/settings.ts';
@@ -25,7 +26,8 @@ export function backupRoutes(
   });
   serve('tryBackup', { knows }, async ({ body, request, by, signal }) => {
     const located = await withBackupPath(parts, body, await hiddenUntilMs(parts, request, body.target));
-    return located.ok ? backups.try({ ...located.value, by: await by() }, signal) : located;
+    if (!located.ok) return located;
+    return forRestore(parts, body.target, async () => backups.try({ ...located.value, by: await by() }, signal));
   });
   serve('openBackup', { knows }, async ({ body, request, by, signal, reply }) => {
     const located = await withBackupPath(parts, body, await hiddenUntilMs(parts, request, body.target));

@@ -6,7 +6,8 @@ import { type BindingDocument, bindTogether, parseBinding, pinnedRef, placedIn, 
 import { digestBytes, type Outcome, ok, refusal, refused, risingId, StoreFault } from '@idunn/kernel';
 import { rewriteBinding } from '@idunn/release';
 import { checkCommand } from '../../access/api/ending-routes.ts';
-import { type DomainDeps, readLive } from './list.ts';
+import { readRedeployment } from '../redeployment.ts';
+import type { DomainDeps } from './list.ts';
 
 /** How often a deployment is submitted. A command for any service of the fleet can invalidate an attempt. */
 const DEPLOY_ATTEMPTS = 8;
@@ -55,11 +56,9 @@ export async function applyEdit(
   if (!edited.ok) return edited;
   // Read this before the queue. A command accepted in between then shows in the queue or changes the generation.
   const generation = (await store.get(keyOf('desired', target)))?.generation ?? 0;
-  const { plan, atWork } = await readLive(deps, target);
-  if (deploys && atWork !== undefined) {
-    return refused(
-      refusal('deployment-under-way', `Another change of ${target} is still running; nothing was changed.`),
-    );
+  const { plan, blocker } = await readRedeployment(store, target);
+  if (deploys && blocker !== undefined) {
+    return refused(refusal('deployment-under-way', `Another change of ${target} is still running.`));
   }
   const atMs = machine.clock.wallMs();
   const written = await rewriteBinding(bound, text);
@@ -70,7 +69,8 @@ export async function applyEdit(
   const deployed = !reading.ok ? reading : up ? await deploy(deps, up, generation) : ok(null);
   const isUndone = !deployed.ok && (await rewriteBinding(edited.value, bound.document.text)).ok;
   await fleet.read(target);
-  if (isUndone) return refused({ ...deployed.refusal, reason: `Nothing was changed. ${deployed.refusal.reason}` });
+  if (isUndone)
+    return refused({ ...deployed.refusal, reason: `The settings stay as they were. ${deployed.refusal.reason}` });
   // By these digests the page knows that nobody else has edited a service that it has added.
   const digests = plan === undefined && { before: digestBytes(bound.document.text), digest: digestBytes(text) };
   const entries = history.map(({ kind, body }, at) =>

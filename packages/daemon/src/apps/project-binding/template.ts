@@ -4,9 +4,7 @@ import {
   addressValue,
   type Binding,
   type BindingDocument,
-  generatedFormOf,
   parseBinding,
-  passwordVariableOf,
   type TemplateRequest,
   templateRequestIn,
   withVariable,
@@ -15,7 +13,6 @@ import { withSetting } from '@idunn/config/toml';
 import type { Outcome } from '@idunn/kernel';
 import { rewriteBinding } from '@idunn/release';
 import type { DaemonContext } from '../../core/context.ts';
-import { readRecord } from '../../core/records.ts';
 import { visitedAddressOf } from '../domains/host-variables.ts';
 
 function withTemplateVariables(
@@ -54,29 +51,4 @@ export async function planWithTemplate<T>(
   const parsed = parseBinding(text, bound.document.file);
   const written = parsed.ok ? await rewriteBinding(bound, text) : parsed;
   return written.ok ? plan() : written;
-}
-
-/**
- * The generated secrets without which a project's data is unusable. Only Idunn knows the passwords that it generated
- * for a template or for `idunn add`.
- */
-export function generatedForData(binding: Binding | undefined): readonly string[] {
-  if (binding?.compose === undefined || binding.preview_of !== undefined) return [];
-  const passwords = (binding.compose.servers ?? []).map(({ kind }) => passwordVariableOf(kind));
-  return Object.keys(binding.secret).filter(
-    (name) => binding.secret[name]?.generate && (generatedFormOf(name) !== null || passwords.includes(name)),
-  );
-}
-
-/** The names of the secrets that the removal in progress must keep, because it keeps the data that needs them. */
-export async function secretsOfData(
-  { fleet, store }: Pick<DaemonContext, 'fleet' | 'store'>,
-  target: string,
-): Promise<readonly string[]> {
-  const names = generatedForData(fleet.last.fleet.bindings.get(target)?.binding);
-  if (names.length === 0) return [];
-  const [running] = (await readRecord(store, 'target', target))?.queue ?? [];
-  const request = running === undefined ? undefined : (await readRecord(store, 'transaction', running))?.request;
-  if (request?.kind === 'remove' && request.deleteState) return [];
-  return names;
 }

@@ -10,8 +10,8 @@ import type { Drivers } from '../../core/drivers.ts';
 import { listRecords } from '../../core/records.ts';
 import { asRefused } from '../../hosts/machines/refusals.ts';
 import { removeCertificates } from '../certificates/removal.ts';
-import { secretsOfData } from '../project-binding/template.ts';
 import { deletablePart, recordedPlan, recordedState } from './records.ts';
+import { secretsToKeep } from './secrets.ts';
 import { hostUnlessRemoved, lacksServerUrl, type StateDrivers, stateToLock, whyNotDeletable } from './state.ts';
 
 interface RemovalDrivers extends StateDrivers {
@@ -60,7 +60,7 @@ export function createRemoval(context: DaemonContext, drivers: RemovalDrivers): 
       await drivers.usage?.remove(target);
       await drivers.routeSettings?.forget(target);
       await drivers.people?.().forgetService(target, by);
-      await context.secrets.removeAll(target, by, await secretsOfData(context, target));
+      await context.secrets.removeAll(target, by, await secretsToKeep(context, target));
       for (const kind of DAEMON_KINDS.filter((candidate) => !SECRET_KINDS.includes(candidate))) {
         const keys = (await recordsOf(store, kind, target)).map(({ key }) => key);
         await deleteRecords(store, keys);

@@ -8,8 +8,8 @@ import { stateEntries } from '@idunn/stores';
 import { type DaemonContext, RECORDS } from '../../core/context.ts';
 import type { Drivers } from '../../core/drivers.ts';
 import { backupSettings } from '../../data/backups/settings.ts';
-import { generatedForData } from '../project-binding/template.ts';
 import { deletablePart, recordedPlan, recordedState } from './records.ts';
+import { secretsOfData } from './secrets.ts';
 import { whyServerStays } from './servers.ts';
 import { hostUnlessRemoved, whyDataStays, whyNotDeletable } from './state.ts';
 
@@ -83,7 +83,7 @@ export async function previewRemoval(
   );
 
   const server = serverStoreOf(state);
-  const keptSecrets = deleteState ? [] : [...generatedForData(binding)];
+  const keptSecrets = deleteState ? [] : [...(await secretsOfData(context, target))];
   return ok({
     schema: 'idunn.removal/v1',
     target,

@@ -4,6 +4,7 @@ import { type Binding, type BindingDocument, faultsOf, pinnedRef } from '@idunn/
 import { type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
 import { parseEdited } from '../domains/apply.ts';
 import { readBound, readLive } from '../domains/list.ts';
+import { withStoredSecrets } from '../secrets.ts';
 import { notesFor } from './notes.ts';
 import { preparePreviews } from './previews.ts';
 import { withRepository } from './repository.ts';
@@ -70,12 +71,14 @@ export async function changeSettings(
 
   if (request.dryRun === true) return ok(review);
   // Store the credential before the binding, so that the binding never names a missing secret.
-  for (const [name, value] of Object.entries(connected?.value.secrets ?? {})) {
+  const credentials = connected?.value.secrets ?? {};
+  for (const [name, value] of Object.entries(credentials)) {
     const stored = await secrets.set(target, [{ name, bytes: Buffer.from(value) }], by);
     if (!stored.ok) return stored;
   }
   const deploys = endsFailure || review.difference !== undefined;
-  return saveEdit(deps, bound, { text: document.text, deploys, by }, review);
+  const saved = await saveEdit(deps, bound, { text: document.text, deploys, by }, review);
+  return saved.ok ? saved : refused(withStoredSecrets(saved.refusal, Object.keys(credentials)));
 }
 
 async function hasFailedChange(deps: SettingsDeps, target: string): Promise<boolean> {

@@ -18,6 +18,8 @@ import type { ApiParts, VariableParts } from '../../access/api/deps.ts';
 import type { DaemonContext } from '../../core/context.ts';
 import { readRecord, readServicePlan } from '../../core/records.ts';
 import { asRefused } from '../../hosts/machines/refusals.ts';
+import { readRedeployment } from '../redeployment.ts';
+import { withStoredSecrets } from '../secrets.ts';
 import { variablesOfRelease } from './from-release.ts';
 import { lockedRefusal, whySecretLocked, whySettingLocked, whyVariableLocked } from './locks.ts';
 import { withOwnDatabase } from './own-database.ts';
@@ -48,11 +50,10 @@ export function variableParts(
     return refused(refusal('not-a-service', `${target} is a static release: it has no process.`, { remedy }));
   }
 
-  /** The plan that serves now, and in `atWork` the id of the transaction that is running, if any. */
-  async function readServing(target: string): Promise<{ served: Plan | null; atWork: string | undefined }> {
+  async function readServing(target: string): Promise<Plan | null> {
     const record = await readRecord(store, 'target', target);
     const serving = record === null ? null : onDuty(record);
-    return { served: serving === null ? null : await readServicePlan(store, serving.plan), atWork: record?.queue[0] };
+    return serving === null ? null : readServicePlan(store, serving.plan);
   }
 
   async function recordChanges(target: string, changes: VariableChanges['changes'], by: Requester): Promise<void> {
@@ -104,10 +105,9 @@ export function variableParts(
     // Read the generation before the queue. A command that is accepted in between then either shows in the queue or
     // changes the generation.
     const generation = (await store.get(keyOf('desired', target)))?.generation ?? 0;
-    const { served, atWork } = await readServing(target);
-    // Redeploying the current commit after a running deployment would undo that deployment.
-    if (request.deploys === true && atWork !== undefined) {
-      return refused(refusal('deployment-under-way', `${atWork} of ${target} is still running; nothing was changed.`));
+    const [served, { plan, blocker }] = [await readServing(target), await readRedeployment(store, target)];
+    if (request.deploys === true && blocker !== undefined) {
+      return refused(refusal('deployment-under-way', `${blocker} of ${target} is still running.`));
     }
 
     const logins = request.variables.filter(({ name, value }) => value && carriesLogin(boundTo(binding, name) ?? ''));
@@ -127,7 +127,7 @@ export function variableParts(
       // A variable that is deployed without `always` counts as required by the recipe, so removing it needs `force`.
       const isRequired = before !== null && !isAlwaysGiven(before) && current?.state === 'deployed';
       if (setting === null && isRequired && request.force !== true) {
-        return refused(refusal('variable-required', `The recipe of ${target} requires ${name}; nothing was changed.`));
+        return refused(refusal('variable-required', `The recipe of ${target} requires ${name}, so it stays.`));
       }
       const isDeployed = current?.state === 'deployed' && isDeepStrictEqual(current.setting, settingOf(setting));
       if (!isDeployed) text = withVariable(text, name, setting);
@@ -148,11 +148,11 @@ export function variableParts(
 
     if (text !== document.text) {
       const written = await rewriteBinding(bound.value, text);
-      if (!written.ok) return written;
+      if (!written.ok) return refused(withStoredSecrets(written.refusal, renewed));
     }
     await recordChanges(target, changes, by);
 
-    const ref = served === null ? null : pinnedRef(served);
+    const ref = plan === undefined ? null : pinnedRef(plan);
     const conditions = request.deploys === true && { expect: { generation, stateVersion: await store.stateVersion() } };
     const { region } = fleet.last.fleet;
     const editedOn = binding.region === undefined || text === document.text ? undefined : region?.machine;
@@ -188,7 +188,7 @@ export function variableParts(
     async list(target, isSession = false) {
       const bound = await serviceBinding(target);
       if (!bound.ok) return bound;
-      const { served } = await readServing(target);
+      const served = await readServing(target);
       const renewed = served === null ? [] : ((await compared(served)).difference?.changedSecrets ?? []);
       const { binding } = bound.value;
       const variables = listVariables(binding, served, new Set(renewed));

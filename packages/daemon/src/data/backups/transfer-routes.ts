@@ -19,6 +19,7 @@ import { backupOfServer } from '../../core/fleet/apps.ts';
 import { readRecord } from '../../core/records.ts';
 import { asRefused } from '../../hosts/machines/refusals.ts';
 import { BackupDownloads } from './downloads.ts';
+import { forRestore } from './for-restore.ts';
 import { BackupKeeper } from './manager.ts';
 import { withBackupPath } from './own-backup.ts';
 import { BackupUploads } from './uploads.ts';
@@ -97,7 +98,7 @@ export function backupTransferRoutes(server: FastifyInstance, parts: ApiParts, k
     const known = offset === 0 ? await knows(target) : null;
     if (known?.ok === false) return known;
     const added = await uploads.add(target, piece, (content, signal) =>
-      keepUpload(parts, { request, target, size }, content, signal),
+      forRestore(parts, target, () => keepUpload(parts, { request, target, size }, content, signal)),
     );
     return added.ok ? ok({ schema: 'idunn.backup-upload/v1', ...added.value }) : added;
   });

@@ -1,6 +1,6 @@
 // Runs one test restore of a backup, or opens a backup. It chooses the file, the release and the machine.
 import { basename } from 'node:path';
-import { type Deployable, type EngineApi, lastServed } from '@idunn/authority';
+import { type Deployable, type EngineApi, lastServed, onDuty } from '@idunn/authority';
 import type { BackupTrial, OpenedBackup } from '@idunn/client';
 import { codeVersionOf, codeVersionOfPlan, type Plan, withRehearsalTime } from '@idunn/config';
 import type { BackupFindings, BackupTrialRequest } from '@idunn/drivers';
@@ -43,7 +43,9 @@ export async function runTrial(
   async function tryWith(testPlan: Plan, deployed: Deployable | null): Promise<Outcome<BackupFindings>> {
     // A revoked build must not run (I13).
     const release = deployed !== null && deps.permit(deployed.build).ok && { release: deployed.release };
-    const request = { file, plan: withRehearsalTime(testPlan, record?.explicitWaits), ...release };
+    const live = record && onDuty(record);
+    const asLive = live ? await context.secrets.previous.planFor(testPlan, live.document.activation) : testPlan;
+    const request = { file, plan: withRehearsalTime(asLive, record?.explicitWaits), ...release };
     const tooOld = tooOldFor(testPlan.machine, 'a test restore');
     return host.tryOut?.(request, signal).catch(asRefused) ?? refused(tooOld);
   }

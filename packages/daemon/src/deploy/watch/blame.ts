@@ -26,7 +26,8 @@ export async function pagesToExcuse(
   const [good, doubtful] = [lastGoodOf(watch, log), log.comparison.doubtfulFailures()];
   if (good === null || doubtful.length === 0) return [];
   const way = await world.wayBack(good, signal);
-  // The copy has today's data and secrets, so a bad migration or secret would break the page for both versions.
+  // The copy has today's data, and no previous value of a secret that was rotated or comes from elsewhere. A bad
+  // migration or secret would break the page for both versions.
   if (way.isSameVersion || dataChangeOf(way) === 'migrated') return [];
   return (await world.askOldVersion(good, doubtful, signal)).map(pageOf);
 }

@@ -55,7 +55,7 @@ export interface WayBack {
   readonly isAllowed: boolean;
   readonly isFrozen: boolean;
   readonly hasState: boolean;
-  /** Whether both versions have the same code and variables, as after a change of a secret's value. */
+  /** Whether both versions have the same code and variables, and no secret has a previous value to go back to. */
   readonly isSameVersion: boolean;
   /** A restore has taken away the good version's migrations, and only a deployment runs them again. */
   readonly lacksMigrations: boolean;

@@ -16,10 +16,11 @@ export async function rollBack(world: Watched, watch: Watch, signal: AbortSignal
   const { target, operationId, shown, previous } = watch;
   if (previous === null || operationId === null) return failed(watch, { reason: 'the old version is no longer kept' });
   const by = { actor: 'watch', tenant: 'local', reason: shown.because ?? '' };
+  const to = watch.versions.find(({ sinceMs }) => sinceMs === previous.sinceMs);
   let transaction: string | null = null;
   for (; !signal.aborted; await pause(world.timers, LOOK_MS / 4, signal)) {
     if (transaction === null) {
-      const receipt = await world.submit({ kind: 'rollback', target, to: previous.release, operationId, ...by });
+      const receipt = await world.submit({ kind: 'rollback', target, to: previous.release, operationId, ...by }, to);
       if (receipt === 'later') continue;
       if (!receipt.ok) return failed(watch, receipt.refusal);
       ({ transaction } = receipt.value);

@@ -28,8 +28,11 @@ export interface Watched {
   ): Promise<readonly LoggedRequest[]>;
   /** Advice on how to keep the old values of the variables that a rollback has undone. `null` if there are none. */
   variableAdvice(): Promise<Advice | null>;
-  /** Submits the command only while this deployment serves and no other command waits; otherwise `later`. */
-  submit(command: Command): Promise<Outcome<{ readonly transaction: string }> | 'later'>;
+  /**
+   * Submits the command only while this deployment serves and no other command waits; otherwise `later`. The command
+   * gets the values of the secrets that the version `to` ran with.
+   */
+  submit(command: Command, to?: ServedVersion): Promise<Outcome<{ readonly transaction: string }> | 'later'>;
   readonly transaction: EngineApi['transaction'];
   freshId(): string;
   /** Called at a first rise, which is not recorded. */

@@ -32,8 +32,16 @@ export interface WatchesDeps {
   run(watch: Watch, changes: Pick<Watched, 'keep' | 'suspect'>, signal: AbortSignal): Promise<void>;
   /** Called when the target's watch has changed. */
   changed(target: string): void;
+  /**
+   * Deletes what only an automatic rollback would need. Called whenever a watch or a transaction may have ended.
+   * `isWatched` says whether the live version has yet to pass its watch.
+   */
+  tidy?(target: string, isWatched: () => Promise<boolean>): Promise<void>;
   onFault(fault: unknown, target: string): void;
 }
+
+/** In these states, the watch has not accepted the live version, and may still roll it back. */
+const UNDECIDED: ReadonlySet<Watch['shown']['state']> = new Set(['watching', 'errors', 'rolling-back']);
 
 /** Keeps one watch for each target's latest deployment. It follows the records, so a crash loses no watch. */
 export class DeploymentWatches {
@@ -82,6 +90,7 @@ export class DeploymentWatches {
     for (const record of await listRecords(store, 'target', null)) {
       const isOpen = this.#records.get(record.target)?.shown.state !== 'passed';
       if (isOpen && (this.#records.has(record.target) || this.#isRecent(record))) this.look(record.target);
+      else this.#tidy(record.target);
     }
   }
 
@@ -107,6 +116,17 @@ export class DeploymentWatches {
   /** Call after each of the target's transactions. */
   look(target: string): void {
     this.#turns.take(target, () => this.#look(target)).catch((fault: unknown) => this.#deps.onFault(fault, target));
+    this.#tidy(target);
+  }
+
+  #tidy(target: string): void {
+    const isWatched = async (): Promise<boolean> => {
+      const due = await this.#due(target, this.#records.get(target) ?? null);
+      return due !== null && UNDECIDED.has(due.shown.state);
+    };
+    this.#turns
+      .take(target, async () => (this.#isStopped ? undefined : this.#deps.tidy?.(target, isWatched)))
+      .catch((fault: unknown) => this.#deps.onFault(fault, target));
   }
 
   async stop(): Promise<void> {
@@ -131,6 +151,7 @@ export class DeploymentWatches {
     const keep = (next: Watch): Promise<void> =>
       this.#turns.take(target, () => {
         running.signal.throwIfAborted();
+        this.#tidy(target);
         return this.#keep(target, next);
       });
     const suspect = (): void => void this.#actsUntilMs.set(target, this.#deps.clock.wallMs() + ACTS_MS.suspected);

@@ -15,29 +15,30 @@ import type { Watched } from './watched.ts';
 
 type PlannedRelease = { readonly plan: Plan; readonly release: Digest } | null;
 
-/** The live release and an older one. Each is `null` if it is no longer retained. */
+/**
+ * The live release and an older one, with the values of the secrets that it ran with. Each is `null` if it is no longer
+ * retained.
+ */
 export async function plansOf(
-  store: DaemonContext['store'],
+  { store, secrets }: Pick<DaemonContext, 'store' | 'secrets'>,
   target: string,
-  old: string,
+  old: ServedVersion,
 ): Promise<Record<'live' | 'old', PlannedRelease>> {
   const admissions = (await readRecord(store, 'target', target))?.admissions ?? [];
-  async function planned(admission: Admission | undefined): Promise<PlannedRelease> {
+  async function planned(admission: Admission | undefined, user = admission?.transaction): Promise<PlannedRelease> {
     const plan = admission && (await readServicePlan(store, admission.plan));
-    return plan ? { plan, release: admission.release } : null;
+    return plan && user ? { plan: await secrets.previous.planFor(plan, user), release: admission.release } : null;
   }
-  return { live: await planned(admissions[0]), old: await planned(admissions.find(({ release }) => release === old)) };
+  const retained = admissions.find(({ release }) => release === old.release);
+  return { live: await planned(admissions[0]), old: await planned(retained, old.transaction) };
 }
 
 const isSameVersion = (one: Plan, other: Plan): boolean =>
   one.source.commit === other.source.commit && (runsAlike(one, other) || differsOnlyInDomains(one, other));
 
 /** Returns the function that reads what a rollback from the watched version would meet. */
-export function wayBackReader(
-  { store, fleet }: DaemonContext,
-  api: ApiParts,
-  { target, versions }: Watch,
-): Watched['wayBack'] {
+export function wayBackReader(context: DaemonContext, api: ApiParts, { target, versions }: Watch): Watched['wayBack'] {
+  const { store, fleet } = context;
   let cached: { readonly key: string; readonly refusal: Refusal | null } | undefined;
 
   /**
@@ -74,7 +75,7 @@ export function wayBackReader(
 
   return async (good, signal) => {
     const { binding, document } = fleet.last.fleet.bindings.get(target) ?? {};
-    const { live, old } = await plansOf(store, target, good.release);
+    const { live, old } = await plansOf(context, target, good);
     const variables = binding && old ? listVariables(binding, old.plan, new Set()) : [];
     const data = await readDataRecords(store, target);
     return {

@@ -1,6 +1,7 @@
 import { type EngineEvent, type IncidentCode, type WatchPort, WHOLE_FLEET } from '@idunn/authority';
 import type { Headroom } from '@idunn/system';
 import type { ApiParts } from '../../access/api/deps.ts';
+import { settledActivations } from '../../apps/secret-users.ts';
 import { type DaemonContext, OBSERVER_TARGET } from '../../core/context.ts';
 import type { Drivers } from '../../core/drivers.ts';
 import type { PollRetry } from '../polling/poll-once.ts';
@@ -55,6 +56,12 @@ export function wireWatching(
   const watches: DeploymentWatches = new DeploymentWatches({
     ...shared,
     durationMs: (target) => fleet.last.fleet.bindings.get(target)?.binding.watch?.duration ?? DEFAULT_WATCH_MS,
+    async tidy(target, isWatched) {
+      const { previous } = context.secrets;
+      // Read the activations first. A deployment that is admitted afterwards then shows as watched.
+      const live = (await previous.has(target)) ? await settledActivations(store, target) : null;
+      if (live !== null && !(await isWatched())) await previous.forgetUnused(target, live);
+    },
     async run(record, changes, signal) {
       const [{ watchDeployment }, { worldOf }] = await Promise.all([import('./watch.ts'), import('./world.ts')]);
       await watchDeployment({ ...worldOf(context, drivers, api(), record), ...changes }, record, signal);

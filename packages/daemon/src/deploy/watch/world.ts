@@ -1,4 +1,4 @@
-import { keyOf, type TargetRecord, WHOLE_FLEET } from '@idunn/authority';
+import { keyOf, operationUser, type TargetRecord, WHOLE_FLEET } from '@idunn/authority';
 import { explicitWaits } from '@idunn/config';
 import { messageOf, ok, risingId } from '@idunn/kernel';
 import type { ApiParts } from '../../access/api/deps.ts';
@@ -36,9 +36,9 @@ export function worldOf(
     const rows = await hosts.on(plan.machine).lease.read(plan.state);
     return rows.kind === 'unknown' ? rows.because : null;
   }
-  async function oldVersion({ release }: ServedVersion): Promise<OldVersion | null> {
+  async function oldVersion(good: ServedVersion): Promise<OldVersion | null> {
     const bound = fleet.last.fleet.bindings.get(target);
-    const { live, old } = await plansOf(store, target, release);
+    const { live, old } = await plansOf(context, target, good);
     if (!live || !old || !bound) return null;
     const [settings, explicit] = [bound.binding.rehearsal, explicitWaits(bound)];
     return {
@@ -79,7 +79,7 @@ export function worldOf(
       const undone = await rolledBackVariables(context, target);
       return undone && keepBackAdvice(target, undone);
     },
-    async submit(command) {
+    async submit(command, to) {
       const stored = await store.get(keyOf('target', target));
       const record = stored?.value as unknown as TargetRecord | undefined;
       const isRepeat = (await readRecord(store, 'operation', command.operationId)) !== null;
@@ -88,6 +88,8 @@ export function worldOf(
       if (!isRepeat && (!isFree || record.admitted === null)) return 'later';
       const checked = await checkCommand(api, command, ok('known'));
       if (!checked.ok) return checked.refusal.code === 'fleet-ending' ? 'later' : checked;
+      if (to !== undefined)
+        await context.secrets.previous.passOn(target, to.transaction, [operationUser(command.operationId)]);
       const receipt = await engine.submit({ ...command, ifGeneration: stored?.generation ?? 0 });
       return !receipt.ok && receipt.refusal.code === 'intake-uncertain' ? 'later' : receipt;
     },

@@ -37,7 +37,7 @@ function DeleteDialog({ status, onClose }: { readonly status: TargetStatus; read
       onDone={() => navigate('/')}
       onClose={onClose}
     >
-      <p>Idunn stops {target}, and deletes its settings, secrets, builds, logs and previews. This cannot be undone.</p>
+      <p>Idunn stops {target}, and deletes its settings, builds, logs and previews. This cannot be undone.</p>
       {parts.length > 0 && <p>These go with it: {parts.map((part) => part.target).join(', ')}.</p>}
       <label>
         <input type="checkbox" checked={deleteState} onChange={() => setDeleteState(!deleteState)} /> Also delete its
@@ -45,8 +45,8 @@ function DeleteDialog({ status, onClose }: { readonly status: TargetStatus; read
       </label>
       <p className={deleteState ? 'notice warn' : 'muted'}>
         {deleteState
-          ? 'All that was written since the last backup is lost. Idunn takes no final backup.'
-          : 'The data stays on the disk. This page cannot delete it later, or give a new app the same name.'}
+          ? 'Its secrets and all that was written since the last backup are lost. Idunn takes no final backup.'
+          : 'The data and its secrets stay. This page cannot delete them later, or give a new app the same name.'}
       </p>
     </FormDialog>
   );

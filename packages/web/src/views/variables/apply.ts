@@ -14,7 +14,11 @@ export const variablesTask = (target: string): string => `variables ${target}`;
 const toTaskState = (result: Answer<unknown>): TaskState =>
   result.ok
     ? { tone: 'good', text: 'The change is live.' }
-    : { ...result, tone: 'bad', text: 'Saved, but not live. Correct it or change it back, or the next start uses it.' };
+    : {
+        ...result,
+        tone: 'bad',
+        text: 'Saved, but not live. Correct it or change it back, or the next deployment uses it.',
+      };
 
 export async function saveVariables(target: string, request: ChangeVariablesRequest): Promise<Answer<unknown>> {
   const save = () => post<VariableChanges>(`/v1/targets/${target}/variables`, request);

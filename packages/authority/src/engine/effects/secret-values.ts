@@ -1,0 +1,57 @@
+// Chooses between the current and the previous values of a launch's secrets. An operator's command gets the current
+// ones. Whatever Idunn starts by itself gets those of the version that runs, so a wrong value never reaches it (I9).
+
+import type { Plan } from '@idunn/config';
+import { targetOf } from '../../model/replica-name.ts';
+import type { Deployable } from '../../records/replica.ts';
+import { onDuty } from '../../records/target.ts';
+import { Journal } from '../journal.ts';
+import { type Performing, planOf } from './performing.ts';
+
+type Planned = Pick<Deployable, 'plan'>;
+
+/** The name under which the watch passes values on to its rollback. An operator chooses operation ids freely. */
+export const operationUser = (operation: string): string => `operation ${operation}`;
+
+async function currentActivation({ ports }: Performing, target: string): Promise<string | undefined> {
+  const record = await new Journal(ports.store).read('target', target);
+  return record === null ? undefined : onDuty(record.value)?.document.activation;
+}
+
+/** Whose values the effect's launch gets. Only continuity acts without a transaction. */
+async function sourceOf(context: Performing): Promise<string | undefined> {
+  const { tx, target } = context;
+  if (tx === undefined || tx.request.kind === 'continuity' || tx.state.phase === 'returning') {
+    return currentActivation(context, target);
+  }
+  return tx.request.kind === 'replicate' ? currentActivation(context, targetOf(target)) : operationUser(tx.operation);
+}
+
+async function withValuesOf({ ports }: Performing, plan: Plan, user: () => Promise<string | undefined>): Promise<Plan> {
+  if (ports.secrets === undefined || plan.launch.secrets.length === 0) return plan;
+  const id = await user();
+  return id === undefined ? plan : ports.secrets.planFor(plan, id);
+}
+
+/** The plan as the effect's transaction launches it. */
+export const asLaunched = (context: Performing, plan: Plan): Promise<Plan> =>
+  withValuesOf(context, plan, () => sourceOf(context));
+
+export const launchedPlanOf = async (context: Performing, subject: Planned): Promise<Plan> =>
+  asLaunched(context, await planOf(context, subject));
+
+/** The plan of the live version, with the values that it runs with. */
+export const livePlanOf = async (context: Performing, live: Planned): Promise<Plan> =>
+  withValuesOf(context, await planOf(context, live), () => currentActivation(context, context.target));
+
+/** The plan for an activation's start. If it gets previous values, that is durable before it starts (I6). */
+export async function startedPlanOf(context: Performing, subject: Planned, activation: string): Promise<Plan> {
+  const { ports, tx } = context;
+  const stored = await planOf(context, subject);
+  const plan = await asLaunched(context, stored);
+  const source = plan === stored ? undefined : await sourceOf(context);
+  // A later rollback finds an admitted version's values by its transaction.
+  const admission = tx?.request.kind === 'rollback' && tx.state.phase !== 'returning' ? [tx.id] : [];
+  if (source !== undefined) await ports.secrets?.passOn(plan.target, source, [...admission, activation]);
+  return plan;
+}

@@ -1,0 +1,42 @@
+// Decides which stored secrets stay when a removal keeps the data. Idunn cannot tell which of them open that data, such
+// as a database's password or an encryption key, so it keeps all that the service gets.
+
+import { type Binding, boundSecrets, plannedSecrets, type SecretGrant, withCommandSecrets } from '@idunn/config';
+import type { DaemonContext } from '../../core/context.ts';
+import { readRecord } from '../../core/records.ts';
+import { recordedPlan } from './records.ts';
+
+type Context = Pick<DaemonContext, 'fleet' | 'store' | 'secrets'>;
+
+/** The binding's secrets without its logins to the repository, the forge and the registry, which open no data. */
+function secretsOfService(binding: Binding): readonly SecretGrant[] {
+  const origins = [binding.source, ...binding.source.submodule];
+  const logins = [
+    ...origins.flatMap((one) => [one.deploy_key, one.token]),
+    binding.registry?.token,
+    binding.forge?.token,
+  ];
+  return boundSecrets(binding).filter(({ name }) => logins.every((login) => login?.secret !== name));
+}
+
+/** The names of the stored secrets that belong with the target's data. A preview's data is only a copy. */
+export async function secretsOfData({ fleet, store, secrets }: Context, target: string): Promise<readonly string[]> {
+  const binding = fleet.last.fleet.bindings.get(target)?.binding;
+  const plan = await recordedPlan(store, target);
+  const hasData = Boolean(plan?.state ?? binding?.state ?? binding?.compose);
+  if (!hasData || binding?.preview_of !== undefined) return [];
+  const needed = withCommandSecrets([
+    ...(binding === undefined ? [] : secretsOfService(binding)),
+    ...(plan === null ? [] : plannedSecrets({ ...plan, runners: {} })),
+  ]);
+  const stored = (await secrets.list(target)).map(({ name }) => name);
+  return stored.filter((name) => needed.some((secret) => 'storedFor' in secret && secret.name === name));
+}
+
+/** The secrets that the removal in progress must keep. */
+export async function secretsToKeep(context: Context, target: string): Promise<readonly string[]> {
+  const { store } = context;
+  const [running] = (await readRecord(store, 'target', target))?.queue ?? [];
+  const request = running === undefined ? undefined : (await readRecord(store, 'transaction', running))?.request;
+  return request?.kind === 'remove' && request.deleteState ? [] : secretsOfData(context, target);
+}
