@@ -43,7 +43,7 @@ export const proof: Proof = {
           figures: { values, rotations, ...searched, commandLines, redactions, belonging, leaks, wrong },
           claims: [
             claim('no value is in an answer, a command line, or a file where it does not belong', leaks.length === 0),
-            claim('every command ended as expected, and the program had the newest values', wrong.length === 0),
+            claim('every command ended as expected, and the program had the deployed values', wrong.length === 0),
             claim('the search finds the values where they belong', belonging > 0),
             claim('the values were printed: answers show where they stood', redactions > 0),
             claim('only the program has a value in its environment', [...environments].join() === 'the program'),
@@ -105,7 +105,8 @@ class Life {
   }
 
   async reboot(): Promise<void> {
-    await this.#run(0, 'secret set teller DATABASE_URL', this.#next('variable'));
+    // This value is not deployed, so the program comes back with the one that it had.
+    await this.#run(0, 'secret set teller DATABASE_URL', this.#hunt.add(freshValue()));
     await this.#run(0, 'secret rotate --key');
     await this.#run(0, 'hold engage teller --reason reboot');
     await this.#service.wipeRuntime();

@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import { realpathSync } from 'node:fs';
-import { rm, writeFile } from 'node:fs/promises';
+import { appendFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { DatabaseSync } from 'node:sqlite';
 import { test } from 'node:test';
 import type { VariableList } from '@idunn/client';
 import { addAttended } from './lib/attended.ts';
@@ -119,5 +120,18 @@ test('a wrong secret never keeps a service down', async (t) => {
     await idunn(5, 'cancel', (await status())?.transaction?.id ?? assert.fail());
     await idunn(0, 'hold', 'clear', 'shop');
     assert.equal(await afterCrash(), 'rotated');
+  });
+
+  await t.test('a previous value is deleted when the watch of the new version ends', async () => {
+    async function keptCount(): Promise<unknown> {
+      using records = new DatabaseSync(join(fleet.work, 'state/records.sqlite'), { readOnly: true });
+      return records.prepare("SELECT count(*) AS count FROM record WHERE kind = 'previous-secret'").get()?.['count'];
+    }
+    await appendFile(join(fleet.directory, 'bindings/shop.toml'), 'duration = "10s"\n');
+    await idunn(0, 'env', 'set', 'shop', 'PASSWORD=last', '--no-restart');
+    assert.equal(await keptCount(), 1);
+    await idunn(0, 'up', 'shop');
+    await until(keptCount, (count) => count === 0);
+    assert.match((await status())?.watch?.state ?? '', /passed|not-judged/);
   });
 });

@@ -41,6 +41,11 @@ export async function deleteService(
   if (!receipt.ok) return receipt;
   const result = await resultOf(parts.engine, receipt.value.transaction);
   if (result?.refusal) return refused(result.refusal);
+  // The removal has kept the secrets with the data. This service was never live, so keep only those that nobody could
+  // type again.
+  const bound = Object.entries(fleet.last.fleet.bindings.get(target)?.binding.secret ?? {});
+  const generated = bound.flatMap(([name, { generate }]) => (generate ? name : []));
+  await context.secrets.removeAll(target, by, generated);
   await recordGrant(context, by, { kind: 'binding.deleted', subject: target, body: { digest } });
   await deleteBinding(file, stateRootIn(text, file));
   await fleet.read();
