@@ -2,9 +2,15 @@ import { test } from 'node:test';
 import { lacksRelease } from './lib/released.ts';
 import { useAndGoBack } from './lib/way-back.ts';
 
-const RELEASE = '5ad3813b';
-const NOTICES = [/cancels builds/, /lower CPU priority/, /replays recent/, /Unix sockets and named pipes/];
+const SOCKETS = /Unix sockets and named pipes/;
+/** By release: what the upgrade from it must announce. */
+const NOTICES = [
+  ['5ad3813b', [/cancels builds/, /lower CPU priority/, /replays recent/, SOCKETS]],
+  ['53424c07', [SOCKETS]],
+] as const;
 
-test(`after everyday use, upgrade --back to ${RELEASE} loses nothing`, { skip: lacksRelease(RELEASE) }, (t) =>
-  useAndGoBack(t, RELEASE, NOTICES),
-);
+for (const [release, notices] of NOTICES) {
+  test(`after everyday use, upgrade --back to ${release} loses nothing`, { skip: lacksRelease(release) }, (t) =>
+    useAndGoBack(t, release, notices),
+  );
+}
