@@ -14,7 +14,8 @@ import { STARTS_NODES } from './suites.mjs';
 export const COVERED_BY = {
   agent: 'agent machine hub compose',
   attendant: 'attended gated wrapped start',
-  authority: 'simulator deploy crash chaos bad restart rollback migrations rollout revoke replicas batches receipts compose',
+  authority:
+    'simulator deploy crash chaos bad restart rollback migrations rollout revoke replicas batches receipts compose',
   cli: 'manual init your guides setup adopt upgrade remote ci install everywhere bare tutorial compose',
   client: 'remote ci libraries',
   config: 'settings edit combinations earlier roots trust compose',

@@ -101,7 +101,7 @@ const PROMISES = {
 const CORE = Object.values(PROMISES).flat();
 /** Any change to what Idunn records can break it. */
 const IN_CI = ['way-back'];
-/** It rehearses, backs up and restores a project. CI runs it on the newest Docker, and `compose-up` on the older one. */
+/** It rehearses, backs up and restores a project. CI runs it on the newest Docker, and `compose-up` on the other. */
 const PROJECT_IN_CI = 'compose-protects';
 /** The tests that run on both Dockers. `compose-hooks` always takes the newest. */
 const OF_PROJECTS = readdirSync(join(ROOT, 'tests/e2e'))

@@ -1,4 +1,4 @@
-import type { BackupAnswer, ContainerStatus } from '@idunn/schemas';
+import type { BackupAnswer, ContainerStatus, ProjectStatus } from '@idunn/schemas';
 import type { DeepReadonly } from '@idunn/schemas/answer';
 
 type Container = DeepReadonly<ContainerStatus>;
@@ -22,6 +22,17 @@ export const containerPorts = ({ isWebsite, ports }: Container): string =>
 
 export const unprotectedText = (paths: readonly string[]): string =>
   `No backup holds ${paths.join(', ')}: host paths and external volumes are not copied.`;
+
+/** Sentences on a project's images: tags that name another image now, and images that no registry has. */
+export function imageNotes(target: string, project: DeepReadonly<ProjectStatus> | undefined): readonly string[] {
+  const { movedTags = {}, imagesInNoRegistry = [] } = project ?? {};
+  const names = imagesInNoRegistry.join(', ');
+  const copied = `No registry is known to have ${names}. Idunn keeps a copy, also in each backup.`;
+  return [
+    ...Object.keys(movedTags).map((tag) => `${tag} now names another image. To deploy it, run: idunn up ${target}`),
+    ...(imagesInNoRegistry.length > 0 ? [copied] : []),
+  ];
+}
 
 /** Whether a log line comes from a Compose container. The line's `process` then names the Compose service. */
 export const isOfContainer = ({ activation }: { readonly activation: string }): boolean =>

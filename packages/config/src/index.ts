@@ -229,7 +229,7 @@ export { launchValue } from './plan/launch.ts';
 export { checkLinks } from './plan/links.ts';
 export { inLocalContainer, podContractOf } from './plan/managers/kubernetes.ts';
 export { checkBindingForAgent, checkPlanForAgent, featuresOfBinding } from './plan/other-machine.ts';
-export { codeVersionOfPlan, withPinsOf } from './plan/pinned-images.ts';
+export { codeVersionOfPlan, registryPinsOf, withPinsOf } from './plan/pinned-images.ts';
 export { isPublicRegistry } from './plan/preview-build.ts';
 export { REPLICA_LIMIT, whyNotReplicated } from './plan/replicas.ts';
 export { compileRoute } from './plan/route.ts';

@@ -38,6 +38,10 @@ export const projectStatus = z.object({
   unknownBecause: z.exactOptional(z.string()),
   /** The writable host paths and external volumes. No backup holds them. */
   unprotected: z.array(z.string()),
+  /** The tags that somebody has given to another image than the live one, each with that image's id. */
+  movedTags: z.exactOptional(z.record(z.string(), z.string())),
+  /** The images of the compose file that no registry is known to have. Idunn adds them to each backup. */
+  imagesInNoRegistry: z.exactOptional(z.array(z.string())),
 });
 
 export type ContainerStatus = z.infer<typeof containerStatus>;

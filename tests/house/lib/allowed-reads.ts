@@ -12,6 +12,7 @@ export const OF_OTHER_PROGRAMS: AllowedReads = {
     'not found|no such file',
     'node affinity/selector',
     'exceeded quota',
+    'RATE_LIMITED',
     'TOO_NEW',
     'TOO_OLD',
     'ENOENT',

@@ -13,7 +13,7 @@ export const upRequestSchema = z.strictObject({
   ),
   /** Dependents that are deployed next, so that this release may drop what their admitted releases need. */
   movesWith: z.exactOptional(z.array(nameSchema).max(1_024).readonly()),
-  /** An update of followed tags: for each name of an image, the `REPOSITORY@DIGEST` to take. */
+  /** By an image's name: the `REPOSITORY@DIGEST` of a followed tag's update, or the id that a moved tag names. */
   images: z.exactOptional(z.record(z.string(), z.string())),
   /** The build of a staging service, which is deployed in place of a new one. */
   promoted: z.exactOptional(z.strictObject({ from: nameSchema, build: digestSchema })),

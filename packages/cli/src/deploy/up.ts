@@ -22,6 +22,7 @@ import type { ProjectOptions } from '../project/options.ts';
 import { dialogueOf } from '../project/questions.ts';
 import { offerToKeepBack } from '../variables/keep-back.ts';
 import type { ArtifactWord } from './artifact-option.ts';
+import { movedImages } from './moved-images.ts';
 import { refToDeploy } from './ref.ts';
 import { suggestSharing } from './suggest-sharing.ts';
 
@@ -138,10 +139,13 @@ export async function deploy(
     failure = targets.find((one) => one.target === target)?.refusal?.code;
   };
 
+  // A caller that repeats an operation must send the same request, and the tags may have been deployed meanwhile.
+  const takesMovedTags = options.ref === undefined && options.cache !== false && options.operationId === undefined;
   const request: CommandRequest & { kind: 'up' } = {
     kind: 'up',
     operationId,
     ...asked,
+    ...(takesMovedTags && (await movedImages(context, target))),
     ...(options.cache === false && { noCache: true }),
     ...(options.newState && { newState: true }),
     ...(options.withoutUndo && { withoutUndo: true }),

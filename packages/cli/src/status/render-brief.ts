@@ -10,7 +10,7 @@ import { healthMark, type Style, signsOf } from '../render/style.ts';
 import { fit, table, widthOf } from '../render/table.ts';
 import { isWindowWait } from '../rollouts/render.ts';
 import { fleetLines, targetsHere } from './render.ts';
-import { containerLines, unprotectedLines } from './render-containers.ts';
+import { containerLines, projectNoteLines } from './render-containers.ts';
 import { branchLines, isStopping } from './render-target.ts';
 import { lastHourLines, lossLines, serverLines, writeLines } from './target-notes.ts';
 
@@ -34,7 +34,7 @@ export function renderBriefStatus(status: Status, options: BriefOptions): string
   return [
     ...serviceLines(targets, options, (one) => [
       ...containerLines(one, nowMs, style),
-      ...unprotectedLines(one, style),
+      ...projectNoteLines(one, style),
       ...lossLines(one, nowMs, style),
     ]),
     ...(named === undefined

@@ -25,7 +25,7 @@ import { printable } from '../render/print.ts';
 import { healthMark, type Signs, type Style, signsOf } from '../render/style.ts';
 import { isWindowWait, stageLines } from '../rollouts/render.ts';
 import { failureLines } from './last-failure.ts';
-import { containerLines, containerTroubleLines, unprotectedLines } from './render-containers.ts';
+import { containerLines, containerTroubleLines, projectNoteLines } from './render-containers.ts';
 import { truthTable } from './render-incarnations.ts';
 import { podLines } from './render-pods.ts';
 import { siteHead, siteLines } from './render-site.ts';
@@ -119,7 +119,7 @@ export function branchLines(target: TargetStatus, nowMs: number, style: Style, s
     ...detail(replicaLines(target, style), target.health !== 'healthy'),
     ...podLines(target, style, shown),
     ...detail(containerLines(target, nowMs, style).map((line) => `container ${line}`)),
-    ...detail(unprotectedLines(target, style)),
+    ...detail(projectNoteLines(target, style)),
     ...(target.dependencies ?? []).flatMap((need) => detail([dependencyLine(need, style)], !need.ready)),
     ...detail(driverLines(target)),
     ...detail(

@@ -80,6 +80,8 @@ const CHANGED_AFTER: Readonly<Record<(typeof RELEASES)[number], Changes>> = {
       'On Docker, BuildKit builds its Dockerfile where the binding allows that, the first time without the old layers.',
   ],
   '6cc5d56c': ({ binding }) => [
+    binding.compose !== undefined &&
+      'Its backups now hold the images that no registry has, and idunn up deploys a tag that you have moved.',
     hasProcessMemoryLimit(binding) &&
       'From its next start or build, a process under memory_bytes may use at most as much swap again. ' +
         'If it needs more, raise that limit.',

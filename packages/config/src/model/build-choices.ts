@@ -5,7 +5,7 @@ import type { AnyPlan } from './site.ts';
 export interface BuildChoices {
   /** Reruns cached steps. The value is this request's transaction id. */
   readonly clearCache?: string;
-  /** For each name of a project's image, the `REPOSITORY@DIGEST` to take. */
+  /** For each name of a project's image, the `REPOSITORY@DIGEST` to take, or the id that its tag names now. */
   readonly images?: Readonly<Record<string, string>>;
   /** The code version of a project's restored data, and the `REPOSITORY@DIGEST` that each service ran on it. */
   readonly restored?: { readonly version: string; readonly images: Readonly<Record<string, string>> };

@@ -1,6 +1,6 @@
 // Decides which exact images a Compose project's plan pins for its tags, and which pins later plans keep.
 
-import { digestJson } from '@idunn/kernel';
+import { digestJson, isDigest } from '@idunn/kernel';
 import type { BuildChoices } from '../model/build-choices.ts';
 import type { AnyPlan } from '../model/site.ts';
 import { codeVersionOf, commitOfVersion, markOfVersion, projectOf } from '../traits.ts';
@@ -12,6 +12,13 @@ const MARK_DIGITS = 12;
 
 export const codeVersionOfPlan = ({ source, launch }: AnyPlan): string =>
   codeVersionOf({ revision: source.commit, imagesMark: projectOf(launch)?.imagesMark });
+
+/**
+ * The pins that name a registry's digest. Any other pin is an image's id, and marks that somebody has moved the
+ * container engine's tag. It lasts only for its commit, because the next one takes that tag anyway.
+ */
+export const registryPinsOf = (plan: Pick<AnyPlan, 'launch'> | null | undefined): Pins =>
+  Object.fromEntries(Object.entries(projectOf(plan?.launch)?.pinnedImages ?? {}).filter(([, pin]) => !isDigest(pin)));
 
 /**
  * Adds the pinned images to a plan. An update or a restore does not move the container engine's tags, so its plan names
@@ -26,8 +33,11 @@ export function withPinnedImages<P extends AnyPlan>(plan: P, choices: BuildChoic
   const previous = choices.clearCache === undefined ? projectOf(served?.launch) : null;
   const restored = choices.restored && commitOfVersion(choices.restored.version) === commit ? choices.restored : null;
   const chosenPins = { ...(restored && byTag(project, restored.images)), ...choices.images };
-  const pinnedImages = { ...(previous && keptPins(previous, project)), ...project.pinnedImages, ...chosenPins };
-  const stillFresh = served?.source.commit === commit ? (previous?.freshPins ?? []) : [];
+  const isSameCommit = served?.source.commit === commit;
+  const kept =
+    previous && keptPins(isSameCommit ? previous : { ...previous, pinnedImages: registryPinsOf(served) }, project);
+  const pinnedImages = { ...kept, ...project.pinnedImages, ...chosenPins };
+  const stillFresh = isSameCommit ? (previous?.freshPins ?? []) : [];
   const freshPins = [...new Set([...stillFresh, ...(project.freshPins ?? []), ...Object.keys(chosenPins)])];
   // A preview keeps no pins of its own. It uses production's, so it drops a pin when production does.
   const hasOwnPins = plan.previewOf === undefined && Object.keys(pinnedImages).length > 0;
@@ -49,8 +59,8 @@ export function withPinnedImages<P extends AnyPlan>(plan: P, choices: BuildChoic
 /** Gives production's pins to a preview or staging, because the container engine's tags may name older images. */
 export function withPinsOf<P extends AnyPlan>(plan: P, production: AnyPlan | undefined): P {
   const project = projectOf(plan.launch);
-  const { pinnedImages, freshPins = [] } = projectOf(production?.launch) ?? {};
-  if (project === null || pinnedImages === undefined) return plan;
+  const [pinnedImages, freshPins = []] = [registryPinsOf(production), projectOf(production?.launch)?.freshPins];
+  if (project === null || Object.keys(pinnedImages).length === 0) return plan;
   return { ...plan, launch: { ...plan.launch, manager: { ...project, pinnedImages, freshPins } } };
 }
 

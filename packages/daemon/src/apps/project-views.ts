@@ -15,13 +15,13 @@ type Containers = LocalHost['containers'];
 export type ReadProject = (target: string, isSettled: boolean) => Promise<ProjectStatus | undefined>;
 
 export const projectReader =
-  (store: RecordReader, containers: Containers): ReadProject =>
+  (store: RecordReader, containers: Containers, { withImages = false } = {}): ReadProject =>
   async (target, isSettled) => {
     if (!containers.has(target)) return undefined;
     const plan = (await servedLast(store, target))?.plan ?? null;
     if (plan !== null && projectOf(plan.launch) === null) return undefined;
     const admittedMs = (await admittedOf(store, target))?.admittedAt.wallMs ?? 0;
-    return containers.status(target, { plan, isSettled, admittedMs });
+    return containers.status(target, { plan, isSettled, admittedMs, withImages });
   };
 
 export const isSettled = ({ admitted, transaction }: Pick<TargetView, 'admitted' | 'transaction'>): boolean =>

@@ -183,7 +183,7 @@ export async function wireDaemon(context: DaemonContext, exit: () => void = () =
     usage: sampler,
     previews: previews.previews,
     deploymentLogs: drivers.deploymentLogs,
-    projectOf: projectReader(context.store, fleetContainers(context, drivers.hosts, engine)),
+    projectOf: projectReader(context.store, fleetContainers(context, drivers.hosts, engine), { withImages: true }),
     writes: async (target: string, activation?: string) =>
       (await projectWriteNotes(context, fleetContainers(context, drivers.hosts, engine), target)) ??
       writeNotes(drivers.hosts.on(engine.machineOf(target)), context.machine.timers, target, activation),

@@ -46,6 +46,10 @@ export class Compose {
     this.#settings = settings;
   }
 
+  get configFile(): string {
+    return this.#settings.configFile;
+  }
+
   /** The program's path. Only a success is remembered, so Compose may be installed after a refusal. */
   async find(): Promise<Outcome<string>> {
     if (this.#found !== null && (await isExecutable(this.#found))) return ok(this.#found);

@@ -98,7 +98,15 @@ const served = object({ launch, state: state.nullable() });
 
 export const containers: CallRows<NonNullable<Host['containers']>> = {
   status: {
-    args: z.tuple([name, object({ plan: served.nullable(), isSettled: z.boolean(), admittedMs: z.number() })]),
+    args: z.tuple([
+      name,
+      object({
+        plan: served.nullable(),
+        isSettled: z.boolean(),
+        admittedMs: z.number(),
+        withImages: z.boolean().optional(),
+      }),
+    ]),
     answer: projectStatus,
     about: (target, { plan }) => ({ target, state: plan?.state ?? null }),
   },

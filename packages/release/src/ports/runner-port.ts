@@ -38,6 +38,8 @@ export interface RunRequest {
 export interface ProjectStep extends SourceHistory {
   readonly target: string;
   readonly launch: LaunchContract;
+  /** After a restore, the data there may hold images that no registry has. */
+  readonly stateRoot?: string;
   /** The release that served last. `isSameCode` is true if it has this build's code version. */
   readonly served?: { readonly release: Digest; readonly pinnedTags: readonly string[]; readonly isSameCode: boolean };
 }

@@ -1,5 +1,11 @@
-import { type AnyPlan, codeVersionOfPlan, FALLBACK_RECIPE, type PlannedStep, type RunnerGrant } from '@idunn/config';
-import { projectOf } from '@idunn/config/model/project';
+import {
+  type AnyPlan,
+  codeVersionOfPlan,
+  FALLBACK_RECIPE,
+  type PlannedStep,
+  type RunnerGrant,
+  registryPinsOf,
+} from '@idunn/config';
 import { type Digest, type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
 import { MARKS } from '@idunn/kernel/messages';
 import type { ReleaseProgress } from '../ports/release-port.ts';
@@ -117,10 +123,11 @@ async function projectStep(ports: StepsContext, plan: AnyPlan, stage: StageId): 
   const last = await ports.served(target);
   const served = last && {
     release: last.release,
-    pinnedTags: Object.keys(projectOf(last.plan.launch)?.pinnedImages ?? {}),
+    pinnedTags: Object.keys(registryPinsOf(last.plan)),
     isSameCode: codeVersionOfPlan(last.plan) === codeVersionOfPlan(plan),
   };
-  return { target, launch, ...(served && { served }), ...historyOf(ports, plan, stage) };
+  const state = 'state' in plan && plan.state && { stateRoot: plan.state.root };
+  return { target, launch, ...state, ...(served && { served }), ...historyOf(ports, plan, stage) };
 }
 
 function historyOf(ports: StepsContext, { target, source }: AnyPlan, stage: StageId): SourceHistory {

@@ -60,7 +60,10 @@ export const compose = z.object({
   limits: z.exactOptional(
     z.record(z.string(), z.object({ memoryBytes: z.int().nullable(), cpuMillis: z.int().nullable() })),
   ),
-  /** Maps each image tag that an update or a restore has pinned to the `REPOSITORY@DIGEST` that is used instead. */
+  /**
+   * Maps each image tag that an update or a restore has pinned to the `REPOSITORY@DIGEST` that is used instead. A tag
+   * that somebody has moved on the machine maps to its new image's id.
+   */
   pinnedImages: z.exactOptional(z.record(z.string(), z.string())),
   /** The tags that were pinned under this commit. Only these pins override `pull_policy: always`. */
   freshPins: z.exactOptional(z.array(z.string())),

@@ -87,3 +87,9 @@ function add(blob: Blob): Blob {
   blobs.set(blob.digest, blob);
   return blob;
 }
+
+/** Deletes a published tag and its manifest, as a registry does when its owner withdraws an image. */
+export function withdrawImage(name: string, tag: string): void {
+  blobs.delete(blobs.get(`${name}:${tag}`)?.digest ?? '');
+  blobs.delete(`${name}:${tag}`);
+}

@@ -103,7 +103,8 @@ export function* planDeployment(tx: TransactionRecord, e: DeployEvidence, ref: s
 
 function buildChoices({ id, request, actor }: TransactionRecord): { readonly choices?: BuildChoices } {
   if (request.kind === 'up' && request.promoted !== undefined) return { choices: { promoted: request.promoted } };
-  if (request.kind === 'up' && request.images !== undefined) return { choices: { images: request.images } };
+  if (request.kind === 'up' && request.images !== undefined && request.noCache !== true)
+    return { choices: { images: request.images, ...(request.newState && { newState: request.newState }) } };
   if (request.kind !== 'up' || (request.artifacts ?? request.noCache ?? request.newState) === undefined) return {};
   const prebuilt = (request.artifacts ?? []).map((artifact) => ({ ...artifact, broughtBy: actor }));
   const newState = request.newState && { newState: request.newState };

@@ -1,4 +1,4 @@
-import { type Refusal, refusal } from '@idunn/kernel';
+import { isDigest, type Refusal, refusal } from '@idunn/kernel';
 import type { DatabaseFindings } from '../../records/migration.ts';
 import type { TransactionRecord } from '../../records/transaction.ts';
 
@@ -10,7 +10,8 @@ export function whyUpdateUntried(
   { target, request }: Pick<TransactionRecord, 'target' | 'request'>,
   findings: Pick<DatabaseFindings, 'untried' | 'containers'> | undefined,
 ): Refusal | null {
-  if (request.kind !== 'up' || request.images === undefined) return null;
+  // An operator's `up` names images by their ids, and an update by a registry's digest.
+  if (request.kind !== 'up' || Object.values(request.images ?? {}).every(isDigest)) return null;
   const missed = findings?.containers?.missed;
   const because = findings?.untried ?? (missed && `the copy ran without ${missed.join(', ')}`);
   if (because === undefined) return null;

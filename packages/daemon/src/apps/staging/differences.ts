@@ -1,4 +1,4 @@
-import { type AnyPlan, projectOf } from '@idunn/config';
+import { type AnyPlan, projectOf, registryPinsOf } from '@idunn/config';
 
 export interface PromotionSide {
   /**
@@ -41,7 +41,7 @@ export function whyOtherBuild(
     return { reason, remedy: 'Run idunn up with --update-tools for both.' };
   }
   const { services = [], pinnedImages = {} } = projectOf(staging.plan.launch) ?? {};
-  const updated = Object.entries(projectOf(production.plan.launch)?.pinnedImages ?? {}).find(
+  const updated = Object.entries(registryPinsOf(production.plan)).find(
     ([tag, pin]) => services.some(({ image }) => image === tag) && pinnedImages[tag] !== pin,
   );
   if (updated === undefined) return null;

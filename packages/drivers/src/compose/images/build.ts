@@ -4,7 +4,6 @@ import { availableParallelism, totalmem } from 'node:os';
 import { join } from 'node:path';
 import { projectOf } from '@idunn/config';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import type { ProjectStep } from '@idunn/release';
 import { placePrivate } from '@idunn/system/files';
 import { asClone, type ContextUse } from '../../build/dockerfile/clone.ts';
 import { escaped, unescaped } from '../model.ts';
@@ -17,25 +16,26 @@ import {
   type OrderedBuild,
   type ProjectImageBuild,
   serviceFor,
+  serviceWithImage,
   textAt,
   withBases,
 } from './builds.ts';
 import { callCompose, type ImageWork, inPrivate } from './call.ts';
 import { type EngineImage, inspectImage, removeImage, runsAlike, tagImage } from './engine.ts';
-import { entryOf, type ImageEntry, type ImageList, readImageList, registryDigest } from './list.ts';
+import { furtherImagesOf, furtherKey } from './further.ts';
+import { entryOf, type ImageEntry, type ImageList, readImageList } from './list.ts';
+import { findImage, type NamedImageWork } from './named.ts';
 import { builtName, heldName, repositoryOf } from './names.ts';
 import { argsOf } from './promoted.ts';
-import { obtainImage } from './pull.ts';
+import { obtainImage, type WantedImage } from './pull.ts';
+import { hasNoRegistry, originOf } from './registry.ts';
 import { imageSource } from './source.ts';
 import { contextsOf, readFacts, stagedPath, stagedSection, withDeclaredArgs } from './stage.ts';
 
-export interface ProjectBuild extends ImageWork {
-  readonly project: ProjectStep;
+export interface ProjectBuild extends NamedImageWork {
   readonly loaded: LoadedProject;
   /** The real path of the staged tree. */
   readonly tree: string;
-  /** Builds without Docker's cache, and looks for newer images. */
-  readonly clearsCache: boolean;
 }
 
 type Images = Map<string, ImageEntry>;
@@ -43,41 +43,55 @@ type Images = Map<string, ImageEntry>;
 /** Pulls and builds the image of every service. Pulls come first, because a wrong name should not cost a build. */
 export async function makeImages(work: ProjectBuild): Promise<Outcome<ImageList>> {
   const images: Images = new Map();
-  const builds = buildsOf(work.loaded.model);
-  const pulled = await pullOthers(work, builds, images);
+  const { model } = work.loaded;
+  const builds = buildsOf(model);
+  const further = Object.values(model.services).flatMap((service) =>
+    furtherImagesOf(service).map((name) => ({ name, ownedBy: serviceWithImage(model, name) })),
+  );
+  const wanted = new Map<string, WantedImage>();
+  for (const [service, definition] of Object.entries(model.services)) {
+    const [name, platform, policy] = ['image', 'platform', 'pull_policy'].map((key) => textAt(definition, key));
+    const isBuilt = builds.some(({ services }) => services.includes(service));
+    if (name !== undefined && !isBuilt) wanted.set(service, { name, platform, policy });
+  }
+  for (const { name, ownedBy } of further) if (ownedBy === undefined) wanted.set(furtherKey(name), { name });
+
+  const pulled = await pullAll(work, wanted, images);
   if (!pulled.ok) return pulled;
   const built = builds.length === 0 ? pulled : await buildAll(work, builds, images);
-  return built.ok ? ok(Object.fromEntries([...images].sort(([left], [right]) => (left < right ? -1 : 1)))) : built;
+  if (!built.ok) return built;
+  for (const { name, ownedBy } of further) {
+    const entry = ownedBy === undefined ? undefined : images.get(ownedBy);
+    if (entry !== undefined) images.set(furtherKey(name), entry);
+  }
+  return ok(Object.fromEntries([...images].sort(([left], [right]) => (left < right ? -1 : 1))));
 }
 
-async function pullOthers(
+async function pullAll(
   work: ProjectBuild,
-  builds: readonly ProjectImageBuild[],
+  all: ReadonlyMap<string, WantedImage>,
   images: Images,
 ): Promise<Outcome<'done'>> {
-  const { served } = work.project;
-  const liveImages = served && (await readImageList(work.context, served.release));
+  const { context, project, signal } = work;
+  const liveImages = project.served && (await readImageList(context, project.served.release));
   const obtained = new Map<string, ImageEntry>();
-  const takeOver = projectOf(work.project.launch)?.takeOver;
-  const awaited = work.clearsCache ? [] : await awaitedContainers(work.context, { target: work.target, takeOver });
-  for (const [service, definition] of Object.entries(work.loaded.model.services)) {
-    const [name, platform, policy] = ['image', 'platform', 'pull_policy'].map((key) => textAt(definition, key));
-    if (name === undefined || builds.some(({ services }) => services.includes(service))) continue;
-    const old = await oldImage(work.context, awaited, { service, name });
-    const source = imageSource(work.project, { name, platform, policy }, liveImages?.[service]);
-    const key = JSON.stringify([name, source, old?.Id]);
+  const takeOver = projectOf(project.launch)?.takeOver;
+  const awaited = work.clearsCache ? [] : await awaitedContainers(context, { target: work.target, takeOver });
+  for (const [service, wanted] of all) {
+    const { name, platform, policy } = wanted;
+    const [old, live] = [await oldImage(context, awaited, { service, name }), liveImages?.[service]];
+    const key = JSON.stringify([name, imageSource(project, wanted, live), old?.Id]);
     let entry = obtained.get(key);
     if (entry === undefined) {
-      const image = old ? ok(old) : await obtainImage(work, source, work.clearsCache);
-      if (!image.ok && source.name !== name && image.refusal.code === 'image-unavailable') {
-        const newest = `If the registry has deleted it, add --no-cache to idunn up, which takes the newest ${name}.`;
-        return refused({ ...image.refusal, remedy: `${image.refusal.remedy} ${newest}` });
-      }
-      if (!image.ok) return image;
-      const held = await hold(work, image.value);
+      const found = old
+        ? ok({ image: old, pulledAs: policy === 'never' ? null : await originOf(context, name, old, signal) })
+        : await findImage(work, wanted, live);
+      if (!found.ok) return found;
+      const { image, pulledAs } = found.value;
+      const held = await hold(work, image);
       if (!held.ok) return held;
-      const pulledAs = policy === 'never' ? null : registryDigest(source.name, image.value);
-      entry = entryOf(image.value, { name, pulledAs, ...(platform !== undefined && { platform }) });
+      entry = entryOf(image, { name, pulledAs, ...(platform !== undefined && { platform }) });
+      if (hasNoRegistry(context, entry)) work.line(`No registry is known to have ${name}, so Idunn keeps a copy.`);
     }
     obtained.set(key, entry);
     images.set(service, entry);

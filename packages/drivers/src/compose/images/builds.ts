@@ -65,6 +65,10 @@ function builderOf(
   return Object.entries(services).find(buildsTheImage)?.[0];
 }
 
+/** The service that builds the image of a mount or a hook. Compose accepts that service's name too. */
+export const serviceWithImage = (model: ComposeModel, name: string): string | undefined =>
+  model.services[name]?.build === undefined ? builderOf(model, referenceOf(name), '') : name;
+
 /** Lists a project's builds. Services share a build if they have the same `build` section, or name its image. */
 export function buildsOf(model: ComposeModel): readonly ProjectImageBuild[] {
   const byKey = new Map<Digest, ProjectImageBuild & { readonly services: [string, ...string[]] }>();

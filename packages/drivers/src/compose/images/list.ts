@@ -1,4 +1,4 @@
-// Reads and describes a release's artifact `images`, which lists the image of each service.
+// Reads and describes a release's artifact `images`, which lists the image of each service, and its further images.
 import { readFile } from 'node:fs/promises';
 import { PROJECT_ARTIFACTS } from '@idunn/config';
 import { type Digest, isDigest, parseJsonOrNull } from '@idunn/kernel';

@@ -35,6 +35,8 @@ export function imagePlaces({ directories }: Pick<Machine, 'directories'>) {
     cacheClearedOf: (target: string): string => join(targets, target, 'cache-cleared'),
     /** Has a file for each image that came into Docker because Idunn pulled it. */
     pulled: join(root, 'pulled'),
+    /** Has a file for each image with its registry's last answer. */
+    registry: join(root, 'registry'),
     store: join(root, 'store'),
   };
 }

@@ -1,4 +1,4 @@
-import { type Digest, type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { type Digest, type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
 import { imageName } from '@idunn/kernel/dockerfile';
 import type { ComposeContext } from '../context.ts';
 import type { ImageWork } from './call.ts';
@@ -6,7 +6,10 @@ import { type EngineImage, inspectImage, tagImage } from './engine.ts';
 import { readImageList, registryDigest } from './list.ts';
 import { pullImage, type WantedImage } from './pull.ts';
 
-/** Finds a release's tags that now name another image, and maps each to that image's `REPOSITORY@DIGEST`. */
+/**
+ * Finds a release's tags that now name another image, and maps each to that image's `REPOSITORY@DIGEST`. A tag that
+ * cannot be pulled does not hold up the others. It fails the call only if there is nothing to update.
+ */
 export async function newerImages(
   context: ComposeContext,
   target: string,
@@ -21,13 +24,18 @@ export async function newerImages(
     const work: ImageWork = { context, target, signal: stop, line: () => {}, redact: (text) => text };
     const byName = new Map(Object.values(images).map((image) => [image.name, image]));
     const newer = new Map<string, string>();
+    const failures: Refusal[] = [];
     for (const { id, name, pulledAs, platform } of byName.values()) {
       if (name === null || pulledAs === null || name.includes('@')) continue;
       const newest = await pullWithoutMovingTag(work, { name, platform }, id);
-      if (!newest.ok) return newest;
-      const digest = newest.value.Id === id ? null : registryDigest(name, newest.value);
+      if (!newest.ok && newest.refusal.code !== 'image-unavailable') return newest;
+      if (!newest.ok) failures.push(newest.refusal);
+      const digest = !newest.ok || newest.value.Id === id ? null : registryDigest(name, newest.value);
       if (digest !== null) newer.set(name, digest);
     }
+    const [first] = failures;
+    if (first !== undefined && newer.size === 0) return refused(first);
+    for (const { reason } of failures) context.warn(reason, target);
     return ok(Object.fromEntries(newer));
   });
 }

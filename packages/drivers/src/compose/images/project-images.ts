@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { Readable } from 'node:stream';
-import { type Digest, messageOf, type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { type Digest, messageOf, type Outcome, ok, RoundLoop, refusal, refused } from '@idunn/kernel';
 import { removeTree } from '@idunn/kernel/ownership';
 import { releaseDirectory, writeDurably } from '@idunn/release';
 import { makeDirectory, namesIn, unlinkIfThere } from '@idunn/system/files';
@@ -13,9 +13,12 @@ import { hasContainers, inspectImage, listImages, loadImage, removeImage } from 
 import { type ImageEntry, readImageList } from './list.ts';
 import { imagePlaces, repositoryOf } from './names.ts';
 import { pulledFile, pulledNames } from './pull.ts';
+import { askRegistry, hasNoRegistry } from './registry.ts';
 
 /** How long the copy of one image may take. */
 const KEEP_MS = 3_600_000;
+/** How often the registries' answers are checked for their age. */
+const ASK_AGAIN_MS = 3 * 3_600_000;
 
 const digestsIn = async (directory: string): Promise<readonly Digest[]> =>
   (await namesIn(directory)).filter((name) => /^[0-9a-f]{64}$/.test(name)).map((hex): Digest => `sha256:${hex}`);
@@ -33,12 +36,16 @@ export class ProjectImages {
   /** The copy that is under way. */
   #copying: { readonly target: string; readonly stop: AbortController } | null = null;
   #removing: Promise<void> = Promise.resolve();
-  #storing: Promise<void> = Promise.resolve();
+  readonly #storing: RoundLoop;
 
   constructor(context: ComposeContext) {
     this.#context = context;
     this.#places = imagePlaces(context);
     this.#store = new ImageStore(this.#places.store);
+    this.#storing = new RoundLoop(context.timers, async () => {
+      await this.#update().catch((error: unknown) => this.#warn(error));
+      return ASK_AGAIN_MS;
+    });
   }
 
   /** Runs a seal, and notes that its release uses images. */
@@ -66,10 +73,9 @@ export class ProjectImages {
     return this.#removing;
   }
 
-  /** Copies the images that no registry has into the store, and deletes unused layers there. Never rejects. */
+  /** Copies the images that no registry has into the store, deletes unused layers there, and repeats. Never rejects. */
   updateStore(): Promise<void> {
-    this.#storing = this.#storing.then(() => this.#update()).catch((error: unknown) => this.#warn(error));
-    return this.#storing;
+    return this.#storing.run();
   }
 
   /** The archive of an image of the target's releases that no registry has, for `load` on another machine. */
@@ -95,7 +101,7 @@ export class ProjectImages {
 
   async close(): Promise<void> {
     this.#closing.abort();
-    await this.#storing;
+    await this.#storing.stop();
   }
 
   #warn(error: unknown): void {
@@ -164,16 +170,33 @@ export class ProjectImages {
   }
 
   async #update(): Promise<void> {
-    const wanted = new Map<Digest, string>();
-    for (const [target, images] of await this.#used()) {
-      for (const { id, pulledAs } of images) if (pulledAs === null) wanted.set(id, target);
-    }
-    for (const [id, target] of wanted) {
+    const wanted = new Set<Digest>();
+    const used = [...(await this.#used())].flatMap(([target, images]) => images.map((image) => ({ target, image })));
+    // Built images come first, so that a slow registry does not delay their copies.
+    const byOrigin = used.toSorted((one, other) => Number(!other.image.pulledAs) - Number(!one.image.pulledAs));
+    for (const { target, image } of byOrigin) {
+      const { id } = image;
+      if (wanted.has(id) || !(await this.#needsCopy(image, target))) continue;
+      wanted.add(id);
       if (!this.#store.has(id) && !this.#closing.signal.aborted) await this.#keep(id, target);
       // On shutdown, skip the pruning, so that the next daemon can reuse the layers that are already copied.
       if (!this.#store.has(id) && this.#closing.signal.aborted) return;
     }
-    await this.#store.prune(new Set(wanted.keys()));
+    await this.#store.prune(wanted);
+    const ids = new Set(used.map(({ image }) => image.id));
+    for (const id of this.#sealing.length > 0 ? [] : await digestsIn(this.#places.registry)) {
+      if (!ids.has(id)) await unlinkIfThere(join(this.#places.registry, hexOf(id)));
+    }
+  }
+
+  async #needsCopy(image: ImageEntry, target: string): Promise<boolean> {
+    const { id, name, pulledAs } = image;
+    if (pulledAs === null) return true;
+    const wasGone = hasNoRegistry(this.#context, image);
+    const isGone = (await askRegistry(this.#context, { id, pulledAs }, this.#closing.signal)) === 'gone';
+    const news = `The registry no longer serves the image of ${name}. Idunn keeps a copy, and adds it to each backup.`;
+    if (isGone && !wasGone) this.#context.warn(news, target);
+    return isGone;
   }
 
   async #keep(id: Digest, target: string): Promise<void> {

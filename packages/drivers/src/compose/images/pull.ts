@@ -12,6 +12,7 @@ import { escaped } from '../model.ts';
 import { callCompose, type ImageWork, inPrivate } from './call.ts';
 import { type EngineImage, inspectImage, listImages } from './engine.ts';
 import { imagePlaces } from './names.ts';
+import { noteAnswer } from './registry.ts';
 
 const HOUR_MS = 3_600_000;
 const UNIT_MS: Readonly<Record<string, number>> = {
@@ -102,6 +103,7 @@ export async function pullImage(work: ImageWork, { name, platform }: WantedImage
   }
 
   const { Id, RepoTags } = inspected.value;
+  await noteAnswer(context, Id, 'served');
   const recordedTags = await pulledNames(context, Id);
   // Record the tags only if Idunn brought the image to this machine, by this pull or an earlier one.
   if (recordedTags !== null || imagesBefore.value.every((image) => image.Id !== Id)) {

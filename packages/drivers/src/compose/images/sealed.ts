@@ -29,11 +29,12 @@ export const ensureImages: EnsureImages = async (context, { target, release }, s
 };
 
 /** Gets back an image that Docker has lost. Wherever it comes from, it must have the sealed id (I2). */
-async function bringBack(work: ImageWork, service: string, image: ImageEntry): Promise<Outcome<unknown>> {
+export async function bringBack(work: ImageWork, service: string, image: ImageEntry): Promise<Outcome<unknown>> {
   const { context, target } = work;
   const had = await inspectImage(context.engine, image.id);
   if (!had.ok || had.value !== null) return had;
-  const why = await (image.pulledAs === null ? load(work, image) : pull(work, image, image.pulledAs));
+  const isKept = new ImageStore(imagePlaces(context).store).has(image.id);
+  const why = await (isKept || image.pulledAs === null ? load(work, image) : pull(work, image, image.pulledAs));
   const now = await inspectImage(context.engine, image.id);
   if (!now.ok || now.value !== null) return now;
   const remedy = `Run idunn up ${target} --no-cache, which builds and pulls the images again.`;

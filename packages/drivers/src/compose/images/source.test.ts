@@ -3,9 +3,11 @@ import { test } from 'node:test';
 import type { ProjectStep } from '@idunn/release';
 import { imageSource } from './source.ts';
 
-function sourceFor(policy: string, pins: object, served: object = {}): string {
+const LIVE_ID = `sha256:${'a'.repeat(64)}` as const;
+
+function sourceFor(policy: string, pins: object, served: object = {}, pulledAs: string | null = 'wiki@live'): string {
   const step = { launch: { manager: { driver: 'compose', ...pins } }, served: { pinnedTags: [], ...served } };
-  const live = { name: 'wiki', pulledAs: 'wiki@live' };
+  const live = { id: LIVE_ID, name: 'wiki', pulledAs } as const;
   const source = imageSource(step as unknown as ProjectStep, { name: 'wiki', policy }, live);
   return `${source.name} ${source.policy}`;
 }
@@ -24,4 +26,14 @@ test('new settings keep the live image, unless its policy asks for a pull', () =
   assert.equal(sourceFor('missing', {}, { isSameCode: true }), 'wiki@live missing');
   assert.equal(sourceFor('daily', {}, { isSameCode: true }), 'wiki daily');
   assert.equal(sourceFor('missing', {}, { isSameCode: false }), 'wiki missing');
+});
+
+test('new settings keep a live image that no registry has, although its tag may name a failed build', () => {
+  assert.equal(sourceFor('missing', {}, { isSameCode: true }, null), `${LIVE_ID} missing`);
+});
+
+test('a pinned id takes the tag, or keeps the live image, but never chooses another one', () => {
+  const other = { pinnedImages: { wiki: `sha256:${'b'.repeat(64)}` } };
+  assert.equal(sourceFor('missing', other, { isSameCode: true }), 'wiki missing');
+  assert.equal(sourceFor('missing', { pinnedImages: { wiki: LIVE_ID } }), `${LIVE_ID} missing`);
 });

@@ -6,6 +6,7 @@ import { type Digest, messageOf } from '@idunn/kernel';
 import { removeTree } from '@idunn/kernel/ownership';
 import { makeDirectory } from '@idunn/system/files';
 import type { ComposeContext, ProjectRelease } from '../context.ts';
+import { addImages } from '../images/in-backup.ts';
 import { readImageList } from '../images/list.ts';
 import { livePlacement, PLAIN_PATH, type ProjectPlacement } from '../names.ts';
 import { dotEnvOf } from '../read/config.ts';
@@ -45,7 +46,7 @@ export async function addPlainProject(
     await removeTree(folder);
     if (release === undefined) throw new Error(`no release belongs to its data until you run idunn up ${target}`);
     await writeFolder(context, { target, release, launch }, placement, signal);
-    return [];
+    return launch.isolated ? [] : await addImages(context, (await readImageList(context, release)) ?? {}, root, signal);
   } catch (error) {
     await removeTree(folder);
     return [`it has no files for plain Compose: ${messageOf(error).replace(/\.$/, '')}`];

@@ -110,6 +110,8 @@ function exclusiveFeatureIn(model: ComposeModel, name: string): string | undefin
   const others = Object.values(model.services);
   const features: Readonly<Record<string, boolean>> = {
     replicas: countOf(service) !== 1,
+    // Compose skips these hooks while another container of the service runs.
+    'a pre_start hook': service['pre_start'] !== undefined,
     'a UDP port': (service.ports ?? []).length > 0,
     'a network_mode': service.network_mode !== undefined,
     'a fixed address': [service, ...Object.values(service.networks ?? {})].some(isFixed),

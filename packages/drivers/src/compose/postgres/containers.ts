@@ -34,7 +34,7 @@ export type RunInContainer = (argv: readonly string[], options?: CommandOptions)
 
 /** A service with its mounts, variables and user, but without its ties to the others. */
 export const standingAlone = ({ model }: RunnableProject, name: string): ModelService => ({
-  ...without(model.services[name] ?? {}, ...OF_OTHER_CONTAINERS, 'post_start'),
+  ...without(model.services[name] ?? {}, ...OF_OTHER_CONTAINERS, 'pre_start', 'post_start'),
   network_mode: 'none',
 });
 

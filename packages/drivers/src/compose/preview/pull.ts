@@ -9,6 +9,11 @@ import { inspectImage } from '../images/engine.ts';
 import { registryDigest } from '../images/list.ts';
 import { send } from '../run/engine-api.ts';
 
+/** The `REPOSITORY@DIGEST` of images that were served without a login. Docker Hub counts each question as a pull. */
+const knownPublic = new Set<string>();
+const KNOWN_PUBLIC_LIMIT = 1_000;
+const RATE_LIMITED = /toomanyrequests|too many requests|\b429\b/i;
+
 export async function obtainForPreview(
   { context, signal, line }: ImageWork,
   name: ImageName,
@@ -37,10 +42,24 @@ export async function obtainForPreview(
     const reason = `A preview cannot use ${reference}, which has ONBUILD.`;
     return refused(refusal('image-unavailable', reason, { remedy: 'Write those steps into your own Dockerfile.' }));
   }
-  if (isNamed || had.value === null) return base;
+  const { pinned } = base.value;
+  if (isNamed || knownPublic.has(pinned)) return base;
   // Docker may have pulled the image with root's login, so check that the registry also serves it without a login.
-  const shown = await send(context, { method: 'GET', path: `/distribution/${base.value.pinned}/json`, signal });
-  if (shown.ok) return base;
+  const shown =
+    had.value === null ? base : await send(context, { method: 'GET', path: `/distribution/${pinned}/json`, signal });
+  if (shown.ok) {
+    if (knownPublic.size >= KNOWN_PUBLIC_LIMIT) knownPublic.clear();
+    knownPublic.add(pinned);
+    return base;
+  }
+  if (RATE_LIMITED.test(shown.refusal.reason)) {
+    const reason = `${registry} limits anonymous requests (429), so Idunn cannot check that ${reference} is public.`;
+    return refused(
+      refusal('image-unavailable', reason, {
+        remedy: `Try again later, or add private_images = ["${repository}"] under [previews] in production’s binding.`,
+      }),
+    );
+  }
   return unavailable(
     `A preview uses only public images, and ${reference} is not known as one. ${shown.refusal.reason}`,
   );

@@ -6,7 +6,7 @@ import { z } from 'zod';
 import type { ComposeContext } from '../context.ts';
 import { type ComposeModel, fileVariablesOf, type ModelFile, type ModelService } from '../model.ts';
 import type { RunnableProject } from '../ports.ts';
-import { readJson } from './engine-api.ts';
+import { lastLines, readJson } from './engine-api.ts';
 import { checkMounts, mountsInData } from './mounts.ts';
 import type { Addresses } from './resources.ts';
 import { conditionsOf, countOf, mapValues } from './services.ts';
@@ -14,6 +14,9 @@ import type { Resource } from './storage.ts';
 import { addressIn } from './subnets.ts';
 
 const QUOTED_LINES = 4;
+const HOOK_LINES = 20;
+/** Compose keeps the container of a failed `pre_start` hook, and names it. Idunn quotes its output, and removes it. */
+const KEPT_HOOK = / \(hook container ([0-9a-f]+) retained for inspection\)/;
 /** How long Compose may go on after its start has been given up. */
 const FINISH_MS = 10_000;
 /** Compose's lines about its progress. */
@@ -128,8 +131,12 @@ export async function composeUp(
   if (!ended.ok) return ended;
   if (ended.value.code === 0) return ok('started');
 
-  const lines = redact(ended.value.stderr).replaceAll(FILE_VARIABLE_PREFIX, '').split('\n');
+  const [keptHook = '', id] = KEPT_HOOK.exec(ended.value.stderr) ?? [];
+  const hookLines = id === undefined ? [] : await lastLines(context, { id, hasTerminal: false }, HOOK_LINES, redact);
+  const lines = redact(ended.value.stderr).replace(keptHook, '').replaceAll(FILE_VARIABLE_PREFIX, '').split('\n');
   const output = lines.filter((line) => !PROGRESS.test(line)).slice(-QUOTED_LINES);
   const reason = `Compose could not start ${services.join(', ')}: ${output.join(' ').trim() || 'it was interrupted'}`;
-  return refused(refusal('compose-container-failed', reason, { detail: { services, lastLines: output } }));
+  return refused(
+    refusal('compose-container-failed', reason, { detail: { services, lastLines: [...hookLines, ...output] } }),
+  );
 }

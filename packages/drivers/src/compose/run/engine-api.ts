@@ -138,7 +138,7 @@ function containerOf(inspected: z.infer<typeof inspectedSchema>): ProjectContain
 /** What a container printed last, each line only once. Empty if Docker keeps no log. */
 export async function lastLines(
   { engine }: WithEngine,
-  { id, hasTerminal }: ProjectContainer,
+  { id, hasTerminal }: Pick<ProjectContainer, 'id' | 'hasTerminal'>,
   count: number,
   redact: (text: string) => string,
 ): Promise<readonly string[]> {

@@ -1,13 +1,14 @@
-// Compose runs a container's `post_start` hooks. Idunn stops containers itself, so it runs the `pre_stop` hooks.
+// Compose runs a container's `pre_start` and `post_start` hooks. Idunn stops containers itself, so it runs the
+// `pre_stop` hooks.
 import { join } from 'node:path';
-import { parseJsonOrNull } from '@idunn/kernel';
+import { type Outcome, ok, parseJsonOrNull } from '@idunn/kernel';
 import { placePrivate, readIfThere } from '@idunn/system/files';
 import { z } from 'zod';
 import type { ComposeContext } from '../context.ts';
 import { type ModelService, unescaped } from '../model.ts';
-import { LABEL, privateDirectory } from '../names.ts';
+import { isOfBuild, LABEL, privateDirectory } from '../names.ts';
 import type { RunnableProject } from '../ports.ts';
-import { type ExecCommand, type ProjectContainer, succeedsIn } from './engine-api.ts';
+import { type ExecCommand, labelFilter, type ProjectContainer, readJson, send, succeedsIn } from './engine-api.ts';
 import { RUN_LABEL } from './services.ts';
 
 const hookSchema = z.object({
@@ -75,3 +76,34 @@ const commandOf = (hook: Hook): ExecCommand => ({
   Env: Object.entries(hook.environment).map(([name, value]) => (value === null ? name : `${name}=${value}`)),
   Privileged: hook.privileged,
 });
+
+const listSchema = z.array(z.object({ Id: z.string(), Names: z.array(z.string()).nullish() }));
+const lenderSchema = z.object({ HostConfig: z.object({ VolumesFrom: z.array(z.string()).nullish() }).optional() });
+
+/**
+ * Removes the `pre_start` containers that have the volumes of a container which never started. Compose keeps a hook
+ * that failed, and one may still be running after Compose was killed (C1). Like a build's container, it has a random
+ * name.
+ */
+export async function removePreStartContainers(
+  context: ComposeContext,
+  { id, isRunning, labels, service }: ProjectContainer,
+): Promise<Outcome<unknown>> {
+  if (isRunning) return ok(null);
+  const query = {
+    all: 'true',
+    ...labelFilter({ [LABEL.project]: labels[LABEL.project] ?? '', [LABEL.service]: service }),
+  };
+  const listed = await readJson(context, { method: 'GET', path: '/containers/json', query }, listSchema);
+  if (!listed.ok) return listed;
+  for (const { Id } of listed.value.filter(({ Names }) => Names?.some(isOfBuild))) {
+    const path = `/containers/${Id}`;
+    const read = await readJson(context, { method: 'GET', path: `${path}/json`, allow: [404] }, lenderSchema);
+    const isHook = read.ok && read.value.HostConfig?.VolumesFrom?.includes(id) === true;
+    const removed = isHook
+      ? await send(context, { method: 'DELETE', path, query: { force: 'true' }, allow: [404, 409] })
+      : read;
+    if (!removed.ok) return removed;
+  }
+  return ok(null);
+}

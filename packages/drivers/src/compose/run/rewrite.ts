@@ -1,5 +1,6 @@
 // Rewrites a model as the user wrote it into the model that Compose runs at one placement. Pure.
 import { digestBytes } from '@idunn/kernel';
+import { withSealedFurther } from '../images/further.ts';
 import type { ComposeModel, ModelService } from '../model.ts';
 import { LABEL, type ProjectPlacement } from '../names.ts';
 import type { ProjectImage } from '../ports.ts';
@@ -42,7 +43,7 @@ export function rewriteModel(written: ComposeModel, fleet: string, storage: Stor
     const hostname = digestBytes(`${placement.target}\0${name}`).slice(7, 19);
     return {
       ...(keepsHostname(service, images[name]) && { hostname }),
-      ...without(service, ...SPENT_KEYS, 'container_name', 'ports'),
+      ...without(withSealedFurther(service, images), ...SPENT_KEYS, 'container_name', 'ports'),
       image: images[name]?.id,
       pull_policy: 'never',
       // With a restart policy, Docker would start the container at boot, without the lease (I1).

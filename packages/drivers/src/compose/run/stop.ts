@@ -8,7 +8,7 @@ import type { StopProject } from '../ports.ts';
 import { beforeRemoval } from '../watch/removal.ts';
 import { keptServices } from './digests.ts';
 import { containersOf, type ProjectContainer, send } from './engine-api.ts';
-import { runPreStopHooks } from './hooks.ts';
+import { removePreStartContainers, runPreStopHooks } from './hooks.ts';
 import { listensOutward } from './listeners.ts';
 import { removeResources } from './resources.ts';
 import { closureOf, DEFAULT_GRACE_MS, RUN_LABEL } from './services.ts';
@@ -58,6 +58,8 @@ export async function removeContainers(
 
   const remove = async (container: ProjectContainer): Promise<Outcome<unknown>> => {
     const { id, service } = container;
+    const unhooked = await removePreStartContainers(context, container);
+    if (!unhooked.ok) return unhooked;
     if (!isCopy) {
       const ended = await stopOnce(container);
       if (!ended.ok) return ended;

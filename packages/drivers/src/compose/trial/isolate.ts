@@ -1,10 +1,11 @@
 // C2: rewrites a prepared model so that its containers reach nothing real. Pure.
+import { preStartHooks } from '../images/further.ts';
 import { type ComposeModel, escaped, type ModelMount, unescaped } from '../model.ts';
 import type { ProjectPlacement } from '../names.ts';
 import { labelsOf } from '../run/rewrite.ts';
 import { isDeclaredOneOff } from '../run/services.ts';
 import { below, deviceOf, type Resource } from '../run/storage.ts';
-import { isolateService } from './isolate-service.ts';
+import { isolateService, picked } from './isolate-service.ts';
 import { withDependencies } from './services.ts';
 
 /** What a copy gets in the place of a path of the machine. */
@@ -71,7 +72,12 @@ export function isolateModel(model: ComposeModel, isolation: CopyIsolation): Com
     const hostNetwork = ownerAndDependencies.has(name) ? null : networkOwner;
     const mounts = service.volumes?.flatMap(isolateMount);
     const isolated = isolateService(service, { labels, hasNetwork, hostNetwork });
-    return [name, { ...isolated, ...(mounts && { volumes: mounts }) }] as const;
+    // A hook's container gets the mounts and networks of the isolated service.
+    const hooks = preStartHooks(service).map((hook) => picked(hook, (key) => key !== 'privileged'));
+    return [
+      name,
+      { ...isolated, ...(mounts && { volumes: mounts }), ...(hooks.length > 0 && { pre_start: hooks }) },
+    ] as const;
   });
 
   const joined = new Set(services.flatMap(([, { networks = {} }]) => Object.keys(networks)));
@@ -117,7 +123,7 @@ function mountOnCopy(
   isolation: CopyIsolation,
 ): { readonly isolated: ModelMount | null; readonly options?: Record<string, string> } {
   const path = pathOf(mount, model);
-  if (path === null) return { isolated: mount.type === 'volume' || mount.type === 'tmpfs' ? mount : null };
+  if (path === null) return { isolated: ['volume', 'tmpfs', 'image'].includes(mount.type) ? mount : null };
   const bound = (device: string) => ({ type: 'none', o: 'bind', device: escaped(device) });
   if (isInsideCopy(path, isolation.placement)) return { isolated: mount, options: bound(path) };
   const standIn = standInFor(path, isolation);

@@ -7,25 +7,30 @@ import { processesOfContainer } from '@idunn/system';
 import { z } from 'zod';
 import type { TreeUsage } from '../../runtime/process/usage.ts';
 import type { ComposeContext } from '../context.ts';
+import { imageStatus } from '../images/status.ts';
 import { livePlacement } from '../names.ts';
 import { readLedger } from '../run/stored.ts';
 import { type ContainerCircumstances, describeContainers, nameAmong } from './describe.ts';
 import { readJson, serviceOf } from './engine.ts';
 import { keptFiles } from './kept.ts';
 import { writtenPlaces } from './layer.ts';
+import { readLaunch } from './notes.ts';
 import { usageOfProcesses } from './process-usage.ts';
 import { watcherOf } from './watcher.ts';
 
 const HEALTH_OUTPUT = { characters: 300, redactorMs: 500 };
 
-/** Reads the status of a project's containers. `plan` is the one that serves, or served last. */
+interface StatusRequest extends Omit<ContainerCircumstances, 'outline' | 'nowMs'> {
+  /** The plan that serves, or served last. */
+  readonly plan: Pick<Plan, 'launch' | 'state'> | null;
+  /** Also looks at the images, which costs a call to Docker for each. */
+  readonly withImages?: boolean | undefined;
+}
+
 export async function projectStatus(
   context: ComposeContext,
   target: string,
-  {
-    plan,
-    ...rest
-  }: { readonly plan: Pick<Plan, 'launch' | 'state'> | null } & Omit<ContainerCircumstances, 'outline' | 'nowMs'>,
+  { plan, withImages, ...rest }: StatusRequest,
 ): Promise<ProjectStatus> {
   const watcher = watcherOf(context);
   const live = await watcher.containers(target);
@@ -41,7 +46,10 @@ export async function projectStatus(
     const output = redact !== 'late' && redact.ok ? redact.value(Health?.Log?.at(-1)?.Output ?? '').trim() : '';
     if (output !== '') one.healthOutput = output.slice(-HEALTH_OUTPUT.characters).toWellFormed();
   }
-  return { containers, unprotected };
+  const launch = withImages === true ? readLaunch(context, target) : null;
+  const running = new Map(live.value.map((container) => [serviceOf(container), container.Image]));
+  const images = launch && plan && (await imageStatus(context, { ...launch, launch: plan.launch }, running));
+  return { containers, unprotected, ...images };
 }
 
 /**

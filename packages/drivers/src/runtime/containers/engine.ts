@@ -254,7 +254,7 @@ export class ContainerEngine {
 }
 
 /** Encodes a registry login. Docker and Podman both need URL-safe base64, with its padding. */
-function authHeader(pair: string): string {
+export function authHeader(pair: string): string {
   const [username, ...rest] = pair.split(':');
   const json = JSON.stringify({ username, password: rest.join(':') });
   return Buffer.from(json).toString('base64').replaceAll('+', '-').replaceAll('/', '_');

@@ -1,5 +1,5 @@
 import type { ContainerStatus } from '@idunn/client';
-import { containerImage, containerPorts, containerState, unprotectedText } from '@idunn/client/words';
+import { containerImage, containerPorts, containerState, imageNotes, unprotectedText } from '@idunn/client/words';
 import { Link } from 'wouter';
 import { Ago } from '../../components/index.ts';
 import { mayOperate, useSession } from '../../session.ts';
@@ -35,6 +35,11 @@ export function Containers({ status: { target, project } }: TabProps) {
         }}
       />
       <Unprotected paths={project?.unprotected} />
+      {imageNotes(target, project).map((text) => (
+        <p key={text} className="notice">
+          {text}
+        </p>
+      ))}
     </>
   );
 }

@@ -1,5 +1,7 @@
-import { type Digest, messageOf, type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { buffer } from 'node:stream/consumers';
+import { type Digest, messageOf, type Outcome, ok, parseJsonOrNull, refusal, refused } from '@idunn/kernel';
 import { tarEntries } from '@idunn/release/tar';
+import { z } from 'zod';
 import type { ContainerEngine } from '../engine.ts';
 import { engineFiles } from './engine-files.ts';
 import type { ArchiveFile, ImageStore } from './store.ts';
@@ -31,12 +33,25 @@ export async function keepImage(
   return saved.ok ? ok('saved') : saved;
 }
 
-async function* savedFiles(tar: AsyncIterable<Uint8Array>): AsyncGenerator<ArchiveFile> {
+const manifestSchema = z.array(z.object({ Config: z.string(), Layers: z.array(z.string()).nullish() })).min(1);
+
+/** The files of an export. Throws at its end if it is not whole: containerd's store skips missing layers silently. */
+export async function* savedFiles(tar: AsyncIterable<Uint8Array>): AsyncGenerator<ArchiveFile> {
+  const names = new Set<string>();
+  let manifest = Buffer.alloc(0);
   for await (const entry of tarEntries(tar)) {
     const { name, type, linkname } = entry.header;
     const hex = /^blobs\/sha256\/([0-9a-f]{64})$/.exec(name)?.[1];
-    if (type === 'symlink') yield { name, link: linkname ?? '' };
-    if (type === 'file')
+    names.add(name);
+    if (name === 'manifest.json') {
+      const bytes = await buffer(entry);
+      manifest = bytes;
+      yield { name, digest: null, content: () => [bytes] };
+    } else if (type === 'symlink') yield { name, link: linkname ?? '' };
+    else if (type === 'file')
       yield { name, digest: hex ? `sha256:${hex}` : null, content: () => entry as AsyncIterable<Buffer> };
   }
+  const images = manifestSchema.safeParse(parseJsonOrNull(manifest.toString())).data;
+  const missing = images?.flatMap(({ Config, Layers }) => [Config, ...(Layers ?? [])]).find((one) => !names.has(one));
+  if (images === undefined || missing !== undefined) throw new Error(`its export lacks ${missing ?? 'the image'}`);
 }

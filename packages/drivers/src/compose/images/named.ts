@@ -1,0 +1,67 @@
+// Finds the image for one name of the compose file: the live one, Docker's, a registry's, or a restored backup's.
+import { isDigest, type Outcome, ok, refused } from '@idunn/kernel';
+import type { ProjectStep } from '@idunn/release';
+import type { ImageWork } from './call.ts';
+import { type EngineImage, inspectImage } from './engine.ts';
+import { loadRestoredImage } from './in-backup.ts';
+import type { ImageEntry } from './list.ts';
+import { obtainImage, type WantedImage } from './pull.ts';
+import { originOf } from './registry.ts';
+import { bringBack } from './sealed.ts';
+import { imageSource, isLiveSource } from './source.ts';
+
+export interface NamedImageWork extends ImageWork {
+  readonly project: ProjectStep;
+  /** Builds without Docker's cache, and looks for newer images. */
+  readonly clearsCache: boolean;
+}
+
+export interface FoundImage extends Pick<ImageEntry, 'pulledAs'> {
+  readonly image: EngineImage;
+}
+
+/** `live` is the image that ran in this place in the release that served last. */
+export async function findImage(
+  work: NamedImageWork,
+  wanted: WantedImage,
+  live: ImageEntry | undefined,
+): Promise<Outcome<FoundImage>> {
+  const { context, project, clearsCache, signal } = work;
+  const { name } = wanted;
+  const chosen = imageSource(project, wanted, live);
+  const earlier = live?.name === name && !clearsCache ? live : undefined;
+  // Go by the id. containerd's store forgets `NAME@DIGEST` when the tag moves, and the registry may be down.
+  const kept = earlier && isLiveSource(chosen, earlier) ? await liveImage(work, earlier) : null;
+  if (kept !== null) return ok(kept);
+
+  // No registry knows an image by its id.
+  const source = isDigest(chosen.name) ? wanted : chosen;
+  const image = await obtainImage(work, source, clearsCache);
+  if (image.ok) {
+    const origin = wanted.policy === 'never' ? null : await originOf(context, source.name, image.value, signal);
+    // A registry that is down today does not make the live image a local one.
+    const isLive = earlier?.id === image.value.Id;
+    return ok({ image: image.value, pulledAs: origin ?? (isLive ? earlier.pulledAs : null) });
+  }
+  if (image.refusal.code !== 'image-unavailable' || wanted.policy === 'always') return image;
+
+  const restored = project.stateRoot === undefined ? null : await loadRestoredImage(work, project.stateRoot, name);
+  if (restored?.ok === false) return restored;
+  const mayKeepLive = earlier !== undefined && (source.name === name || earlier.pulledAs === null);
+  const copy = restored ? { image: restored.value, pulledAs: null } : mayKeepLive && (await liveImage(work, earlier));
+  if (copy) {
+    work.line(
+      `${image.refusal.reason} Idunn uses ${restored ? 'the copy in the backup' : 'the live version’s image'}.`,
+    );
+    return ok(copy);
+  }
+  if (source.name === name) return image;
+  const newest = `If the registry has deleted it, add --no-cache to idunn up, which takes the newest ${name}.`;
+  return refused({ ...image.refusal, remedy: `${image.refusal.remedy} ${newest}` });
+}
+
+async function liveImage(work: ImageWork, live: ImageEntry): Promise<FoundImage | null> {
+  const back = await bringBack(work, live.name ?? live.id, live);
+  const image = back.ok ? await inspectImage(work.context.engine, live.id) : back;
+  return image.ok && image.value !== null ? { image: image.value, pulledAs: live.pulledAs } : null;
+}
