@@ -48,12 +48,17 @@ test('route.firewall lets real packets through a firewall that drops the rest, w
   assert.match((await fleet.idunn('plan', 'ghostlight')).err, /an IP address that others reach/);
   await fleet.bind((text) => text.replace(/^listen = .*$/m, `listen = { host = "0.0.0.0", port = ${port} }`));
   await nft(documented.replace(/^.*meta mark.*\n/m, ''));
-  assert.equal((await fleet.up('ghostlight')).outcome.outcome, 'admitted');
+  const { outcome } = await fleet.up('ghostlight');
+  assert.equal(outcome.outcome, 'admitted');
+  const advice = new RegExp(`closes port ${port} of ghostlight[^]*nft insert rule inet filter input tcp dport ${port}`);
+  assert.match(String(outcome.warnings), advice);
+  for (const command of ['status', 'doctor']) assert.match((await fleet.idunn(command)).out, advice);
   assert.deepEqual([await connects(500), await verdict()], [false, 'bad'], 'an accept overrides no other table');
   assert.match((await fleet.idunn('status')).out, /driver {2}router carries it, nftables allows it: holds requests/);
 
   await nft(`flush ruleset\n${documented}`);
   assert.deepEqual([await connects(30_000), await verdict()], [true, 'good'], 'the allow is back after a flush');
+  assert.doesNotMatch((await fleet.idunn('status')).out, advice);
 
   process.kill(pid, 'SIGKILL');
   await until(

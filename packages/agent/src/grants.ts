@@ -21,7 +21,7 @@ import {
 import { backupDirectory } from '@idunn/host';
 import { type Refusal, refusal } from '@idunn/kernel';
 import type { CallSubject } from '@idunn/machine';
-import { hostInterpreters, toolsDirectory } from '@idunn/release';
+import { CLOSED_PORTS_GRANT, hostInterpreters, toolsDirectory } from '@idunn/release';
 import { type Allowance, allowOption, listOf, programLabel } from './allow.ts';
 import type { AgentHome } from './home.ts';
 import { powersOfFeature } from './powers.ts';
@@ -46,7 +46,8 @@ const isPort = (grant: string): boolean => grant.startsWith('port:');
  * Whether a grant needs its own entry under `[grants]`. The power `compose` already covers root inside a container, and
  * the power `route` covers ports.
  */
-export const needsEntry = (grant: string): boolean => grant !== 'root' && !isPort(grant);
+export const needsEntry = (grant: string): boolean =>
+  grant !== 'root' && grant !== CLOSED_PORTS_GRANT && !isPort(grant);
 
 interface CallParts extends PlanParts {
   readonly tools?: readonly { readonly directory: string }[] | undefined;

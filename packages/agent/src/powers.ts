@@ -73,7 +73,7 @@ const BY_CALL: Readonly<Record<string, AgentPower>> = {
  */
 const FREE: Readonly<Record<string, readonly string[]>> = {
   route: ['read', 'open', 'openOlderThan', 'switchReport', 'tally', 'release', 'shun', 'drain', 'remove'],
-  traffic: ['checks'],
+  traffic: ['checks', 'portAccess'],
   certificates: ['names', 'read', 'remove'],
   site: ['link', 'served', 'isRouted', 'withdraw', 'prune'],
   keys: ['retire'],

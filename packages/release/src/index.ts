@@ -377,3 +377,10 @@ export {
   withRehearsalTime,
   withVariable,
 } from '@idunn/config';
+export {
+  CLOSED_PORTS_GRANT,
+  type FirewallNote,
+  firewallNotes,
+  type PortAccess,
+  publicAddresses,
+} from './service/firewall.ts';

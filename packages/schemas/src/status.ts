@@ -64,6 +64,8 @@ export const targetStatus = z.object({
   hasNoCheck: z.exactOptional(z.literal(true)),
   /** The usage in the last hour. Set only if the status was requested for this one target, and the target is up. */
   lastHour: z.exactOptional(usageFigures),
+  /** The public ports that the machine's own firewall closes. Not set in the live view. */
+  closedPorts: z.exactOptional(z.object({ ports: z.array(z.int()), detail: z.string(), remedy: z.string() })),
   /** The target's writes outside its stores, including failed ones. Set only in the status of a single target. */
   writes: z.exactOptional(z.array(z.object({ detail: z.string(), remedy: z.string() }))),
   /**

@@ -32,7 +32,7 @@ export function renderWebsite(
   if (domains.length > 0) return [`The website is ${website}, at https://${domains.join(' and https://')}.`];
   const isLocal = /^(?:127\.|::1$)/.test(listen.host);
   const portTakenText = (wantedPort ?? listen.port) === listen.port ? '' : `, because ${wantedPort} is taken`;
-  const where = isLocal ? `at ${listen.host}:${listen.port}` : `on port ${listen.port}, open to the internet`;
+  const where = isLocal ? `at ${listen.host}:${listen.port}` : `on the public port ${listen.port}`;
   return [
     `The website is ${website}, ${where}${portTakenText}.`,
     ...(isLocal ? [`Only the server itself reaches that. For visitors: idunn domain add ${target} NAME`] : []),

@@ -30,6 +30,7 @@ import { truthTable } from './render-incarnations.ts';
 import { podLines } from './render-pods.ts';
 import { siteHead, siteLines } from './render-site.ts';
 import {
+  closedPortLines,
   dataLines,
   hasPollProblem,
   hasTrialProblem,
@@ -113,6 +114,7 @@ export function branchLines(target: TargetStatus, nowMs: number, style: Style, s
     ...detail(authorityLines(target, signsOf(style))),
     ...detail(serverLines(target)),
     ...detail(lastHourLines(target)),
+    ...detail(closedPortLines(target, style), true),
     ...detail(writeLines(target, style)),
     ...routeTroubleLines(target),
     ...certificates.flatMap((one) => detail([certificateLine(one)], one.expiresAt === null)),

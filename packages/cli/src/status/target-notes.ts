@@ -42,11 +42,16 @@ export function lastHourLines({ lastHour, lease, static: site }: TargetStatus): 
   return [`last hour: ${traffic.join('; ')}`, ...(site === null ? [`last hour: ${used.join('; ')}`] : [])];
 }
 
+const warningLines = ({ detail, remedy }: { readonly detail: string; readonly remedy: string }, style: Style) => [
+  `${style.note('warning')} ${printable(detail)}.`,
+  ...remedy.split('\n').map((line) => `  ${printable(line)}`),
+];
+
 export const writeLines = ({ writes = [] }: Pick<DeepReadonly<TargetStatus>, 'writes'>, style: Style): string[] =>
-  writes.flatMap(({ detail, remedy }) => [
-    `${style.note('warning')} ${printable(detail)}.`,
-    ...remedy.split('\n').map((line) => `  ${printable(line)}`),
-  ]);
+  writes.flatMap((note) => warningLines(note, style));
+
+export const closedPortLines = ({ closedPorts }: TargetStatus, style: Style): string[] =>
+  closedPorts === undefined ? [] : warningLines(closedPorts, style);
 
 /** Whether the polled ref points to another commit than the one that serves. */
 const isBehind = ({ poll, admitted, static: site }: TargetStatus): boolean =>

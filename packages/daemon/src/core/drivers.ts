@@ -43,6 +43,7 @@ import { whyDashboardName } from '../access/page/domain-record.ts';
 import { serverAddressOf } from '../apps/domains/dns.ts';
 import { generateSecrets } from '../apps/generated-secrets.ts';
 import { planWithTemplate } from '../apps/project-binding/template.ts';
+import { firewallNotesOf } from '../apps/routes/firewall.ts';
 import { RouteSettingsKeeper } from '../apps/routes/settings.ts';
 import { keepingPromotion } from '../apps/staging/keep-promotion.ts';
 import { withBuildSecrets } from '../deploy/build-secrets.ts';
@@ -152,6 +153,7 @@ export async function createDrivers(context: DaemonContext, agents: Agents, home
       return moved && (await admittedOf(context.store, target)) === null ? moved : moves.builtLast(target);
     },
     isRevoked: async (build) => existsSync(revocationFile(directories.releases, build)),
+    firewall: (plan) => firewallNotesOf(context, hosts, plan),
     bindProvider: async (target, need) => bindProvider(target, need, (await running(context, home, [target])).nodes),
     otherMachine: (name) => machineForPlanning(context, agents, source, name),
     machineFacts: {

@@ -17,6 +17,7 @@ import { projectReader } from '../apps/project-views.ts';
 import { createRemoval } from '../apps/removal/port.ts';
 import { releaseIfDown } from '../apps/removal/release-state.ts';
 import { endingParts } from '../apps/removal/wiring.ts';
+import { firewallChecks, liveFirewallNotes } from '../apps/routes/firewall.ts';
 import { wireSleep } from '../apps/sleep/wiring.ts';
 import { wireBackups } from '../data/backups/wiring.ts';
 import { openBucketKnowledge, withBootWait, withMarkers } from '../data/offsite/marker-ports.ts';
@@ -187,6 +188,7 @@ export async function wireDaemon(context: DaemonContext, exit: () => void = () =
     writes: async (target: string, activation?: string) =>
       (await projectWriteNotes(context, fleetContainers(context, drivers.hosts, engine), target)) ??
       writeNotes(drivers.hosts.on(engine.machineOf(target)), context.machine.timers, target, activation),
+    firewall: (target: string) => liveFirewallNotes(context, drivers.hosts, target),
     drafting: { context, drivers },
     markerOf: (target: string) => bucket.watch.markerOf(target),
     forge,
@@ -204,6 +206,7 @@ export async function wireDaemon(context: DaemonContext, exit: () => void = () =
     ...productionChecks(context.fleet.last.fleet, engine.incidents()),
     ...(await notify.doctor()),
     ...(await forge.doctor()),
+    ...(await firewallChecks(context, drivers.hosts)),
     ...(await writeChecks(await targets(), parts.writes)),
   ];
   const machines = machineParts(context, drivers.agents, engine, drivers.hosts.clusters);

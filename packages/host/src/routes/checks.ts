@@ -23,25 +23,22 @@ export async function fileServerChecks(server: FileServer): Promise<readonly Hos
   return [{ check, verdict: 'bad', detail: running.refusal.reason, remedy: running.refusal.remedy }];
 }
 
-/** Checks for each allowed endpoint that no other nftables table drops connections to it. */
+/** Checks for each allowed endpoint that no other firewall drops connections to it. */
 export async function allowChecks(keeper: FirewallKeeper | null): Promise<readonly HostCheck[]> {
   if (keeper === null) return [];
   const { allows, fault } = keeper;
-  const { ACCEPT_RULE, runNft, obstaclesTo } = await import('@idunn/drivers/firewall');
+  const { ACCEPT_RULE, readPortAccess } = await import('@idunn/drivers/firewall');
   if (fault !== null) return [{ check: 'allows', verdict: 'bad', detail: fault.reason, remedy: fault.remedy }];
-  const listed = await runNft(['--json', '--terse', 'list', 'ruleset']);
-  if (!listed.ok) return [{ check: 'allows', verdict: 'unknown', detail: listed.refusal.reason, remedy: null }];
-  return Object.entries(allows).flatMap(([route, endpoints]) =>
-    endpoints.map((endpoint): HostCheck => {
-      const check = `allow ${addressName(endpoint)}`;
-      const obstacles = obstaclesTo(listed.value, endpoint);
-      const worst = obstacles.find(({ drops }) => drops === 'all') ?? obstacles[0];
-      if (worst === undefined) {
-        return { check, verdict: 'good', detail: `route ${route}; no table of nftables drops it`, remedy: null };
-      }
-      const remedy = `Put the rule "${ACCEPT_RULE}" into that chain, before what drops: docs/guides/server.md.`;
-      const [verdict, does] = worst.drops === 'all' ? (['bad', 'drops'] as const) : (['note', 'may drop'] as const);
-      return { check, verdict, detail: `route ${route}; the chain ${worst.chain} ${does} it`, remedy };
+  const checks = Object.entries(allows).map(async ([route, endpoints]) =>
+    (await readPortAccess(endpoints, true)).map(({ listen, state, obstacles: [first], unread }): HostCheck => {
+      const check = `allow ${addressName(listen)}`;
+      if (unread !== undefined) return { check, verdict: 'unknown', detail: unread, remedy: null };
+      if (first === undefined)
+        return { check, verdict: 'good', detail: `route ${route}; no rule drops it`, remedy: null };
+      const remedy = `Put the rule "${ACCEPT_RULE}" into that firewall, before what drops: docs/guides/server.md.`;
+      const [verdict, does] = state === 'closed' ? (['bad', 'drops'] as const) : (['note', 'may drop'] as const);
+      return { check, verdict, detail: `route ${route}; the firewall (${first.firewall}) ${does} it`, remedy };
     }),
   );
+  return (await Promise.all(checks)).flat();
 }

@@ -82,6 +82,7 @@ export async function openRoutes(
       (await Promise.all([routerChecks(router), fileServerChecks(fileServer), allowChecks(routes.firewall())])).flat(),
     tryProxy: (route) => tryProxy(host, route),
     tryFirewall: async () => (await import('@idunn/drivers/firewall')).tryFirewall(name),
+    portAccess: async (...asked) => (await import('@idunn/drivers/firewall')).readPortAccess(...asked),
   };
   return {
     port,

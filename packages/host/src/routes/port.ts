@@ -1,6 +1,7 @@
-import type { RouteContract } from '@idunn/config';
+import type { ListenAddress, RouteContract } from '@idunn/config';
 import type { AccessBatches, AccessChoice, AcmeDriver, RouteSettings } from '@idunn/drivers';
 import type { Digest, Outcome, SealedBox } from '@idunn/kernel';
+import type { PortAccess } from '@idunn/release';
 import type { DriverTrial } from '@idunn/system';
 import type { HostCheck } from '../doctor/checks.ts';
 
@@ -13,6 +14,8 @@ export interface TrafficPort {
   /** Checks that the route's proxy is there and can carry it. */
   tryProxy(route: RouteContract): Promise<DriverTrial>;
   tryFirewall(): Promise<DriverTrial>;
+  /** Reads the firewall's rules for these addresses. `isMarked` is `route.firewall`. Absent on an older agent. */
+  portAccess?(addresses: readonly ListenAddress[], isMarked: boolean): Promise<readonly PortAccess[]>;
 }
 
 /** The certificates that a machine obtains by ACME. The daemon decides when to order. */

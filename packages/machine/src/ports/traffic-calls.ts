@@ -18,6 +18,14 @@ const ms = z.number();
 const request = { client: text, method: text, host: text, path: text, status: count, bytes: count, durationMs: ms };
 const entry = z.union([z.literal('end'), object({ atMs: ms, ...request }), object({ atMs: ms, dropped: count })]);
 
+const address = object({ host: text, port: count });
+const portAccess = object({
+  listen: address,
+  state: z.enum(['open', 'closed', 'limited', 'unknown']),
+  obstacles: list(object({ firewall: text, command: text, isSaved: z.boolean() })),
+  unread: text.exactOptional(),
+});
+
 export const trafficRows: CallRows<CarriedTraffic> = {
   accessLog: {
     args: z.tuple([name, object({ lines: count.optional(), since: ms.optional(), follow: z.boolean().optional() })]),
@@ -31,6 +39,12 @@ export const trafficRows: CallRows<CarriedTraffic> = {
   },
   tryProxy: { args: z.tuple([routeContract]), answer: driverTrial, about: (route) => ({ route }) },
   tryFirewall: { args: z.tuple([]), answer: driverTrial, about: () => ({}) },
+  portAccess: {
+    args: z.tuple([list(address), z.boolean()]),
+    answer: list(portAccess),
+    about: () => ({}),
+    optional: true,
+  },
 };
 
 /** The agent's side of `accessLog`, which writes the entries to a stream as lines of JSON. */

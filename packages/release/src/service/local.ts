@@ -46,6 +46,7 @@ export interface LocalReleaseOptions {
   /** If omitted, no target counts as having served. */
   readonly served?: ReleaseServicePorts['served'];
   readonly isRevoked?: ReleaseServicePorts['isRevoked'];
+  readonly firewall?: ReleaseServicePorts['firewall'];
   readonly bindProvider?: ReleaseServicePorts['bindProvider'];
   readonly otherMachine?: ReleaseServicePorts['otherMachine'];
   /** If omitted, no registry can be contacted. */
@@ -159,6 +160,7 @@ export function createLocalReleaseService(options: LocalReleaseOptions): Release
     stepCache: createStepCache({ cache: directories.cache, stages, digests, clock, filesOf: keptStages.filesOf }),
     served: options.served ?? (() => Promise.resolve(null)),
     host: createHost({ digests, uid, signer: options.signer, ...options.machineFacts }),
+    firewall: options.firewall,
     bindProvider: options.bindProvider,
     otherMachine: options.otherMachine,
     stages: createStages(stages, keptStages.filesOf),

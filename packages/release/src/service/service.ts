@@ -38,6 +38,7 @@ import { versionWarnings } from '../tools/mismatches.ts';
 import { judgeOwnBuild } from '../trust/judge.ts';
 import { createCollector } from './collect.ts';
 import { chooseProviders, declare, resolveWithoutGit } from './declare.ts';
+import { judgeFirewall } from './firewall.ts';
 import { accepted, ownTools, placeOfBinding } from './place.ts';
 import type { ReleaseServicePorts } from './ports.ts';
 import { fetchPrebuilt } from './prebuilt.ts';
@@ -159,12 +160,18 @@ export function createReleaseService(ports: ReleaseServicePorts): ReleaseService
     const needsTrustCheck = policy.value !== null && chosen.value.package === undefined;
     const trusted = needsTrustCheck ? judgeOwnBuild(policy.value.policy, chosen.value) : ok({});
 
+    const { take_over: oldProject, grants = [] } = bound.binding.compose ?? {};
+    const stops = outline?.value.freedPorts?.length ? oldProject : undefined;
+    const firewall = judgeFirewall({ target, stops, grants }, (await ports.firewall?.(chosen.value)) ?? []);
+    if (firewall.refusal !== null) return refused(firewall.refusal);
+
     const explicit = explicitWaits(bound);
     const planned = { plan: chosen.value, fetchMs, ...(explicit.length > 0 && { explicitWaits: explicit }) };
     const warnings = [
       ...(resolved.value.warnings ?? []),
       ...(outline?.value.warnings ?? []),
       ...(outline ? idleLimitWarnings(bound.binding, outline.value) : []),
+      ...firewall.warnings,
       ...inputWarnings(bound.binding, chosen.value),
       ...toolWarnings(chosen.value.tools ?? []),
       ...versionWarnings({

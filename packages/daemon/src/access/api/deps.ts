@@ -45,7 +45,7 @@ import type {
 import type { AnyPlan, BuildChoices, Plan, SealedRelease, StaticPlan } from '@idunn/config';
 import type { AccessChoice, AccessRecord, LogReader } from '@idunn/drivers';
 import type { Clock, HistoryEntry, Outcome, Timers } from '@idunn/kernel';
-import type { UploadedArtifact } from '@idunn/release';
+import type { FirewallNote, UploadedArtifact } from '@idunn/release';
 import type { OpenAdoptions } from '../../apps/adopt/open.ts';
 import type { CertificateParts } from '../../apps/certificates/wiring.ts';
 import type { ExecService } from '../../apps/exec/service.ts';
@@ -225,6 +225,7 @@ export interface ApiParts {
   readonly deploymentLogs?: Pick<DeploymentLogs, 'read'>;
   readonly usage: Pick<Sampler, 'history' | 'lastHour' | 'symptomOf'> & Partial<Pick<Sampler, 'machines'>>;
   readonly projectOf?: ReadProject;
+  firewall?(target: string): Promise<readonly FirewallNote[]>;
   writes?(
     target: string,
     activation?: string,

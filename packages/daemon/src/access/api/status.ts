@@ -21,7 +21,7 @@ export async function readStatus(parts: ApiParts): Promise<DeepReadonly<Status>>
   const stateVersion = await parts.engine.stateVersion();
   // Reload the files first, so that the engine knows the current targets. An unreadable file hides no running target.
   const bound = await parts.fleet(WHOLE_FLEET);
-  const targets = await readTargets(parts);
+  const targets = await withClosedPorts(parts, await readTargets(parts));
   return { ...(await readFleetStatus(parts, bound, targets)), stateVersion, targets };
 }
 
@@ -55,7 +55,7 @@ export function statusOfOne(parts: ApiParts): (target: string) => Promise<DeepRe
     const bound = await parts.fleet(target);
     const [read, lastHour] = await Promise.all([readTargets(parts, [target]), parts.usage.lastHour(target)]);
     const writes = (read[0] && (await parts.writes?.(target, read[0].admitted?.activation))) ?? [];
-    const targets = read.map((one) => ({
+    const targets = (await withClosedPorts(parts, read)).map((one) => ({
       ...one,
       ...(lastHour && { lastHour }),
       ...(writes.length > 0 && { writes }),
@@ -66,6 +66,17 @@ export function statusOfOne(parts: ApiParts): (target: string) => Promise<DeepRe
     return { ...fleet, ...(isWeakest ? {} : { separation: await separation() }), stateVersion, targets };
   };
 }
+
+/** This runs programs on each machine, so only a request for the status gets it, and not the live view. */
+const withClosedPorts = (parts: ApiParts, targets: readonly ReadTarget[]): Promise<ReadTarget[]> =>
+  Promise.all(
+    targets.map(async (one) => {
+      const notes = one.url === undefined && one.project === undefined ? [] : await parts.firewall?.(one.target);
+      const closed = notes?.find(({ state }) => state === 'closed');
+      if (closed === undefined) return one;
+      return { ...one, closedPorts: { ports: closed.ports, detail: closed.detail, remedy: closed.remedy } };
+    }),
+  );
 
 /** Reads the status of every target, or of those in `only` that exist. The result is sorted by name. */
 export async function readTargets(parts: ApiParts, only?: readonly string[]): Promise<ReadTarget[]> {

@@ -1,5 +1,6 @@
 // Decides whether an app has access to the machine itself, for example as root. A user of the dashboard must not
 // control what such an app runs or reads (I11). Pure.
+
 import {
   type Binding,
   containerOf,
@@ -9,6 +10,7 @@ import {
   projectOf,
   runtimeHas,
 } from '@idunn/config';
+import { CLOSED_PORTS_GRANT } from '@idunn/release';
 
 interface AppFacts {
   readonly binding?: Binding | undefined;
@@ -34,7 +36,7 @@ export function machineReach(facts: AppFacts): readonly string[] {
 
 /** Leaves out the grants that the dashboard may give a project anyway: root inside its containers, and a port. */
 const beyondProject = (grants: readonly string[]): string[] =>
-  grants.filter((grant) => grant !== 'root' && !grant.startsWith('port:'));
+  grants.filter((grant) => grant !== 'root' && grant !== CLOSED_PORTS_GRANT && !grant.startsWith('port:'));
 
 function reachOfBinding({ binding, isRoot = false, withNewCode = false }: AppFacts): string[] {
   if (binding === undefined) return [];

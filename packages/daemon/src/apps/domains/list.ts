@@ -25,7 +25,7 @@ export async function readBound({ context }: DomainDeps, target: string): Promis
 
 /** The live plan of a service or a static site, and the first transaction in its queue. */
 export async function readLive(
-  { context: { store } }: DomainDeps,
+  { context: { store } }: { readonly context: Pick<DomainDeps['context'], 'store'> },
   target: string,
 ): Promise<{ plan: AnyPlan | undefined; atWork: string | undefined }> {
   const record = await readRecord(store, 'target', target);
@@ -86,6 +86,7 @@ export async function listDomains(deps: DomainDeps, target: string): Promise<Out
     };
   });
   const server = await serverAddressOf(deps.hosts, binding);
+  const closed = ((await deps.parts.firewall?.(target)) ?? []).filter(({ state }) => state === 'closed');
   const user = (saved?.password ?? live?.password)?.user;
   return ok({
     schema: 'idunn.domains/v1',
@@ -95,6 +96,6 @@ export async function listDomains(deps: DomainDeps, target: string): Promise<Out
     hasAuthority: directory !== null,
     dnsRecord: record,
     ...(server && { server }),
-    warnings: openPortNotes(live ?? saved),
+    warnings: [...openPortNotes(live ?? saved), ...closed.map(({ detail, remedy }) => `${detail}. ${remedy}`)],
   });
 }
