@@ -57,6 +57,7 @@ export {
   type WebsiteChoice,
   websiteChoices,
 } from './project/ports.ts';
+export { judgeChoices } from './project/purpose.ts';
 export { blobIdOf, packSnapshot } from './project/snapshot.ts';
 export {
   isPlainValue,

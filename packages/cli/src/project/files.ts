@@ -1,9 +1,10 @@
 // Chooses the compose files or the Dockerfile that `idunn up` runs.
 import { relative, resolve } from 'node:path';
 import { type Answer, answered, declined } from '@idunn/client';
-import { type FoundProjectFiles, isDockerfile, pathsOf, projectChoices } from '@idunn/init';
+import { type FoundProjectFiles, isDockerfile, judgeChoices, pathsOf, projectChoices } from '@idunn/init';
 import type { ProjectClone } from '../edge/project-clone.ts';
 import type { Dialogue } from './questions.ts';
+import { readIn } from './values.ts';
 
 export const namesOf = (project: FoundProjectFiles): string => pathsOf(project).join(' with ');
 
@@ -56,26 +57,34 @@ export async function chooseFiles(clone: ProjectClone, dialogue: Dialogue): Prom
   if (leftOut.length > 0) dialogue.say(`${leftOut.join(', ')} is not committed, so it is left out.`);
   if (hasDefault && second === undefined) return answered(first);
 
+  const judged = await judgeChoices(choices, async (path) => (await readIn(clone, path))?.toString() ?? null);
+  const ranked = judged.map(({ choice }) => choice);
+  if (!dialogue.isScript) {
+    const chosen = await dialogue.choose('Which files describe the project on a server?', ranked.map(namesOf));
+    return chosen.ok ? answered(ranked[chosen.value] ?? first) : chosen;
+  }
+
   const composeFlags = (choice: FoundProjectFiles) =>
     pathsOf(choice).flatMap((path) => [
       '--compose',
       relative(resolve(clone.top, clone.prefix), resolve(clone.top, path)),
     ]);
-  if (dialogue.isScript && !hasDefault) {
-    const choiceNames = choices.map(namesOf).join(', ');
+  const forAServer = judged.flatMap(({ choice, isForDevelopment }) => (isForDevelopment ? [] : choice));
+  if (!hasDefault) {
+    const choiceNames = ranked.map(namesOf).join(', ');
     const reason = `this directory has no compose file or Dockerfile, but the repository has ${choiceNames}`;
-    return declined(
-      'init-unrecognised',
-      reason,
-      `Name the one to run: ${dialogue.commandWith(...composeFlags(first))}`,
-    );
-  }
-  if (dialogue.isScript && second !== undefined) {
-    dialogue.say(
-      `Taking ${namesOf(first)}. If ${namesOf(second)} is meant for a server, add: ${composeFlags(second).join(' ')}`,
-    );
+    const remedy =
+      forAServer[0] === undefined
+        ? 'That looks meant for development. Commit a compose.yaml for the server, or name a file with --compose FILE.'
+        : `Name the one to run: ${dialogue.commandWith(...composeFlags(forAServer[0]))}`;
+    return declined('init-unrecognised', reason, remedy);
   }
 
-  const chosen = await dialogue.choose('Which files describe the project on a server?', choices.map(namesOf));
-  return chosen.ok ? answered(choices[chosen.value] ?? first) : chosen;
+  const [best = first] = ranked;
+  const offers = forAServer
+    .filter((choice) => choice !== best)
+    .map((choice) => `If ${namesOf(choice)} is meant for a server, add: ${composeFlags(choice).join(' ')}`);
+  const why = best === first ? '' : `, because ${namesOf(first)} looks meant for development`;
+  if (why !== '' || offers.length > 0) dialogue.say(`Taking ${namesOf(best)}${why}.`, ...offers);
+  return answered(best);
 }

@@ -1,7 +1,7 @@
 // Finds the files of a repository that make up a Compose project. All paths are relative to the repository's top.
 
 import { posix } from 'node:path';
-import { DOCKERFILES } from '../declared/files.ts';
+import { DOCKERFILES, FOR_DEVELOPMENT, FOR_OTHERS } from '../declared/files.ts';
 import { idOf } from '../names.ts';
 
 export interface FoundProjectFiles {
@@ -24,12 +24,24 @@ export const OVERRIDES = ['compose', 'docker-compose'].flatMap((name) => [
   `${name}.override.yml`,
   `${name}.override.yaml`,
 ]);
-const COMPOSE_FILE = /(?:^|[/.-])compose(?:[._-][\w.-]+)?\.ya?ml$|^prod(?:uction)?\.ya?ml$/;
+const COMPOSE_FILE =
+  /(?:^|[/.-])compose(?:[._-][\w.-]+)?\.ya?ml$|(?:^|(?:^|\/)(?:docker|compose)\/)prod(?:uction)?\.ya?ml$/;
 const FOR_PRODUCTION = /(?:^|[/._-])(?:prod|production|deploy|deployment)(?:[/._-]|$)/i;
+/** These words count only in the file's own name, because a folder called `server` usually holds a back end. */
+const FOR_A_SERVER = /[._-](?:server|live|release|self-?host(?:ed)?)\.ya?ml$/i;
 const NOT_FOR_A_SERVER = /(?:^|\/)(?:\.devcontainer|\.github|node_modules|vendor|tests?|e2e|fixtures)\/|override/;
 const CHOICES_LIMIT = 9;
 
 export const isDockerfile = (path: string): boolean => DOCKERFILES.test(path);
+
+export const isNamedForDevelopment = (path: string): boolean =>
+  FOR_DEVELOPMENT.test(path) || FOR_OTHERS.test(posix.basename(path));
+
+/** Only the file and its own folder count, because `deploy/monitoring/compose.yml` is not the app. */
+export const isNamedForProduction = (path: string): boolean =>
+  (FOR_PRODUCTION.test(path.split('/').slice(-2).join('/')) || FOR_A_SERVER.test(path)) && !isNamedForDevelopment(path);
+
+const rankOf = (path: string): number => (isNamedForProduction(path) ? 0 : isNamedForDevelopment(path) ? 2 : 1);
 
 export const pathsOf = ({ files, dockerfile }: FoundProjectFiles): readonly string[] =>
   dockerfile === undefined ? files : [dockerfile];
@@ -56,7 +68,7 @@ function defaultIn(paths: readonly string[], directory: string): FoundProjectFil
 /** The projects that `idunn up` could run from the directory `prefix`. The list may be empty. */
 export function projectChoices(paths: readonly string[], prefix: string): FileChoices {
   const directories = withParents(prefix);
-  const wanted = paths.filter((path) => !NOT_FOR_A_SERVER.test(path));
+  const wanted = paths.filter((path) => !NOT_FOR_A_SERVER.test(path)).toSorted((a, b) => rankOf(a) - rankOf(b));
   const composeFiles = wanted.filter((path) => COMPOSE_FILE.test(path));
   const dockerfiles = wanted.filter(isDockerfile);
   const asChoice = (file: string): FoundProjectFiles => {
@@ -64,6 +76,12 @@ export function projectChoices(paths: readonly string[], prefix: string): FileCh
     return (
       (USUAL_COMPOSE_FILES.includes(posix.basename(file)) && defaultIn(paths, posix.dirname(file))) || { files: [file] }
     );
+  };
+  // A production file's name does not show whether it stands alone or overrides the usual file, so both are offered.
+  const forms = (file: string): readonly FoundProjectFiles[] => {
+    const [base = file] = defaultIn(paths, posix.dirname(file))?.files ?? [];
+    const mayOverride = base !== file && !isDockerfile(file) && isNamedForProduction(posix.basename(file));
+    return mayOverride ? [{ files: [base, file] }, { files: [file] }] : [asChoice(file)];
   };
   const limited = (choices: readonly FoundProjectFiles[], hasDefault: boolean): FileChoices => ({
     choices: choices.slice(0, CHOICES_LIMIT),
@@ -74,25 +92,22 @@ export function projectChoices(paths: readonly string[], prefix: string): FileCh
   const [base] = usual?.files ?? [];
   if (usual && base !== undefined) {
     const others = composeFiles.filter((file) => isProductionBelow(file, posix.dirname(base)) && file !== base);
-    // A production file does not show whether it stands alone or overrides the usual file, so both are offered.
-    const forms = (file: string) =>
-      posix.dirname(file) === posix.dirname(base) ? [{ files: [base, file] }, { files: [file] }] : [asChoice(file)];
     return limited([usual, ...others.flatMap(forms)], true);
   }
 
   const nearest = directories.map((one) => posix.join(one, 'Dockerfile')).find((path) => paths.includes(path));
-  if (nearest === undefined) return limited([...composeFiles, ...dockerfiles].map(asChoice), false);
+  if (nearest === undefined) return limited([...composeFiles, ...dockerfiles].flatMap(forms), false);
   const directory = posix.dirname(nearest);
   const others = [
     ...composeFiles.filter((file) => !posix.relative(directory, file).startsWith('../')),
     ...dockerfiles.filter((file) => isProductionBelow(file, directory)),
   ];
-  return limited([nearest, ...others].map(asChoice), true);
+  return limited([nearest, ...others].flatMap(forms), true);
 }
 
 function isProductionBelow(file: string, directory: string): boolean {
   const relativePath = posix.relative(directory, file);
-  return !relativePath.startsWith('../') && FOR_PRODUCTION.test(relativePath);
+  return !relativePath.startsWith('../') && (FOR_PRODUCTION.test(relativePath) || FOR_A_SERVER.test(relativePath));
 }
 
 /** Derives a service's name from a folder's. Empty if the folder's name has no usable letter or digit. */
