@@ -14,6 +14,7 @@ import { outsideServerNeeds } from './grants/outside.ts';
 import { openedBy, type Publication, publicationsOf } from './grants/ports.ts';
 import type { Inspection } from './inspect.ts';
 import { dataPaths, mountedPaths, stateVolumes, untrackedSecretFiles } from './paths.ts';
+import { proxyGuardWarnings } from './proxy-guards.ts';
 import { warningsOf } from './warnings.ts';
 
 /** The most TCP ports that a project may publish. Each takes a listener in the router. */
@@ -90,7 +91,11 @@ export function outlineOf(order: ProjectOrder, inspection: Inspection, trackedAt
       GRACE_LIMIT_MS,
       Object.values(model.services).reduce((sum, service) => sum + longestStopMsOf(service), 0),
     ),
-    warnings: [...warningsOf(target, inspection, mounted), ...(template ? unroutedWarnings(template, routed) : [])],
+    warnings: [
+      ...proxyGuardWarnings(target, model, routed?.service),
+      ...warningsOf(target, inspection, mounted),
+      ...(template ? unroutedWarnings(template, routed) : []),
+    ],
   });
 }
 

@@ -13,6 +13,7 @@ import { publicationOf } from './grants/ports.ts';
 import { type Inspection, inspectProject } from './inspect.ts';
 import { closedPorts, judgeFor, servicesOf, websiteOf } from './outline.ts';
 import { keptVolumes, mountedPaths, untrackedSecretFiles } from './paths.ts';
+import { proxyGuardWarnings } from './proxy-guards.ts';
 import type { ReadingContext } from './sandboxed.ts';
 import { trackedAt } from './tree.ts';
 import { unusedVariables } from './unused-variables.ts';
@@ -98,6 +99,7 @@ export function surveyOf(
     neededGrants: [...judged.missing],
     ...(closed.length > 0 && { closedPorts: [...closed] }),
     warnings: [
+      ...proxyGuardWarnings(order.target, model, order.website?.service),
       ...developmentWarnings(model, mounted),
       ...(template && order.website ? unroutedWarnings(template, order.website) : []),
     ],
