@@ -17,8 +17,8 @@ import { prepareProject } from '../run/prepare.ts';
 import { RUN_LABEL } from '../run/services.ts';
 import { below } from '../run/storage.ts';
 import { trackedAt } from '../run/tracked.ts';
-import { whyDatabase, whyInUse, whyMountsUnshared } from './mounts.ts';
-import { describeCause, type Neighbour, type PauseCause, whyNotSideBySide, whyUnproven } from './obstacles.ts';
+import { whyDatabase, whyInUse, whyUnseen, whyWritable } from './mounts.ts';
+import { describeCauses, type Neighbour, type PauseCause, whyNotSideBySide, whyUnproven } from './obstacles.ts';
 
 interface FinishedTrial {
   readonly change: StateChange;
@@ -38,9 +38,14 @@ export async function withPauseCause(
   const { change, rehearsed } = trial;
   const [{ plan, incumbent }, { database }] = [change, rehearsed];
   if (incumbent === undefined || plan.route === null || database === undefined) return rehearsed;
-  const cause = whyNotPlanned(change, incumbent, database) ?? (await whyNotLive(context, trial, incumbent, signal));
-  if (cause === null) return rehearsed;
-  return { ...rehearsed, database: { ...database, unshared: bounded([describeCause(cause)]).join() } };
+  const planned = whyNotPlanned(change, incumbent, database);
+  // Further causes matter only to the advice, and a cause without a remedy rules all advice out.
+  const isSettled = planned !== null && planned.remedy === undefined;
+  const causes = [planned ?? [], isSettled ? [] : await whyNotLive(context, trial, incumbent, signal)].flat();
+  if (causes.length === 0) return rehearsed;
+  // The rehearsal itself may have found a cause, which is a sentence already.
+  if (database.unshared !== undefined) causes.push({ because: database.unshared.replace(/\.$/, '') });
+  return { ...rehearsed, database: { ...database, unshared: bounded([describeCauses(causes)]).join() } };
 }
 
 function whyNotPlanned({ plan }: StateChange, { plan: old }: Incumbent, database: DatabaseFindings): PauseCause | null {
@@ -56,7 +61,7 @@ const unread = ({ reason }: Refusal): PauseCause => ({
 });
 
 /**
- * Looks for a cause to pause in the live containers. Comparing the two models would not show everything that will be
+ * Looks for the causes to pause in the live containers. Comparing the two models would not show everything that will be
  * replaced, because both are read with today's secrets.
  */
 async function whyNotLive(
@@ -64,7 +69,7 @@ async function whyNotLive(
   { change: { plan, release }, onCopy }: FinishedTrial,
   incumbent: Incumbent,
   signal: AbortSignal,
-): Promise<PauseCause | null> {
+): Promise<readonly PauseCause[]> {
   const [{ target, launch }, state] = [plan, stateOf(plan)];
   const placement = livePlacement(context, target, state);
   const [next, old, found] = await Promise.all([
@@ -72,13 +77,13 @@ async function whyNotLive(
     prepareProject(context, { target, release: incumbent.release, launch: incumbent.plan.launch }, placement, signal),
     containersOf(context, placement.name),
   ]);
-  if (!next.ok) return unread(next.refusal);
-  if (!old.ok) return unread(old.refusal);
-  if (!found.ok) return unread(found.refusal);
+  if (!next.ok) return [unread(next.refusal)];
+  if (!old.ok) return [unread(old.refusal)];
+  if (!found.ok) return [unread(found.refusal)];
   const [{ model }, website] = [next.value, projectOf(launch)?.website?.service ?? ''];
   const running = found.value.filter(({ isRunning }) => isRunning);
   const serving = running.findLast(({ service }) => service === website);
-  if (serving === undefined) return { because: `${website} does not run now` };
+  if (serving === undefined) return [{ because: `${website} does not run now` }];
   // Ignore an earlier website container that may still be finishing its requests.
   const isEarlier = (one: ProjectContainer): boolean =>
     one.service === website && one !== serving && serving.labels[RUN_LABEL.successor] !== undefined;
@@ -101,20 +106,18 @@ async function whyNotLive(
     programs: programsOf(serving),
     neighbours: await Promise.all(others.map((one) => neighbourOf(one, kept))),
   });
-  // Each check returns a cause or `null`, and the first cause wins. The advice to set `shared_writers` comes last, so
-  // that it is given only if nothing else forces a pause.
-  return (
-    ofModel ??
-    (await whyFilesChange(context, website, [old.value, next.value])) ??
+  // These checks look for the same database in different ways, so the first finding is enough.
+  const database =
     (await whyDatabase(onCopy, website, starting)) ??
-    (await whyDatabase(
-      model,
-      website,
-      starting.filter((name) => !newcomers.includes(name)),
-    )) ??
-    (await whyInUse(model, website, newcomers, pidsOf(serving))) ??
-    whyMountsUnshared(model, website, newcomers, state.project?.sharedWriters === true)
-  );
+    (await whyDatabase(model, website, starting)) ??
+    (await whyInUse(model, website, newcomers, pidsOf(serving)));
+  return [
+    ...ofModel,
+    await whyFilesChange(context, website, [old.value, next.value]),
+    database,
+    whyUnseen(model, website, newcomers),
+    whyWritable(model, website, newcomers, state.project?.sharedWriters === true),
+  ].filter((cause) => cause !== null);
 }
 
 const pidsOf = ({ id, service, pid }: ProjectContainer): readonly number[] =>
@@ -137,13 +140,14 @@ async function whyFilesChange(
   projects: readonly [old: RunnableProject, next: RunnableProject],
 ): Promise<PauseCause | null> {
   const trees = projects.map(({ release }) => context.artifactPath(release, PROJECT_ARTIFACTS.tree));
+  const changed: string[] = [];
   for (const inTree of mountsInData(projects[0], [website]).flatMap(({ path }) => below('files', path) ?? [])) {
     const [before, after] = await Promise.all(
       trees.map(async (tree) => digestJson([...(await trackedAt(tree, inTree))])),
     );
-    if (before === after) continue;
-    const because = `this deployment changes ./${inTree}, which ${website} has mounted`;
-    return { because, remedy: 'COPY that into the image' };
+    if (before !== after) changed.push(`./${inTree}`);
   }
-  return null;
+  if (changed.length === 0) return null;
+  const because = `this deployment changes ${changed.join(', ')}, which ${website} has mounted`;
+  return { because, remedy: 'COPY that into the image' };
 }

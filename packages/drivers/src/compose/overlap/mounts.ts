@@ -39,16 +39,30 @@ export async function whyMountsUnshared(
   newcomers: readonly string[],
   isShared: boolean,
 ): Promise<PauseCause | null> {
-  const database = await whyDatabase(model, website, newcomers);
-  if (database !== null) return database;
+  return (
+    (await whyDatabase(model, website, newcomers)) ??
+    whyUnseen(model, website, newcomers) ??
+    whyWritable(model, website, newcomers, isShared)
+  );
+}
+
+/** Finds shared mounts whose files Idunn cannot read, such as external volumes. */
+export function whyUnseen(model: ComposeModel, website: string, newcomers: readonly string[]): PauseCause | null {
   const written = newcomers.flatMap((name) => writableMounts(model, name)).map(({ source }) => source);
-  const unseen = model.services[website]?.volumes?.find(
+  const unseen = (model.services[website]?.volumes ?? []).filter(
     (mount) => written.includes(mount.source) && pathsOf(model, { volumes: [mount] }).length === 0,
   );
-  if (unseen !== undefined) {
-    const because = `Idunn cannot look for a database in ${unseen.target} of ${website}`;
-    return { because, remedy: 'mount that with :ro, or use a plain volume' };
-  }
+  if (unseen.length === 0) return null;
+  const because = `Idunn cannot look for a database in ${unseen.map(({ target }) => target).join(', ')} of ${website}`;
+  return { because, remedy: 'mount that with :ro, or use a plain volume with shared_writers' };
+}
+
+export function whyWritable(
+  model: ComposeModel,
+  website: string,
+  newcomers: readonly string[],
+  isShared: boolean,
+): PauseCause | null {
   const writers = newcomers.filter((name) => contestedMounts(model, website, [name]).length > 0);
   if (isShared || writers.length === 0) return null;
   const targets = contestedMounts(model, website, writers).map(({ target }) => target);

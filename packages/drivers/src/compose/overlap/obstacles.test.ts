@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { ModelService } from '../model.ts';
-import { describeCause, type Neighbour, type WebsiteChange, whyNotSideBySide } from './obstacles.ts';
+import { describeCauses, type Neighbour, type WebsiteChange, whyNotSideBySide } from './obstacles.ts';
 
 const DATABASE: Neighbour = { service: 'db', isKept: true, listens: true, programs: ['postgres'] };
 const WORKER: Neighbour = { service: 'worker', isKept: false, listens: false, programs: ['ruby'] };
@@ -9,8 +9,8 @@ const WORKER: Neighbour = { service: 'worker', isKept: false, listens: false, pr
 function causeOf(more: Partial<WebsiteChange>, web: ModelService = {}, worker: ModelService = {}): string {
   const model = { services: { web, worker, db: {} } };
   const usual = { isReplaced: true, hasOtherPort: false, programs: ['puma'], neighbours: [DATABASE, WORKER] };
-  const cause = whyNotSideBySide({ website: 'web', before: model, after: model, ...usual, ...more });
-  return cause === null ? '' : describeCause(cause);
+  const causes = whyNotSideBySide({ website: 'web', before: model, after: model, ...usual, ...more });
+  return causes.length === 0 ? '' : describeCauses(causes);
 }
 
 test('a worker may be replaced under the old website, but no server', () => {
@@ -42,4 +42,16 @@ test('a changed mount or a proxy that remembers the address causes a pause', () 
   assert.match(causeOf({ before }), /changes the volumes or networks/);
   assert.match(causeOf({ neighbours: [{ ...DATABASE, service: 'front', programs: ['sh', 'nginx'] }] }), /^front may/);
   assert.equal(causeOf({ neighbours: [{ ...DATABASE, service: 'admin', programs: ['apache2'] }] }), '');
+});
+
+test('the advice covers every cause, or there is none', () => {
+  const front = { ...DATABASE, service: 'front', programs: ['nginx'] };
+  assert.match(
+    causeOf({ hasOtherPort: true, neighbours: [front] }, { devices: ['/dev/ttyUSB0'] }),
+    /^\(1\) web has a second published port and access to devices.*\(2\) front may.*all of this: \(1\) take.*\(2\) remove front/,
+  );
+  const withoutRemedy = causeOf({ hasOtherPort: true, neighbours: [{ ...DATABASE, isKept: false }] });
+  assert.match(withoutRemedy, /db is replaced.*second published port/);
+  assert.doesNotMatch(withoutRemedy, /To avoid/);
+  assert.doesNotMatch(describeCauses([{ because: 'x'.repeat(990), remedy: 'do what would be cut off' }]), /To avoid/);
 });

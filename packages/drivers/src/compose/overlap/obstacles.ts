@@ -13,8 +13,19 @@ export interface PauseCause {
   readonly remedy?: string;
 }
 
-export const describeCause = ({ because, remedy }: PauseCause): string =>
-  remedy === undefined ? `${because}.` : `${because}. To avoid it, ${remedy}.`;
+/** A record holds no longer text. */
+const TEXT_LIMIT = 1_000;
+
+const numbered = (clauses: readonly string[]): string =>
+  clauses.length === 1 ? clauses.join() : clauses.map((clause, index) => `(${index + 1}) ${clause}`).join('; ');
+
+/** Gives advice only if it removes every cause. Otherwise somebody would change the project, and still have the pause. */
+export function describeCauses(causes: readonly PauseCause[]): string {
+  const because = `${numbered(causes.map((cause) => cause.because))}.`;
+  const remedies = causes.flatMap(({ remedy }) => remedy ?? []);
+  const advised = `${because} To avoid it, ${causes.length === 1 ? '' : 'do all of this: '}${numbered(remedies)}.`;
+  return remedies.length === causes.length && advised.length <= TEXT_LIMIT ? advised : because;
+}
 
 export const lateObstacle = ({ because }: PauseCause): string =>
   `The new container can no longer start beside the old one, because ${because}. Deploy again.`;
@@ -62,31 +73,36 @@ const REMEMBERS_ADDRESSES = /^(?:nginx|openresty|haproxy|varnishd)$/;
 /** Apache also looks names up only once, but it mostly runs PHP, as in phpMyAdmin, and is then not a proxy. */
 const APACHE = /^(?:httpd|apache2)$/;
 
-export function whyNotSideBySide(change: WebsiteChange): PauseCause | null {
+export function whyNotSideBySide(change: WebsiteChange): readonly PauseCause[] {
   const { website, before, after, isReplaced, hasOtherPort, neighbours } = change;
-  const replacedServer = neighbours.find(({ isKept, listens }) => listens && !isKept)?.service;
-  if (replacedServer !== undefined) {
-    const because = `${replacedServer} is replaced, and it is a server that ${website} may need`;
+  const causes: PauseCause[] = [];
+  const servers = neighbours.filter(({ isKept, listens }) => listens && !isKept).map(({ service }) => service);
+  for (const [index, server] of [...new Set(servers)].entries()) {
+    const because = `${server} is replaced, and it is a server that ${website} may need`;
     const remedy = `remove ${website} if it is only a proxy, and name your app with idunn up --website CONTAINER:PORT`;
-    return change.programs.some((name) => PROXY.test(name)) ? { because, remedy } : { because };
+    // Only one of the servers can become the website.
+    causes.push(index === 0 && change.programs.some((name) => PROXY.test(name)) ? { because, remedy } : { because });
   }
+  if (!isReplaced) return causes;
 
-  if (!isReplaced) return null;
-  const exclusiveFeature = hasOtherPort
-    ? 'a second published port'
-    : (exclusiveFeatureIn(after, website) ?? exclusiveFeatureIn(before, website));
-  if (exclusiveFeature !== undefined) {
-    const because = `${website} has ${exclusiveFeature}, which rules out a second container`;
-    return { because, remedy: 'take that out of the compose file' };
+  const features = new Set([
+    ...(hasOtherPort ? ['a second published port'] : []),
+    ...[after, before].flatMap((model) => exclusiveFeaturesIn(model, website)),
+  ]);
+  if (features.size > 0) {
+    const because = `${website} has ${[...features].join(' and ')}, which rules out a second container`;
+    causes.push({ because, remedy: 'take that out of the compose file' });
   }
   if (attachmentsDigest(before, website) !== attachmentsDigest(after, website)) {
-    return { because: `this deployment changes the volumes or networks of ${website}` };
+    causes.push({ because: `this deployment changes the volumes or networks of ${website}` });
   }
 
-  const proxy = neighbours.find((neighbour) => mayRememberAddress(change, neighbour))?.service;
-  if (proxy === undefined) return null;
-  const because = `${proxy} may remember the address of ${website}, and a second container has another`;
-  return { because, remedy: `remove ${proxy} if it is only a proxy, or give it a network without ${website}` };
+  const proxies = neighbours.filter((neighbour) => mayRememberAddress(change, neighbour)).map(({ service }) => service);
+  for (const proxy of new Set(proxies)) {
+    const because = `${proxy} may remember the address of ${website}, and a second container has another`;
+    causes.push({ because, remedy: `remove ${proxy} if it is only a proxy, or give it a network without ${website}` });
+  }
+  return causes;
 }
 
 /**
@@ -102,8 +118,8 @@ function mayRememberAddress({ website, after }: WebsiteChange, { service, listen
   return programs.some((name) => REMEMBERS_ADDRESSES.test(name) || (isDependant && APACHE.test(name)));
 }
 
-/** Names a feature of the service that rules out a second container, if it has one. */
-function exclusiveFeatureIn(model: ComposeModel, name: string): string | undefined {
+/** Names the features of the service that rule out a second container. */
+function exclusiveFeaturesIn(model: ComposeModel, name: string): readonly string[] {
   const service = model.services[name] ?? {};
   const isFixed = (options: Readonly<Record<string, unknown>> | null): boolean =>
     ['ipv4_address', 'ipv6_address', 'mac_address'].some((key) => options?.[key] !== undefined);
@@ -119,7 +135,7 @@ function exclusiveFeatureIn(model: ComposeModel, name: string): string | undefin
     'a shared namespace': joinedBy(service).length > 0 || others.flatMap(joinedBy).includes(name),
     'mounts shared by volumes_from': volumesFrom(service).length > 0 || others.flatMap(lendersOf).includes(name),
   };
-  return Object.keys(features).find((feature) => features[feature]);
+  return Object.keys(features).filter((feature) => features[feature]);
 }
 
 const hasDevices = (service: ModelService): boolean =>
