@@ -2,6 +2,7 @@
 
 import type { OutcomeEvent } from '@idunn/client';
 import { findingRows, SKIPPED_COMMAND, UNMANAGED_DATA } from '@idunn/client/database-words';
+import { trialIn } from '@idunn/client/steps';
 import { duration } from '../render/format.ts';
 import { printable } from '../render/print.ts';
 
@@ -42,6 +43,7 @@ export function migrationOutcome(event: OutcomeEvent, hasRun: boolean = false): 
   const { migration, outcome } = event;
   // With this outcome, the refusal already describes the state.
   if (outcome === 'operator-required') return [];
+  if (trialIn(migration) === 'no data') return [];
   if (migration?.database !== undefined) return [...databaseLines(migration), ...movedLines(event)].map(printable);
   const isUndone = /^(?:aborted|cancelled|expired|rolled-back)$/.test(outcome);
   return [...(migration ? stateLines(migration, event) : []), ...(hasRun && isUndone ? [UNMANAGED_DATA] : [])];

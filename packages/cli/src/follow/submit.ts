@@ -5,6 +5,7 @@ import {
   type OutcomeLine,
   type RefusalAnswer,
 } from '@idunn/client';
+import { trialIn } from '@idunn/client/steps';
 import { pause } from '@idunn/kernel';
 import { awaitCertificates } from '../certificates/certificate.ts';
 import { type Context, refuse, withSuggestion } from '../context.ts';
@@ -43,8 +44,11 @@ export async function run(
 
   const untilMs = environment.nowMs() + (options.timeout ?? Number.POSITIVE_INFINITY) * 1_000;
   let hasWarned = false;
+  let isFirstOfProject = false;
   const onOutcome: FollowOptions['onOutcome'] = (event) => {
     hasWarned = event.migration?.database?.containers !== undefined && event.warnings !== undefined;
+    isFirstOfProject =
+      trialIn(event.migration) === 'no data' || event.migration?.database?.containers?.movesFrom !== undefined;
     options.onOutcome?.(event);
   };
   const accepted = { request: body, target, transaction };
@@ -52,7 +56,9 @@ export async function run(
   if (exit !== EXIT.done) return exit;
 
   const certified = request.kind === 'up' ? await awaitCertificates(context, target, untilMs) : exit;
-  if (reportKindOf(context, options, request.kind) === 'stages') await printUrls(context, [target], { hasWarned });
+  // The full form has no address, because scripts read its last line. A new project's address is news even there.
+  const showsAddress = reportKindOf(context, options, request.kind) === 'stages' || (isFirstOfProject && !context.json);
+  if (showsAddress) await printUrls(context, [target], { hasWarned });
   if (request.kind === 'up' && !context.json) await tellMove(context, target);
   if (request.kind !== 'up' || options.watch !== true || certified !== EXIT.done) return certified;
   return (await import('../deploy/await-watch.ts')).awaitWatch(context, target, transaction, untilMs);

@@ -170,9 +170,10 @@ function selfReportText({ incarnations }: TargetStatus): string {
 function workLines({ transaction, staged }: TargetStatus, nowMs: number, style: Style): string[] {
   if (transaction === null) return [];
   const { id, kind, actor, phase, waitingOn, migration } = transaction;
+  const migrates = migration !== undefined && trialIn(migration) !== 'no data';
   const stage =
     staged === undefined
-      ? (stageAt(phase, waitingOn, migration !== undefined, trialIn(migration) !== undefined) ?? 'in progress')
+      ? (stageAt(phase, waitingOn, migrates, migrates && trialIn(migration) !== undefined) ?? 'in progress')
       : 'roll out';
   const what = operationName(kind) + (kind === 'continuity' || actor === undefined ? '' : ` by ${actor}`);
   const waiting = isWindowWait(waitingOn) ? [] : waitLines(waitingOn, nowMs, style);

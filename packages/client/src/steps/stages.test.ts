@@ -29,4 +29,5 @@ test('a project takes a snapshot, and its trial gets a tick only if it was tried
   };
   assert.deepEqual(ticksAfter('copying the data'), ['build', 'rehearsal', 'snapshot', 'start']);
   assert.deepEqual(ticksAfter('not tried'), ['build', 'snapshot', 'start']);
+  assert.deepEqual(ticksAfter('there is no data to protect yet'), ['build', 'start']);
 });

@@ -33,8 +33,11 @@ export interface EnteredStage {
 export interface StageHistory {
   readonly stages: readonly EnteredStage[];
   readonly migrates: boolean;
-  /** Whether a Compose project was rehearsed. Set only for a project, which has `snapshot` in place of `migrate`. */
-  readonly trial?: 'tried' | 'not tried';
+  /**
+   * Whether a Compose project was rehearsed. Set only for a project, which has `snapshot` in place of `migrate`. With
+   * `no data` it has neither.
+   */
+  readonly trial?: 'tried' | 'not tried' | 'no data';
   /** When the transaction gave up, and in which stage. */
   readonly failed?: { readonly stage: StageName; readonly atMs: number };
 }
@@ -94,12 +97,14 @@ export function trialIn(
   migration: Pick<NonNullable<OutcomeEvent['migration']>, 'database'> | undefined,
 ): StageHistory['trial'] {
   if (migration?.database?.containers === undefined) return undefined;
+  if (startsWithMark(migration.database.untried, 'noData')) return 'no data';
   return migration.database.untried === undefined ? 'tried' : 'not tried';
 }
 
 /** Like `trialIn`, but reads a progress event, which arrives before the findings. */
 export function trialOfEvent(event: EventAnswer | null): StageHistory['trial'] {
   if (event?.event !== 'progress' || event.step !== 'trial') return undefined;
+  if (event.text === MARKS.noData) return 'no data';
   return event.text === MARKS.notTried ? 'not tried' : 'tried';
 }
 
@@ -117,11 +122,12 @@ export function advance(
 ): StageHistory {
   const waitCode = waitFacts(wait).code;
   const skipsCommand = phases.some(({ note }) => hasMark(note, 'commandSkipped'));
-  const migrates = !skipsCommand && (before.migrates || waitCode === 'migration-rehearsal');
   // The findings come only with the outcome. Until then, progress events show whether a project is rehearsed.
   const reportedTrial = trialOfEvent(event);
-  const trial = reportedTrial ?? before.trial;
-  const isProject = trial !== undefined;
+  const trial = before.trial === 'no data' ? before.trial : (reportedTrial ?? before.trial);
+  const hasData = trial !== 'no data';
+  const isProject = trial !== undefined && hasData;
+  const migrates = hasData && !skipsCommand && (before.migrates || waitCode === 'migration-rehearsal');
 
   const stages = [...before.stages];
   let { failed } = before;
@@ -173,7 +179,8 @@ export function passedStages({ stages, trial, failed }: StageHistory, outcome: O
     const isCause = failed?.stage === name;
     const endMs = isCause ? failed.atMs : (stages[index + 1]?.atMs ?? (outcome && Date.parse(outcome.at)));
     const hasFailed = isCause || (name === 'roll back' && outcome?.outcome !== 'rolled-back');
-    const untried = name === 'rehearsal' && trial === 'not tried' && !hasFailed && ({ isUntried: true } as const);
+    const wasSkipped = name === 'rehearsal' && (trial === 'not tried' || trial === 'no data');
+    const untried = wasSkipped && !hasFailed && ({ isUntried: true } as const);
     return endMs === null ? [] : [{ name, tookMs: Math.max(0, endMs - atMs), hasFailed, ...untried }];
   });
 }

@@ -132,6 +132,7 @@ export const MARKS = {
   snapshot: ' backed up with it',
   // An agent's answers and progress.
   keptDatabase: 'the database ',
+  noData: 'there is no data to protect yet',
   notTried: 'not tried',
   reused: 'reused ',
   reusedBuild: 'reused the build',

@@ -55,8 +55,9 @@ export async function rehearseProject(
   const { target, launch, state, rehearsal } = plan;
   if (state === null || rehearsal === null) throw new TypeError('a project always has a state and a rehearsal');
   if ((incumbent ?? change.movesFrom) === undefined && (await isEmptyData(dataDirectory(state)))) {
-    progress({ step: 'trial', text: MARKS.notTried });
-    return ok(untried(projectOf(launch)?.services.map(({ name }) => name) ?? [], 'there is no data to protect yet'));
+    // An older command knows only the second text.
+    for (const text of [MARKS.noData, MARKS.notTried]) progress({ step: 'trial', text });
+    return ok(untried(projectOf(launch)?.services.map(({ name }) => name) ?? [], MARKS.noData));
   }
   progress({ step: 'trial', text: 'copying the data' });
   return onCopy(context, { target }, async (copy) => {
