@@ -94,6 +94,20 @@ test('with source.poll each new commit is deployed, once', async (t) => {
   assert.equal(await asked(), 4);
 });
 
+test('a commit that failed by hand is not tried again', async (t) => {
+  const { fleet, notes, idunn, settledAt, asked } = await polledFleet(t);
+  const one = await notes.release('one');
+  await settledAt(one);
+
+  // Polling rests while the service is down, so the command is the first to see the commit.
+  await idunn('down', 'notes');
+  const broken = await notes.release('broken', 'process.exit(1);');
+  assert.notEqual((await fleet.idunn('up', 'notes')).code, 0);
+  await idunn('up', 'notes', '--ref', one);
+  await settledAt(broken);
+  assert.deepEqual([await notes.served(), await asked()], ['one', 1]);
+});
+
 test('I6: a daemon that dies before or after it submits a commit deploys that commit once', async (t) => {
   const { fleet, notes, idunn, status, settledAt, accepted, asked, crash } = await polledFleet(t);
   /** No signal can be aimed between two writes. So the test writes the record that such a death leaves. */

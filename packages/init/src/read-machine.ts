@@ -149,10 +149,11 @@ export function stateRootOf(fleet: string, target: string): string {
 const isOnlyRepository = (directory: string): boolean =>
   existsSync(join(directory, '.git')) && globSync('.idunn-*', { cwd: directory }).length === 0;
 
-/** Returns the first port that no binding of the fleet uses and no process listens on. */
-export async function freePort(bindings: string, from = PORTS.from): Promise<number> {
-  const names = (await readdir(bindings).catch(() => [])).filter((name) => name.endsWith('.toml'));
-  const texts = await Promise.all(names.map((name) => readTextFile(join(bindings, name))));
+/** Returns the first port that no binding of the fleet uses and no process listens on. `ignored` lists binding files. */
+export async function freePort(bindings: string, from = PORTS.from, ignored: readonly string[] = []): Promise<number> {
+  const files = (await readdir(bindings).catch(() => [])).map((name) => join(bindings, name));
+  const counted = files.filter((file) => file.endsWith('.toml') && !ignored.includes(file));
+  const texts = await Promise.all(counted.map((file) => readTextFile(file)));
   const taken = new Set(
     texts.flatMap((read) =>
       [...(read !== null && 'text' in read ? read.text : '').matchAll(/\bport\s*=\s*([\d_]+)/g)].map(([, port = '']) =>

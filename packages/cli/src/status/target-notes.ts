@@ -53,9 +53,12 @@ export const writeLines = ({ writes = [] }: Pick<DeepReadonly<TargetStatus>, 'wr
 export const closedPortLines = ({ closedPorts }: TargetStatus, style: Style): string[] =>
   closedPorts === undefined ? [] : warningLines(closedPorts, style);
 
-/** Whether the polled ref points to another commit than the one that serves. */
-const isBehind = ({ poll, admitted, static: site }: TargetStatus): boolean =>
-  poll?.state === 'watching' && poll.head !== (admitted ?? site)?.revision;
+/** Whether the polled ref points to another commit than the one that serves, and no running command may change that. */
+const isBehind = ({ poll, admitted, static: site, transaction, queued }: TargetStatus): boolean =>
+  poll?.state === 'watching' &&
+  poll.head !== (admitted ?? site)?.revision &&
+  transaction === null &&
+  queued.length === 0;
 
 export const hasPollProblem = (target: TargetStatus): boolean => target.poll?.state === 'failing' || isBehind(target);
 
@@ -68,6 +71,8 @@ export function pollLines(target: TargetStatus, nowMs: number, style: Style): st
     return [`${what}${checked}: ${style.bad(refusal.code)} ${printable(`${refusal.reason} ${refusal.remedy}`)}`];
   }
   if (state === 'paused') return [`${what}; paused until idunn up ${target.target}`];
+  if (target.transaction?.actor === 'poll' && head !== null)
+    return [`${what}${checked}; ${short(head)} is being deployed`];
   if (!isBehind(target)) return [`${what}${checked}`];
   const remedy = `push another commit, or run idunn up ${target.target}`;
   return [`${what}${checked}; ${short(head ?? '')} does not serve, and is not tried again: ${remedy}`];

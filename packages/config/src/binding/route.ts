@@ -77,6 +77,7 @@ export const route = z.strictObject({
   firewall: z.boolean().default(false),
   access_log: z.boolean().optional(),
   compress: z.boolean().optional(),
+  real_ip: z.boolean().optional(),
   sleep_after: span('1s', '30d').optional(),
   hold_ms: durationMs(LONGEST_CONTRACT_HOLD_MS).default(DEFAULT_HOLD_MS),
   hold_requests: positive(100_000).default(DEFAULT_HOLD_REQUESTS),

@@ -29,6 +29,7 @@ import { checkSocketPath } from '../access/sockets.ts';
 import { EXEC_KINDS } from '../apps/exec/record.ts';
 import { FOLLOWED_KIND, PREVIEW_KIND } from '../apps/previews/record.ts';
 import { secretUsers } from '../apps/secret-users.ts';
+import { REAL_IP_KIND } from '../apps/routes/real-ip.ts';
 import { TRIAL_KIND } from '../data/backups/trial-record.ts';
 import { BUILD_SECRETS_KIND } from '../deploy/build-secrets.ts';
 import { TAGS_KIND } from '../deploy/followed-tags/record.ts';
@@ -56,6 +57,7 @@ export const DAEMON_KINDS = [
   ...DOMAIN_KINDS,
   BUILD_SECRETS_KIND,
   POLL_KIND,
+  REAL_IP_KIND,
   TAGS_KIND,
   PREVIEW_KIND,
   MOVE_KIND,

@@ -43,6 +43,7 @@ import { whyDashboardName } from '../access/page/domain-record.ts';
 import { serverAddressOf } from '../apps/domains/dns.ts';
 import { generateSecrets } from '../apps/generated-secrets.ts';
 import { planWithTemplate } from '../apps/project-binding/template.ts';
+import { isRemoved } from '../apps/removal/records.ts';
 import { firewallNotesOf } from '../apps/routes/firewall.ts';
 import { RouteSettingsKeeper } from '../apps/routes/settings.ts';
 import { keepingPromotion } from '../apps/staging/keep-promotion.ts';
@@ -152,6 +153,7 @@ export async function createDrivers(context: DaemonContext, agents: Agents, home
       const moved = await (await packaged())?.latest(target);
       return moved && (await admittedOf(context.store, target)) === null ? moved : moves.builtLast(target);
     },
+    isRemoved: (target) => isRemoved(context.store, target),
     isRevoked: async (build) => existsSync(revocationFile(directories.releases, build)),
     firewall: (plan) => firewallNotesOf(context, hosts, plan),
     bindProvider: async (target, need) => bindProvider(target, need, (await running(context, home, [target])).nodes),

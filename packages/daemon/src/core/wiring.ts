@@ -24,7 +24,7 @@ import { openBucketKnowledge, withBootWait, withMarkers } from '../data/offsite/
 import { projectWriteNotes, writeChecks, writeNotes } from '../data/writes.ts';
 import { followTags } from '../deploy/followed-tags/wiring.ts';
 import { wireForge } from '../deploy/forge/wiring.ts';
-import { wirePolling } from '../deploy/polling/wiring.ts';
+import { noteCommit, wirePolling } from '../deploy/polling/wiring.ts';
 import { triedCommits } from '../deploy/tried-commits.ts';
 import { type DaemonWatches, wireWatching } from '../deploy/watch/wiring.ts';
 import { Agents } from '../hosts/machines/agents.ts';
@@ -159,12 +159,14 @@ export async function wireDaemon(context: DaemonContext, exit: () => void = () =
     const isPreview =
       event.event === 'queued' && context.fleet.last.fleet.bindings.get(event.target)?.binding.preview_of;
     if (event.event === 'outcome' || isPreview) void drivers.routeSettings.follow(targetOf(event.target));
+    else if (event.event === 'queued') void drivers.routeSettings.followIfNew(event.target);
     if (event.event === 'outcome') sleep.look();
     bindings.hear(event);
     certificates.hear(event);
     if (event.event === 'outcome' && event.outcome === 'admitted') backups.uploader.deployed();
     if (event.event === 'outcome' && ['admitted', 'done'].includes(event.outcome)) backups.scheduler.look();
     tried.hear(event);
+    noteCommit(context, tried, event);
     forge.hear(event);
     drivers.deploymentLogs.hear(event);
     notify.hear(event);

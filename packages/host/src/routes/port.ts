@@ -43,7 +43,7 @@ export interface ErrorPageFile {
 
 /** The settings of a target's route that apply whichever build serves. */
 export interface WantedRouteSettings
-  extends Pick<RouteSettings, 'maintenance' | 'accessLog' | 'noindex' | 'compress' | 'sleep'> {
+  extends Pick<RouteSettings, 'maintenance' | 'accessLog' | 'noindex' | 'compress' | 'realIp' | 'sleep'> {
   readonly pages?: readonly ErrorPageFile[];
 }
 

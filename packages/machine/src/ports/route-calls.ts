@@ -124,6 +124,7 @@ const wanted = object({
   accessLog: maybe(z.literal(false)),
   compress: maybe(z.literal(true)),
   noindex: maybe(z.literal(true)),
+  realIp: maybe(z.literal(true)),
   pages: maybe(list(object({ name, release: digest, path: inRelease, digest }))),
 });
 

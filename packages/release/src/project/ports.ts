@@ -23,15 +23,15 @@ export interface UsedAddress {
 export const hostsOverlap = (one: string, other: string): boolean =>
   one === other || [one, other].some((host) => host === '0.0.0.0' || host === '::');
 
-/** The addresses of the routes on one machine, and the ports that its projects publish. */
+/** The addresses of the routes on one machine, and the ports that its projects publish. A removed service has none. */
 export async function usedAddresses(
   { bindings }: Fleet,
   node: string,
-  served: ReleaseServicePorts['served'],
+  { served, isRemoved }: Pick<ReleaseServicePorts, 'served' | 'isRemoved'>,
 ): Promise<readonly UsedAddress[]> {
   const used: UsedAddress[] = [];
   for (const { binding } of bindings.values()) {
-    if (binding.node !== node) continue;
+    if (binding.node !== node || (await isRemoved?.(binding.target))) continue;
     const last = binding.compose && (await served(binding.target));
     const published = (last && projectOf(last.plan.launch)?.ports.map(({ listen }) => listen)) ?? [];
     for (const listen of [...listenAddresses(binding), ...published]) used.push({ target: binding.target, listen });

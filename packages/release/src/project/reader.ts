@@ -75,7 +75,7 @@ export function createProjectReader(ports: ReleaseServicePorts, localReader: Com
     if (published.length === 0) return ok(outline);
     const noOtherQuestions = { interpreters: [], programs: [], secrets: [], directories: [], mounts: [], users: [] };
     const { barred } = await host.look({ target, ...noOtherQuestions, listen: published.map(({ listen }) => listen) });
-    const why = whyPortTaken(target, published, await usedAddresses(ports.fleet(), node, ports.served), barred);
+    const why = whyPortTaken(target, published, await usedAddresses(ports.fleet(), node, ports), barred);
     return why === null ? ok(outline) : refused(why);
   }
 

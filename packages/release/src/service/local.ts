@@ -45,6 +45,7 @@ export interface LocalReleaseOptions {
   readonly builds?: CarriedBuilds;
   /** If omitted, no target counts as having served. */
   readonly served?: ReleaseServicePorts['served'];
+  readonly isRemoved?: ReleaseServicePorts['isRemoved'];
   readonly isRevoked?: ReleaseServicePorts['isRevoked'];
   readonly firewall?: ReleaseServicePorts['firewall'];
   readonly bindProvider?: ReleaseServicePorts['bindProvider'];
@@ -167,6 +168,7 @@ export function createLocalReleaseService(options: LocalReleaseOptions): Release
     keptStages,
     roots: createRoots(directories),
     lastBuilds: createLastBuilds({ ...directories, stages }, digests),
+    isRemoved: options.isRemoved,
     isRevoked: options.isRevoked,
     toolCaches: createToolCaches(directories.cache, stages),
     releases: createReleaseStore({ directory: directories.releases, stages, fingerprints }),

@@ -43,6 +43,8 @@ export interface ReleaseServicePorts {
   readonly roots?: Roots;
   /** The plan and the release that serve a target, or served it last; `null` before its first admission. */
   readonly served: (target: string) => Promise<{ readonly plan: AnyPlan; readonly release: Digest } | null>;
+  /** Whether the target was removed, and only its binding is left. */
+  readonly isRemoved?: ((target: string) => Promise<boolean>) | undefined;
   /**
    * Chooses a provider among the candidates, based on what is admitted. `null` means none, for an optional dependency.
    */

@@ -13,6 +13,8 @@ const schema = z.object({
   accessLog: z.literal(false).exactOptional(),
   /** The router compresses text. An older router ignores this. */
   compress: z.literal(true).exactOptional(),
+  /** The router sets `X-Real-IP`. An older router ignores this. */
+  realIp: z.literal(true).exactOptional(),
   /** Every answer asks search engines not to index it. */
   noindex: z.literal(true).exactOptional(),
   /**

@@ -7,6 +7,7 @@ import type { RequestHead } from '../http/request-head.ts';
 import type { PageName } from '../model/route-settings.ts';
 import { clientAddress } from './client-key.ts';
 import { NOINDEX_LINE } from './own-answer.ts';
+import { withRealIp } from './real-ip.ts';
 import type { ClientEvents, ClientSide, Detached } from './sides.ts';
 import type { TrustsPeer } from './trusted-proxies.ts';
 
@@ -33,6 +34,7 @@ export interface ClientSettings {
   readonly pages: ReadonlyMap<PageName, Buffer>;
   readonly accessLog: AccessLog | null;
   readonly noindex?: true | undefined;
+  readonly realIp?: true | undefined;
   /** Present if the route compresses. */
   readonly compression?: CompressionBudget | undefined;
 }
@@ -76,7 +78,8 @@ export class RoutedClient implements ClientSide, ClientEvents {
 
   /** The request as the service gets it. */
   get forwarded(): RequestHead {
-    return this.#compression?.forwarded ?? this.#head;
+    const head = this.#compression?.forwarded ?? this.#head;
+    return this.#settings.realIp ? withRealIp(head, this.#route.trusts) : head;
   }
 
   pageFor(name: PageName): Buffer | undefined {

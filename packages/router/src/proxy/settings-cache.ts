@@ -62,7 +62,7 @@ export class SettingsCache {
   }
 
   #liveOf(settings: RouteSettings): LiveSettings {
-    const { maintenance, pages: own = {}, accessLog, transparent, noindex, sleep, compress } = settings;
+    const { maintenance, pages: own = {}, accessLog, transparent, noindex, sleep, compress, realIp } = settings;
     const pages = new Map<PageName, Buffer>();
     for (const name of [502, 503, 504, 'maintenance'] as const) {
       if (own[name] !== undefined) pages.set(name, Buffer.from(own[name], 'base64'));
@@ -72,6 +72,7 @@ export class SettingsCache {
       inMaintenance: maintenance !== undefined,
       isTransparent: transparent === true,
       noindex,
+      realIp,
       compression: compress && this.#compression,
       sleep,
       pages,

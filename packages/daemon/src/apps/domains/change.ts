@@ -7,6 +7,7 @@ import { loginDigest, loginHash } from '@idunn/drivers';
 import { freePort } from '@idunn/init';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { readDomain } from '../../access/page/domain-record.ts';
+import { freeAddressesOfRemoved, removedBindings } from '../removal/addresses.ts';
 import { applyEdit, othersThan, parseEdited } from './apply.ts';
 import { ensureAuthority } from './authority.ts';
 import { callersOf, domainsIn, holderOf, requestedDomains, withDomains } from './edit.ts';
@@ -88,7 +89,8 @@ export async function changeDomains(
 
   const { fleet, store } = deps.context;
   const dashboardNames = [(await readDomain(store))?.name, URL.parse(fleet.last.fleet.page?.origin ?? '')?.hostname];
-  const others = othersThan(deps, target).map((other) => other.binding);
+  const leftBehind = await removedBindings(deps.context, target);
+  const others = othersThan(deps, target).flatMap((other) => (leftBehind.includes(other) ? [] : other.binding));
   for (const name of added.filter((domain) => !before.has(domain))) {
     const holder = dashboardNames.includes(name) ? 'the dashboard' : holderOf(name, binding, others);
     if (holder !== undefined) return refused(refusal('domain-taken', `${name} belongs to ${holder}.`));
@@ -101,7 +103,9 @@ export async function changeDomains(
   }
 
   const localPort = domains.size === 0 ? await freePort(dirname(document.file)) : 0;
-  const edited = parseEdited(deps, bound, withDomains(bound, domains, others, localPort));
+  const text = withDomains(bound, domains, others, localPort);
+  const freed = await freeAddressesOfRemoved(deps.context, document.file, text);
+  const edited = parseEdited(deps, bound, text);
   if (!edited.ok) return edited;
   const hasAcme = edited.value.binding.route?.tls?.acme === true;
   if (added.length > 0 && hasAcme && !isClusterBinding(binding)) {
@@ -123,6 +127,7 @@ export async function changeDomains(
     ...additions,
     ...removed.map((name) => `Removed ${name}.`),
     ...address,
+    ...freed,
     ...callers,
     ...openPortNotes(edited.value.binding.route),
     ...variables.notes,

@@ -8,6 +8,7 @@ import { parseEdited } from '../domains/apply.ts';
 import { withHostVariables } from '../domains/host-variables.ts';
 import { recordGrant } from '../new-service/add.ts';
 import type { DraftDeps } from '../new-service/draft.ts';
+import { freeAddressesOfRemoved, removedBindings } from '../removal/addresses.ts';
 import { type ProjectMachine, projectMachine } from './machine.ts';
 import { projectStage } from './stage.ts';
 import { changedText } from './text.ts';
@@ -45,7 +46,10 @@ export async function changeProject(
   }
 
   const machine = projectMachine({ context, drivers }, target, binding.node);
-  const text = changedText(bound, request, request.route && (await addressFor(machine, bound, request.route)));
+  const listen =
+    request.route && (await addressFor(machine, bound, request.route, await removedBindings(context, target)));
+  const text = changedText(bound, request, listen);
+  if (listen !== undefined) await freeAddressesOfRemoved(context, document.file, text);
   const edited = parseEdited({ context }, bound, text);
   if (!edited.ok) return edited;
 
@@ -70,11 +74,12 @@ async function addressFor(
   machine: ProjectMachine,
   { binding }: BindingDocument,
   { host, port, mayMove = false, avoid = [] }: NonNullable<ChangeProjectRequest['route']>,
+  removed: readonly BindingDocument[],
 ): Promise<ListenAddress> {
   const current = binding.route?.listen;
   const wanted = { host: host ?? current?.host ?? '127.0.0.1', port: port ?? current?.port };
   if (wanted.port !== undefined && (!mayMove || wanted.port === current?.port)) return { ...wanted, port: wanted.port };
-  if (wanted.port !== undefined && (await machine.freePort(wanted.port)) === wanted.port)
+  if (wanted.port !== undefined && (await machine.freePort(wanted.port, removed)) === wanted.port)
     return { ...wanted, port: wanted.port };
   let free = await machine.freePort();
   while (avoid.includes(free)) free = await machine.freePort(free + 1);

@@ -1,6 +1,6 @@
 // What the binding of a project needs from the machine that will run it.
 import { join } from 'node:path';
-import { addressName, PROJECT_STORE } from '@idunn/config';
+import { addressName, type BindingDocument, PROJECT_STORE } from '@idunn/config';
 import { dataDirectoryOf, freePort, stateRootOf } from '@idunn/init';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { RemotePorts } from '@idunn/machine';
@@ -19,8 +19,8 @@ export interface ProjectMachine {
   /** Where a new project would keep its data. Refused unless the machine can run it. */
   proposeRoot(): Promise<Outcome<string>>;
   createRoot(root: string): Promise<Outcome<unknown>>;
-  /** The first port from this one on that no service or other program has. */
-  freePort(from?: number): Promise<number>;
+  /** The first port from this one on that no service or other program has. The services of `ignored` do not count. */
+  freePort(from?: number, ignored?: readonly BindingDocument[]): Promise<number>;
   /** Deletes what was sent to the machine for a draft. */
   forgetDraft(): Promise<unknown>;
 }
@@ -46,7 +46,12 @@ function ownMachine({ context: { fleet, machine }, drivers }: Deps, target: stri
       return ok(stateRootOf(await dataDirectoryOf(fleet.directory, machine.user.uid === 0), target));
     },
     createRoot: (root) => makeStateDirectories([root, join(root, PROJECT_STORE.path)]).then(ok),
-    freePort: (from) => freePort(join(fleet.directory, 'bindings'), from),
+    freePort: (from, ignored) =>
+      freePort(
+        join(fleet.directory, 'bindings'),
+        from,
+        ignored?.map(({ document }) => document.file),
+      ),
     forgetDraft: async () => null,
   };
 }
@@ -61,8 +66,11 @@ function agentMachine({ context }: Deps, target: string, node: string, remote: R
       const projects = projectsOn(context, node, remote);
       return projects.ok ? projects.value.createRoot(target, root) : projects;
     },
-    async freePort(from = PORTS.from) {
-      const used = await usedAddresses(context.fleet.last.fleet, node, (one) => builtLast(context.store, one));
+    async freePort(from = PORTS.from, ignored = []) {
+      const used = await usedAddresses(context.fleet.last.fleet, node, {
+        served: (one) => builtLast(context.store, one),
+        isRemoved: async (one) => ignored.some(({ binding }) => binding.target === one),
+      });
       const nothing = { interpreters: [], programs: [], secrets: [], directories: [], mounts: [], users: [] };
       for (let port = from; port < from + PORTS.count && port <= PORTS.last; port++) {
         if (used.some(({ listen }) => listen.port === port)) continue;

@@ -12,6 +12,7 @@ import { builtLast } from '../../deploy/verify/dossier.ts';
 import type { Hosts } from '../../hosts/machines/hosts.ts';
 import { asRefused, notAttached, placesOfMachine } from '../../hosts/machines/refusals.ts';
 import { whyUnsupported } from './features.ts';
+import { hasNeverServed, setsRealIp } from './real-ip.ts';
 
 type Maintenance = WantedRouteSettings['maintenance'];
 
@@ -121,6 +122,12 @@ export class RouteSettingsKeeper {
     }).catch((err: unknown) => this.#context.log.warn({ err, target }, 'the settings of a route were not renewed'));
   }
 
+  /** A new service needs its settings before its first answer. Never throws. */
+  async followIfNew(target: string): Promise<void> {
+    const record = await readRecord(this.#context.store, 'target', target).catch(() => null);
+    if (record !== null && hasNeverServed(record)) await this.follow(target);
+  }
+
   /** Resends the settings that a silent machine missed. Call it when the machine may be back. */
   sendMissed(): void {
     for (const target of new Set([...this.#missed, ...this.#onOlderAgent])) void this.follow(target);
@@ -159,8 +166,11 @@ export class RouteSettingsKeeper {
     // Without a valid binding, keep the stored settings. A typing mistake must not turn the access log on.
     const isLogged = bound ? bound.route?.access_log !== false : this.#stored(target)?.accessLog !== false;
     const isHidden = bound ? (bound.preview_of ?? bound.staging_of) !== undefined : this.#stored(target)?.noindex;
-    // A removed service gets neither `noindex` nor `compress`, so that it leaves no settings file behind.
-    const exists = (await readRecord(this.#context.store, 'target', target)) !== null;
+    // A removed service gets none of the following, so that it leaves no settings file behind.
+    const record = await readRecord(this.#context.store, 'target', target);
+    const exists = record !== null;
+    const realIp =
+      exists && (bound ? await setsRealIp(this.#context.store, record, bound) : this.#stored(target)?.realIp);
     const noindex = isHidden && exists;
     const [{ route, machine }, pages] = await Promise.all([this.placeOf(target), this.#pagesOf(target)]);
     const compress = exists && (bound ? bound.route?.compress : this.#stored(target)?.compress);
@@ -178,8 +188,13 @@ export class RouteSettingsKeeper {
     let isOlderAgent = false;
     for (const host of [this.#hosts.local, ...(hasOwnRouter ? [this.#hosts.on(machine)] : [])]) {
       const send = (settings: WantedRouteSettings) => host.routeSettings?.apply(target, settings).catch(asRefused);
-      let applied = await send({ ...baseSettings, ...newerSettings });
-      // An older agent refuses all settings for one unknown field, and maintenance must still reach it.
+      let applied = await send({ ...baseSettings, ...newerSettings, ...(realIp && { realIp }) });
+      // An older agent refuses all settings for one unknown field, and those that it knows must still reach it.
+      if (realIp && applied?.ok === false && applied.refusal.code === 'agent-too-old') {
+        this.#context.log.warn({ target, machine }, 'the agent is too old to set X-Real-IP; upgrade it');
+        this.#missed.add(target);
+        applied = await send({ ...baseSettings, ...newerSettings });
+      }
       if (applied?.ok === false && applied.refusal.code === 'agent-too-old') {
         this.#context.log.warn(
           { target, machine, ...newerSettings },

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { blankTarget, type Command } from '@idunn/authority';
 import type { Binding } from '@idunn/config';
 import { ok, type RecordValue, randomIds, refusal, refused, systemClock } from '@idunn/kernel';
-import { copySeenCommits, type PollDeps, pollOnce } from './poll-once.ts';
+import { copySeenCommits, noteTried, type PollDeps, pollOnce } from './poll-once.ts';
 
 const BINDING = { target: 'web', source: { ref: 'refs/heads/main' } } as Binding;
 
@@ -92,5 +92,13 @@ test('after a restore into another fleet, no commit is deployed that the old one
   for (const commit of ['new', 'bad']) await poll({ head: () => Promise.resolve(ok(commit)) });
   assert.equal(operations.size, 0);
   await poll({ head: () => Promise.resolve(ok('fix')) });
+  assert.equal(operations.size, 1);
+});
+
+test('a commit that somebody else has tried is not deployed, and the next one is', async () => {
+  const { operations, poll, store } = worldOf();
+  await noteTried({ store }, 'web', 'new');
+  assert.deepEqual([await poll(), operations.size], [ok({ head: 'new' }), 0]);
+  await poll({ head: () => Promise.resolve(ok('newer')) });
   assert.equal(operations.size, 1);
 });

@@ -34,9 +34,7 @@ export async function pollOnce(deps: PollDeps, binding: Binding, signal: AbortSi
   if (typeof state === 'string') return ok(state);
 
   const commit = head.value;
-  const stored = await deps.store.get(keyOfPoll(target));
-  const { seen, intent }: Pick<PollRecord, 'seen' | 'intent'> =
-    stored === null ? { seen: [], intent: null } : pollSchema.parse(stored.value);
+  const { seen, intent } = await readPoll(deps, target);
   const retry = deps.retryOf?.(target);
   const isRetry = retry?.commit === commit;
   const attempt = isRetry ? `${commit} after ${retry.after}` : commit;
@@ -60,6 +58,26 @@ export async function pollOnce(deps: PollDeps, binding: Binding, signal: AbortSi
   }
   const saved = await savePoll(deps, target, { seen: [attempt, ...seen].slice(0, SEEN_LIMIT), intent: null });
   return saved.ok ? ok({ head: commit }) : saved;
+}
+
+/** Records a commit that somebody else is deploying, so that polling does not try it again if it fails. */
+export async function noteTried(
+  deps: Pick<PollDeps, 'store'>,
+  target: string,
+  commit: string,
+): Promise<Outcome<'kept'>> {
+  const { seen, intent } = await readPoll(deps, target);
+  // With an intent, this is polling's own deployment, and `pollOnce` records it.
+  if (seen.includes(commit) || intent?.commit.startsWith(commit)) return ok('kept');
+  return savePoll(deps, target, { seen: [commit, ...seen].slice(0, SEEN_LIMIT), intent });
+}
+
+async function readPoll(
+  { store }: Pick<PollDeps, 'store'>,
+  target: string,
+): Promise<Pick<PollRecord, 'seen' | 'intent'>> {
+  const stored = await store.get(keyOfPoll(target));
+  return stored === null ? { seen: [], intent: null } : pollSchema.parse(stored.value);
 }
 
 async function readPollState(

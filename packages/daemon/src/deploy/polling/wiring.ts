@@ -1,10 +1,12 @@
+import type { EngineEvent } from '@idunn/authority';
 import { ok } from '@idunn/kernel';
 import type { ApiParts } from '../../access/api/deps.ts';
 import { checkCommand } from '../../access/api/ending-routes.ts';
 import type { DaemonContext } from '../../core/context.ts';
 import type { Drivers } from '../../core/drivers.ts';
 import { whyNotAlone } from '../batches/routes.ts';
-import { type PollDeps, pollOnce } from './poll-once.ts';
+import type { TriedCommits } from '../tried-commits.ts';
+import { noteTried, type PollDeps, pollOnce } from './poll-once.ts';
 import { Poller } from './poller.ts';
 
 /** Sets up polling. `api` is a function, because the API in turn needs the poller's status. */
@@ -43,4 +45,17 @@ export function wirePolling(
     },
     log: (target, text) => log.warn({ part: 'polling', target }, text),
   });
+}
+
+/**
+ * Tells polling of each commit as soon as it is planned. Polling rests during a deployment, so it knows the commit before
+ * its next look. Call it after `tried` has heard the event.
+ */
+export function noteCommit({ store, fleet, log }: DaemonContext, tried: TriedCommits, event: EngineEvent): void {
+  const { target } = event;
+  if (event.event !== 'phase' || fleet.last.fleet.bindings.get(target)?.binding.source.poll === undefined) return;
+  void tried
+    .of(event.transaction)
+    .then((commit) => (commit === undefined ? null : noteTried({ store }, target, commit)))
+    .catch((err: unknown) => log.warn({ part: 'polling', target, err }, 'a tried commit was not recorded'));
 }

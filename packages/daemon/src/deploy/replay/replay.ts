@@ -137,6 +137,7 @@ export function requestOf(
     'User-Agent': 'Mozilla/5.0 (compatible; idunn-replay)',
     Accept: 'text/html,*/*;q=0.8',
     'X-Forwarded-For': VISITOR,
+    'X-Real-IP': VISITOR,
     'X-Forwarded-Host': host || 'localhost',
     'X-Forwarded-Proto': 'https',
     ...(prefix !== undefined && { 'X-Forwarded-Prefix': prefix }),

@@ -80,5 +80,6 @@ export function routedHeaders({ route }: Plan): ExplorationOrders['headers'] {
   const host = route?.names[0]?.replace('*', 'idunn') ?? 'localhost';
   const [proto, port] = route?.tls ? ['https', '443'] : ['http', '80'];
   const forwarded = { 'x-forwarded-host': host, 'x-forwarded-proto': proto, 'x-forwarded-port': port };
-  return { host, accept: '*/*', 'user-agent': 'Mozilla/5.0 (Idunn)', 'x-forwarded-for': '127.0.0.1', ...forwarded };
+  const client = { 'x-forwarded-for': '127.0.0.1', 'x-real-ip': '127.0.0.1' };
+  return { host, accept: '*/*', 'user-agent': 'Mozilla/5.0 (Idunn)', ...client, ...forwarded };
 }
