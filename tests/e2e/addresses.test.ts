@@ -44,7 +44,8 @@ test('a removed service gives up its port and its domain, and can still be deplo
   const { client } = fleet;
   await addNotes(fleet);
   const port = await portOf(fleet, 'notes');
-  const project = `schema = "idunn.binding/v1"\ntarget = "shop"\n[source]\npush = true\nminimum_revision = "${'a'.repeat(40)}"\n`;
+  const source = `[source]\npush = true\nminimum_revision = "${'a'.repeat(40)}"\n`;
+  const project = `schema = "idunn.binding/v1"\ntarget = "shop"\n${source}`;
   await writeFile(bindingOf(fleet, 'shop'), `${project}[state]\nroot = "${fleet.work}/shop"\n[compose]\n`);
   // No certificate is ordered, because no route with a domain ever serves.
   await appendFile(

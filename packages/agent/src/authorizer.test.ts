@@ -313,9 +313,9 @@ const CALLS_BY_POWER = {
   uploads: 'transfers.prepare,upload',
   export: 'transfers.download,image',
 };
-const WATCH_OR_END = `route.read,open,openOlderThan,switchReport,tally,release,shun,drain,remove traffic.checks,portAccess
+const WATCH_OR_END = `route.read,open,openOlderThan,switchReport,tally,release,shun,drain,remove
   certificates.names,read,remove site.link,served,isRouted,withdraw,prune keys.retire backups.discard migration.revoke
-  containers.status,usage,writes`;
+  traffic.checks,portAccess containers.status,usage,writes`;
 /** Every deployment needs these ports. The grant of the target covers them, and the plan decides the powers. */
 const BASIC = /^(?:release|host|workload|channel|lease|jobs|upkeep|setup|agent)\./;
 

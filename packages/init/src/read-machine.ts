@@ -149,7 +149,7 @@ export function stateRootOf(fleet: string, target: string): string {
 const isOnlyRepository = (directory: string): boolean =>
   existsSync(join(directory, '.git')) && globSync('.idunn-*', { cwd: directory }).length === 0;
 
-/** Returns the first port that no binding of the fleet uses and no process listens on. `ignored` lists binding files. */
+/** Returns the first port that no process listens on, and that no binding uses but those in the files `ignored`. */
 export async function freePort(bindings: string, from = PORTS.from, ignored: readonly string[] = []): Promise<number> {
   const files = (await readdir(bindings).catch(() => [])).map((name) => join(bindings, name));
   const counted = files.filter((file) => file.endsWith('.toml') && !ignored.includes(file));

@@ -63,7 +63,7 @@ test('a whole production file is taken in place of a file for development, whate
     assert.deepEqual(await chosenAmong({ 'docker-compose.yml': DEVELOPMENT, [file]: WHOLE }), [file]);
 });
 
-test('a production file that only overrides is never run alone, and replaces the override for development', async () => {
+test('a production file that only overrides never runs alone, and replaces a development override', async () => {
   const overrides = [web('restart: always'), web('image: shop'), web('image: shop, expose: [80], depends_on: [db]')];
   for (const text of overrides) {
     const files = { 'compose.yml': NEUTRAL, 'compose.prod.yml': text };

@@ -25,7 +25,7 @@ export async function readBound({ context }: DomainDeps, target: string): Promis
 
 /** The live plan of a service or a static site, and the first transaction in its queue. */
 export async function readLive(
-  { context: { store } }: { readonly context: Pick<DomainDeps['context'], 'store'> },
+  { context: { store } }: DomainDeps,
   target: string,
 ): Promise<{ plan: AnyPlan | undefined; atWork: string | undefined }> {
   const record = await readRecord(store, 'target', target);

@@ -1,5 +1,5 @@
-// A removal leaves the binding, so that `idunn up` can deploy it anew. That binding must not keep a port or a domain from
-// another service. Two bindings cannot name one address, so the removed service's route moves when another wants it.
+// A removal leaves the binding, so that `idunn up` can deploy it anew. That binding must not keep a port or a domain
+// from another service. Two bindings cannot name one address, so the removed service's route moves if another wants it.
 import { dirname } from 'node:path';
 import { type Binding, type BindingDocument, bindTogether, isClusterBinding, parseBinding } from '@idunn/config';
 import { tomlOf, withSetting } from '@idunn/config/toml';

@@ -1,11 +1,12 @@
 // Asks a service's machine whether its firewall closes the service's public ports.
+import { onDuty, servedSite } from '@idunn/authority';
 import type { DoctorCheck } from '@idunn/client';
 import type { AnyPlan } from '@idunn/config';
 import { within } from '@idunn/kernel';
 import { type FirewallNote, firewallNotes, type PortAccess, publicAddresses } from '@idunn/release';
 import type { DaemonContext } from '../../core/context.ts';
+import { readRecord } from '../../core/records.ts';
 import type { Hosts } from '../../hosts/machines/hosts.ts';
-import { readLive } from '../domains/list.ts';
 import { unlessSilent } from './checks.ts';
 
 /** The longest that a command waits for a machine's rules. */
@@ -36,8 +37,10 @@ export async function liveFirewallNotes(
   hosts: Hosts,
   target: string,
 ): Promise<readonly FirewallNote[]> {
-  const { plan } = await readLive({ context }, target);
-  return plan === undefined ? [] : firewallNotesOf(context, hosts, plan);
+  const record = await readRecord(context.store, 'target', target);
+  const serving = record && (onDuty(record) ?? servedSite(record));
+  const stored = serving && (await readRecord(context.store, 'plan', serving.plan));
+  return stored === null ? [] : firewallNotesOf(context, hosts, stored.plan);
 }
 
 /** A closed port is only a note, because the operator may have closed it on purpose. */

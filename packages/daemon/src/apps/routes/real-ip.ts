@@ -23,7 +23,7 @@ export async function setsRealIp(
   record: TargetRecord,
   { target, route, region }: Binding,
 ): Promise<boolean> {
-  if (route?.protocol !== 'http' || route.driver !== 'router') return false;
+  if (route?.protocol !== 'http') return false;
   if (route.real_ip !== undefined) return route.real_ip;
   const key = { space: REAL_IP_KIND.space, kind: REAL_IP_KIND.kind, id: target };
   if ((await store.get(key)) !== null) return true;

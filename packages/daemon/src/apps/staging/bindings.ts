@@ -11,7 +11,7 @@ import { withoutProduction } from './variables.ts';
 
 /** Grants by which a project reaches no port, data or network of production. */
 const HARMLESS_GRANT =
-  /^(?:root$|closed-ports$|(?:cap|build|remote-context|security-opt|logging|key):|host-path:\/etc\/(?:localtime|timezone)\b)/;
+  /^(?:root$|(?:cap|build|remote-context|security-opt|logging|key):|host-path:\/etc\/(?:localtime|timezone)\b)/;
 
 export interface StagingPlace {
   /** An agent, or `undefined` for the daemon's own machine. */

@@ -48,8 +48,8 @@ export function wirePolling(
 }
 
 /**
- * Tells polling of each commit as soon as it is planned. Polling rests during a deployment, so it knows the commit before
- * its next look. Call it after `tried` has heard the event.
+ * Tells polling of each commit as soon as it is planned. Polling rests during a deployment, so it knows the commit
+ * before its next look. Call it after `tried` has heard the event.
  */
 export function noteCommit({ store, fleet, log }: DaemonContext, tried: TriedCommits, event: EngineEvent): void {
   const { target } = event;

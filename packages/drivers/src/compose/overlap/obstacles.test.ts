@@ -48,7 +48,7 @@ test('the advice covers every cause, or there is none', () => {
   const front = { ...DATABASE, service: 'front', programs: ['nginx'] };
   assert.match(
     causeOf({ hasOtherPort: true, neighbours: [front] }, { devices: ['/dev/ttyUSB0'] }),
-    /^\(1\) web has a second published port and access to devices.*\(2\) front may.*all of this: \(1\) take.*\(2\) remove front/,
+    /^\(1\) web .* port and access to devices.*\(2\) front may.*all of this: \(1\) take.*\(2\) remove front/,
   );
   const withoutRemedy = causeOf({ hasOtherPort: true, neighbours: [{ ...DATABASE, isKept: false }] });
   assert.match(withoutRemedy, /db is replaced.*second published port/);

@@ -19,7 +19,7 @@ const TEXT_LIMIT = 1_000;
 const numbered = (clauses: readonly string[]): string =>
   clauses.length === 1 ? clauses.join() : clauses.map((clause, index) => `(${index + 1}) ${clause}`).join('; ');
 
-/** Gives advice only if it removes every cause. Otherwise somebody would change the project, and still have the pause. */
+/** Gives advice only if it removes every cause. Otherwise somebody would follow it, and still have the pause. */
 export function describeCauses(causes: readonly PauseCause[]): string {
   const because = `${numbered(causes.map((cause) => cause.because))}.`;
   const remedies = causes.flatMap(({ remedy }) => remedy ?? []);

@@ -18,7 +18,7 @@ const labelsOf = ({ labels, deploy }: ModelService): readonly Label[] =>
     String(value),
   ]);
 
-/** Each proxy, by the name or the command of its container. `guardsOf` returns only names, because a value may be a hash. */
+/** `runs` matches a container's image or command. `guardsOf` returns only names, because a value may be a hash. */
 const PROXIES = [
   { title: 'Traefik', runs: /traefik|--providers\.docker/, guardsOf: traefikGuards },
   { title: 'Caddy', runs: /caddy-docker-proxy|\bdocker-proxy\b/, guardsOf: caddyGuards },

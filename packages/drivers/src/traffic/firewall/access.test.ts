@@ -7,6 +7,7 @@ import { entrancesOf } from './entrances.ts';
 import { iptablesInputChains } from './iptables-rules.ts';
 import { SEARCH_PATH } from './nft.ts';
 import { nftInputChains } from './nft-rules.ts';
+import { obstaclesTo } from './obstacles.ts';
 import type { Packet } from './packet.ts';
 import { passageThrough } from './passage.ts';
 import { ACCEPT_RULE, replaceTable } from './table.ts';
@@ -59,6 +60,16 @@ for (const [state, rules] of [
     assert.equal(states.find((one) => one !== 'open') ?? 'open', state);
   });
 }
+
+test('obstaclesTo names a chain that drops all or some of the clients', { skip }, () => {
+  const obstaclesIn = (rules: string) => {
+    const { stdout } = isolated('sh', '-c', 'nft -- "$0" && nft --json list ruleset', table('drop', rules));
+    return obstaclesTo(stdout, { host: '::', port: 443 });
+  };
+  assert.deepEqual(obstaclesIn(`${ACCEPT_RULE};`), []);
+  assert.deepEqual(obstaclesIn(USUAL), [{ chain: 'inet t input', drops: 'all' }]);
+  assert.deepEqual(obstaclesIn('ip saddr 10.0.0.0/8 accept;'), [{ chain: 'inet t input', drops: 'some' }]);
+});
 
 test('a rule of iptables counts by its conditions, and not by its comment', () => {
   const stateOf = (...rules: readonly string[]) =>

@@ -4,7 +4,7 @@ import { networkInterfaces } from 'node:os';
 import { kernelFile } from '@idunn/system';
 import { isInRange, type Packet } from './packet.ts';
 
-export type Entrance = Pick<Packet, 'family' | 'device' | 'address' | 'isFromStranger'>;
+export type PacketEntrance = Pick<Packet, 'family' | 'device' | 'address' | 'isFromStranger'>;
 
 export interface DeviceAddress {
   readonly device: string;
@@ -30,10 +30,11 @@ export function readDeviceAddresses(): readonly DeviceAddress[] {
 }
 
 /**
- * For a listener on all addresses, only the devices that face the internet count: Docker's bridges and a private network
- * do not. A private address with the default route counts, because a provider may translate a public one to it. Pure.
+ * For a listener on all addresses, only the devices that face the internet count: Docker's bridges and a private
+ * network do not. A private address with the default route counts, because a provider may translate a public one to it.
+ * Pure.
  */
-export function entrancesOf(host: string, addresses: readonly DeviceAddress[]): readonly Entrance[] {
+export function entrancesOf(host: string, addresses: readonly DeviceAddress[]): readonly PacketEntrance[] {
   if (isIP(host) !== 0 && host !== '0.0.0.0' && host !== '::') {
     const { device = null, hasDefaultRoute = false } = addresses.find(({ address }) => address === host) ?? {};
     return [{ family: familyOf(host), device, address: host, isFromStranger: hasDefaultRoute || !isIn(PRIVATE, host) }];

@@ -1,5 +1,6 @@
 // Reads the output of `iptables-save`. ufw needs this, because nft does not show what iptables' extensions match. Pure.
 import {
+  type FirewallRule,
   type InputChain,
   type Match,
   matchAddress,
@@ -7,13 +8,12 @@ import {
   matchSender,
   negated,
   type Packet,
-  type Rule,
-  type Verdict,
+  type RuleVerdict,
 } from './packet.ts';
 import { ALLOW_MARK } from './table.ts';
 
 const WORD = /"(?:[^"\\]|\\.)*"|\S+/g;
-const VERDICTS: Readonly<Record<string, Verdict>> = {
+const VERDICTS: Readonly<Record<string, RuleVerdict>> = {
   ACCEPT: 'accept',
   DROP: 'drop',
   REJECT: 'drop',
@@ -58,7 +58,7 @@ function optionsOf(line: string): readonly Option[] {
   return options;
 }
 
-function ruleOf(options: readonly Option[], packet: Packet): Rule {
+function ruleOf(options: readonly Option[], packet: Packet): FirewallRule {
   const jump = options.find(({ name }) => name === '-j' || name === '-g');
   // The options after the jump belong to its target.
   const conditions = options.slice(0, jump && options.indexOf(jump)).filter(({ name }) => !NO_CONDITION.test(name));

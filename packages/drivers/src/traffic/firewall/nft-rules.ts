@@ -1,5 +1,6 @@
 // Reads a rule set as `nft --json` lists it. Pure.
 import {
+  type FirewallRule,
   type InputChain,
   type Match,
   matchAddress,
@@ -7,8 +8,7 @@ import {
   matchSender,
   negated,
   type Packet,
-  type Rule,
-  type Verdict,
+  type RuleVerdict,
 } from './packet.ts';
 import { ALLOW_MARK, ALLOW_PRIORITY } from './table.ts';
 
@@ -59,7 +59,7 @@ export function nftInputChains(listings: readonly unknown[], packet: Packet): re
 }
 
 /** A rule with a verdict map becomes one rule for each entry of that map. */
-function rulesOf(statements: readonly Tree[], scope: Scope): readonly Rule[] {
+function rulesOf(statements: readonly Tree[], scope: Scope): readonly FirewallRule[] {
   const map = statements.at(-1)?.['vmap'];
   if (map === undefined) return [ruleOf(statements, scope)];
   const [before, { key, data }] = [statements.slice(0, -1), tree(map)];
@@ -70,13 +70,13 @@ function rulesOf(statements: readonly Tree[], scope: Scope): readonly Rule[] {
     .map(([right, verdict]) => ruleOf([...before, { match: { left: key, right } }, tree(verdict)], scope));
 }
 
-const ruleOf = (statements: readonly Tree[], scope: Scope): Rule => ({
+const ruleOf = (statements: readonly Tree[], scope: Scope): FirewallRule => ({
   matches: statements.map((statement) => matchOf(statement, scope)),
   namesPort: statements.some(({ match }) => subjectOf(tree(match)['left']) === 'dport'),
   verdict: verdictOf(statements.at(-1) ?? {}),
 });
 
-function verdictOf(last: Tree): Verdict | null {
+function verdictOf(last: Tree): RuleVerdict | null {
   const { type, name } = tree(last['xt']);
   if ('drop' in last || 'reject' in last || name === 'REJECT') return 'drop';
   if ('accept' in last || 'return' in last) return 'accept' in last ? 'accept' : 'return';

@@ -17,14 +17,19 @@ export interface Packet {
 /** Whether a condition holds for the packet. `listed` means that it holds only for the senders that it lists. */
 export type Match = boolean | 'listed' | 'unknown';
 
-export type Verdict = 'accept' | 'drop' | 'return' | 'unknown' | { readonly chain: string; readonly returns: boolean };
+export type RuleVerdict =
+  | 'accept'
+  | 'drop'
+  | 'return'
+  | 'unknown'
+  | { readonly chain: string; readonly returns: boolean };
 
-export interface Rule {
+export interface FirewallRule {
   readonly matches: readonly Match[];
   /** One of its conditions is about the packet's port. */
   readonly namesPort: boolean;
   /** `null` if the rule only counts or logs. */
-  readonly verdict: Verdict | null;
+  readonly verdict: RuleVerdict | null;
 }
 
 /** A chain on the input hook. A packet must pass every one of them. */
@@ -36,7 +41,7 @@ export interface InputChain {
   readonly name: string;
   readonly policy: 'accept' | 'drop';
   /** The rules of a chain in the same table. */
-  rulesOf(chain: string): readonly Rule[];
+  rulesOf(chain: string): readonly FirewallRule[];
 }
 
 export const negated = (match: Match): Match => (match === 'listed' ? true : match === 'unknown' ? 'unknown' : !match);

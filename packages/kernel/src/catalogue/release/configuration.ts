@@ -79,8 +79,7 @@ export const configurationErrors = entries({
     remedy: 'End that program, or name another port under [route] of the binding.',
   }),
   'port-forbidden': userRetryable({
-    reason:
-      'The user that Idunn runs as may not listen on the port of the route, or the firewall closes a port of a take-over.',
+    reason: 'Idunn’s user may not listen on the port of the route, or the firewall closes a port of a take-over.',
     remedy:
       'Run idunn setup, which allows the port to every user through sudo (sysctl ' +
       'net.ipv4.ip_unprivileged_port_start=PORT), or name a port from 1024 on under [route] of the binding.',
