@@ -140,3 +140,24 @@ test('aliases that multiply are refused', { skip }, async () => {
   const read = await outlineProject(context, orderOf(), tree, signal);
   assert.match(read.ok ? '' : read.refusal.reason, /CPU time|alias/);
 });
+
+test('the survey tells which variables reach no container, and which a container overrides', { skip }, async () => {
+  const tree = treeOf({
+    'compose.yaml': `# \${COMMENT}
+include: [more.yaml]
+services:
+  web: { image: busybox, env_file: [.env, web.env], environment: { PARTLY: own, OVERRIDDEN: own } }
+  idle: { image: "busybox:\${IDLE}", profiles: [idle] }
+`,
+    'more.yaml': 'services:\n  more: { image: busybox, environment: [PARTLY], mem_limit: "${LIMIT}" }\n',
+    'web.env': 'URL=//${REFERRED}\n',
+  });
+  const environment = { COMMENT: 'a', IDLE: 'a', LIMIT: '1g', OVERRIDDEN: 'a', PARTLY: 'a', REFERRED: 'a' };
+  const untracked = { '.env': { variables: ['OVERRIDDEN', 'PARTLY'] } };
+  const survey = valueOf(await surveyProject(context, orderOf({ environment, untracked }), tree, signal));
+  assert.deepEqual(survey.unusedVariables, ['COMMENT', 'IDLE']);
+  assert.deepEqual(survey.overriddenVariables, [
+    { name: 'OVERRIDDEN', services: ['web'], hasEffect: false },
+    { name: 'PARTLY', services: ['web'], hasEffect: true },
+  ]);
+});

@@ -59,6 +59,17 @@ export function createTransfers(
           content,
           signal,
         );
+      case 'submodule': {
+        const push = {
+          ...source,
+          commit: what.commit,
+          target,
+          preview: false,
+          isSubmodule: true,
+          limitBytes: Infinity,
+        };
+        return git.push(push, content, signal);
+      }
       case 'artifact':
         return storeUpload({ cache, clock, ids }, { target, content, limitBytes: prebuilt?.maxBytes ?? 0 });
       case 'image':

@@ -83,7 +83,7 @@ function methodsOver(socket: DaemonAddress, choice: MemberChoice) {
     /** Sends a Git pack with the objects that the daemon lacks. `plan` and `up` then take the commit as `ref`. */
     push: (
       target: string,
-      of: { commit: string; preview?: boolean; tags?: string },
+      of: { commit: string; preview?: boolean; tags?: string; submodule?: true },
       pack: AsyncIterable<Uint8Array>,
     ): Answered<'push'> => upload(socket, pathOf('push', target, of), pack, choice),
     /** The plan that a rollback would run under. */
@@ -197,6 +197,8 @@ function methodsOver(socket: DaemonAddress, choice: MemberChoice) {
     allowRoot: call('allowRoot'),
     draftProject: call('draftProject'),
     surveyProject: call('surveyProject'),
+    /** Fingerprints of a project's variables and stored files. */
+    projectInputs: call('projectInputs'),
     /** Edits the binding of a Compose project, and deploys nothing. */
     changeProject: call('changeProject'),
     firstDeployment: call('getFirstDeployment'),

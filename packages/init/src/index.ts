@@ -41,9 +41,11 @@ export {
   type FoundProjectFiles,
   isDockerfile,
   nameOfFolder,
+  OVERRIDES,
   pathsOf,
   projectChoices,
   settingOfFiles,
+  USUAL_COMPOSE_FILES,
 } from './project/files.ts';
 export { type FolderMount, folderUse } from './project/folder.ts';
 export {
@@ -58,6 +60,7 @@ export {
   websiteChoices,
 } from './project/ports.ts';
 export { judgeChoices } from './project/purpose.ts';
+export { type FolderBuild, fingerprintOf, type ProjectReading, readProjectIn } from './project/reading.ts';
 export { blobIdOf, packSnapshot } from './project/snapshot.ts';
 export {
   isPlainValue,

@@ -38,6 +38,10 @@ export const changeProjectRequest = z.strictObject({
   grants: words.optional(),
   /** Untracked files to add to the binding, by their path in the repository. */
   untracked: z.record(word, untrackedFile).optional(),
+  /** The paths of untracked files to remove from the binding. */
+  removedFiles: words.optional(),
+  /** Lets a commit have pointers of Git LFS, which then stay pointers. */
+  keepsLfsPointers: z.literal(true).optional(),
   route: z
     .strictObject({
       host: word.optional(),
@@ -69,5 +73,29 @@ export const projectSettings = z.object({
 export type ProjectSettings = z.infer<typeof projectSettings>;
 
 export const surveyProjectRequest = z.strictObject({ ref: word.nullable() });
+
+export const projectInputsRequest = z.strictObject({ salt: z.string().min(16).max(128) });
+
+/** A keyed hash of a value, made with the request's salt. `null` if the daemon does not store the value itself. */
+const fingerprint = z.string().nullable();
+
+/** What a project gets besides its commit. It holds no value, so that a command can compare a folder with it. */
+export const projectInputs = z.object({
+  schema: z.literal('idunn.project-inputs/v1'),
+  /** The compose files that the binding names. Empty if Compose's default files are used. */
+  files: z.array(z.string()),
+  dockerfile: z.exactOptional(z.string()),
+  profiles: z.array(z.string()),
+  variables: z.record(z.string(), fingerprint),
+  untracked: z.record(
+    z.string(),
+    z.union([z.object({ secret: z.string(), fingerprint }), z.object({ variables: z.array(z.string()) })]),
+  ),
+  /** The owners and modes of mounted paths, each as `directory 1000:1000 755`. */
+  modes: z.record(z.string(), z.string()),
+  takesOver: z.boolean(),
+  keepsLfsPointers: z.boolean(),
+});
+export type ProjectInputs = z.infer<typeof projectInputs>;
 
 export const discardProjectRequest = z.strictObject(reasonShape);

@@ -36,6 +36,20 @@ export const projectSurvey = z.object({
   unsetVariables: z.array(z.object({ name: z.string(), required: z.boolean() })),
   /** The variables of the binding that certainly reach no container and no build. */
   unusedVariables: z.exactOptional(z.array(z.string())),
+  /**
+   * The variables of the binding for which `services` keep another value. `hasEffect` says whether anything else gets
+   * the variable. `file` is an env file that is stored whole and sets it.
+   */
+  overriddenVariables: z.exactOptional(
+    z.array(
+      z.object({
+        name: z.string(),
+        services: z.array(z.string()),
+        hasEffect: z.boolean(),
+        file: z.exactOptional(z.string()),
+      }),
+    ),
+  ),
   /** Maps a container's variable to the differently named variables from which the compose files fill it. */
   renamedVariables: z.exactOptional(z.record(z.string(), z.array(z.string()))),
   /** The files that the project needs, that Git does not track, and that the binding does not provide. */

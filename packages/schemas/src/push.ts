@@ -16,6 +16,10 @@ export const pushQuery = z.strictObject({
   commit,
   preview: z.enum(['true', 'false']).default('false'),
   tags: tags.optional(),
+  submodule: z
+    .literal('true')
+    .optional()
+    .describe('The commit is that of a submodule, and is never deployed by itself.'),
 });
 
 /** Commits that the daemon already has with their full history. A push may omit them. */

@@ -98,6 +98,11 @@ export const variableChanges = z.object({
     }),
   ),
   notes: z.array(z.string()).optional(),
+  /**
+   * Set if the change reaches no container of a Compose project. With `overridden`, a container has such a variable,
+   * and keeps its value. `notes` says what to do.
+   */
+  noEffect: z.enum(['unused', 'overridden']).optional(),
   /** The `ref` for an `up` that redeploys what is serving now. `null` if nothing is serving. */
   ref: z.string().nullable(),
   /** With `deploys`: the preconditions of that `up`, which hold while no other command has been accepted. */

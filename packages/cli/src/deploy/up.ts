@@ -4,6 +4,7 @@ import {
   type BatchAnswer,
   type BatchRequest,
   type CommandRequest,
+  declined,
   type OutcomeEvent,
   type RefusalAnswer,
 } from '@idunn/client';
@@ -16,7 +17,7 @@ import { offerDaemon } from '../fleet/offer-daemon.ts';
 import type { FollowOptions } from '../follow/follow.ts';
 import { reject, rejectTried, run } from '../follow/submit.ts';
 import { grantForDeployment } from '../machines/grant.ts';
-import { enterProject, LACKS_ANSWERS } from '../project/enter.ts';
+import { type EnteredProject, enterProject, LACKS_ANSWERS } from '../project/enter.ts';
 import type { NameMeaning } from '../project/name-meaning.ts';
 import type { ProjectOptions } from '../project/options.ts';
 import { dialogueOf } from '../project/questions.ts';
@@ -58,6 +59,21 @@ async function openFleet(environment: Environment, options: UpOptions): Promise<
   return made.value ? openContext(environment, options) : opened;
 }
 
+/** Returns the ref to deploy. If that is a project's own folder as it is now, this also compares it with the server. */
+async function refFromHere(context: Context, target: string, options: UpOptions, { meaning, commit }: EnteredProject) {
+  const isCompared = meaning.kind === 'own' && options.ref === undefined;
+  if (options.store !== undefined && !isCompared && meaning.kind !== 'new') {
+    const remedy = 'Run it without --ref, in the folder from which the Compose project is deployed.';
+    return declined('request-invalid', `--store takes no file of this folder for ${target}`, remedy);
+  }
+  const ref =
+    commit === undefined ? await refToDeploy(context, target, { ...options, isCompared }, meaning) : answered(commit);
+  if (!ref.ok || !isCompared) return ref;
+  const { compareFolder } = await import('../project/outside/compare.ts');
+  const compared = await compareFolder({ context, target, clone: meaning.clone, options });
+  return compared.ok ? ref : compared;
+}
+
 /** `idunn up TARGET`. With `--from`, the request names the pushed commit, so a concurrent push cannot replace it. */
 export async function up(environment: Environment, target: string, options: UpOptions): Promise<number> {
   const image = hasImage(options) ? { options, ...(await import('./image.ts')) } : null;
@@ -88,7 +104,7 @@ export async function up(environment: Environment, target: string, options: UpOp
     if (!prepared.ok) return reject(context, target, prepared.refusal);
   }
 
-  const ref = commit === undefined ? await refToDeploy(context, target, options, meaning) : answered(commit);
+  const ref = await refFromHere(context, target, options, { meaning, ...(commit !== undefined && { commit }) });
   if (!ref.ok) return reject(context, target, ref.refusal);
   // Loaded on use, so that a plain `up` does not wait for the tar and zlib modules.
   const brought =

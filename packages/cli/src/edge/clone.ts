@@ -1,5 +1,7 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { type Answer, answered, declined } from '@idunn/client';
 import { runToEnd } from '@idunn/kernel/programs';
@@ -25,6 +27,8 @@ export interface Clone {
   isBehind(other: string): Promise<boolean>;
   /** The newest tags in the commit's history, in the format of a push request. */
   tags(): Promise<readonly string[]>;
+  /** The commit's own submodules that are checked out here. */
+  submodules(): Promise<readonly { readonly directory: string; readonly commit: string }[]>;
   /** A pack with the commit and its history, excluding what the `known` commits contain. Throws if Git fails. */
   pack(known: readonly string[]): AsyncIterable<Buffer>;
 }
@@ -92,6 +96,17 @@ export async function openClone(directory: string, ref: string): Promise<Answer<
       .slice(0, PUSHED_TAGS_LIMIT);
   };
 
+  const submodules: Clone['submodules'] = async () => {
+    if ((await git(['cat-file', '-e', `${commit}:.gitmodules`])).failure !== null) return [];
+    const top = (await git(['rev-parse', '--show-toplevel'])).out.trim();
+    const { out } = await git(['ls-tree', '-r', '-z', '--full-tree', commit]);
+    const links = Array.from(out.matchAll(/(?:^|\0)160000 commit (\w+)\t([^\0]+)/g), ([, id = '', path = '']) => ({
+      directory: join(top, path),
+      commit: id,
+    }));
+    return links.filter((link) => existsSync(join(link.directory, '.git')));
+  };
+
   async function* pack(known: readonly string[]): AsyncGenerator<Buffer> {
     // Git refuses to exclude commits that it does not have.
     const revList = await git(
@@ -120,5 +135,5 @@ export async function openClone(directory: string, ref: string): Promise<Answer<
       child.kill();
     }
   }
-  return answered({ commit, changed: files(false), untracked: files(true), isBehind, tags, pack });
+  return answered({ commit, changed: files(false), untracked: files(true), isBehind, tags, submodules, pack });
 }

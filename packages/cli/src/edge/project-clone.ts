@@ -1,4 +1,5 @@
 // The clone in which `idunn up` looks for a Compose project, and the service that it remembers for a directory.
+import { existsSync } from 'node:fs';
 import { readFile, stat } from 'node:fs/promises';
 import { join, posix, relative } from 'node:path';
 import { runToEnd } from '@idunn/kernel/programs';
@@ -15,6 +16,10 @@ export interface ProjectClone {
   committed(): Promise<readonly string[]>;
   /** The files that are neither in HEAD nor ignored. */
   uncommitted(): Promise<readonly string[]>;
+  /** The files that Git tracks, with those of submodules. `null` for a folder without Git. */
+  tracked(): Promise<readonly string[] | null>;
+  /** The tracked files that differ from the commit although `git status` is clean: by Git LFS, or by hidden changes. */
+  unlikeCommit(): Promise<{ readonly lfs: readonly string[]; readonly hidden: readonly string[] }>;
   hasAnyOf(commits: readonly string[]): Promise<boolean>;
   /** The service that was deployed from this directory or one above it. It is kept in the Git configuration. */
   service(): Promise<string | null>;
@@ -52,6 +57,20 @@ export function projectClone(top: string, directory: string): ProjectClone {
         '--exclude=node_modules',
       );
       return all.filter((file) => !inHead.has(file));
+    },
+    tracked: () => listed('ls-files', '-z', '--recurse-submodules'),
+    async unlikeCommit() {
+      const [lfs, entries] = await Promise.all([
+        listed('ls-files', '-z', '--', ':(attr:filter=lfs)'),
+        listed('ls-files', '-z', '-v', '--stage'),
+      ]);
+      const hidden: string[] = [];
+      // `S` marks `--skip-worktree`, and a small letter `--assume-unchanged`. A sparse checkout lacks such files.
+      for (const [, id, path = ''] of entries.map((entry) => /^[Sa-z] 100\d+ (\w+) \d\t(.*)/s.exec(entry) ?? [])) {
+        if (id === undefined || !existsSync(join(top, path))) continue;
+        if ((await git(['hash-object', '--', path])).trim() !== id) hidden.push(path);
+      }
+      return { lfs, hidden };
     },
     hasAnyOf: async (commits) =>
       (await git(['rev-list', '--no-walk', '--ignore-missing', '--stdin'], `${commits.join('\n')}\n`)) !== '',

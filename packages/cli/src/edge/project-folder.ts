@@ -27,6 +27,8 @@ export function projectFolder(top: string, named: readonly string[] = []): Proje
     isFolder: true,
     committed: async () => [...(await readdir(top).catch(() => [])), ...named].filter((path) => !isEnvFile(path)),
     uncommitted: async () => [],
+    tracked: async () => null,
+    unlikeCommit: async () => ({ lfs: [], hidden: [] }),
     hasAnyOf: async () => false,
     service: async () => (await servicesOfFolder(top))[0] ?? null,
     async rememberService(_directory, name) {

@@ -53,8 +53,6 @@ export async function chooseFiles(clone: ProjectClone, dialogue: Dialogue): Prom
   const [first, second] = choices;
   const [main = ''] = onDisk === undefined ? [] : pathsOf(onDisk);
   if (first === undefined || !committed.includes(main)) return notCommitted([main]);
-  const leftOut = (onDisk?.files ?? []).filter((file) => !committed.includes(file));
-  if (leftOut.length > 0) dialogue.say(`${leftOut.join(', ')} is not committed, so it is left out.`);
   if (hasDefault && second === undefined) return answered(first);
 
   const judged = await judgeChoices(choices, async (path) => (await readIn(clone, path))?.toString() ?? null);

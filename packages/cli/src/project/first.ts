@@ -19,6 +19,7 @@ import { remember } from '../server/remember.ts';
 import { chooseFiles, namedFiles, namesOf } from './files.ts';
 import { askGrants } from './grants.ts';
 import { type ProjectOptions, settingOfTags } from './options.ts';
+import { compareFolder } from './outside/compare.ts';
 import { renderSurvey, renderWebsite } from './render.ts';
 import { addDomains } from './settings.ts';
 import { openSource } from './source.ts';
@@ -88,10 +89,9 @@ export async function firstUp(interview: FirstInterview, options: ProjectOptions
     );
   }
 
-  const later = dotEnv.value === null ? [] : ['Your .env is not read again. To change a variable, use idunn env set.'];
   const remembered =
     server === undefined || clone.isFolder ? [] : (await remember(clone.top, server.destination)).lines;
-  dialogue.say(`Wrote ${drafted.value.file}.`, ...later, ...remembered, '');
+  dialogue.say(`Wrote ${drafted.value.file}.`, ...remembered, '');
   return answered(commit);
 }
 
@@ -207,5 +207,13 @@ async function storeAndSurvey(interview: FirstInterview, { project, commit, dotE
   // Record the names from --env and --secret, so that no env file replaces their values. `\0` is only a placeholder.
   for (const name of [...typed.keys(), ...(options.secret ?? [])])
     if (!values.has(name)) values.set(name, typed.get(name) ?? '\0');
-  return surveyWithValues(interview, commit, values, settled);
+  const compared = await compareFolder({ context, target, clone, options, uploadAnswers: settled });
+  if (!compared.ok) return compared;
+  // These env files are settled, so the survey must not offer them again.
+  return surveyWithValues(
+    interview,
+    commit,
+    values,
+    new Map([...settled, ...compared.value.map((one) => [one, false] as const)]),
+  );
 }

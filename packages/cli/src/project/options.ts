@@ -11,6 +11,7 @@ export interface ProjectOptions {
   readonly allowRoot?: true;
   readonly compose?: readonly string[];
   readonly grant?: readonly string[];
+  readonly store?: readonly string[];
   readonly machine?: string;
   readonly website?: string;
   readonly takeOver?: string;
@@ -76,6 +77,7 @@ export const projectOptions = (): readonly Option[] => [
     ),
     new Option('--take-over <project>', 'stop this project of plain Compose and go on with its data, or none'),
     new Option('--grant <grant>', 'from now on, allow this on the machine; may be repeated').argParser(collect),
+    new Option('--store <path>', 'store this file outside Git as it is here; may be repeated').argParser(collect),
     new Option('--upgrade-database', 'dump PostgreSQL, and load it into its new major version'),
   ].map((option) => option.conflicts(['image', 'at']).helpGroup('For a compose file or Dockerfile:')),
   new Option('--machine <name>', 'run a new project or image on this machine').argParser(machineName).conflicts('at'),

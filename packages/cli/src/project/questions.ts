@@ -57,9 +57,12 @@ export function dialogueOf(environment: Environment, { yes, json }: ProjectOptio
       say(question, ...choices.map((choice, at) => `  ${at + 1}. ${choice}`));
       return ask('Number [1]: ', (typed) => (choices[Number(typed || 1) - 1] ? Number(typed || 1) - 1 : undefined));
     },
-    commandWith(...words) {
-      const typed = environment.argv.filter((word) => word !== NAMED_AFTER_FOLDER);
-      return shellLine([...(sudoCaller(environment) === null ? [] : ['sudo']), 'idunn', ...typed, ...words]);
-    },
+    commandWith: (...words) => commandWith(environment, words),
   };
+}
+
+/** The command as it was typed, with these words added. */
+export function commandWith(environment: Environment, words: readonly string[]): string {
+  const typed = environment.argv.filter((word) => word !== NAMED_AFTER_FOLDER);
+  return shellLine([...(sudoCaller(environment) === null ? [] : ['sudo']), 'idunn', ...typed, ...words]);
 }

@@ -24,13 +24,11 @@ export async function openSource(
   }
   const opened = await openClone(clone.top, ref);
   if (!opened.ok) return opened;
-  const { commit, changed, untracked } = opened.value;
+  const { commit, changed } = opened.value;
   if (changed.length > 0) {
     const reason = `Idunn deploys commits, and these changes are not committed: ${someFiles(changed)}`;
     return declined('push-dirty', reason, 'Commit the changes, or put them aside with git stash.');
   }
-  const left = untracked.filter((path) => !/(?:^|\/|\.)env(?:\.|$)/.test(path));
-  if (left.length > 0) dialogue.say(`Not committed, so no part of the build: ${someFiles(left)}.`);
   const request = { from: clone.top, ref: commit, mayHaveChanges: true };
   return answered({ minimum: commit, send: () => push({ ...context, json: true }, target, request) });
 }

@@ -8,7 +8,7 @@ import { bareLine, SECRET_LIMIT_BYTES } from '@idunn/kernel/text';
 import type { Context } from '../context.ts';
 import type { ProjectClone } from '../edge/project-clone.ts';
 import { readerIn } from '../edge/repository.ts';
-import { plural } from '../render/format.ts';
+import { plural, someFiles } from '../render/format.ts';
 import { type Dialogue, stopped } from './questions.ts';
 
 export type SurveyAnswer = DeepReadonly<ProjectSurvey>;
@@ -43,13 +43,13 @@ export function variablesIn(path: string, bytes: Buffer, outer?: ProjectVariable
 }
 
 export async function storeVariables(
-  { context, target }: Interview,
-  variables: ProjectVariables,
+  { context, target }: Pick<Interview, 'context' | 'target'>,
+  variables: ReadonlyMap<string, string | null>,
 ): Promise<Answer<unknown>> {
   const entries = [...variables].map(([name, value]) => ({ name, value }));
   for (let offset = 0; offset < entries.length; offset += VARIABLES_AT_ONCE) {
     const batch = entries.slice(offset, offset + VARIABLES_AT_ONCE);
-    const plain = batch.filter(({ name, value }) => isPlainValue(name, value)).map(({ name }) => name);
+    const plain = batch.filter(({ name, value }) => isPlainValue(name, value ?? '')).map(({ name }) => name);
     const saved = await context.client.changeVariables(target, { variables: batch, secret: true, plain });
     if (!saved.ok) return saved;
   }
@@ -65,7 +65,7 @@ export async function offerUpload(
   paths: readonly string[],
   uploadAnswers: Map<string, boolean>,
 ): Promise<Answer<boolean>> {
-  const names = paths.join(' and ');
+  const names = paths.length > 2 ? someFiles(paths) : paths.join(' and ');
   const why = clone?.isFolder ? `The project uses ${names}` : `Git does not track ${names}`;
   const question = `${why}. Store such files on the server, with their secrets encrypted?`;
   const isDecided = dialogue.isScript || [...uploadAnswers.values()].includes(true);

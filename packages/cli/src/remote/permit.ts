@@ -26,7 +26,7 @@ export type Permitted =
 /** The requests that `up` makes under `/v1/targets/TARGET/`, each with its allowed parameters. */
 const TARGET_ROUTES: Readonly<Record<string, readonly string[]>> = {
   'GET pushes': [],
-  'POST pushes': ['commit', 'tags'],
+  'POST pushes': ['commit', 'tags', 'submodule'],
   'POST artifacts': ['bytes'],
   'GET certificates': [],
   'GET rollout': [],

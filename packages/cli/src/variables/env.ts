@@ -58,6 +58,12 @@ export const changeVariables = (
     );
 
     if (!request.ok || !saved.ok || !deploys || saved.value.ref === null) return shownExitCode;
+    // A script may set a variable before the commit that uses it, so only an overridden one is a failure.
+    if (saved.value.noEffect === 'unused' && !context.json) return shownExitCode;
+    if (saved.value.noEffect === 'overridden') {
+      const reason = `The containers of ${target} keep their own ${names.join(', ')}, so Idunn deployed nothing.`;
+      return reject(context, target, { code: 'compose-invalid', reason, remedy: saved.value.notes?.at(-1) ?? '' });
+    }
     const code = await deploy(context, request.value, { ...saved.value, ref: saved.value.ref }, options);
     if (code !== EXIT.done && code !== EXIT.going && !context.json) {
       printLines(environment.err, renderNotDeployed(saved.value));

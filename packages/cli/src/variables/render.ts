@@ -32,7 +32,7 @@ const localOnlyWarning = (machine: string | undefined): string[] =>
     : [`Until it is deployed, only ${machine} has this change: a move or failover leaves it behind.`];
 
 export function renderVariableChanges(
-  { target, file, changes, ref, editedOn, notes = [] }: VariableChanges,
+  { target, file, changes, ref, editedOn, notes = [], noEffect }: VariableChanges,
   deploys: boolean,
   from?: string,
 ): string[] {
@@ -49,7 +49,9 @@ export function renderVariableChanges(
   if (changes.some(({ before, after }) => before?.kind === 'slots' && SERVER_SLOT.test(before.value) && after)) {
     lines.push('Idunn does not manage that database: it runs no release command there, and takes no backup of it.');
   }
-  lines.push(...notes);
+  // The refusal of an overridden variable has the last note as its remedy.
+  lines.push(...(deploys && noEffect === 'overridden' ? notes.slice(0, -1) : notes));
+  if (noEffect === 'unused') return [...lines, 'Saved, and not deployed, because no container would change.'];
 
   if (ref === null) {
     return [

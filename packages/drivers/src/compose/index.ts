@@ -13,6 +13,7 @@ export { surveyEngine, withTakeOver } from './move/survey.ts';
 export { projectDirectory } from './names.ts';
 export { Compose } from './program.ts';
 export { abandonedData } from './read/abandoned.ts';
+export { editedEnvFile } from './read/env-file.ts';
 export { loadProject } from './read/load.ts';
 export { writePlaceholders } from './read/placeholders.ts';
 export { outlineProject } from './read/plan.ts';

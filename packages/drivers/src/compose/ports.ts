@@ -14,6 +14,8 @@ export interface LoadedProject {
   readonly variables: Readonly<Record<string, string>>;
   /** The contents of the untracked files that the binding provides, by their path in the tree. */
   readonly uploads: ReadonlyMap<string, Buffer>;
+  /** The owners and modes that mounted paths have in the operator's folder, by their path in the tree. */
+  readonly modes?: Readonly<Record<string, string>>;
   /** Takes the project's secrets out of a text (F30). */
   readonly redact: (text: string) => string;
 }

@@ -41,8 +41,16 @@ interface Scope {
 
 type Parsed = ReturnType<typeof interpolated>;
 
-/** Later files override the first. `folder` names a project without a name. Throws for a missing or malformed file. */
-export function loadCompose(files: readonly string[], reader: ComposeReader, folder = ''): ComposeProject {
+/**
+ * Later files override the first. `folder` names a project without a name, and `shell` overrides `.env`. Throws for a
+ * missing or malformed file.
+ */
+export function loadCompose(
+  files: readonly string[],
+  reader: ComposeReader,
+  folder = '',
+  shell: ComposeVariables = new Map(),
+): ComposeProject {
   const sources = new Set<string>();
   const read: ComposeReader = (path) => {
     sources.add(path);
@@ -50,7 +58,7 @@ export function loadCompose(files: readonly string[], reader: ComposeReader, fol
   };
 
   const directory = posix.dirname(files[0] ?? '');
-  const fromEnv = dotEnv([posix.join(directory, '.env')], read, new Map());
+  const fromEnv = dotEnv([posix.join(directory, '.env')], read, shell);
   const ownName = files
     .map((file) => parseLeniently(read(file)?.text ?? '')[0]?.get('name'))
     .findLast((one) => typeof one === 'string');
@@ -104,7 +112,8 @@ function mergeFiles(files: readonly string[], directory: string, scope: Scope): 
     }
 
     const whole = Object.keys(tableOf(services)).map((name) => [name, withExtends(document, name, directory, scope)]);
-    project = mergeTables(document.replaced.reduce(without, project), { ...rest, services: Object.fromEntries(whole) });
+    const own = { ...withFilePaths(rest, directory), services: Object.fromEntries(whole) };
+    project = mergeTables(document.replaced.reduce(without, project), own);
   }
 
   const services = Object.entries(tableOf(project['services'])).map(([name, one]) => [
@@ -118,6 +127,15 @@ const pathFrom = (directory: string, path: unknown): string => {
   const { text } = valueOf(String(path));
   return posix.isAbsolute(text) ? text : posix.join(directory, text);
 };
+
+/** Resolves the files of secrets and configs, which are relative to their own project's directory. */
+function withFilePaths(top: ComposeTable, directory: string): ComposeTable {
+  const resolved = (one: ComposeTable) => (one['file'] ? { ...one, file: pathFrom(directory, one['file']) } : one);
+  const sections = ['secrets', 'configs'].filter((key) => isTable(top[key]));
+  const entriesOf = (key: string) =>
+    Object.entries(tableOf(top[key])).map(([name, one]) => [name, resolved(tableOf(one))]);
+  return { ...top, ...Object.fromEntries(sections.map((key) => [key, Object.fromEntries(entriesOf(key))])) };
+}
 
 function withExtends(document: Parsed, name: string, directory: string, scope: Scope): ComposeTable {
   const { file, data, replaced } = document;
@@ -135,7 +153,7 @@ function withExtends(document: Parsed, name: string, directory: string, scope: S
 
 /**
  * Merges the env files into `environment`, whose own values win. Afterwards `env_file` lists only the required files
- * that are missing.
+ * that are missing, and `x-env-files` lists all.
  */
 function withEnvFiles(service: ComposeTable, { read, variables }: Scope): ComposeTable {
   const values = new Map<string, unknown>();
@@ -151,7 +169,9 @@ function withEnvFiles(service: ComposeTable, { read, variables }: Scope): Compos
 
   for (const [name, value] of inline) values.set(name, value ?? variables.get(name) ?? unsetMark(name));
   const passed = inline.flatMap(([name, one]) => (one === null ? name : []));
-  return { ...service, environment: Object.fromEntries(values), env_file: missing, 'x-passed': passed };
+  const envFiles = [...listed(service['x-env-files']), ...listed(service['env_file'])];
+  const environment = Object.fromEntries(values);
+  return { ...service, environment, env_file: missing, 'x-passed': passed, 'x-env-files': envFiles };
 }
 
 /**

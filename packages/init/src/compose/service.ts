@@ -50,12 +50,18 @@ export function longForm(service: ComposeTable, resolvePath: (path: unknown) => 
     depends_on: (value) => pairs(value, {}),
     env_file: (value) =>
       listed(value).map((file) => ({ ...tableOf(file), path: resolvePath(tableOf(file)['path'] ?? file) })),
+    label_file: (value) => listed(value).map(resolvePath),
     volumes: (value) => listed(value).map((volume) => mountForm(volume, resolvePath)),
     build(value) {
       const { context, args, ...rest } = isTable(value) ? value : { context: value, args: null };
       const isRemote = /:\/\/|^git@/.test(textOf(context));
+      const further = Object.entries(pairs(rest['additional_contexts'])).map(([name, path]) => [
+        name,
+        textOf(path).includes(':') ? path : resolvePath(path),
+      ]);
       return {
         ...rest,
+        ...(further.length > 0 && { additional_contexts: Object.fromEntries(further) }),
         ...(context ? { context: isRemote ? context : resolvePath(context) } : { home: resolvePath('.') }),
         args: pairs(args),
       };

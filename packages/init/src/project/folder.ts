@@ -3,7 +3,7 @@
 import { posix } from 'node:path';
 import { valueOf } from '../compose/interpolate.ts';
 import { loadCompose } from '../compose/load.ts';
-import { type ComposeService, listed, tableOf } from '../compose/service.ts';
+import { type ComposeService, type ComposeTable, listed, tableOf } from '../compose/service.ts';
 import type { FoundProjectFiles } from './files.ts';
 
 export interface FolderMount {
@@ -27,9 +27,10 @@ const CONFIGURATION = /^\/etc\/|\b(?:conf|configs?|entrypoint|initdb|scripts|tem
 const DATA = /data\b|^\/var\/(?:lib|log)\/|\b(?:uploads?|storage|media|logs?|backups?|cache|letsencrypt|acme)\b/i;
 
 const normal = (path: string): string => posix.join(path, '.').replace(/(?<=.)\/$/, '');
-const isInside = (path: string): boolean => !/^(?:[/~]|\.\.(?:\/|$))|:/.test(path);
-const pathsIn = (values: readonly unknown[]): readonly string[] =>
-  values.flatMap((one) => (typeof one === 'string' ? normal(valueOf(one).text) : [])).filter(isInside);
+export const isInside = (path: string): boolean => !/^(?:[/~]|\.\.(?:\/|$))|:/.test(path);
+export const writtenPaths = (values: readonly unknown[]): readonly string[] =>
+  values.flatMap((one) => (typeof one === 'string' ? normal(valueOf(one).text) : []));
+const pathsIn = (values: readonly unknown[]): readonly string[] => writtenPaths(values).filter(isInside);
 
 /** `read` answers the text of a file in the folder. Throws for a malformed compose file. */
 export function folderUse(project: FoundProjectFiles, read: (path: string) => string | undefined): FolderUse {
@@ -53,28 +54,28 @@ export function folderUse(project: FoundProjectFiles, read: (path: string) => st
     ]),
     secrets: pathsIn([...sources.filter((path) => !isComposeFile(path)), ...filesOf('secrets')]),
     builds,
-    mounts: mountsOf(all, tableOf(top['volumes']), ['.', ...builds.map(({ context }) => context)]),
+    mounts: mountsOf(all, top, builds).filter(({ path }) => isInside(path)),
   };
 }
 
-function buildsOf({ build, written }: ComposeService): FolderUse['builds'] {
+export function buildsOf({ build, written }: ComposeService): FolderUse['builds'] {
   if (build === undefined) return [];
-  const further = listed(tableOf(written['build'])['additional_contexts']).flatMap((one) =>
-    typeof one === 'string' ? one.replace(/^[^=]*=/, '') : Object.values(tableOf(one)),
-  );
+  const further = Object.values(tableOf(tableOf(written['build'])['additional_contexts']));
   return pathsIn([build.context, ...further]).map((context) => ({ context, dockerfile: build.dockerfile }));
 }
 
-function mountsOf(
+/** The paths that these services mount, also those outside the folder. */
+export function mountsOf(
   services: readonly ComposeService[],
-  volumes: Readonly<Record<string, unknown>>,
-  sourceFolders: readonly string[],
+  top: ComposeTable,
+  builds: FolderUse['builds'],
 ): readonly FolderMount[] {
+  const [volumes, sourceFolders] = [tableOf(top['volumes']), ['.', ...builds.map(({ context }) => context)]];
   const uses = services
     .flatMap(({ mounts }) => mounts)
     .flatMap(({ type, source, target, isReadOnly }) => {
       const written = type === 'bind' ? source.text : tableOf(tableOf(volumes[source.text])['driver_opts'])['device'];
-      return pathsIn(source.unset ? [] : [written]).map((path) => ({ path, target, isReadOnly }));
+      return writtenPaths(source.unset ? [] : [written]).map((path) => ({ path, target, isReadOnly }));
     });
   return Array.from(
     Map.groupBy(uses, ({ path }) => path),

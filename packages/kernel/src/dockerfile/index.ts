@@ -1,3 +1,4 @@
+export { contextPathsRead } from './context-paths.ts';
 export { engineSocket } from './engine-socket.ts';
 export { assignments, expand, expandWords, type Variables } from './expansion.ts';
 export { type Ignoring, ignoring } from './ignore.ts';

@@ -1,6 +1,14 @@
 export { type DecodedText, decodeText, type TextFault } from './decode.ts';
 export { type DecodedJson, decodeJson } from './json.ts';
 export { lookalikeAt, lookalikeIn } from './lookalike.ts';
+export {
+  MOUNT_MODES_FILE,
+  type MountMode,
+  mountModeOf,
+  mountModesFile,
+  mountModeText,
+  readMountModes,
+} from './mount-modes.ts';
 export { whyInstallReadsSource } from './npm-manifest.ts';
 export { PUSHED_TAG, PUSHED_TAGS_LIMIT } from './pushed-tags.ts';
 export { bareLine, SECRET_LIMIT_BYTES, SECRET_NAME, SECRET_NAME_RULE } from './secret.ts';

@@ -29,6 +29,7 @@ type Bytes = AsyncIterable<Uint8Array>;
 /** What the bytes of an upload are: a Git pack, a prebuilt file, a project's image, or the archive of a build. */
 const upload = z.union([
   object({ kind: z.literal('commit'), tags: list(text).exactOptional() }),
+  object({ kind: z.literal('submodule'), commit: text }),
   object({ kind: z.literal('artifact') }),
   object({ kind: z.literal('image'), id: digest }),
   object({ kind: z.literal('build'), statement: text, provenance: text, builders: list(text) }),

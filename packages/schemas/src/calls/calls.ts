@@ -147,6 +147,12 @@ const deployments = {
     'surveyProjectRequest',
     'projectSurvey',
   ),
+  projectInputs: post(
+    '/v1/targets/:target/project/inputs',
+    'What a project gets besides its commit',
+    'projectInputsRequest',
+    'projectInputs',
+  ),
   changeProject: post(
     '/v1/targets/:target/project',
     'Set a project’s grants, files or website',

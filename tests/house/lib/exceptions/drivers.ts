@@ -34,6 +34,7 @@ export const DRIVERS: readonly Exception[] = [
   { path: `${drivers}/compose/preview/user-layer.ts`, rule: 'write', because: 'writes a layer for that user' },
   { path: `${drivers}/compose/scrub/servers.ts`, rule: 'write', because: 'writes the dumps of a scrubbed copy' },
   { path: `${drivers}/compose/run/mounts.ts`, rule: 'write', because: 'creates what a project mounts' },
+  { path: `${drivers}/compose/run/owners.ts`, rule: 'write', because: 'sets the owners of what a project mounts' },
   { path: `${drivers}/compose/run/pinned.ts`, rule: 'write', because: 'creates directories without following a link' },
   { path: `${drivers}/compose/run/sync-files.ts`, rule: 'write', because: 'updates the mounted files of a project' },
   { path: `${drivers}/compose/watch/kept.ts`, rule: 'write', because: 'saves files out of a container' },

@@ -19,6 +19,7 @@ export const PROGRAMS: readonly Exception[] = [
   { path: `${cli}/edge/editor.ts`, rule: 'write', because: 'keeps the text that the user edits' },
   { path: `${cli}/edge/agent-folder.ts`, rule: 'write', because: 'writes the agent’s folder' },
   { path: `${cli}/edge/project-folder.ts`, rule: 'write', because: 'notes the service of a folder' },
+  { path: `${cli}/project/outside/memory.ts`, rule: 'write', because: 'notes what a folder had at its last up' },
   { path: `${cli}/edge/authorized-keys-file.ts`, rule: 'write', because: 'makes the directory of authorized_keys' },
   { path: `${cli}/remote/files.ts`, rule: 'write', because: 'downloads a backup' },
   { path: `${cli}/remote/serve-files.ts`, rule: 'write', because: 'keeps a backup while it travels' },

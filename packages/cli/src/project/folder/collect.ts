@@ -12,7 +12,7 @@ const LIMITS = { files: 20_000, bytes: 256 * 1_024 ** 2 };
 /** A writable directory with more files than this counts as data, not as configuration. */
 const CONFIGURATION_FILES_LIMIT = 1_000;
 /** Matches the usual file names of databases, logs and a proxy's certificate store. */
-const DATA_FILE =
+export const DATA_FILE =
   /\.(?:db3?|sqlite3?|rdb|aof|mdb|log)(?:-wal|-shm|-journal)?$|(?:^|\/)(?:PG_VERSION|ibdata1|WiredTiger|acme\.json)$/;
 
 export interface FolderContents {

@@ -18,6 +18,7 @@ export interface PushParts {
       readonly commit: string;
       readonly preview: boolean;
       readonly tags?: readonly string[];
+      readonly isSubmodule?: boolean;
     },
     pack: AsyncIterable<Uint8Array>,
     signal: AbortSignal,
@@ -51,9 +52,9 @@ export function pushRoutes(
         yield chunk;
       }
     }
-    const { commit, preview, tags } = query.value;
+    const { commit, preview, tags, submodule } = query.value;
     const push = { target, commit, preview: preview === 'true', ...(tags !== undefined && { tags: tags.split(',') }) };
-    const stored = await parts.pushes.take(push, counted(), signal);
+    const stored = await parts.pushes.take({ ...push, isSubmodule: submodule === 'true' }, counted(), signal);
     return stored.ok ? ok({ schema: 'idunn.push/v1', target, commit, bytes: receivedBytes }) : stored;
   });
 }

@@ -39,6 +39,9 @@ export function projectBindingRoutes(server: FastifyInstance, parts: ApiParts, k
       return ok(rest);
     }),
   );
+  serve('projectInputs', { knows }, ({ params, body }) =>
+    withDeps(async ({ context }) => (await import('./inputs.ts')).projectInputs(context, params.target, body.salt)),
+  );
   serve('changeProject', { knows }, ({ params, body, by }) =>
     inTurn(async (deps) => (await import('./change.ts')).changeProject(deps, params.target, body, await by())),
   );

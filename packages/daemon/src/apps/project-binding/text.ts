@@ -68,7 +68,7 @@ export function changedText(
   request: ChangeProjectRequest,
   listen: ListenAddress | undefined,
 ): string {
-  const { files, dockerfile, website, health, grants = [], untracked = {}, route } = request;
+  const { files, dockerfile, website, health, grants = [], untracked = {}, removedFiles = [], route } = request;
   const granted = binding.compose?.grants ?? [];
   const settings: Setting[] = [];
   const set = (table: string, key: string, value: unknown): void =>
@@ -87,10 +87,13 @@ export function changedText(
   if (health !== undefined && (binding.compose?.health ?? binding.continuity.failed_after_ms) === undefined)
     settings.push(RESTART_IF_HUNG);
   if (grants.some((grant) => !granted.includes(grant))) set('compose', 'grants', [...new Set([...granted, ...grants])]);
-  if (Object.keys(untracked).length > 0) {
-    const added = Object.entries(untracked).map(([path, how]) => [path, 'variables' in how ? how.variables : how]);
-    set('compose', 'untracked', { ...binding.compose?.untracked, ...Object.fromEntries(added) });
+  if (Object.keys(untracked).length + removedFiles.length > 0) {
+    const entries = Object.entries({ ...binding.compose?.untracked, ...untracked }).flatMap(([path, how]) =>
+      removedFiles.includes(path) ? [] : [[path, 'variables' in how ? how.variables : how]],
+    );
+    set('compose', 'untracked', Object.fromEntries(entries));
   }
+  if (request.keepsLfsPointers) set('source', 'lfs_pointers', 'keep');
   if (listen !== undefined) set('route', 'listen', listen);
   if (route?.protocol === 'tcp') set('route', 'protocol', 'tcp');
   else if (listen !== undefined && binding.route === undefined) {

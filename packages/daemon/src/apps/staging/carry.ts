@@ -5,6 +5,7 @@ import { type AnyPlan, PROJECT_ARTIFACTS, PUSHED_ORIGIN, projectOf } from '@idun
 import { type Digest, type Outcome, ok, refused } from '@idunn/kernel';
 import type { PushParts } from '../../access/api/push-routes.ts';
 import { pushParts } from '../../deploy/pushes.ts';
+import { sendSubmodules } from '../../hosts/machines/commits.ts';
 import { tooOldFor } from '../../hosts/machines/too-old.ts';
 import { shownName } from '../../hosts/move/view.ts';
 import type { StagedBuild, StagingCall } from './work.ts';
@@ -18,13 +19,21 @@ export const tooOldOrAway = (machine: string): Outcome<never> =>
  */
 export async function carryCommit(
   { context, drivers, signal }: StagingCall,
-  { target: from, source: { origin, commit } }: AnyPlan,
+  plan: AnyPlan,
   target: string,
   pushes: PushParts = pushParts(context, drivers.source),
 ): Promise<Outcome<unknown>> {
+  const {
+    target: from,
+    source: { origin, commit },
+  } = plan;
   if (origin !== PUSHED_ORIGIN) return ok(null);
   const known = await pushes.known(target, signal);
   if (!known.ok) return known;
+  const takeOne = (id: string, pack: AsyncIterable<Uint8Array>) =>
+    pushes.take({ target, commit: id, preview: false, isSubmodule: true }, pack, signal);
+  const submodules = await sendSubmodules(drivers.source, plan, known.value.commits, takeOne, signal);
+  if (!submodules.ok) return submodules;
   return drivers.source.packPushed(
     { target: from, commit, known: known.value.commits },
     (pack, tags) => pushes.take({ target, commit, preview: false, tags }, pack, signal),

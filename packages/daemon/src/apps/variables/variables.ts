@@ -2,6 +2,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { askedEntry, keyOf, onDuty, type Requester } from '@idunn/authority';
 import type { VariableChanges } from '@idunn/client';
 import {
+  type Binding,
   type BindingDocument,
   carriesLogin,
   isAlwaysGiven,
@@ -72,12 +73,14 @@ export function variableParts(
     if (result !== null && result.kind !== 'committed') throw new StoreFault('store-write-failed', result.kind);
   }
 
-  /** Notes the changed variables that no container gets. Compose passes on only those that its file names. */
-  async function unusedNotes(target: string, ref: string, changes: VariableChanges['changes']): Promise<string[]> {
-    const survey = await projects?.surveyProject({ target, ref }, AbortSignal.timeout(SURVEY_MS)).catch(asRefused);
-    return changes
-      .filter(({ name }) => survey?.ok === true && survey.value.unusedVariables?.includes(name))
-      .map(({ name }) => `No container uses ${name}. Name it under environment: in the compose file, and commit.`);
+  /** Lets Compose tell whether a project's containers get the changed variables. */
+  async function effectIn(binding: Binding, ref: string, changes: VariableChanges['changes']) {
+    // The survey takes the binding as it was last read, which lacks the change.
+    await fleet.readFor(binding.target);
+    const order = { target: binding.target, ref };
+    const survey = await projects?.surveyProject(order, AbortSignal.timeout(SURVEY_MS)).catch(asRefused);
+    const names = changes.map(({ name }) => name);
+    return (await import('./project.ts')).effectOf(binding, survey?.ok ? survey.value : {}, names);
   }
 
   const change: VariableParts['change'] = async (target, given, by, isSession = false) => {
@@ -135,6 +138,11 @@ export function variableParts(
 
     const edited = parseBinding(text, document.file);
     if (!edited.ok) return edited;
+    if (binding.compose !== undefined && restored === undefined) {
+      const { editedDotEnv } = await import('./project.ts');
+      // `idunn up` leaves out `deploys` when it stores the variables of another env file, which `.env` must not get.
+      values.push(...(await editedDotEnv(context, binding, request.variables, request.deploys !== undefined)));
+    }
     // Store the secrets before writing the binding, so that it never names a missing secret.
     const stored = values.length === 0 ? null : await secrets.set(target, { secrets: values }, by);
     if (stored?.ok === false) return stored;
@@ -157,9 +165,11 @@ export function variableParts(
     const { region } = fleet.last.fleet;
     const editedOn = binding.region === undefined || text === document.text ? undefined : region?.machine;
     const where = { file: document.file, ...(editedOn !== undefined && { editedOn }) };
-    const unused = binding.compose && ref !== null ? await unusedNotes(target, ref, changes) : [];
-    const notes = (pasted !== null || unused.length > 0) && { notes: [...(pasted?.value.notes ?? []), ...unused] };
-    return ok({ schema: 'idunn.variable-changes/v1', target, ...where, changes, ...notes, ref, ...conditions });
+    const effect = binding.compose && ref !== null ? await effectIn(binding, ref, changes) : { notes: [] };
+    const { notes: missed, ...noEffect } = effect;
+    const notes = (pasted !== null || missed.length > 0) && { notes: [...(pasted?.value.notes ?? []), ...missed] };
+    const answer = { target, ...where, changes, ...notes, ...noEffect, ref, ...conditions };
+    return ok({ schema: 'idunn.variable-changes/v1', ...answer });
   };
 
   const allowRoot: VariableParts['allowRoot'] = async (target, by) => {

@@ -2,7 +2,7 @@
 
 import { type AnyPlan, PUSHED_ORIGIN } from '@idunn/config';
 import type { GitSource } from '@idunn/drivers';
-import { ok } from '@idunn/kernel';
+import { type Outcome, ok } from '@idunn/kernel';
 import type { DaemonContext } from '../../core/context.ts';
 import { sshAddressOf } from './ssh-address.ts';
 
@@ -26,4 +26,20 @@ export async function packerOf(
     // The daemon's cache may be gone. A rollback then needs no commit, and a build tries the origin.
     return !sent.ok && sent.refusal.code === 'source-commit-missing' ? ok('kept') : sent;
   };
+}
+
+/** Passes on the submodules that came by a push, and that the receiver does not know. */
+export async function sendSubmodules(
+  commits: Pick<CommitSource, 'packPushed'>,
+  { target, source }: Pick<AnyPlan, 'target' | 'source'>,
+  known: readonly string[],
+  send: (commit: string, pack: AsyncIterable<Uint8Array>) => Promise<Outcome<'kept'>>,
+  signal: AbortSignal,
+): Promise<Outcome<'kept'>> {
+  for (const { origin, commit } of source.gitlinks) {
+    if (origin !== PUSHED_ORIGIN || known.includes(commit)) continue;
+    const sent = await commits.packPushed({ target, commit, known }, (pack) => send(commit, pack), signal);
+    if (!sent.ok) return sent;
+  }
+  return ok('kept');
 }

@@ -7,7 +7,7 @@ import type { CommitReader, OtherMachine } from '@idunn/release';
 import type { DriverTrial } from '@idunn/system';
 import type { DaemonContext } from '../../core/context.ts';
 import type { Agents } from './agents.ts';
-import { packerOf } from './commits.ts';
+import { type CommitSource, packerOf, sendSubmodules } from './commits.ts';
 import { placesOfMachine, refusalOfAgent } from './refusals.ts';
 import { tooOldFor } from './too-old.ts';
 import type { UploadSources } from './transfers.ts';
@@ -47,7 +47,11 @@ export function machineForPlanning(
     projects() {
       const projects = projectsOn(context, machine, remote);
       return projects.ok
-        ? ok(withUploads(projects.value, remote, (subject) => packerOf(context, source, { ...subject, machine })))
+        ? ok(
+            withUploads(projects.value, remote, source, (subject) =>
+              packerOf(context, source, { ...subject, machine }),
+            ),
+          )
         : projects;
     },
   });
@@ -57,6 +61,7 @@ export function machineForPlanning(
 function withUploads(
   reader: CommitReader,
   { transfers }: RemotePorts,
+  source: CommitSource,
   packerFor: (subject: Pick<AnyPlan, 'target' | 'source'>) => ReturnType<typeof packerOf>,
 ): CommitReader {
   async function upload(...[{ target }, facts, signal]: Parameters<CommitReader['survey']>): Promise<Outcome<unknown>> {
@@ -65,6 +70,10 @@ function withUploads(
     if (packCommit === null || transfers === undefined) return ok(null);
     const held = await transfers.prepare(subject, null);
     if (!held.ok || held.value.commits[0] === facts.commit) return held;
+    const sendOne = (commit: string, pack: AsyncIterable<Uint8Array>) =>
+      transfers.upload(subject, { kind: 'submodule', commit }, pack, signal);
+    const submodules = await sendSubmodules(source, subject, held.value.commits, sendOne, signal);
+    if (!submodules.ok) return submodules;
     const wanted = { target, commit: facts.commit, known: held.value.commits };
     return packCommit(
       wanted,

@@ -14,7 +14,7 @@ import {
 } from '@idunn/release';
 import type { DaemonContext } from '../../core/context.ts';
 import { builtLast } from '../../deploy/verify/dossier.ts';
-import { type CommitSource, packerOf } from './commits.ts';
+import { type CommitSource, packerOf, sendSubmodules } from './commits.ts';
 import { tooOldFor } from './too-old.ts';
 
 /** Where the daemon keeps what it may have to upload. */
@@ -58,6 +58,10 @@ export function transfersTo(context: DaemonContext, { source, builds }: UploadSo
       return transfers.upload(plan, what, bytes, signal);
     };
 
+    const sendOne = (commit: string, pack: AsyncIterable<Uint8Array>) =>
+      send(commit, { kind: 'submodule', commit }, pack);
+    const submodules = await sendSubmodules(source, plan, commits, sendOne, signal);
+    if (!submodules.ok) return submodules;
     if (packCommit !== null && commits[0] !== facts.commit) {
       const wanted = { target, commit: facts.commit, known: commits };
       const sent = await packCommit(

@@ -1,11 +1,10 @@
 // Reads which images and files a Dockerfile uses. Only the container engine decides whether the file is valid.
 import { posix } from 'node:path';
 import {
+  contextPathsRead,
   type Dockerfile,
   DockerfileFault,
-  type Instruction,
   ignoring,
-  jsonWords,
   originsOf,
   readDockerfile,
 } from '@idunn/kernel/dockerfile';
@@ -41,18 +40,6 @@ export const gitPathsOf = ({ stages }: Dockerfile): readonly string[] =>
   stages
     .flatMap(({ instructions }) => instructions.flatMap(contextPathsRead))
     .filter((path) => path.split('/').includes('.git'));
-
-function contextPathsRead({ keyword, flags, text }: Instruction): readonly string[] {
-  if (keyword === 'COPY' || keyword === 'ADD') {
-    return flags.some(({ name }) => name === 'from') ? [] : (jsonWords(text) ?? text.trim().split(/\s+/)).slice(0, -1);
-  }
-  return flags.flatMap(({ name, value }) => {
-    if (name !== 'mount') return [];
-    const options = new Map(value.split(',').map((option) => [option.split('=')[0], option.split('=')[1]]));
-    const isOfContext = (options.get('type') ?? 'bind') === 'bind' && !options.has('from');
-    return isOfContext ? (options.get('source') ?? options.get('src') ?? '.') : [];
-  });
-}
 
 export function declaredArgs(text: string): ReadonlySet<string> {
   const lines = text.replaceAll(/\\\r?\n/g, ' ').match(/(?<=^[ \t]*ARG[ \t]).*/gim) ?? [];

@@ -41,7 +41,8 @@ export async function addHistories(
     if (origin !== PUSHED_ORIGIN) await visitOrigin({ git, target, origin, fetch, signal }, origins);
     const written = await writeHistory({ git, directory, signal }, part, join(tree, base, '.git'));
     if (!written.ok) return written;
-    if (origin === PUSHED_ORIGIN) for (const tag of pushedTags) await writeTag(join(tree, base, '.git'), tag);
+    if (origin === PUSHED_ORIGIN && base === '')
+      for (const tag of pushedTags) await writeTag(join(tree, base, '.git'), tag);
   }
   return ok('added');
 }

@@ -24,6 +24,8 @@ export interface Push {
   readonly minimumRevision: string;
   /** True if the commit is only for a plan. A plain deployment does not use it. */
   readonly preview: boolean;
+  /** The commit of a submodule has a history of its own. Like a preview, it is only kept. */
+  readonly isSubmodule?: boolean;
   readonly tags?: readonly string[];
   /** Limit for the target's stored and incoming packs together. */
   readonly limitBytes: number;
@@ -104,14 +106,15 @@ export async function acceptPush(pushed: Pushed, push: Push, pack: string): Prom
   if (cache.repository.signal.aborted) return withdrawn(PUSHED_ORIGIN);
   if (!proven.ok) return proven;
 
+  const isOnlyKept = push.preview || push.isSubmodule === true;
   const next: PushIndex = {
     ...index,
     packs: size > EMPTY_PACK_BYTES[formatOf(commit)] ? [...index.packs, pack] : index.packs,
     commits: [commit, ...index.commits.filter((one) => one !== commit)].filter(
       (one, at) => at < COMMITS_LIMIT || one === index.head,
     ),
-    head: push.preview ? index.head : commit,
-    tags: push.preview ? index.tags : push.tags && [...push.tags],
+    head: isOnlyKept ? index.head : commit,
+    tags: isOnlyKept ? index.tags : push.tags && [...push.tags],
   };
   const saved = await store.save(next);
   if (!saved.ok) return saved;
@@ -141,7 +144,7 @@ async function verify(cache: PushedCache, index: PushIndex, push: Push, pack: st
 
   const objects = await cache.walk([commit], index.commits, '--quiet', '--objects');
   if (objects.exit !== 0) return invalid(objects.stderr);
-  if (await isAncestor(cache.repository, minimumRevision, commit)) return ok('proven');
+  if (push.isSubmodule || (await isAncestor(cache.repository, minimumRevision, commit))) return ok('proven');
   const reason = `The commit ${commit} does not descend from the minimum revision ${minimumRevision}.`;
   return refused(refusal('minimum-revision-unproven', reason));
 }

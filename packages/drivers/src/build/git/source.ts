@@ -186,6 +186,7 @@ export function createGitSource(options: GitSourceOptions): GitSource {
     const submodules = await resolveSubmodules(listed.value, {
       admitted: request.submodules,
       fetch: (path, from) => fetch(directoryOf(target, path), from),
+      pushed: pushed && repository,
       repositoryOf: (path) => ({ git, directory: directoryOf(target, path), signal }),
       collidingNames,
     });
@@ -226,7 +227,11 @@ export function createGitSource(options: GitSourceOptions): GitSource {
     directory = directoryOf(target),
   ): readonly TreePart[] => [
     { origin, ref, commit, tree, base: '', directory },
-    ...gitlinks.map((link: Gitlink) => ({ ...link, base: `${link.path}/`, directory: directoryOf(target, link.path) })),
+    ...gitlinks.map((link: Gitlink) => ({
+      ...link,
+      base: `${link.path}/`,
+      directory: link.origin === PUSHED_ORIGIN ? directory : directoryOf(target, link.path),
+    })),
   ];
 
   async function stage(

@@ -1,4 +1,4 @@
-import type { Gitlink } from '@idunn/config';
+import { type Gitlink, PUSHED_ORIGIN, PUSHED_REF } from '@idunn/config';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { SourceRequest } from '@idunn/release';
 import { type Listing, listTree, type RecordedLink } from './listing.ts';
@@ -10,13 +10,15 @@ export interface SubmoduleReading {
   readonly fetch: (path: string, from: Origin) => Promise<Outcome<'fetched'>>;
   /** Where the objects of the submodule at a path are kept. */
   readonly repositoryOf: (path: string) => Repository;
+  /** The repository of the pushed commits, if the tree is from there. A clone may push its submodules too. */
+  readonly pushed: Repository | null;
   readonly collidingNames: 'refuse' | 'keep';
 }
 
 /**
  * Resolves all submodules below a tree, recursively. Each uses its recorded commit and the origin that the binding
- * allows for its path. `.gitmodules` is never read (I11). All disallowed submodules of a level are reported before
- * anything of that level is fetched (F1).
+ * allows for its path, or else the pushed commits. `.gitmodules` is never read (I11). All disallowed submodules of a
+ * level are reported before anything of that level is fetched (F1).
  */
 export async function resolveSubmodules(
   listing: Listing,
@@ -26,8 +28,9 @@ export async function resolveSubmodules(
   const listings: Listing[] = [];
   // Each level's submodules, then those that were found in them.
   for (let level = listing.gitlinks; level.length > 0; ) {
-    const foreign = level.filter(({ path }) => grantOf(reading, path) === undefined);
-    if (foreign.length > 0) return notAdmitted(foreign);
+    const foreign: RecordedLink[] = [];
+    for (const link of level) if (!grantOf(reading, link.path) && !(await wasPushed(reading, link))) foreign.push(link);
+    if (foreign.length > 0) return notAdmitted(foreign, reading.pushed !== null);
     const inside: RecordedLink[] = [];
     for (const link of level) {
       const found = await resolveOne(link, reading);
@@ -41,19 +44,26 @@ export async function resolveSubmodules(
   return ok({ gitlinks, listings });
 }
 
-const grantOf = ({ admitted }: SubmoduleReading, path: string) => admitted.find((grant) => grant.path === path);
+/** An agent gets a plan's submodules as the admitted ones, so those may include pushed ones. */
+const grantOf = ({ admitted }: SubmoduleReading, path: string) =>
+  admitted.find((grant) => grant.path === path && grant.origin !== PUSHED_ORIGIN);
+
+async function wasPushed({ pushed }: SubmoduleReading, { commit }: RecordedLink): Promise<boolean> {
+  const asked = { head: commit, commit: null, minimumRevision: null, recipePath: null };
+  return pushed !== null && (await inspectCommit(pushed, asked)).tip === commit;
+}
 
 async function resolveOne(
   { path, commit: recorded }: RecordedLink,
   reading: SubmoduleReading,
 ): Promise<Outcome<{ readonly gitlink: Gitlink; readonly listing: Listing }>> {
   const grant = grantOf(reading, path);
-  if (grant === undefined) throw new TypeError('an unchecked submodule');
-  const { origin, ref } = grant;
-  const fetched = await reading.fetch(path, grant);
-  if (!fetched.ok) return fetched;
-  const repository = reading.repositoryOf(path);
-  const asked = { head: HEAD, commit: recorded, minimumRevision: null, recipePath: null };
+  const repository = grant === undefined ? reading.pushed : reading.repositoryOf(path);
+  if (repository === null) throw new TypeError('an unchecked submodule');
+  const { origin, ref } = grant ?? { origin: PUSHED_ORIGIN, ref: PUSHED_REF };
+  const fetched = grant && (await reading.fetch(path, grant));
+  if (fetched?.ok === false) return fetched;
+  const asked = { head: grant ? HEAD : recorded, commit: recorded, minimumRevision: null, recipePath: null };
   const { tip, commit } = await inspectCommit(repository, asked);
   const contained = tip !== null && commit?.id === recorded && (await isAncestor(repository, recorded, tip));
   if (!contained || commit === null) {
@@ -75,7 +85,12 @@ async function resolveOne(
   return ok({ gitlink: { path, origin, ref, objectFormat, commit: recorded, tree }, listing: listed.value });
 }
 
-function notAdmitted(links: readonly RecordedLink[]): Outcome<never> {
+function notAdmitted(links: readonly RecordedLink[], isPushed: boolean): Outcome<never> {
   const named = links.map(({ path, commit }) => `${path} at ${commit}`).join(', ');
-  return refused(refusal('submodule-not-admitted', `The binding names no origin for the submodule ${named}.`));
+  const unpushed = isPushed ? ', and no clone has pushed it' : '';
+  const reason = `The binding names no origin for the submodule ${named}${unpushed}.`;
+  const remedy =
+    'For a Compose project, run git submodule update --init --recursive in the clone, and idunn up again. ' +
+    'Any other service needs a [[source.submodule]] with path, origin and ref in its binding.';
+  return refused(refusal('submodule-not-admitted', reason, isPushed ? { remedy } : {}));
 }

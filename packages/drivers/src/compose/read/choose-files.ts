@@ -17,12 +17,17 @@ const OVERRIDES = [
 type Chosen = Pick<ProjectFiles, 'files' | 'dockerfile'>;
 
 /** The files that the binding names, or else those that Compose would take, or else the Dockerfile. */
-export function chooseFiles(tree: string, named: Chosen, variables: Readonly<Record<string, string>>): Outcome<Chosen> {
+export function chooseFiles(
+  tree: string,
+  named: Chosen & Partial<Pick<ProjectFiles, 'untracked'>>,
+  variables: Readonly<Record<string, string>>,
+): Outcome<Chosen> {
   const isFile = (path: string): boolean => trackedAt(tree, path) === 'file';
+  const isStored = (path: string): boolean => files.includes(path) && Object.hasOwn(named.untracked ?? {}, path);
   const isNamed = named.files.length > 0 || named.dockerfile !== undefined;
   const files = isNamed ? named.files : usualFiles(tree, variables, isFile);
   const dockerfile = files.length > 0 ? undefined : (named.dockerfile ?? 'Dockerfile');
-  const missing = (dockerfile === undefined ? files : [dockerfile]).find((path) => !isFile(path));
+  const missing = (dockerfile === undefined ? files : [dockerfile]).find((path) => !isFile(path) && !isStored(path));
   if (missing !== undefined) {
     const what = isNamed || files.length > 0 ? `no file ${missing}` : 'neither a compose file nor a Dockerfile';
     return refused(invalid(`The commit has ${what}.`, 'Commit it, or correct files in [compose] of the binding.'));

@@ -25,11 +25,21 @@ function quoted(value: string): string {
 
 const ASSIGNMENT = /^[ \t]*(?:export[ \t]+)?([\w.-]+)[ \t]*[=:][ \t]*(?:"(?:\\[^]|[^"\\])*"|'[^']*')?.*/gm;
 
-/** Writes variables into an env file, replacing their old lines. They go first, so that other lines can use them. */
-export function editedEnvFile(text: string, variables: Readonly<Record<string, string>>): Buffer {
+export const assignedIn = (text: string): readonly string[] =>
+  Array.from(text.matchAll(ASSIGNMENT), ([, name = '']) => name);
+
+/**
+ * Writes variables into an env file, replacing their old lines. They go first, so that other lines can use them. The
+ * lines of `removed` are deleted.
+ */
+export function editedEnvFile(
+  text: string,
+  variables: Readonly<Record<string, string>>,
+  removed: readonly string[] = [],
+): Buffer {
   const rest = text
     .replace(/^\uFEFF/, '')
-    .replaceAll(ASSIGNMENT, (line, name) => (Object.hasOwn(variables, name) ? '' : line));
+    .replaceAll(ASSIGNMENT, (line, name) => (Object.hasOwn(variables, name) || removed.includes(name) ? '' : line));
   return Buffer.concat([envFileOf(variables), Buffer.from(rest)]);
 }
 

@@ -16,7 +16,7 @@ import { missingEnvFilesIn, requiredIn, unsetIn } from './messages.ts';
 import { mountedEnvFiles, mountedPaths } from './paths.ts';
 import type { ReadingContext } from './sandboxed.ts';
 import { trackedAt, trackedText } from './tree.ts';
-import { type ProjectValues, readValues } from './values.ts';
+import { type ProjectValues, readValues, untrackedContents } from './values.ts';
 
 /** The most runs of Compose for one commit. Each run stops at the first missing variable or env file. */
 const READING_LIMIT = 128;
@@ -62,7 +62,8 @@ export async function inspectProject(
   if (!written.ok) return written;
 
   const { target, profiles, untracked } = order;
-  const text = chosen.value.files.map((file) => Object(trackedText(tree, file)).text).join('\n');
+  const stored = untrackedContents(untracked, values.value);
+  const text = chosen.value.files.map((file) => stored.get(file) ?? Object(trackedText(tree, file)).text).join('\n');
   const assignedToFiles = Object.values(untracked).flatMap((file) => ('variables' in file ? file.variables : []));
   const madeEnvFile = {
     variables: Object.keys(values.value.variables)

@@ -1,6 +1,7 @@
 // Reads a project with today's variables and secrets, and checks it against the plan's grants.
 import { projectOf } from '@idunn/config';
 import { type Outcome, ok, refused } from '@idunn/kernel';
+import { MOUNT_MODES_FILE, readMountModes } from '@idunn/kernel/text';
 import type { ComposeModel } from '../model.ts';
 import type { LoadProject } from '../ports.ts';
 import { PREVIEW_GRANTS, withoutGrants } from '../preview/model.ts';
@@ -36,11 +37,13 @@ export const loadProject: LoadProject = async (context, { target, launch, tree }
 
   const variables = await withFileVariables(context, reading, judged.model, signal);
   if (!variables.ok) return variables;
-  const uploads = [...untrackedContents(project.untracked, values.value)].filter(([path]) => !path.startsWith('../'));
+  const contents = untrackedContents(project.untracked, values.value);
+  const uploads = [...contents].filter(([path]) => !path.startsWith('../') && path !== MOUNT_MODES_FILE);
   return ok({
     model: judged.model,
     variables: variables.value,
     uploads: new Map(uploads),
+    modes: launch.isolated ? {} : readMountModes(String(contents.get(MOUNT_MODES_FILE) ?? '')),
     redact: values.value.redact,
   });
 };

@@ -16,7 +16,7 @@ import { keptVolumes, mountedPaths, untrackedSecretFiles } from './paths.ts';
 import { proxyGuardWarnings } from './proxy-guards.ts';
 import type { ReadingContext } from './sandboxed.ts';
 import { trackedAt } from './tree.ts';
-import { unusedVariables } from './unused-variables.ts';
+import { variableEffects } from './variable-effects.ts';
 import { renamedVariables } from './variable-names.ts';
 import { developmentWarnings } from './warnings.ts';
 
@@ -43,12 +43,10 @@ export async function surveyProject(
   const survey = surveyOf(order, inspected.value, profiles, (path) => trackedAt(tree, path));
   if (!survey.ok) return survey;
   const dockerFacts = await more?.(survey.value, inspected.value);
-  // A Dockerfile's or a template's variables may appear only in the model.
-  const resolved = JSON.stringify([model, reading.project.untracked]).replaceAll('\\n', ' ');
   return ok({
     ...survey.value,
     ...dockerFacts,
-    unusedVariables: model === null ? [] : unusedVariables(inspected.value, resolved),
+    ...(await variableEffects(context, inspected.value, signal)),
     renamedVariables: renamedVariables(text),
   });
 }
@@ -86,6 +84,7 @@ export function surveyOf(
   if (fault !== null) return refused(fault);
 
   const mounted = mountedPaths(judged.model, tracked);
+  const kept = mounted.filter(({ inTree }) => !Object.hasOwn(project.untracked, inTree ?? '/'));
   const files = untrackedSecretFiles(model, tracked).filter(({ path }) => !Object.hasOwn(project.untracked, path));
   return ok({
     ...survey,
@@ -95,7 +94,7 @@ export function surveyOf(
       ports: portsOf(model, service.name),
       dependsOn: Object.keys(model.services[service.name]?.depends_on ?? {}),
     })),
-    volumes: [...new Set([...keptVolumes(judged.model), ...mounted.map(pathName)])],
+    volumes: [...new Set([...keptVolumes(judged.model), ...kept.map(pathName)])],
     neededGrants: [...judged.missing],
     ...(closed.length > 0 && { closedPorts: [...closed] }),
     warnings: [

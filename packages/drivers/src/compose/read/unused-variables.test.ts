@@ -10,10 +10,9 @@ function inspectionOf(text: string, hasDotEnv = false): Inspection {
   return { reading, model: null, required: [], unset: [], madeFiles: [], text, hasDotEnv };
 }
 
-test('a variable is used if a file or the further text has its whole name', () => {
+test('a variable is used if a file has its whole name', () => {
   const inspection = inspectionOf('environment: [PORT, HOSTNAME]');
   assert.deepEqual(unusedVariables(inspection), ['HOST']);
-  assert.deepEqual(unusedVariables(inspection, '{"HOST":""}'), []);
 });
 
 test('no variable is called unused if a file was not searched', () => {

@@ -1,14 +1,17 @@
 // Creates and checks a placement's mounted paths first, so that Docker neither creates one nor follows a link.
-import { chmod, open, rename, writeFile } from 'node:fs/promises';
+
+import { chmod, chown, open, rename, writeFile } from 'node:fs/promises';
 import { basename, dirname, join, relative } from 'node:path';
 import { PROJECT_ARTIFACTS } from '@idunn/config';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { removeTree } from '@idunn/kernel/ownership';
+import { mountModeOf } from '@idunn/kernel/text';
 import { makeDirectory, namesIn, unlinkIfThere } from '@idunn/system/files';
 import type { ComposeContext } from '../context.ts';
 import { PLAIN_PATH, type ProjectPlacement } from '../names.ts';
 import type { RunnableProject } from '../ports.ts';
 import { isImplicit } from '../redis/volume.ts';
+import { applyModes } from './owners.ts';
 import { MODES, makeOpenDirectory, walk } from './pinned.ts';
 import { below, type MountedPath, pathsOf, uploadFile } from './storage.ts';
 import { readLedger, updateLedger } from './stored.ts';
@@ -90,6 +93,8 @@ export async function prepareMounts(context: ComposeContext, project: RunnablePr
   const conflicts = await syncFiles({ placement, tree, roots, id: context.ids.fresh('sync') });
   if (!placement.isCopy) for (const conflict of conflicts) context.warn(conflict, target);
 
+  await applyModes(project, tree, roots);
+
   const holdingData: string[] = [];
   for (const { path, kind, isWritable } of mounts) {
     const inTree = below('files', path);
@@ -127,10 +132,11 @@ async function isDirectoryAt({ data }: ProjectPlacement, path: string): Promise<
 }
 
 /**
- * Writes the uploaded files. Any user of a container may read an upload. On the machine, its directory keeps everybody
- * but root away.
+ * Writes the uploaded files. Any user of a container may read an upload, unless it has a mode of its own. On the
+ * machine, its directory keeps everybody but root away.
  */
-async function placeUploads({ placement, uploads }: RunnableProject, mounts: readonly MountedPath[]): Promise<void> {
+async function placeUploads(project: RunnableProject, mounts: readonly MountedPath[]): Promise<void> {
+  const { placement, uploads, modes = {} } = project;
   const directory = join(placement.privateDirectory, 'uploads');
   await makeDirectory(directory);
   const existing = new Set((await namesIn(directory)).map((name) => join(directory, name)));
@@ -138,6 +144,11 @@ async function placeUploads({ placement, uploads }: RunnableProject, mounts: rea
     const file = uploadFile(placement, inTree, content);
     // Do not rewrite a file that exists, because a running container may have it mounted.
     if (!existing.delete(file)) await placeReadable(file, content);
+    if (modes[inTree] !== undefined) {
+      const { uid, gid, mode } = mountModeOf(modes[inTree]);
+      await chown(file, uid, gid);
+      await chmod(file, mode);
+    }
     const inData = join('files', inTree);
     if (!mounts.some(({ path, kind }) => kind === 'bind' && below(path, inData))) continue;
     // Create the mount point here, because Docker cannot create it inside a read-only mount.

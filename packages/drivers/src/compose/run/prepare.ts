@@ -22,7 +22,7 @@ export const prepareProject: PrepareProject = async (context, release, placement
   ]);
   if (!loaded.ok) return loaded;
   if (!images.ok) return images;
-  const { model: written, variables, uploads, redact } = loaded.value;
+  const { model: written, variables, uploads, modes = {}, redact } = loaded.value;
   const unsealed = Object.keys(written.services).find((name) => images.value[name] === undefined);
   if (unsealed !== undefined) {
     const reason = `The release has no image for the service ${unsealed}.`;
@@ -61,6 +61,7 @@ export const prepareProject: PrepareProject = async (context, release, placement
     written,
     variables,
     uploads,
+    modes,
     redact,
   });
 };

@@ -1,0 +1,158 @@
+import assert from 'node:assert/strict';
+import { chmodSync, chownSync, symlinkSync } from 'node:fs';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import { MOUNT_MODES_FILE } from '@idunn/kernel/text';
+import { ProjectFolder } from '../../testing/project-folder.ts';
+
+const FIRST = { isFirst: true };
+const compose = (web: string) => ({ 'compose.yaml': `services:\n  web: {image: busybox, ${web}}\n` });
+const storing = (...store: string[]) => ({ options: { store } });
+/** The command at the end of a message. */
+const adviceIn = (output: string): string => /: ((?:git|printf) .*)$/m.exec(output)?.[1] ?? assert.fail(output);
+
+test('an ordinary project gets no warning, and an unchanged one not a word', async () => {
+  using folder = new ProjectFolder(
+    { ...compose('build: ., env_file: .env'), Dockerfile: 'FROM busybox\nCOPY . .\n', '.dockerignore': 'dist\n' },
+    { '.env': 'KEY=one\n', 'node_modules/a/index.js': '', 'dist/app.js': '', '.DS_Store': '' },
+  );
+  assert.equal(
+    await folder.up({ ...FIRST, shell: { USER: 'me', HOME: '/h' } }),
+    'Storing .env, which Git does not track.\n',
+  );
+  assert.equal(await folder.up(), '');
+  assert.equal(folder.server.untracked.size, 0, '.env also gets the variables that are set later');
+});
+
+test('up stores a changed line of .env, and never undoes env set', async () => {
+  using folder = new ProjectFolder(compose('env_file: .env'), { '.env': 'KEY=leaked\nMODE=a\n' });
+  await folder.up(FIRST);
+  folder.server.variables.set('KEY', 'rotated');
+  folder.write({ '.env': 'KEY=leaked\nMODE=b\n' });
+  assert.match(
+    await folder.up(),
+    /^Storing MODE of \.env\.\n.* differs .* KEY of \.env\. .*: idunn up shop --store \.env\n$/,
+  );
+  assert.deepEqual(Object.fromEntries(folder.server.variables), { KEY: 'rotated', MODE: 'b' });
+
+  folder.write({ '.env': 'KEY=leaked\nMODE=b\nlog.level=info\n' });
+  assert.match(await folder.up(), /warning: The server lacks \.env/);
+  assert.equal(folder.server.stored('.env'), undefined, 'the whole file has the leaked key');
+  await folder.up(storing('.env'));
+  assert.equal(folder.server.variables.get('KEY'), 'leaked');
+});
+
+test('another clone stores nothing by itself, and neither does a command that cannot ask', async () => {
+  const files = compose('env_file: .env, volumes: ["./app.yml:/app.yml"]');
+  using mine = new ProjectFolder(files, { '.env': 'KEY=real\n', 'app.yml': 'real' });
+  await mine.up(FIRST);
+  using theirs = new ProjectFolder(files, { '.env': 'KEY=test\nDEBUG=1\n', 'app.yml': 'test' }, mine.server);
+  const { writes } = mine.server;
+  assert.match(await theirs.up(), /another version of KEY of \.env, app\.yml .*\n.*lacks DEBUG of \.env/);
+  assert.doesNotMatch(await theirs.up(), /warning/);
+  mine.write({ 'app.yml': 'newer' });
+  assert.match(await mine.up({ options: {} }), /another version of app\.yml.*--store app\.yml/);
+  assert.equal(mine.server.writes, writes);
+  await mine.up();
+  assert.equal(mine.server.stored('app.yml'), 'newer');
+});
+
+test('an override is stored only on request, and leaves with its file', async () => {
+  const override = 'services:\n  web: {volumes: ["./a.conf:/a.conf:ro"]}\n';
+  using folder = new ProjectFolder(compose('init: true'), { 'compose.override.yaml': override, 'a.conf': 'a' });
+  assert.match(await folder.up(FIRST), /also read compose\.override\.yaml.*--store compose\.override\.yaml\n$/);
+  await folder.up(storing('compose.override.yaml'));
+  assert.deepEqual(folder.server.files, ['compose.yaml', 'compose.override.yaml']);
+  assert.match(await folder.up(), /^(?:Storing a\.conf\.\n)?$/);
+  assert.equal(folder.server.stored('a.conf'), 'a');
+  folder.write({ 'compose.override.yaml': null });
+  await folder.up();
+  assert.deepEqual([folder.server.files, folder.server.stored('compose.override.yaml')], [['compose.yaml'], undefined]);
+});
+
+test('a stored file gives way once it is committed', async () => {
+  using folder = new ProjectFolder(compose('volumes: ["./a.conf:/a.conf:ro"]'), { 'a.conf': 'a' });
+  await folder.up(FIRST);
+  folder.shell('git add -f a.conf && git commit -qm two');
+  assert.equal(await folder.up(), 'Removing the stored a.conf.\n');
+  assert.equal(folder.server.untracked.size, 0);
+});
+
+test('nothing outside the folder is read, and data is named once', async () => {
+  using folder = new ProjectFolder(compose('volumes: ["./key:/key:ro", "../files:/files", "./data:/data"]'), {
+    '../files/a': 'a',
+    'data/a': 'a',
+  });
+  symlinkSync('../files/a', join(folder.top, 'key'));
+  const output = await folder.up(FIRST);
+  for (const words of [/lacks key.* cannot read it/, /files of \.\.\/files/, /not sent: data\./])
+    assert.match(output, words);
+  assert.equal(folder.server.stored('key'), undefined);
+  assert.equal(await folder.up(), 'The server differs from this folder in key.\n');
+  assert.match(await folder.up(storing('data')), /refused: Idunn has nothing to store for data/);
+});
+
+test('a build gets .env and the files that it names, and the rest is named', async () => {
+  using folder = new ProjectFolder(
+    { ...compose('build: .'), Dockerfile: 'FROM busybox\nCOPY .npmrc /\nCOPY dist /www\nCOPY . .\n' },
+    { '.env': 'VITE_URL=a\n', '.npmrc': 'a', 'dist/a.js': 'a', 'master.key': 'a' },
+  );
+  folder.write({ 'new.js': '' });
+  const output = await folder.up(FIRST);
+  assert.deepEqual(
+    [folder.server.stored('.npmrc'), folder.server.untracked.get('.env')],
+    ['a', { variables: ['VITE_URL'] }],
+  );
+  assert.match(output, /Not committed, so no part of the build: new\.js/);
+  assert.match(output, /Git ignores master\.key.*--store master\.key/);
+  folder.shell(`git add new.js && ${adviceIn(output)}`);
+  assert.equal(await folder.up(storing('master.key')), 'Storing master.key.\n');
+  assert.equal(await folder.up(), '');
+});
+
+test('the owners and modes of mounted paths are stored', {
+  skip: process.getuid?.() !== 0 && 'needs root',
+}, async () => {
+  using folder = new ProjectFolder(
+    compose('volumes: ["./data:/data", "./acme.json:/acme.json", "./go.sh:/go.sh:ro"]'),
+    {
+      'acme.json': '',
+      'go.sh': '#!/bin/sh',
+    },
+  );
+  folder.shell('mkdir -m 750 data');
+  chmodSync(join(folder.top, 'acme.json'), 0o600);
+  await folder.up(FIRST);
+  chownSync(join(folder.top, 'data'), 472, 473);
+  assert.equal(await folder.up(), '');
+  assert.deepEqual(folder.server.stored(MOUNT_MODES_FILE)?.split('\n').toSorted(), [
+    '',
+    'directory 472:473 750 data',
+    'file 0:0 600 acme.json',
+    'file 0:0 755 go.sh',
+  ]);
+});
+
+test('the advice for Git LFS and for hidden changes works as printed', async () => {
+  const files = { '.gitattributes': '*.bin filter=lfs', 'docs/a.bin': 'a', 'www/a b.bin': 'b', 'www/c': 'c' };
+  using folder = new ProjectFolder({ ...compose('volumes: ["./www:/www:ro"]'), ...files }, {});
+  folder.shell(`git config filter.lfs.clean 'echo pointer' && git add --renormalize . && git commit -qm lfs`);
+  const refused = await folder.up(FIRST);
+  assert.match(refused, /refused: the project uses www\/a b\.bin,/);
+  folder.shell(adviceIn(refused));
+  assert.equal(folder.shell('git show "HEAD:www/a b.bin"'), 'b');
+  assert.equal(await folder.up(FIRST), '');
+  assert.ok(folder.server.keepsLfsPointers, 'no container uses the other file');
+
+  folder.shell('git update-index --skip-worktree www/c && echo changed > www/c');
+  folder.shell(adviceIn(await folder.up()));
+  assert.equal(folder.shell('git show HEAD:www/c'), 'changed\n');
+});
+
+test('a later profile is added, and another COMPOSE_FILE is named', async () => {
+  using folder = new ProjectFolder({ ...compose('init: true'), 'other.yaml': 'services: {a: {image: a}}' }, {});
+  await folder.up(FIRST);
+  await folder.up({ shell: { COMPOSE_PROFILES: 'mail' } });
+  assert.deepEqual(folder.server.profiles, ['mail']);
+  assert.match(await folder.up({ shell: { COMPOSE_FILE: 'other.yaml' } }), /: idunn up shop --compose other\.yaml\n$/);
+});

@@ -1,0 +1,217 @@
+// Compares what Compose makes of the user's folder with what the server will run, and stores or names each difference.
+import { join, posix, relative, resolve } from 'node:path';
+import { type Answer, answered, declined } from '@idunn/client';
+import { besideProject, fingerprintOf, type ProjectVariables, readEnvFile, readProjectIn } from '@idunn/init';
+import { messageOf } from '@idunn/kernel';
+import type { Context } from '../../context.ts';
+import type { ProjectClone } from '../../edge/project-clone.ts';
+import { someFiles } from '../../render/format.ts';
+import { printLines } from '../../render/print.ts';
+import { isWithin } from '../folder/collect.ts';
+import type { ProjectOptions } from '../options.ts';
+import { commandWith, type Dialogue, dialogueOf } from '../questions.ts';
+import { offerUpload } from '../values.ts';
+import { fileInput, fileInputs } from './files.ts';
+import { type FolderComparison, WorkFolder } from './folder.ts';
+import { gitInputs, withoutLfs } from './git.ts';
+import { type FolderInput, type InputVerdict, verdictOn } from './input.ts';
+import { openMemory } from './memory.ts';
+import { modeInputs } from './modes.ts';
+import { renderDifferences, renderStored } from './render.ts';
+import { composeFilesInput, localFiles, profileInputs, profilesIn, serverFiles, shellInputs } from './settings.ts';
+import { storeChanges } from './store.ts';
+import { envInputs } from './variables.ts';
+
+interface Request {
+  readonly context: Context;
+  readonly target: string;
+  readonly clone: ProjectClone;
+  readonly options: ProjectOptions;
+  /** Only at a first `up`: the user's answer for each file that was offered. This comparison adds to it. */
+  readonly uploadAnswers?: Map<string, boolean>;
+}
+
+type Basis = Omit<FolderComparison, 'project' | 'reading' | 'dotEnv'>;
+
+/** Returns the env files that it has dealt with. */
+export async function compareFolder(request: Request): Promise<Answer<readonly string[]>> {
+  const { context, target, clone, options, uploadAnswers } = request;
+  const { environment, client } = context;
+  const memory = await openMemory(context, target, clone.top);
+  const [server, tracked] = await Promise.all([client.projectInputs(target, { salt: memory.salt }), clone.tracked()]);
+  if (!server.ok) {
+    // A restricted key, a tenant and an older daemon cannot compare.
+    const untracked = options.store || context.json ? [] : await clone.uncommitted();
+    if (untracked.length > 0) printLines(environment.err, [`Not committed, so not deployed: ${someFiles(untracked)}.`]);
+    return options.store ? server : answered([]);
+  }
+
+  const basis: Basis = {
+    target,
+    folder: new WorkFolder(clone.top, tracked, environment.home),
+    server: server.value,
+    seen: uploadAnswers === undefined ? memory.seen : {},
+    fingerprint: (value) => fingerprintOf(memory.salt, value),
+    typed: (path) => relative(environment.directory, join(clone.top, path)).replaceAll('\\', '/') || '.',
+  };
+  const chosen = (options.store ?? []).map(
+    (path) => relative(clone.top, resolve(environment.directory, path)).replaceAll('\\', '/') || '.',
+  );
+  const dialogue = dialogueOf(environment, options);
+  const listed = await listInputs(request, basis, chosen, dialogue);
+  if (!listed.ok || listed.value === null) return listed.ok ? answered([]) : listed;
+  const { inputs, env } = listed.value;
+
+  // A take-over gets its files and owners from the old project, because those fit its data.
+  const isTakeOver = uploadAnswers !== undefined && server.value.takesOver;
+  const decided = isTakeOver ? answered(new Map()) : await decide(request, basis, inputs, chosen, dialogue);
+  if (!decided.ok) return decided;
+  const having = (verdict: InputVerdict) => inputs.filter((input) => decided.value.get(input) === verdict);
+  const changes = having('store').flatMap((input) => input.changes);
+  const stored =
+    changes.length === 0 ? null : await storeChanges({ context, target }, server.value, env.files, changes);
+  if (stored?.ok === false) return stored;
+
+  const toStore = (paths: readonly string[]) =>
+    commandWith(
+      environment,
+      paths.flatMap((path) => ['--store', basis.typed(path)]),
+    );
+  printLines(environment.err, renderDifferences(having('new'), having('known'), toStore));
+  // If nobody could be asked, the next `up` offers the same inputs again.
+  const remembered = inputs.flatMap((input) => {
+    const isOpen = dialogue === null && decided.value.get(input) === 'new' && verdictOn(input, basis.seen) === 'store';
+    const fingerprint = isOpen ? basis.seen?.[input.key] : input.here;
+    return fingerprint ? [[input.key, fingerprint]] : [];
+  });
+  await memory.save(Object.fromEntries(remembered));
+  return answered(isTakeOver ? [] : env.paths);
+}
+
+/** Reads the folder. The answer is `null` if Idunn's reader cannot. Compose on the server then has the last word. */
+async function listInputs(request: Request, basis: Basis, chosen: readonly string[], dialogue: Dialogue | null) {
+  const { context, target, clone, options } = request;
+  const { environment, client } = context;
+  const uncommitted = await clone.uncommitted();
+  let found: ReturnType<typeof readInputs>;
+  try {
+    found = readInputs(request, basis, uncommitted, (paths) => paths.some((path) => chosen.includes(path)));
+    const offer = found.inputs.find(({ key, handling }) => key === 'compose files' && handling === 'ask');
+    if (offer !== undefined && dialogue !== null && verdictOn(offer, basis.seen) === 'new') {
+      const agreed = await dialogue.confirm(`Git does not track ${offer.label}. Is it meant for the server?`, false);
+      if (!agreed.ok) return agreed;
+      if (agreed.value) found = readInputs(request, basis, uncommitted, () => true);
+    }
+  } catch (error) {
+    const reason = `Idunn cannot compare this folder with the server: ${messageOf(error)}`;
+    if (options.store !== undefined) return declined('compose-invalid', reason, 'Correct that, and try again.');
+    printLines(environment.err, [`warning: ${reason}.`]);
+    return answered(null);
+  }
+
+  const git = await gitInputs(found.comparison, clone);
+  if (git.usedLfsFiles.length > 0) {
+    const reason = `the project uses ${someFiles(git.usedLfsFiles)}, of which the commit has only Git LFS pointers`;
+    const remedy = `Commit the files themselves: ${withoutLfs(found.comparison, git.usedLfsFiles)}`;
+    if (!basis.server.keepsLfsPointers) return declined('source-lfs-pointers', reason, remedy);
+    printLines(environment.err, [`warning: ${reason}. ${remedy}`]);
+  } else if (git.hasLfsFiles && !basis.server.keepsLfsPointers) {
+    const kept = await client.changeProject(target, { keepsLfsPointers: true });
+    if (!kept.ok) return kept;
+  }
+  return answered({ inputs: [...found.inputs, ...git.inputs], env: found.env });
+}
+
+/** `adds` says whether the server is to run these untracked compose files too. Throws for a malformed file. */
+function readInputs(
+  { context: { environment }, clone, options }: Request,
+  basis: Basis,
+  uncommitted: readonly string[],
+  adds: (untracked: readonly string[]) => boolean,
+) {
+  const { folder, server } = basis;
+  const variablesOf = (path: string): ProjectVariables => readEnvFile(path, folder.text(path) ?? '');
+  const filesIn = (directory: string, list: string | undefined): readonly string[] =>
+    (list?.split(/[:;]/) ?? []).filter(Boolean).map((path) => posix.join(directory, path));
+  const committedList = folder.tracks('.env') ? variablesOf('.env').get('COMPOSE_FILE') : undefined;
+  const running = serverFiles(folder, server, filesIn('.', committedList));
+  const list =
+    environment.variable('COMPOSE_FILE') ?? variablesOf(posix.join(clone.prefix, '.env')).get('COMPOSE_FILE');
+  const local = localFiles(folder, running, options.compose === undefined ? filesIn(clone.prefix, list) : []);
+  const choice = composeFilesInput(basis, running.files, local);
+  const isAdded = choice.handling === 'ask' && adds(local.filter((path) => !folder.tracks(path)));
+  const project = { ...running, files: isAdded ? local : running.files.filter((path) => folder.status(path) !== null) };
+
+  const dotEnvPath = besideProject(project, '.env');
+  const dotEnv = variablesOf(dotEnvPath);
+  const implied = folder.tracks(dotEnvPath) ? profilesIn(dotEnv.get('COMPOSE_PROFILES')) : [];
+  const chosenProfiles = environment.variable('COMPOSE_PROFILES') ?? dotEnv.get('COMPOSE_PROFILES');
+  const profiles = project.dockerfile === undefined ? profilesIn(chosenProfiles) : [];
+  const base = new Map([['COMPOSE_PROFILES', [...server.profiles, ...implied, ...profiles].join(',')]]);
+  const reading = readProjectIn(project, (path) => folder.text(path), base);
+  const comparison: FolderComparison = { ...basis, project, reading, dotEnv };
+
+  const env = envInputs(comparison);
+  const added = isAdded ? local.filter((path) => !folder.tracks(path)) : [];
+  const files = fileInputs(comparison, [...env.paths, ...added], uncommitted);
+  const uploads = files.flatMap(({ path = '', handling, here }) => (handling === 'store' && here !== null ? path : []));
+  const isTyped = environment.variable('COMPOSE_PROFILES') !== undefined && options.yes === true;
+  const inputs: readonly FolderInput[] = [
+    isAdded ? { ...choice, isChosen: true } : choice,
+    ...added.map((path) => ({ ...fileInput(comparison, path, 'store'), isChosen: true })),
+    ...profileInputs(comparison, profiles, implied).map((input) => ({ ...input, isChosen: isTyped })),
+    ...env.inputs,
+    ...files,
+    ...modeInputs(comparison, uploads, environment.isLinux),
+    ...shellInputs(comparison, (name) => environment.variable(name), base),
+  ];
+  return { comparison, env, inputs };
+}
+
+/** Judges each input, and asks for consent to store. An input that the user declines becomes a `new` difference. */
+async function decide(
+  { context, clone, uploadAnswers }: Request,
+  { seen }: Basis,
+  inputs: readonly FolderInput[],
+  chosen: readonly string[],
+  dialogue: Dialogue | null,
+): Promise<Answer<ReadonlyMap<FolderInput, InputVerdict>>> {
+  const selects = (root: string, { path, changes }: FolderInput): boolean =>
+    path !== undefined && changes.length > 0 && isWithin(path, root);
+  const unknown = chosen.find((root) => !inputs.some((input) => selects(root, input)));
+  if (unknown !== undefined) {
+    const reason = `Idunn has nothing to store for ${unknown}: it is tracked, unused, or data`;
+    return declined('request-invalid', reason, 'Run the command without --store. It names what differs.');
+  }
+
+  const isChosen = (input: FolderInput): boolean =>
+    input.isChosen === true || chosen.some((root) => selects(root, input));
+  const verdicts = new Map<FolderInput, InputVerdict>();
+  for (const input of inputs) {
+    const verdict = verdictOn(input, seen);
+    // At a first `up`, the server has another value only because the user typed it.
+    const isTyped = uploadAnswers !== undefined && input.key.startsWith('variable ') && verdict === 'new';
+    verdicts.set(input, verdict === 'same' || isTyped ? 'same' : isChosen(input) ? 'store' : verdict);
+  }
+
+  const stored = inputs.filter((input) => verdicts.get(input) === 'store' && input.handling !== 'quiet');
+  const offered = stored.filter((input) => !isChosen(input));
+  const answers = uploadAnswers ?? new Map<string, boolean>();
+  const paths = [...new Set(offered.map(({ path, label }) => path ?? label))].filter((path) => !answers.has(path));
+  if (dialogue !== null && paths.length > 0) {
+    const agreed = uploadAnswers
+      ? await offerUpload({ dialogue, clone }, paths, answers)
+      : await dialogue.confirm(
+          `Changed outside Git: ${someFiles(offered.map(({ label }) => label))}. Store that?`,
+          true,
+        );
+    if (!agreed.ok) return agreed;
+    for (const path of paths) answers.set(path, agreed.value);
+  }
+  const isDeclined = (input: FolderInput): boolean =>
+    offered.includes(input) && !answers.get(input.path ?? input.label);
+  for (const input of inputs) if (isDeclined(input)) verdicts.set(input, 'new');
+  const accepted = stored.filter((input) => !isDeclined(input) && (uploadAnswers === undefined || isChosen(input)));
+  if (!context.json) printLines(context.environment.err, renderStored(accepted));
+  return answered(verdicts);
+}

@@ -1,0 +1,114 @@
+// The user's folder as Compose sees it: its files, and which of them the commit lacks.
+import { lstatSync, readdirSync, readFileSync, realpathSync, type Stats, statSync } from 'node:fs';
+import { join, posix, relative } from 'node:path';
+import type { DeepReadonly, ProjectInputs } from '@idunn/client';
+import type { FoundProjectFiles, ProjectReading, ProjectVariables } from '@idunn/init';
+import { pathBelow } from '../folder/find.ts';
+import type { SeenInputs } from './input.ts';
+
+const TEXT_LIMIT_BYTES = 1_048_576;
+
+/** All that the lists of inputs are made from. */
+export interface FolderComparison {
+  readonly target: string;
+  readonly folder: WorkFolder;
+  readonly project: FoundProjectFiles;
+  readonly reading: ProjectReading;
+  /** The variables of the project's `.env`, whether Git tracks it or not. */
+  readonly dotEnv: ProjectVariables;
+  readonly server: DeepReadonly<ProjectInputs>;
+  readonly seen: SeenInputs;
+  readonly fingerprint: (value: string | Buffer) => string;
+  /** A path as the user would type it in the current directory. */
+  readonly typed: (path: string) => string;
+}
+
+function orNull<T>(read: () => T): T | null {
+  try {
+    return read();
+  } catch {
+    return null;
+  }
+}
+
+export class WorkFolder {
+  readonly top: string;
+  /** Without Git, `sendFolder` sends or names all but the env files and the secrets. */
+  readonly isPlain: boolean;
+  readonly #home: string;
+  readonly #tracked: ReadonlySet<string>;
+  readonly #directories = new Set<string>(['.']);
+
+  /** `tracked` includes the files of submodules. It is `null` for a folder without Git. */
+  constructor(top: string, tracked: readonly string[] | null, home: string) {
+    this.#home = home;
+    this.top = realpathSync(top);
+    this.isPlain = tracked === null;
+    this.#tracked = new Set(tracked);
+    for (const path of this.#tracked)
+      for (let at = posix.dirname(path); !this.#directories.has(at); at = posix.dirname(at)) this.#directories.add(at);
+  }
+
+  /** Whether Git has this file, or a file in this directory. A link counts as its destination. */
+  tracks(path: string): boolean {
+    return [path, this.#realPath(path) ?? path].some((one) => this.#tracked.has(one) || this.#directories.has(one));
+  }
+
+  /** Rewrites a path that begins with `~`, so that it is relative to the folder. */
+  fromHome(path: string): string {
+    return path.startsWith('~') ? relative(this.top, join(this.#home, path.slice(1))) : path;
+  }
+
+  /** Follows links, also out of the folder. */
+  status(path: string): Stats | null {
+    return orNull(() => statSync(join(this.top, path)));
+  }
+
+  /** `null` for a path that leads out of the folder or into `.git`, so that a stranger's file reaches neither (I11). */
+  bytes(path: string, limit = TEXT_LIMIT_BYTES): Buffer | null {
+    const [real, status] = [this.#realPath(path), this.status(path)];
+    if (real === null || real.split('/').includes('.git') || !status?.isFile() || status.size > limit) return null;
+    return orNull(() => readFileSync(join(this.top, real)));
+  }
+
+  text(path: string): string | undefined {
+    return this.bytes(path)
+      ?.toString()
+      .replace(/^\uFEFF/, '')
+      .replaceAll('\r\n', '\n');
+  }
+
+  /** The topmost paths at or below `root` that Git lacks. */
+  *untrackedAt(root: string): Generator<string> {
+    if (!this.tracks(root) && this.status(root) !== null) yield root;
+    else yield* this.#untrackedIn(root);
+  }
+
+  /** The files at or below a path. A link counts as a file, and so does a directory that the user cannot read. */
+  *filesAt(path: string, skips: (path: string) => boolean, status = this.status(path)): Generator<string> {
+    if (status === null || skips(path)) return;
+    const names = status.isDirectory() ? orNull(() => readdirSync(join(this.top, path)).toSorted()) : null;
+    if (names === null && (status.isFile() || status.isDirectory() || status.isSymbolicLink())) yield path;
+    for (const inner of (names ?? []).map((name) => posix.join(path, name)))
+      yield* this.filesAt(
+        inner,
+        skips,
+        orNull(() => lstatSync(join(this.top, inner))),
+      );
+  }
+
+  *#untrackedIn(directory: string): Generator<string> {
+    if (!this.#directories.has(directory)) return;
+    for (const name of orNull(() => readdirSync(join(this.top, directory)).toSorted()) ?? []) {
+      const path = posix.join(directory, name);
+      if (this.#directories.has(path)) yield* this.#untrackedIn(path);
+      else if (name !== '.git' && !this.#tracked.has(path)) yield path;
+    }
+  }
+
+  #realPath(path: string): string | null {
+    const real = orNull(() => realpathSync(join(this.top, path)));
+    const inside = real === null ? null : pathBelow(this.top, real);
+    return inside === '' ? '.' : inside;
+  }
+}

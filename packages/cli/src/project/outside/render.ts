@@ -1,0 +1,38 @@
+import { someFiles } from '../../render/format.ts';
+import type { FolderInput } from './input.ts';
+
+const NAMED_IN_COMMAND = 4;
+
+const labelsOf = (inputs: readonly FolderInput[]): string => someFiles([...new Set(inputs.map(({ label }) => label))]);
+
+export function renderStored(inputs: readonly FolderInput[]): readonly string[] {
+  const { kept = [], removed = [] } = Object.groupBy(inputs, ({ here }) => (here === null ? 'removed' : 'kept'));
+  return [
+    ...(kept.length === 0 ? [] : [`Storing ${labelsOf(kept)}.`]),
+    ...(removed.length === 0 ? [] : [`Removing the stored ${labelsOf(removed)}.`]),
+  ];
+}
+
+const sentenceOf = ({ warning, there }: FolderInput): string =>
+  warning ?? (there === null ? 'The server lacks {}.' : 'The server has another version of {} than this folder.');
+
+/** A new difference gets a warning. Those that the user knows share one line. */
+export function renderDifferences(
+  fresh: readonly FolderInput[],
+  known: readonly FolderInput[],
+  toStore: (paths: readonly string[]) => string,
+): readonly string[] {
+  const adviceFor = (inputs: readonly FolderInput[]): string => {
+    const paths = [...new Set(inputs.flatMap(({ path, changes }) => (changes.length > 0 && path) || []))];
+    if (paths.length === 0) return '';
+    const what = paths.length > NAMED_IN_COMMAND || inputs.some(({ changes }) => changes.length === 0) ? 'some' : 'it';
+    return ` To store ${what} from here: ${toStore(paths.slice(0, NAMED_IN_COMMAND))}`;
+  };
+  const warnings = Array.from(
+    Map.groupBy(fresh, sentenceOf),
+    ([sentence, alike]) => `warning: ${sentence.replace('{}', () => labelsOf(alike))}${adviceFor(alike)}`,
+  );
+  const repeated = known.filter(({ handling }) => handling !== 'name-once' && handling !== 'quiet');
+  const reminder = `The server differs from this folder in ${labelsOf(repeated)}.${adviceFor(repeated)}`;
+  return [...warnings, ...(repeated.length === 0 ? [] : [reminder])];
+}

@@ -1,0 +1,59 @@
+// What a project takes from outside its commit reaches its containers.
+import assert from 'node:assert/strict';
+import { chown, mkdir, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import { git } from '../../scripts/lib/ghostlight-source.mjs';
+import { enterComposeHost } from './lib/compose-host.ts';
+import { addProject, composeFleet } from './lib/compose-project.ts';
+
+const skip = await enterComposeHost();
+
+const FILES = {
+  'compose.yaml': `services:
+  web:
+    image: busybox
+    init: true
+    user: "472"
+    command: sh -c "touch /data/written /state.db && exec httpd -f -p 8000 -h /www"
+    ports: ["8080:8000"]
+    env_file: .env
+    environment: { FIXED: own }
+    volumes: ["./theme:/www:ro", "./app.yml:/app.yml:ro", "./data:/data", "./state.db:/state.db"]
+`,
+  '.gitignore': '.env\napp.yml\ndata\nstate.db\ncompose.override.yaml\n',
+  '.env': 'KEY=first-key\nspring.profile=prod\n',
+  'app.yml': 'first-file\n',
+  'state.db': '',
+  'compose.override.yaml': 'services:\n  web: { environment: { MORE: overridden } }\n',
+};
+
+test('ignored files, owners and a submodule are deployed, and env set has an effect or fails', { skip }, async (t) => {
+  const fleet = await composeFleet(t);
+  await fleet.daemon();
+  const [shop, theme] = [
+    await addProject(fleet, 'shop', FILES),
+    await addProject(fleet, 'theme', { 'index.html': 'themed' }),
+  ];
+  const here = (path: string): string => join(shop.repository, path);
+  git(shop.repository, '-c', 'protocol.file.allow=always', 'submodule', '--quiet', 'add', theme.repository, 'theme');
+  await shop.commit({});
+  await mkdir(here('data'));
+  for (const path of ['data', 'state.db']) await chown(here(path), 472, 472);
+  const seen = async () =>
+    (await shop.idunn('exec', 'shop', 'web', '--', 'sh', '-c', 'echo $KEY $MORE $(cat /app.yml)')).out;
+
+  assert.match(await shop.firstUp(), /--store compose\.override\.yaml/);
+  assert.equal(await (await fetch(await shop.url())).text(), 'themed');
+  assert.equal(await seen(), 'first-key first-file\n');
+
+  await shop.must('env', 'set', 'shop', 'KEY=second-key');
+  const overridden = await shop.idunn('env', 'set', 'shop', 'FIXED=other');
+  assert.notEqual(overridden.code, 0);
+  assert.match(overridden.err, /web keeps another value of FIXED/);
+
+  await writeFile(here('app.yml'), 'second-file\n');
+  const output = await shop.must('up', 'shop', '--yes', '--store', 'compose.override.yaml');
+  assert.doesNotMatch(output, /first-key|second-key|second-file/);
+  assert.equal(await seen(), 'second-key overridden second-file\n');
+});
