@@ -38,9 +38,12 @@ export function fleetContainers(
       const bound = fleet.last.fleet.bindings.get(target);
       return bound === undefined || bound.binding.compose !== undefined;
     },
-    async status(target, { plan, ...rest }) {
+    async status(target, { plan, withImages, ...rest }) {
       const request = { ...rest, plan: plan && { launch: plan.launch, state: plan.state } };
-      const result = await read(target, (containers) => containers.status(target, request));
+      const ask = (more = {}) => read(target, (containers) => containers.status(target, { ...request, ...more }));
+      const first = await ask(withImages ? { withImages } : {});
+      // An older agent refuses the whole request for one unknown field.
+      const result = withImages && !first.ok && first.refusal.code === 'agent-too-old' ? await ask() : first;
       const unprotected = [...(plan?.state?.project?.unprotected ?? [])];
       return result.ok ? result.value : { containers: [], unknownBecause: result.refusal.reason, unprotected };
     },
