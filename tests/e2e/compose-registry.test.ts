@@ -45,6 +45,7 @@ test('up deploys an image that was rebuilt on the server, and a broken one block
   await build('own-shop', 'one');
   const shop = await projectWith(t, composeOf('own-shop'));
   await shop.firstUp();
+  await shop.must('backup', 'shop', '--to', hostFile('one.tar.gz'));
   await build('own-shop', 'two');
   assert.match(await shop.must('status', 'shop'), /own-shop now names another image/);
   await shop.must('up', 'shop');
@@ -54,6 +55,9 @@ test('up deploys an image that was rebuilt on the server, and a broken one block
   assert.notEqual((await shop.idunn('up', 'shop')).code, 0);
   await shop.must('env', 'set', 'shop', 'THEME=dark');
   assert.equal(await shown(shop), 'two');
+
+  await shop.must('restore', 'shop', '--with-code', '--from', hostFile('one.tar.gz'));
+  assert.equal(await shown(shop), 'one');
 });
 
 test('a backup brings a withdrawn image to a server that never had it', { skip }, async (t) => {

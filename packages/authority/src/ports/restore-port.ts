@@ -38,7 +38,7 @@ export interface VerifiedBackup extends BackupVersion {
   readonly epoch: number;
   /** The backup holds the files of a database server that was running during the copy. */
   readonly unverified?: true;
-  /** For each pulled service of a project, the `REPOSITORY@DIGEST` that ran on the data. */
+  /** For each service of a project, the image that ran on the data: its `REPOSITORY@DIGEST`, or else its id. */
   readonly images?: Readonly<Record<string, string>>;
   /** Warnings about its databases. */
   readonly warnings?: readonly string[];

@@ -27,7 +27,7 @@ const dataVersionSchema = z.strictObject({
     .strictObject({
       transaction: nameSchema,
       ...versionShape,
-      /** The pulled images of a project's backup, by service. */
+      /** The images of a project's backup, by service. */
       images: z.record(z.string(), z.string()).exactOptional(),
       /** The transaction that deploys `revision` afterwards. */
       deployment: nameSchema.exactOptional(),

@@ -7,7 +7,7 @@ export interface BuildChoices {
   readonly clearCache?: string;
   /** For each name of a project's image, the `REPOSITORY@DIGEST` to take, or the id that its tag names now. */
   readonly images?: Readonly<Record<string, string>>;
-  /** The code version of a project's restored data, and the `REPOSITORY@DIGEST` that each service ran on it. */
+  /** The code version of a project's restored data, and the `REPOSITORY@DIGEST` or id that each service ran on it. */
   readonly restored?: { readonly version: string; readonly images: Readonly<Record<string, string>> };
   readonly prebuilt?: readonly PrebuiltArtifact[];
   readonly promoted?: NonNullable<AnyPlan['promoted']>;

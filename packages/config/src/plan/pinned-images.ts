@@ -14,8 +14,8 @@ export const codeVersionOfPlan = ({ source, launch }: AnyPlan): string =>
   codeVersionOf({ revision: source.commit, imagesMark: projectOf(launch)?.imagesMark });
 
 /**
- * The pins that name a registry's digest. Any other pin is an image's id, and marks that somebody has moved the
- * container engine's tag. It lasts only for its commit, because the next one takes that tag anyway.
+ * The pins that name a registry's digest. Any other pin is an image's id, from a moved tag or a restore. It lasts only
+ * for its commit, because the next one takes the container engine's tag.
  */
 export const registryPinsOf = (plan: Pick<AnyPlan, 'launch'> | null | undefined): Pins =>
   Object.fromEntries(Object.entries(projectOf(plan?.launch)?.pinnedImages ?? {}).filter(([, pin]) => !isDigest(pin)));

@@ -62,7 +62,7 @@ export const compose = z.object({
   ),
   /**
    * Maps each image tag that an update or a restore has pinned to the `REPOSITORY@DIGEST` that is used instead. A tag
-   * that somebody has moved on the machine maps to its new image's id.
+   * that somebody has moved on the machine, or whose restored image no registry has, maps to an image's id.
    */
   pinnedImages: z.exactOptional(z.record(z.string(), z.string())),
   /** The tags that were pinned under this commit. Only these pins override `pull_policy: always`. */

@@ -106,11 +106,11 @@ export function recordedRows(rows: NonNullable<BackupManifest['rows']>): NonNull
   );
 }
 
-/** The images of a project's backup that a registry has, by service. Absent if the backup names no image at all. */
+/** The images of a project's backup by service: a registry's digest, or else the id. Absent if it names no image. */
 export function pulledImages({ project }: BackupManifest): { readonly images?: Record<string, string> } {
   const all = Object.entries(project?.images ?? {});
-  const pulled = all.flatMap(([service, { pulledAs }]) => (pulledAs === null ? [] : [[service, pulledAs] as const]));
-  return all.length === 0 ? {} : { images: Object.fromEntries(pulled) };
+  const pins = all.map(([service, { id, pulledAs }]) => [service, pulledAs ?? id] as const);
+  return all.length === 0 ? {} : { images: Object.fromEntries(pins) };
 }
 
 /** Whether no database in the backup had a problem. All warnings stored in a manifest concern databases. */

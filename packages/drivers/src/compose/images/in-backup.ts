@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import type { Readable } from 'node:stream';
 import { json } from 'node:stream/consumers';
 import { pipeline } from 'node:stream/promises';
-import { messageOf, type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { type Digest, messageOf, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { fileChunks } from '@idunn/kernel/helper';
 import { tarEntries, tarOf } from '@idunn/release/tar';
 import { makeDirectory, namesIn, unlinkIfThere } from '@idunn/system/files';
@@ -35,7 +35,7 @@ const WITHOUT_TAGS: ReadonlyMap<string, z.ZodType> = new Map<string, z.ZodType>(
 const PLAIN_FILE = /^(?:blobs\/sha256\/[0-9a-f]{64}|oci-layout)$/;
 
 const folderIn = (root: string): string => join(dataDirectory({ root }), PLAIN_PATH, 'images');
-const prefixOf = (name: string): string => `${encodeURIComponent(name)}=`;
+const prefixOf = (name: string, id?: Digest): string => `${encodeURIComponent(name)}=${id ? hexOf(id) : ''}`;
 
 /** Writes those images into a copy of the state root. Returns a note for each that the backup lacks. */
 export async function addImages(
@@ -48,7 +48,7 @@ export async function addImages(
   const notes: string[] = [];
   for (const [name, entry] of new Map(Object.values(images).map((one) => [one.name, one]))) {
     if (name === null || !hasNoRegistry(context, entry)) continue;
-    const file = join(folderIn(root), `${prefixOf(name)}${hexOf(entry.id)}.tar`);
+    const file = join(folderIn(root), `${prefixOf(name, entry.id)}.tar`);
     const write = async (archive: AsyncIterable<Uint8Array>): Promise<void> => {
       await makeDirectory(folderIn(root));
       await pipeline(archive, createWriteStream(file, { mode: 0o600 }), { signal });
@@ -68,13 +68,17 @@ export async function addImages(
   return notes;
 }
 
-/** Loads the image `name` from the backup that was restored into `root`. Returns `null` if that has none. */
+/**
+ * Loads the image `name` from the backup that was restored into `root`. Returns `null` if that has none, or another one
+ * than `sealedId`.
+ */
 export async function loadRestoredImage(
   { context, signal }: ImageWork,
   root: string,
   name: string,
+  sealedId?: Digest,
 ): Promise<Outcome<EngineImage> | null> {
-  const file = (await namesIn(folderIn(root))).find((one) => one.startsWith(prefixOf(name)));
+  const file = (await namesIn(folderIn(root))).find((one) => one.startsWith(prefixOf(name, sealedId)));
   if (file === undefined) return null;
   const loaded = await loadImage(context.engine, untagged(join(folderIn(root), file)), signal);
   // The id is taken from Docker, because it differs between its two image stores.

@@ -1,14 +1,15 @@
 // Finds the image for one name of the compose file: the live one, Docker's, a registry's, or a restored backup's.
-import { isDigest, type Outcome, ok, refused } from '@idunn/kernel';
+import { type Digest, isDigest, type Outcome, ok, refused } from '@idunn/kernel';
 import type { ProjectStep } from '@idunn/release';
 import type { ImageWork } from './call.ts';
 import { type EngineImage, inspectImage } from './engine.ts';
 import { loadRestoredImage } from './in-backup.ts';
 import type { ImageEntry } from './list.ts';
+import { heldName, repositoryOf } from './names.ts';
 import { obtainImage, type WantedImage } from './pull.ts';
 import { originOf } from './registry.ts';
 import { bringBack } from './sealed.ts';
-import { imageSource, isLiveSource } from './source.ts';
+import { imageSource, isLiveSource, pinnedId } from './source.ts';
 
 export interface NamedImageWork extends ImageWork {
   readonly project: ProjectStep;
@@ -36,7 +37,8 @@ export async function findImage(
 
   // No registry knows an image by its id.
   const source = isDigest(chosen.name) ? wanted : chosen;
-  const image = await obtainImage(work, source, clearsCache);
+  const pin = pinnedId(project.launch, wanted);
+  const image = (pin && (await ownImage(work, name, pin))) ?? (await obtainImage(work, source, clearsCache));
   if (image.ok) {
     const origin = wanted.policy === 'never' ? null : await originOf(context, source.name, image.value, signal);
     // A registry that is down today does not make the live image a local one.
@@ -58,6 +60,15 @@ export async function findImage(
   if (source.name === name) return image;
   const newest = `If the registry has deleted it, add --no-cache to idunn up, which takes the newest ${name}.`;
   return refused({ ...image.refusal, remedy: `${image.refusal.remedy} ${newest}` });
+}
+
+/** I11: finds an id only among the images of the target's releases and of its restored backup. */
+async function ownImage(work: NamedImageWork, name: string, id: Digest): Promise<Outcome<EngineImage> | null> {
+  const { context, target, project } = work;
+  const held = await inspectImage(context.engine, heldName(repositoryOf(context, target), id));
+  if (!held.ok) return held;
+  if (held.value !== null) return ok(held.value);
+  return project.stateRoot === undefined ? null : loadRestoredImage(work, project.stateRoot, name, id);
 }
 
 async function liveImage(work: ImageWork, live: ImageEntry): Promise<FoundImage | null> {

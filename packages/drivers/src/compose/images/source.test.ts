@@ -30,6 +30,8 @@ test('new settings keep the live image, unless its policy asks for a pull', () =
 
 test('new settings keep a live image that no registry has, although its tag may name a failed build', () => {
   assert.equal(sourceFor('missing', {}, { isSameCode: true }, null), `${LIVE_ID} missing`);
+  assert.equal(sourceFor('never', {}, { isSameCode: true }, null), `${LIVE_ID} never`);
+  assert.equal(sourceFor('never', {}, { isSameCode: false }, null), 'wiki never');
 });
 
 test('a pinned id takes the tag, or keeps the live image, but never chooses another one', () => {
