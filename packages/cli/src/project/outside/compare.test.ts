@@ -57,6 +57,21 @@ test('another clone stores nothing by itself, and neither does a command that ca
   assert.equal(mine.server.stored('app.yml'), 'newer');
 });
 
+test('a later edit in another clone is only named, until that clone has stored the file', async () => {
+  const files = compose('env_file: .env');
+  using mine = new ProjectFolder(files, { '.env': 'HOST=db\nMAIL=on\n' });
+  await mine.up(FIRST);
+  using theirs = new ProjectFolder(files, { '.env': 'HOST=db\nMAIL=on\n' }, mine.server);
+  await theirs.up();
+  theirs.write({ '.env': 'HOST=localhost\nDEBUG=1\n' });
+  assert.match(await theirs.up(), /another version of HOST of \.env.*--store \.env/);
+  assert.deepEqual(Object.fromEntries(mine.server.variables), { HOST: 'db', MAIL: 'on' });
+
+  await theirs.up(storing('.env'));
+  theirs.write({ '.env': 'HOST=other\nDEBUG=1\n' });
+  assert.equal(await theirs.up(), 'Storing HOST of .env.\n');
+});
+
 test('an override is stored only on request, and leaves with its file', async () => {
   const override = 'services:\n  web: {volumes: ["./a.conf:/a.conf:ro"]}\n';
   using folder = new ProjectFolder(compose('init: true'), { 'compose.override.yaml': override, 'a.conf': 'a' });

@@ -60,10 +60,12 @@ export async function compareFolder(request: Request): Promise<Answer<readonly s
   const dialogue = dialogueOf(environment, options);
   const listed = await listInputs(request, basis, chosen, dialogue);
   if (!listed.ok || listed.value === null) return listed.ok ? answered([]) : listed;
-  const { inputs, env } = listed.value;
+  const { env } = listed.value;
 
   // A take-over gets its files and owners from the old project, because those fit its data.
   const isTakeOver = uploadAnswers !== undefined && server.value.takesOver;
+  const suppliedBefore = uploadAnswers === undefined ? memory.supplied : isTakeOver ? [] : ['.'];
+  const inputs = listed.value.inputs.map((input) => namedUnlessSupplied(input, suppliedBefore));
   const decided = isTakeOver ? answered(new Map()) : await decide(request, basis, inputs, chosen, dialogue);
   if (!decided.ok) return decided;
   const having = (verdict: InputVerdict) => inputs.filter((input) => decided.value.get(input) === verdict);
@@ -84,8 +86,14 @@ export async function compareFolder(request: Request): Promise<Answer<readonly s
     const fingerprint = isOpen ? basis.seen?.[input.key] : input.here;
     return fingerprint ? [[input.key, fingerprint]] : [];
   });
-  await memory.save(Object.fromEntries(remembered));
+  await memory.save(Object.fromEntries(remembered), [...new Set([...suppliedBefore, ...chosen])]);
   return answered(isTakeOver ? [] : env.paths);
+}
+
+/** Only the folder that supplied a path may change it by itself. Another clone may have values for development. */
+function namedUnlessSupplied(input: FolderInput, supplied: readonly string[]): FolderInput {
+  const isSupplied = supplied.some((root) => isWithin(input.path ?? '.', root));
+  return input.handling === 'store' && !isSupplied ? { ...input, handling: 'name' } : input;
 }
 
 /** Reads the folder. The answer is `null` if Idunn's reader cannot. Compose on the server then has the last word. */

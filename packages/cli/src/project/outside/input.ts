@@ -41,7 +41,7 @@ export type InputVerdict = 'same' | 'store' | 'new' | 'known';
 
 /**
  * Idunn stores an input by itself only if the server still has what this folder had last. So an `up` never undoes an
- * `idunn env set`, and a colleague's clone never replaces the server's values with those for development.
+ * `idunn env set`.
  */
 export function verdictOn({ key, here, there, handling }: FolderInput, seen: SeenInputs): InputVerdict {
   const before = seen?.[key] ?? null;

@@ -10,7 +10,9 @@ import type { SeenInputs } from './input.ts';
 export interface FolderMemory {
   readonly salt: string;
   readonly seen: SeenInputs;
-  save(seen: NonNullable<SeenInputs>): Promise<void>;
+  /** The paths that the server got from this folder: `.` after a first `up`, and each path of `--store`. */
+  readonly supplied: readonly string[];
+  save(seen: NonNullable<SeenInputs>, supplied: readonly string[]): Promise<void>;
 }
 
 /** The file is not in the folder, because a build or a web server could hand out its fingerprints of secrets. */
@@ -26,13 +28,19 @@ export async function openMemory(
   const stored = typeof read.salt === 'string' && read.salt.length >= 16 ? read : null;
   const salt = stored?.salt ?? randomBytes(16).toString('hex');
 
-  async function write(seen: NonNullable<SeenInputs>): Promise<void> {
-    if (JSON.stringify(seen) === JSON.stringify(stored?.seen)) return;
+  async function write(seen: NonNullable<SeenInputs>, supplied: readonly string[]): Promise<void> {
+    const text = JSON.stringify({ salt, seen, supplied });
+    if (text === JSON.stringify(stored)) return;
     // Some forms of sudo keep HOME. Root must not leave its own directories there.
     const isBorrowed = environment.root && !environment.variable('XDG_STATE_HOME');
     if (isBorrowed && (await stat(environment.home)).uid !== 0) return;
     await mkdir(dirname(file), { recursive: true, mode: 0o700 });
-    await writeFile(file, JSON.stringify({ salt, seen }), { mode: 0o600 });
+    await writeFile(file, text, { mode: 0o600 });
   }
-  return { salt, seen: stored?.seen ?? null, save: (seen) => write(seen).catch(() => undefined) };
+  return {
+    salt,
+    seen: stored?.seen ?? null,
+    supplied: stored?.supplied ?? [],
+    save: (seen, supplied) => write(seen, supplied).catch(() => undefined),
+  };
 }

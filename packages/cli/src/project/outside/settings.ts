@@ -66,9 +66,12 @@ export function composeFilesInput(
     const warning = 'Compose would also read {}, which Git does not track. The server runs without it.';
     return { ...common, label: added.join(', '), path, changes, handling: 'ask', warning };
   }
+  const [lost, ...alsoLost] = there.filter((file) => !here.includes(file));
   // A stored override that the folder has lost is removed like any other stored file.
-  if (here.every((file) => there.includes(file)) && there.some((file) => folder.status(file) === null))
-    return { ...common, label: there.filter((file) => !here.includes(file)).join(', '), changes, handling: 'store' };
+  if (lost && here.every((file) => there.includes(file)) && there.some((file) => folder.status(file) === null)) {
+    const warning = 'The server also runs {}, which this folder lacks. Storing that change removes it there.';
+    return { ...common, label: [lost, ...alsoLost].join(', '), path: lost, changes, handling: 'store', warning };
+  }
   const command = shellLine(['idunn', 'up', target, ...here.flatMap((file) => ['--compose', typed(file)])]);
   const warning = `COMPOSE_FILE names {}, and the server runs ${there.join(' with ')}. To switch: ${command}`;
   return { ...common, label: here.join(' with '), changes: [], handling: 'name-once', warning };
