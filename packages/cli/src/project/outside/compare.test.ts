@@ -107,6 +107,26 @@ test('nothing outside the folder is read, and data is named once', async () => {
   assert.match(await folder.up(storing('data')), /refused: Idunn has nothing to store for data/);
 });
 
+test('what a container may have written is not stored, and a writable stored file gets a warning', async () => {
+  using folder = new ProjectFolder(
+    { ...compose('volumes: ["./conf:/opt/conf", "./config:/app/config"]'), 'config/default.yml': 'a' },
+    { 'conf/app.yaml': 'made by the app', 'config/local.yml': 'a', 'config/users.json': '[]' },
+  );
+  const output = await folder.up(FIRST);
+  assert.match(output, /not sent: conf\/app\.yaml, config\/users\.json\..*--store conf\/app\.yaml/);
+  assert.match(output, /does not keep what a container writes to config\/local\.yml\./);
+  folder.write({ 'config/local.yml': 'b', 'config/secret.key': 'made by a run on the laptop' });
+  assert.match(await folder.up(), /^Storing config\/local\.yml\.\n.*not sent: config\/secret\.key\..*\n$/);
+  assert.deepEqual(
+    [...folder.server.untracked.keys()].filter((path) => path !== MOUNT_MODES_FILE),
+    ['config/local.yml'],
+  );
+
+  await folder.up(storing('conf'));
+  assert.equal(folder.server.stored('conf/app.yaml'), 'made by the app');
+  assert.equal(await folder.up(), '');
+});
+
 test('a build gets .env and the files that it names, and the rest is named', async () => {
   using folder = new ProjectFolder(
     { ...compose('build: .'), Dockerfile: 'FROM busybox\nCOPY .npmrc /\nCOPY dist /www\nCOPY . .\n' },

@@ -18,6 +18,8 @@ export interface FolderComparison {
   readonly dotEnv: ProjectVariables;
   readonly server: DeepReadonly<ProjectInputs>;
   readonly seen: SeenInputs;
+  /** At a first `up`, no container has written a file on the server yet. */
+  readonly isFirst: boolean;
   readonly fingerprint: (value: string | Buffer) => string;
   /** A path as the user would type it in the current directory. */
   readonly typed: (path: string) => string;

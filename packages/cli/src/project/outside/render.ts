@@ -13,6 +13,16 @@ export function renderStored(inputs: readonly FolderInput[]): readonly string[] 
   ];
 }
 
+/** Warns when a writable file is first stored, because Compose would keep what a container writes to it. */
+export function renderOverwritten(stored: readonly FolderInput[]): readonly string[] {
+  const writable = stored.filter(({ isWritable, there }) => isWritable && there === null);
+  if (writable.length === 0) return [];
+  return [
+    `warning: The server does not keep what a container writes to ${labelsOf(writable)}. ` +
+      'If your app saves its settings there, commit the file, or let the app create it in a mounted directory.',
+  ];
+}
+
 const sentenceOf = ({ warning, there }: FolderInput): string =>
   warning ?? (there === null ? 'The server lacks {}.' : 'The server has another version of {} than this folder.');
 
