@@ -168,6 +168,14 @@ test('the owners and modes of mounted paths are stored', {
   ]);
 });
 
+test('a mounted key for ssh stays private, and any user may read another stored file', async () => {
+  const ignored = { 'keys/deploy': '-----BEGIN OPENSSH PRIVATE KEY-----\n', 'keys/token': 'a' };
+  using folder = new ProjectFolder(compose('volumes: ["./keys:/root/.ssh:ro"]'), ignored);
+  folder.shell('chmod 600 keys/*');
+  await folder.up(FIRST);
+  assert.match(folder.server.stored(MOUNT_MODES_FILE) ?? '', /^file \d+:\d+ 600 keys\/deploy\n$/);
+});
+
 test('the advice for Git LFS and for hidden changes works as printed', async () => {
   const files = { '.gitattributes': '*.bin filter=lfs', 'docs/a.bin': 'a', 'www/a b.bin': 'b', 'www/c': 'c' };
   using folder = new ProjectFolder({ ...compose('volumes: ["./www:/www:ro"]'), ...files }, {});

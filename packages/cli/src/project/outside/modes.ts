@@ -1,6 +1,7 @@
 // The inputs that are owners and modes of mounted paths. A container that is not root needs them to write.
 import type { FolderMount } from '@idunn/init';
 import { type MountMode, mountModeText } from '@idunn/kernel/text';
+import { isWithin } from '../folder/collect.ts';
 import { isDataFile, isInFolder } from './files.ts';
 import type { FolderComparison } from './folder.ts';
 import type { FolderInput } from './input.ts';
@@ -8,6 +9,8 @@ import type { FolderInput } from './input.ts';
 const ROOT = { uid: 0, gid: 0 } as const;
 /** What the server gives a path by default. */
 const USUAL = ['directory 0:0 755', 'file 0:0 644'];
+/** `ssh` refuses a key of its own user that others can read. */
+const SSH_KEY = /^-----BEGIN OPENSSH PRIVATE KEY/;
 
 /** `hasOwners` is false where Docker runs in a virtual machine, which hides the owners from a container. */
 export function modeInputs(
@@ -42,12 +45,15 @@ export function modeInputs(
     return [isIncidental ? { ...input, there: input.here } : input];
   };
 
+  const isMountedSshKey = (path: string): boolean =>
+    reading.mounts.some((mount) => isWithin(path, mount.path)) && SSH_KEY.test(folder.text(path) ?? '');
+
   // Any user of a container may read an upload, unless somebody gave it to one user, as PostgreSQL demands of its key.
   const ofUpload = (path: string): FolderInput[] => {
     const status = folder.status(path);
     if (status === null) return [];
-    const { uid, gid, mode } =
-      hasOwners && status.uid !== user ? status : { ...ROOT, mode: status.mode & 0o100 ? 0o755 : 0o644 };
+    const keepsMode = hasOwners && (status.uid !== user || isMountedSshKey(path));
+    const { uid, gid, mode } = keepsMode ? status : { ...ROOT, mode: status.mode & 0o100 ? 0o755 : 0o644 };
     const input = inputOf(path, { kind: 'file', uid, gid, mode });
     return input.there === null && USUAL.includes(input.here ?? '') ? [] : [input];
   };
