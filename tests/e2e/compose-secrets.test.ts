@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { enterComposeHost } from './lib/compose-host.ts';
+import { docker, enterComposeHost } from './lib/compose-host.ts';
 import { addProject, composeFleet } from './lib/compose-project.ts';
+import { until } from './lib/until.ts';
 
 const skip = await enterComposeHost();
 
@@ -37,6 +38,16 @@ test('a project keeps the secret that opens its data', { skip }, async (t) => {
     const before = await website();
     assert.notEqual((await project.idunn('env', 'set', 'safe', 'KEY=a-wrong-key')).code, 0);
     assert.deepEqual([await website(), await page()], [before, 'opens-the-data']);
+  });
+
+  await t.test('an automatic restart uses the previous value', async () => {
+    const before = (await website()) ?? assert.fail();
+    await docker('rm', '--force', before);
+    await until(website, (id) => id !== undefined && id !== before);
+    await until(
+      () => page().catch(() => ''),
+      (text) => text === 'opens-the-data',
+    );
   });
 
   await t.test('after a failed start, the old version returns with its value', async () => {

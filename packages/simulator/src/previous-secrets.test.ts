@@ -1,13 +1,18 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { PreviousSecretsPort } from '@idunn/authority';
+import type { Plan } from '@idunn/config';
 import { ownFaults } from './checkers/check.ts';
 import { oneWriter } from './checkers/one-writer.ts';
+import { projectRun } from './projects/testing/project-run.ts';
 import { Scaling } from './scaling.ts';
 import { GATED, type Scenario } from './scenario.ts';
 import type { Broken } from './simulation.ts';
 import { pointsTried } from './sweep.ts';
 import { EVERY_POINT } from './testing/stride.ts';
+
+const PREVIOUS = [{ name: 'password', storedFor: 'app', storedAs: 'password@1' }];
+const withPrevious = (plan: Plan): Plan => ({ ...plan, launch: { ...plan.launch, secrets: PREVIOUS } });
 
 /** A service gets a wrong password, and a deployment fails with it. Then its process dies, and its machine reboots. */
 async function withWrongPassword(scenario: Partial<Scenario>, keepsPrevious = true) {
@@ -15,10 +20,7 @@ async function withWrongPassword(scenario: Partial<Scenario>, keepsPrevious = tr
   const users = new Set<string>();
   const hosts: Broken['hosts'] = (ports, world, life) => {
     const secrets: PreviousSecretsPort = {
-      async planFor(plan, user) {
-        const previous = [{ name: 'password', storedFor: 'app', storedAs: 'password@1' }];
-        return users.has(user) ? { ...plan, launch: { ...plan.launch, secrets: previous } } : plan;
-      },
+      planFor: async (plan, user) => (users.has(user) ? withPrevious(plan) : plan),
       passOn: (_target, _user, successors) =>
         life.effect('pass-on', () => {
           for (const successor of successors) users.add(successor);
@@ -67,4 +69,33 @@ test('I6, I9: after a wrong secret the old version returns and restarts, whereve
 test('the simulator sees the outage if no previous value is kept', async () => {
   const { seen } = await withWrongPassword({}, false);
   assert.deepEqual([seen.outcome, seen.isServed], ['operator-required', [false, false, false]]);
+});
+
+/** A project's new website fails beside the old one, whose activation then starts its worker again. */
+async function withFailedOverlap(scenario: Partial<Scenario>) {
+  const users: string[] = [];
+  const secrets: PreviousSecretsPort = {
+    planFor: async (plan, user) => (users.includes(user) ? withPrevious(plan) : plan),
+    passOn: async () => {},
+  };
+  const broken: Broken = { ports: (ports) => ({ ...ports, secrets }) };
+  const project = projectRun({ isShareable: true }, scenario, broken, { secret: true });
+  const { sim, containers } = project;
+  await project.run({ kind: 'up', ref: 'good/1' });
+  await sim.pass(500);
+  const [first = assert.fail()] = containers.launches.keys();
+  users.push(first);
+  const from = sim.points;
+  const { outcome } = await project.run({ kind: 'up', ref: 'says-failed/2' });
+  const given = containers.launches.get(first)?.launch.secrets;
+  return { seen: { outcome, given, gaps: project.gaps(), violations: project.violations() }, from, to: sim.points };
+}
+
+test('I6: a project that gets its lease back gets the previous value, wherever the engine dies', async () => {
+  const expected = { outcome: 'rolled-back', given: PREVIOUS, gaps: 0, violations: [] };
+  const { seen, from, to } = await withFailedOverlap({});
+  assert.deepEqual(seen, expected);
+  for (const crashAt of pointsTried(from + 1, to, EVERY_POINT ? 1 : 7)) {
+    assert.deepEqual([crashAt, (await withFailedOverlap({ crashAt })).seen], [crashAt, expected]);
+  }
 });

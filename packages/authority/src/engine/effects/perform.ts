@@ -22,7 +22,7 @@ import { replaceKnownState, restore } from './perform-restore.ts';
 import { endProcess, stopKept } from './perform-stop.ts';
 import { anyPlanOf, type Performing, planOf, unfit } from './performing.ts';
 import { restoreRoute } from './restore-route.ts';
-import { asLaunched, launchedPlanOf, startedPlanOf } from './secret-values.ts';
+import { asLaunched, launchedPlanOf, startBefore, startedPlanOf } from './secret-values.ts';
 
 /** Number of log lines attached to the refusal when a candidate dies. */
 const LAST_LINES = 20;
@@ -198,8 +198,13 @@ async function carryOut(context: Performing, effect: Effect): Promise<Outcome<un
     case 'echo':
     case 'relinquish':
     case 'withdraw':
-    case 'grant':
       return performChannel(context, effect);
+    case 'grant': {
+      const start = await startBefore(context, effect);
+      // A refusal of that start must not keep the lease from the old version (I9).
+      if (start !== null) await performWorkload(context, start);
+      return performChannel(context, effect);
+    }
     case 'close-state': {
       const { state } = await planOf(context, effect);
       if (state !== null) await machine.upkeep?.closeState(target, state);

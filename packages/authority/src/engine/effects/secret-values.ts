@@ -2,8 +2,10 @@
 // ones. Whatever Idunn starts by itself gets those of the version that runs, so a wrong value never reaches it (I9).
 
 import type { Plan } from '@idunn/config';
+import { keepsUnchanged } from '../../decisions/handover/kept.ts';
+import type { EffectOf } from '../../decisions/steps/effects.ts';
 import { targetOf } from '../../model/replica-name.ts';
-import type { Deployable } from '../../records/replica.ts';
+import { type Deployable, deployableOf } from '../../records/replica.ts';
 import { onDuty } from '../../records/target.ts';
 import { Journal } from '../journal.ts';
 import { type Performing, planOf } from './performing.ts';
@@ -13,10 +15,13 @@ type Planned = Pick<Deployable, 'plan'>;
 /** The name under which the watch passes values on to its rollback. An operator chooses operation ids freely. */
 export const operationUser = (operation: string): string => `operation ${operation}`;
 
-async function currentActivation({ ports }: Performing, target: string): Promise<string | undefined> {
+async function currentReplica({ ports }: Performing, target: string): Promise<ReturnType<typeof onDuty>> {
   const record = await new Journal(ports.store).read('target', target);
-  return record === null ? undefined : onDuty(record.value)?.document.activation;
+  return record === null ? null : onDuty(record.value);
 }
+
+const currentActivation = async (context: Performing, target: string): Promise<string | undefined> =>
+  (await currentReplica(context, target))?.document.activation;
 
 /** Whose values the effect's launch gets. Only continuity acts without a transaction. */
 async function sourceOf(context: Performing): Promise<string | undefined> {
@@ -54,4 +59,20 @@ export async function startedPlanOf(context: Performing, subject: Planned, activ
   const admission = tx?.request.kind === 'rollback' && tx.state.phase !== 'returning' ? [tx.id] : [];
   if (source !== undefined) await ports.secrets?.passOn(plan.target, source, [...admission, activation]);
   return plan;
+}
+
+/**
+ * The start to repeat before a grant, or `null`. An activation that gets its lease back starts its other processes
+ * again. Its first start named the current values, so the repeat tells its driver of the previous ones.
+ */
+export async function startBefore(
+  context: Performing,
+  { grant }: EffectOf<'grant'>,
+): Promise<EffectOf<'start'> | null> {
+  if (context.tx?.state.phase !== 'returning' || grant.overlaps !== true) return null;
+  const incumbent = await currentReplica(context, context.target);
+  if (incumbent?.document.activation !== grant.activation) return null;
+  const plan = await planOf(context, incumbent);
+  if (!keepsUnchanged(plan) || (await asLaunched(context, plan)) === plan) return null;
+  return { kind: 'start', subject: deployableOf(incumbent), document: incumbent.document };
 }

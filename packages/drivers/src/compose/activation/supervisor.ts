@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from 'node:util';
 import type { DriverHandle, NextLaunch, StopAnswer, WorkloadEvent } from '@idunn/authority';
 import {
   absent,
@@ -129,7 +130,11 @@ export function createProjectSupervisor(context: ActivationContext): ProjectSupe
 
   return {
     capabilities: { provesAllProcessesGone: true, canGate: true, survivesReboot: false },
-    async start({ activation: { activation }, runsOneOffs = false, isBehindData = false }) {
+    async start({ activation: { activation }, launch, runsOneOffs = false, isBehindData = false }) {
+      // A secret may have changed since the mint. Only this request says which of its values the containers get.
+      const noted = notes.of(activation)?.launch;
+      if (noted !== undefined && !isDeepStrictEqual(noted.secrets, launch.secrets))
+        await notes.change(activation, ['minted', 'leaving'], { launch: { ...noted, secrets: launch.secrets } });
       await notes.change(activation, ['minted'], {
         phase: 'gated',
         runsOneOffs,

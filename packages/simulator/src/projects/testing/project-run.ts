@@ -5,6 +5,7 @@ import { Scaling, type ScalingCommand } from '../../scaling.ts';
 import { GATED, type Scenario } from '../../scenario.ts';
 import type { Broken } from '../../simulation.ts';
 import type { SimulatedProject } from '../../world/project-plan.ts';
+import type { TargetShape } from '../../world/sources.ts';
 import { SimulatedContainers } from './containers.ts';
 import { type ProjectWorld, withContainers } from './host.ts';
 import { SimulatedOldProject } from './old-project.ts';
@@ -12,18 +13,23 @@ import { SimulatedOldProject } from './old-project.ts';
 export type ProjectRun = ReturnType<typeof projectRun>;
 
 /** A project that has not been deployed yet, with the hands of its operator. */
-export function projectRun(project: SimulatedProject, scenario: Partial<Scenario> = {}, broken: Broken = {}) {
+export function projectRun(
+  project: SimulatedProject,
+  scenario: Partial<Scenario> = {},
+  broken: Broken = {},
+  shape: Partial<TargetShape> = {},
+) {
   let made: ProjectWorld | undefined;
   let old: SimulatedOldProject | undefined;
   const hosts: Broken['hosts'] = (ports, world, life) => {
     made ??= { world, project, containers: new SimulatedContainers(world, project) };
     old ??= project.takeOver && new SimulatedOldProject(made);
-    const own = withContainers(made, life, ports);
+    const own = withContainers(made, life, { ...ports, ...broken.ports?.(ports) });
     const local = old?.around(life, own) ?? own;
     return { ...local, on: () => local, machineOf: () => 'local' };
   };
   // An even seed: no launch goes down with the daemon that has just made it.
-  const operator = new Scaling({ seed: 2, ...scenario }, { ...broken, hosts }, { ...GATED, project });
+  const operator = new Scaling({ seed: 2, ...scenario }, { ...broken, hosts }, { ...GATED, ...shape, project });
   const { simulation: sim } = operator;
   const { world, containers } = made ?? assert.fail();
   return {
