@@ -1,6 +1,7 @@
 // No transaction that cannot succeed blocks the command that would mend it.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { type EnginePorts, keyOf } from '@idunn/authority';
 import { isAwaited } from '@idunn/kernel/helper';
 import { ownFaults } from './checkers/check.ts';
 import { oneWriter } from './checkers/one-writer.ts';
@@ -108,6 +109,38 @@ for (const [name, course] of Object.entries(COURSES)) {
     for (const crashAt of pointsTried(from + 1, to, EVERY_POINT ? 1 : 23)) {
       assert.deepEqual([crashAt, (await play(course, { crashAt })).seen], [crashAt, expected]);
     }
+  });
+}
+
+for (const [name, { shape, jam, mend, withinMs }] of Object.entries(COURSES)) {
+  if (mend.kind !== 'down') continue;
+  test(`the batch of fleet ${name}, and leaves nothing queued`, async () => {
+    let latest: EnginePorts | undefined;
+    const operator = new Scaling({ seed: 2 }, { ports: (ports) => (latest = ports) }, shape);
+    const { simulation } = operator;
+    await operator.resultOf(await operator.give(FIRST));
+    await simulation.pass(500);
+    await jam(operator);
+    const fromMs = simulation.time.nowMs;
+    const asking = { operationId: 'all', request: null, actor: 'ada', tenant: 'local' };
+    const order = {
+      title: 'fleet down',
+      parallel: 1,
+      reused: [],
+      entries: [{ target: 'app', request: mend, after: [], neededBy: [] }],
+    };
+    const id = await operator.until(async () => {
+      const batch = await simulation.engine?.batches.submit(asking, order);
+      return batch?.ok === true ? batch.value.id : null;
+    });
+    const end = await operator.until(
+      async () => (await simulation.engine?.batches.read(id))?.batch.entries[0]?.end ?? null,
+    );
+    assert.ok(simulation.time.nowMs - fromMs < withinMs);
+    // The daemon ends only if all of these are empty.
+    const stored = await operator.until(async () => (await latest?.store.get(keyOf('target', 'app'))) ?? null);
+    const { admitted, stranded, restart, queue, draining } = stored.value;
+    assert.deepEqual([end.outcome, admitted, stranded, restart, queue, draining], ['done', null, null, null, [], []]);
   });
 }
 
