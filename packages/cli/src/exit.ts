@@ -7,7 +7,7 @@ export const EXIT = {
   /** Failed, `operator-required` included. */
   failed: 1,
   usage: 2,
-  /** Refused or rejected: nothing changed. */
+  /** Refused or rejected: nothing was started or stopped. */
   refused: 3,
   /** Still in progress. */
   going: 4,
