@@ -99,3 +99,16 @@ test('I6: a project that gets its lease back gets the previous value, wherever t
     assert.deepEqual([crashAt, (await withFailedOverlap({ crashAt })).seen], [crashAt, expected]);
   }
 });
+
+test('only a deployment that fails names the possible cause', async () => {
+  const ports: Broken['ports'] = (others) => ({ ...others, possibleCause: async () => 'a new password' });
+  const operator = new Scaling({ seed: 2 }, { ports }, GATED);
+  const warnings = [];
+  for (const command of [
+    { kind: 'up', ref: 'good/1' },
+    { kind: 'down' },
+    { kind: 'up', ref: 'says-failed/2' },
+  ] as const)
+    warnings.push((await operator.resultOf(await operator.give(command))).warnings ?? []);
+  assert.deepEqual(warnings, [[], [], ['A possible cause: a new password']]);
+});

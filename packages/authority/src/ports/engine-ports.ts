@@ -95,6 +95,8 @@ export interface FleetPorts {
   readonly secrets?: PreviousSecretsPort | undefined;
   /** Returns a warning that applies if the plan goes live, or `null`. `retained` is the release of a rollback. */
   readonly planWarning?: ((plan: Plan, retained?: string) => Promise<string | null>) | undefined;
+  /** Returns a warning that applies if the plan fails, or `null`. */
+  readonly possibleCause?: ((plan: Plan) => Promise<string | null>) | undefined;
   /** The region. If omitted, a plan that has `region` is refused. */
   readonly home?: HomePort | undefined;
   /**
@@ -131,6 +133,7 @@ export function fleetPortsOf(ports: FleetPorts | EnginePorts, machine: string): 
     watch: ports.watch,
     secrets: ports.secrets,
     planWarning: ports.planWarning,
+    possibleCause: ports.possibleCause,
     policies,
     trust,
     revocations,

@@ -120,7 +120,7 @@ export type DeployState = z.infer<typeof deployStateSchema>;
 export type StateOf<P extends DeployState['phase']> = Extract<DeployState, { phase: P }>;
 
 export const WARNING_LIMIT = 8;
-/** The prefix of a warning that the first deployment has already shown. Only a failure shows it again. */
+/** The prefix of a warning that only a failure shows. */
 export const POSSIBLE_CAUSE = MARKS.possibleCause;
 /** The prefix of a warning that is true only if the deployment succeeds. The result of a success drops the prefix. */
 export const IF_LIVE = MARKS.ifLive;

@@ -16,6 +16,7 @@ import { chooseObserver } from '@idunn/drivers';
 import { createTrustJudge, uidOf } from '@idunn/release';
 import type { Rehearsed } from '../apps/adopt/rehearsed.ts';
 import { rolledBackWarning } from '../apps/variables/rolled-back.ts';
+import { untriedSecretsWarning } from '../apps/variables/untried-secrets.ts';
 import { probeExternal } from '../deploy/graph/probe.ts';
 import { revocationFiles } from '../deploy/revocations.ts';
 import { machinePorts } from '../hosts/machines/engine-ports.ts';
@@ -101,6 +102,7 @@ export async function wireEngine(
       ...ports,
       secrets: context.secrets.previous,
       planWarning: (plan, retained) => rolledBackWarning(context, plan, retained),
+      possibleCause: (plan) => untriedSecretsWarning(context, plan),
       observerFor: (target) => (target === OBSERVER_TARGET ? own : choose(target)),
       links: {
         observer: link,

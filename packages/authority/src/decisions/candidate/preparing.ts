@@ -127,10 +127,11 @@ export function* checkedPlan(
   const running = admitted === null ? {} : { running: admitted.document.activation };
   const planning = { what: 'the source and its plan', code: 'plan', untilMs, failFast: true } as const;
   const answer = yield* attempt(e, { kind: 'plan', ...planRequest, ...running }, planning);
-  const { otherSecrets, warningIfLive, ...planned } = answer;
+  const { otherSecrets, warningIfLive, possibleCause, ...planned } = answer;
   const { plan, warnings } = planned;
   yield* recordPlanWarnings(tx, warnings);
   if (warningIfLive !== undefined) yield* recordPlanWarnings(tx, [IF_LIVE + warningIfLive]);
+  if (possibleCause !== undefined) yield* recordPlanWarnings(tx, [POSSIBLE_CAUSE + possibleCause]);
 
   yield* failOn(whyNotThere(e, plan, asksForNewState(tx)));
   if (servedSite(e.target) !== null) yield fail(kindChanged(tx.target, 'a static release', 'a service'));

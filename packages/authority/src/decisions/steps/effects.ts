@@ -103,7 +103,7 @@ export interface EffectShapes extends SiteEffectShapes {
       running?: string;
       retained?: { plan: Digest; release: Digest };
     };
-    answers: Planned & { otherSecrets?: true; warningIfLive?: string };
+    answers: Planned & { otherSecrets?: true; warningIfLive?: string; possibleCause?: string };
   };
   materialize: { asks: { plan: Digest }; answers: { stage: Digest; fetchMs: number } };
   seal: { asks: { plan: Digest }; answers: { release: SealedRelease; stepsMs: number; caveat?: string } };

@@ -53,7 +53,12 @@ async function carryOut(context: Performing, effect: Effect): Promise<Outcome<un
       const planned = await (machine.release.planAny?.(order, signal) ?? machine.release.plan(order, signal));
       if (!planned.ok || isStaticPlan(planned.value.plan)) return planned;
       const warning = await context.ports.planWarning?.(planned.value.plan, retained?.release);
-      const value = { ...planned.value, ...(warning && { warningIfLive: warning }) };
+      const possibleCause = await context.ports.possibleCause?.(planned.value.plan);
+      const value = {
+        ...planned.value,
+        ...(warning && { warningIfLive: warning }),
+        ...(possibleCause && { possibleCause }),
+      };
       if (effect.running === undefined) return ok(value);
       const { launch, state } = await asLaunched(context, planned.value.plan);
       const withLogin = state !== null && traitsOf(state).hasServer ? state : undefined;
