@@ -10,4 +10,11 @@ export {
 } from '../runtime/observer-link/testing/observer-process.ts';
 export { supervisorContract } from '../runtime/supervisor/testing/contract.ts';
 export { managerContract } from '../runtime/supervisor/testing/manager-contract.ts';
-export { GOLDEN_APP, GOLDEN_APP_RELEASES, GOLDEN_DATA_RELEASES, GOLDEN_PROJECT_RELEASES, GOLDEN_RELEASES, goldenDirectory } from './golden.ts';
+export {
+  GOLDEN_APP,
+  GOLDEN_APP_RELEASES,
+  GOLDEN_DATA_RELEASES,
+  GOLDEN_PROJECT_RELEASES,
+  GOLDEN_RELEASES,
+  goldenDirectory,
+} from './golden.ts';

@@ -15,6 +15,7 @@ import {
   Turns,
   unknown,
 } from '@idunn/kernel';
+import { startsWithMark } from '@idunn/kernel/messages';
 import { isThere } from '@idunn/kernel/state-files';
 import type { ReleaseProgress } from '@idunn/release';
 import { type BackupFile, backupAt, migrationFacts, positionOf, stateOf, whyImmovable } from '@idunn/stores';
@@ -59,7 +60,8 @@ export class ProjectSnapshots {
     const directory = await directoryOf(plan.target, backupRoot);
     if (!isThere(directory)) return refused(refusal('backup-unwritable', `The directory ${directory} does not exist.`));
 
-    progress?.({ step: 'snapshot', text: 'preparing the snapshot' });
+    const isEmpty = startsWithMark(rehearsed.database?.untried, 'noData');
+    if (!isEmpty) progress?.({ step: 'snapshot', text: 'preparing the snapshot' });
     const approach = (stop: AbortSignal) =>
       backup.inTurn(state.root, async () => {
         const copy = await this.#store.openSnapshot(plan.target, state, stop, { isDurable: true });
