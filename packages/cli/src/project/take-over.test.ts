@@ -30,3 +30,12 @@ test('a take-over keeps the old addresses, and opens no other', () => {
   const needed = wanted.map((grant) => ({ grant, because: '' }));
   assert.deepEqual(oldPortGrants(old, needed), ['port:0.0.0.0:81-82']);
 });
+
+test('the printed command stops a project only if it has the same name', async () => {
+  const adviceFor = async (match: 'name' | 'services') => {
+    const chosen = await chooseOldProject({ ...pressesEnter, isScript: true }, found(match), {});
+    return chosen.ok ? '' : chosen.refusal.remedy;
+  };
+  assert.match(await adviceFor('name'), /run: --take-over old /);
+  assert.match(await adviceFor('services'), /run: --take-over none /);
+});

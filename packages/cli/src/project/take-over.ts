@@ -28,6 +28,14 @@ export async function chooseOldProject(
   if (first === undefined) return answered(null);
   if (dialogue.isScript) {
     const projects = candidates.map(describe).join(', ');
+    if (first.match === 'services') {
+      // Many apps have services called web and db, so the printed command must not stop another app.
+      const reason = `Docker Compose has a project with the same service names on the server: ${projects}`;
+      const remedy =
+        `If that is another app, run: ${dialogue.commandWith('--take-over', 'none')} ; ` +
+        `to stop it and go on with its data, use --take-over ${first.name} instead`;
+      return declined('init-exists', reason, remedy);
+    }
     const reason = `Docker Compose seems to have this project on the server already: ${projects}`;
     const remedy =
       `To stop it and go on with its data, run: ${dialogue.commandWith('--take-over', first.name)} ; ` +

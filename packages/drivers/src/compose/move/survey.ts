@@ -47,11 +47,12 @@ export async function surveyEngine(
  * Says whether two projects match by name, or else by their services. The services count because Coolify and Dokploy
  * give a project a random name. Pure.
  */
-function matchOf(old: ProjectNames, next: ProjectNames): PlainProject['match'] | null {
+export function matchOf(old: ProjectNames, next: ProjectNames): PlainProject['match'] | null {
   const normalized = (name: string): string => name.toLowerCase().replaceAll(/[^a-z0-9]/g, '');
   if (old.names.some((name) => next.names.map(normalized).includes(normalized(name)))) return 'name';
-  const hasAll = next.services.length > 0 && next.services.every((name) => old.services.includes(name));
-  return hasAll ? 'services' : null;
+  // They must be most of the old project's, or a lone `web` would match every app on the server.
+  const areMost = 2 * next.services.length > new Set(old.services).size;
+  return areMost && next.services.every((name) => old.services.includes(name)) ? 'services' : null;
 }
 
 /** Lists the plain Compose projects that may be this project, the likeliest first. Skips those already taken over. */
