@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { type EnginePorts, keyOf } from '@idunn/authority';
+import { refusal, refused } from '@idunn/kernel';
 import { isAwaited } from '@idunn/kernel/helper';
 import { ownFaults } from './checkers/check.ts';
 import { oneWriter } from './checkers/one-writer.ts';
@@ -179,4 +180,27 @@ test('a rollback or a restore is awaited work only while the service is down, an
     await operator.simulation.pass(2_000);
   }
   assert.deepEqual(awaited, [false, false, false, false, true, true]);
+});
+
+test('I6: a first deployment whose port another program takes ends, and names the port', async () => {
+  const taken = refused(refusal('route-listener-unavailable', 'Route app cannot listen on 0.0.0.0:8000.'));
+  async function deploy(scenario: Partial<Scenario>) {
+    let isTaken = true;
+    const ports = (all: EnginePorts): EnginePorts => ({
+      ...all,
+      route: { ...all.route, stage: async (...request) => (isTaken ? taken : all.route.stage(...request)) },
+    });
+    const operator = new Scaling({ seed: 2, ...scenario }, { ports }, GATED);
+    const { world, faults } = operator.simulation;
+    const first = await operator.resultOf(await operator.give(FIRST));
+    const { points } = operator.simulation;
+    isTaken = false;
+    const next = await operator.resultOf(await operator.give(SECOND));
+    return { points, seen: [first.refusal?.code, next.outcome, ...oneWriter(world), ...ownFaults({ world, faults })] };
+  }
+  const { points, seen } = await deploy({});
+  assert.deepEqual(seen, ['route-listener-unavailable', 'admitted']);
+  for (const crashAt of pointsTried(1, points, EVERY_POINT ? 1 : 23)) {
+    assert.deepEqual([crashAt, (await deploy({ crashAt })).seen.slice(1)], [crashAt, ['admitted']]);
+  }
 });

@@ -1,6 +1,5 @@
 import { type PhaseDeadlines, serverStoreOf } from '@idunn/config';
 import { type Refusal, refusal, SERVERS } from '@idunn/kernel';
-import { phaseRow } from '../../model/phase-table.ts';
 import { loginState } from '../../model/replica-plan.ts';
 import type { LeasePosition } from '../../records/handover.ts';
 import { unrecordedRefusal } from '../checks/lease-check.ts';
@@ -121,6 +120,7 @@ function explainTimeout(h: HandoverContext, progress: HandoverProgress): Refusal
   if (process !== null) {
     return refusal('process-exited', `Process ${process} was not seen running in time.`, { detail: { process } });
   }
-  const order = phaseRow('route-observed').order;
-  return refusal('route-not-observed', `The route was not observed by the deadline of phase ${order}.`);
+  const staging = Object.values(h.e.answers).findLast(({ effect }) => effect.kind === 'stage-route')?.outcome;
+  if (staging?.ok === false && staging.refusal.code === 'route-listener-unavailable') return staging.refusal;
+  return refusal('route-not-observed', 'No request reached the new version through its route by the deadline.');
 }

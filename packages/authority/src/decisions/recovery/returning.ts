@@ -13,7 +13,7 @@ import { stopKeptAfter } from '../handover/kept.ts';
 import { type HandoverContext } from '../handover/progress.ts';
 import { deadlineMs, isPast, nextLookMs } from '../steps/deadline.ts';
 import { conclude, type Decision, persist, resultAbout, wait } from '../steps/decision.ts';
-import { type DeployEvidence, planOf } from '../steps/evidence.ts';
+import { answerTo, type DeployEvidence, planOf } from '../steps/evidence.ts';
 import { decideBy, outcomeOf, repeat, retryForever, type Steps } from '../steps/steps.ts';
 import { callOperator } from './abandon.ts';
 import { awaitRequests, endProcess, spend, unpublish } from './clearing.ts';
@@ -130,6 +130,9 @@ function* leaveToUnrecorded(e: DeployEvidence, state: Returning, activation: str
 function* emptyRoute(e: DeployEvidence, state: Returning): Steps {
   const { route } = e;
   const stage = { kind: 'stage-route', plan: state.candidate.subject.plan, members: [] } as const;
+  // Another program has the address. The proxy then has no route there, and has staged none that could still come.
+  const answer = answerTo(e, stage)?.outcome;
+  if (route.kind === 'absent' && answer?.ok === false && answer.refusal.code === 'route-listener-unavailable') return;
   const staged = yield* retryForever(e, stage, { what: 'the proxy to validate an empty route', untilMs: null });
   // An unreadable route may still name the candidate (I10).
   if (route.kind === 'unknown') yield wait(`the route: ${route.because}`, 'idunn doctor', { wakeAtMs: nextLookMs(e) });
