@@ -85,8 +85,9 @@ async function servedImages(
   const known: Images = { ...served, ...(wentLive && update.images) };
   const unsure = Object.entries(newer).filter(([tag, image]) => known[tag] !== image && previous?.tags.includes(tag));
   if (previous === undefined || unsure.length === 0) return known;
-  // If a tag's image is not new to the previous release, that release ran it. A failed check is ignored, because the
-  // release's other tags may no longer exist.
+  // If a tag's image is not new to the previous release, that release ran it. Its other tags may no longer exist, and
+  // `image-unavailable` then means that no tag is new to it.
   const since = await deps.newerImages(target, previous.release);
-  return since.ok ? { ...known, ...Object.fromEntries(unsure.filter(([tag]) => !(tag in since.value))) } : known;
+  if (!since.ok && since.refusal.code !== 'image-unavailable') return known;
+  return { ...known, ...Object.fromEntries(unsure.filter(([tag]) => !(since.ok && tag in since.value))) };
 }

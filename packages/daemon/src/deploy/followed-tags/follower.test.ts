@@ -98,6 +98,16 @@ test('an image that the operator has deployed and left is held back', async () =
   assert.deepEqual([await lookAt(0), status()?.heldBack], [0, ['wiki']]);
 });
 
+test('such an image is also held back if another tag of that release is gone', async () => {
+  const previous = { release: 'sha256:left', tags: ['wiki', 'cache'] } as const;
+  const gone = refused(refusal('image-unavailable', 'The image cache cannot be pulled.'));
+  const { lookAt, status } = world({
+    idle: async () => ({ generation: 1, incarnation: 'old', release: 'sha256:live', revision: 'abc', previous }),
+    newerImages: async (_, release) => (release === previous.release ? gone : ok({ wiki: 'wiki@2' })),
+  });
+  assert.deepEqual([await lookAt(0), status()?.heldBack], [0, ['wiki']]);
+});
+
 test('a registry that fails is reported once a day', async () => {
   const { failures, lookAt, status } = world({ newerImages: async () => refused(refusal('image-unavailable', 'No.')) });
   for (const afterMs of [0, 60_000, DAY_MS]) await lookAt(afterMs);

@@ -98,4 +98,6 @@ The backup holds no stored secret. \`secrets\` is a link into the memory of the 
 Anywhere else, or after a boot, copy \`.env.example\` to \`.env\`, and fill in the empty values.
 ${files.map((file) => `You then also need your own ${join(SOURCE, file)}.\n`).join('')}
 \`${SOURCE}\` holds the commit. \`${OVERRIDE_FILE}\` mounts the folders beside this one, and pins the pulled images.
+If there is a folder \`images\`, no registry has those. Run \`docker load -i FILE\` for each, and write the id that it
+prints as that service's \`image\` in \`${OVERRIDE_FILE}\`.
 `;
