@@ -50,6 +50,12 @@ test('a project keeps the secret that opens its data', { skip }, async (t) => {
     );
   });
 
+  await t.test('so does the start after a restore', async () => {
+    await project.must('backup', 'safe');
+    await project.must('restore', 'safe', '--latest');
+    assert.equal(await page(), 'opens-the-data');
+  });
+
   await t.test('after a failed start, the old version returns with its value', async () => {
     const { code, out, err } = await project.idunn('env', 'set', 'safe', 'KEY=late-failure');
     assert.deepEqual([code, await page()], [6, 'opens-the-data'], out + err);
