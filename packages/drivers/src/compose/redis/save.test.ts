@@ -136,6 +136,20 @@ test('a server that cannot save gives the reason', { skip }, async (t) => {
   assert.match(String(await save()), /its save failed/);
 });
 
+test('a server whose saving process is killed, as for lack of memory, takes writes again', { skip }, async (t) => {
+  const { child, ask, save, saved } = await startRedis(t, { line: 'SERVER --rdb-key-save-delay 1500000' });
+  const begun = Promise.withResolvers<number>();
+  child.stdout.on('data', (text) => {
+    const pid = /saving started by pid (\d+)/.exec(text)?.[1];
+    if (pid !== undefined) begun.resolve(Number(pid));
+  });
+  const saving = save();
+  process.kill(await begun.promise, 'SIGKILL');
+  assert.equal(await saving, null);
+  assert.match(saved() ?? '', /apples/);
+  assert.equal(await ask('SET', 'note', 'pears'), 'OK');
+});
+
 test('an unknown password and a disabled command give their reasons', { skip }, async (t) => {
   const locked = await startRedis(t, { line: 'SERVER --requirepass `echo s3`', password: 's3' });
   assert.match(String(await locked.save()), /does not find its password/);

@@ -60,17 +60,29 @@ async function save(server: RedisServer, wait: (ms: number) => Promise<void>): P
   let hasStarted = false;
   for (let [info, lookMs] = [first, LOOK_MS.first]; ; lookMs = Math.min(2 * lookMs, LOOK_MS.most)) {
     if (info['rdb_bgsave_in_progress'] !== '1') {
-      if (hasStarted && info['rdb_last_bgsave_status'] !== 'ok')
-        throw new Error('its save failed, as its log explains');
+      if (hasStarted && hasFailed(info)) return saveInForeground(ask);
       if (hasStarted || isSaved(info)) return;
       checkDirectory(server.directory, info);
       const reply = await ask('BGSAVE');
       hasStarted = reply.startsWith('Background saving started');
-      if (!hasStarted && !/in progress|child process/.test(reply)) throw new Error('it refuses the command BGSAVE');
+      if (!hasStarted && !/in progress|child process/.test(reply)) {
+        if (hasFailed(infoIn(await ask('INFO')))) return saveInForeground(ask);
+        throw new Error('it refuses the command BGSAVE');
+      }
     }
     await wait(lookMs);
     info = infoIn(await ask('INFO'));
   }
+}
+
+const hasFailed = (info: Info): boolean => info['rdb_last_bgsave_status'] !== 'ok';
+
+/**
+ * After a failed `BGSAVE`, a server refuses every write until a save succeeds. The usual cause is that it lacked memory
+ * for a second process. `SAVE` makes clients wait, but needs none.
+ */
+async function saveInForeground(ask: Ask): Promise<void> {
+  if (!(await ask('SAVE')).startsWith('OK')) throw new Error('its save failed, as its log explains');
 }
 
 /** Throws if a save would fail. After a failed save, the server would refuse every write. */
@@ -106,7 +118,7 @@ async function logIn({ run, client, settings }: RedisServer): Promise<{ readonly
       run([...client, '--raw', ...command], { variables }).catch((error: unknown) => {
         // Some clients exit with 1 after a refusal. Their output is never passed on, because it may quote a password.
         if (/\b(?:NOAUTH|WRONGPASS)\b/.test(messageOf(error))) return 'NOAUTH';
-        if (/^(?:ERR|NOPERM) /.test(messageOf(error))) return messageOf(error);
+        if (/^(?:ERR|NOPERM)\b/.test(messageOf(error))) return messageOf(error);
         throw new Error(`${client[0]} got no answer from it`);
       });
     const reply = await ask('INFO');
