@@ -36,7 +36,11 @@ export function renderDifferences(
     const paths = [...new Set(inputs.flatMap(({ path, changes }) => (changes.length > 0 && path) || []))];
     if (paths.length === 0) return '';
     const what = paths.length > NAMED_IN_COMMAND || inputs.some(({ changes }) => changes.length === 0) ? 'some' : 'it';
-    return ` To store ${what} from here: ${toStore(paths.slice(0, NAMED_IN_COMMAND))}`;
+    const command = toStore(paths.slice(0, NAMED_IN_COMMAND));
+    // The server's value may be the newer one, as after `idunn env set`.
+    if (inputs.some(({ there, changes }) => there !== null && changes.length > 0))
+      return ` The server keeps its own. Only if this folder’s should replace that: ${command}`;
+    return ` To store ${what} from here: ${command}`;
   };
   const warnings = Array.from(
     Map.groupBy(fresh, sentenceOf),
