@@ -107,7 +107,11 @@ function explainTimeout(h: HandoverContext, progress: HandoverProgress): Refusal
   const { reached } = h.e.marks;
   if (reached['ready-observed'] === undefined) {
     if (h.plan.state !== null) {
-      return refusal('candidate-never-active', 'It was started on the live data, and never became healthy.');
+      const reason = 'It was started on the live data, and never became healthy.';
+      // The catalogue's advice is about the SDK.
+      if (h.plan.health.kind === 'idunn') return refusal('candidate-never-active', reason);
+      const remedy = `Find the cause with idunn logs ${h.plan.target}, correct it, and deploy again.`;
+      return refusal('candidate-never-active', reason, { remedy });
     }
     if (word.kind === 'seen' && word.value.present?.state === 'warming') {
       return refusal('candidate-never-active', 'It keeps no state, was let in, and never said that it is active.');

@@ -110,7 +110,10 @@ export function variableParts(
     const generation = (await store.get(keyOf('desired', target)))?.generation ?? 0;
     const [served, { plan, blocker }] = [await readServing(target), await readRedeployment(store, target)];
     if (request.deploys === true && blocker !== undefined) {
-      return refused(refusal('deployment-under-way', `${blocker} of ${target} is still running.`));
+      const remedy =
+        'Run the command again when that has ended, or add --no-restart to only save the change. ' +
+        `If it waits for a start that cannot succeed, end it with idunn expire ${blocker}`;
+      return refused(refusal('deployment-under-way', `${blocker} of ${target} is still running.`, { remedy }));
     }
 
     const logins = request.variables.filter(({ name, value }) => value && carriesLogin(boundTo(binding, name) ?? ''));
