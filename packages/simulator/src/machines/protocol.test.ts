@@ -73,7 +73,7 @@ test('I1: a hub that takes the answer of an earlier session for that to its stop
     let sessions = 0;
     caller.onStanding(() => void (sessions += 1));
     function call(...asked: Parameters<Caller['call']>): Promise<Json> {
-      if (asked[0].method !== 'workload.stop') return caller.call(...asked);
+      if (!asked[0].method.endsWith('workload.stop')) return caller.call(...asked);
       const answer = (sessions > 1 ? earlier : undefined) ?? caller.call(...asked);
       earlier = sessions > 1 ? undefined : answer;
       return answer;

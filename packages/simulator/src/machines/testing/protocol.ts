@@ -157,7 +157,8 @@ export class ProtocolRun {
 
   #point(when: 'before' | 'after', method: string): void {
     if (method === 'agent.roundTrip' || this.sim.time.nowMs < EPOCH_MS + COMMAND_MS) return;
-    const passed = this.points.push(`${when} ${method}`);
+    // A call that a stopped service waits for has a prefix, and is the same point.
+    const passed = this.points.push(`${when} ${method.replace(/^\w+:/, '')}`);
     for (const { what, point } of this.#course.mishaps) if (point === passed) this.#strike(what);
   }
 
