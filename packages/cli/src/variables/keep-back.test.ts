@@ -6,15 +6,22 @@ import { offerToKeepBack } from './keep-back.ts';
 
 async function offer(answer: string | null, terminal = true, changed: string[] = [], options: { yes?: true } = {}) {
   const kept: string[] = [];
+  let printed = '';
   const context = {
-    environment: { out: { terminal }, err: { terminal }, ask: async () => answer },
+    environment: {
+      out: { terminal },
+      err: { terminal, write: (text: string) => (printed += text) },
+      ask: async () => answer,
+    },
     client: {
       variables: async () => answered({ rolledBack: { release: 'sha256:old', names: ['A', 'B'] } }),
       changeVariables: async (_: string, { from }: ChangeVariablesRequest) =>
         answered(kept.push(...(from?.names ?? []))),
     },
   } as unknown as Context;
-  return (await offerToKeepBack(context, 'shop', options, changed)) === null ? kept : 'stopped';
+  const refusal = await offerToKeepBack(context, 'shop', options, changed);
+  assert.equal(printed, kept.length === 0 ? '' : `Saved ${kept.join(', ')} as in the live release.\n`);
+  return refusal === null ? kept : 'stopped';
 }
 
 test('a terminal keeps back what the command does not set itself, unless the user declines', async () => {
