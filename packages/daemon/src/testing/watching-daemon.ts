@@ -1,6 +1,7 @@
 // The daemon's real watch, replay, restart and advice on variables, around an engine that has simulated ports.
 import type { Command, EngineApi, EnginePorts } from '@idunn/authority';
 import { type BindingDocument, explicitWaits } from '@idunn/config';
+import { createSecretStore } from '@idunn/system';
 import type { ApiParts } from '../access/api/deps.ts';
 import { submitRestart } from '../access/api/restart.ts';
 import { variablesOfRelease } from '../apps/variables/from-release.ts';
@@ -85,7 +86,9 @@ export function watchingDaemon(around: SimulatedService): WatchingDaemon {
 /** Each part has only what the code above uses. A use of anything else throws, and so fails the run. */
 function partsOf({ target, ports, binding, accessLog }: SimulatedService) {
   const fleet = { last: { fleet: { bindings: { get: binding } } } };
-  const context = { store: ports.store, machine: ports, fleet } as unknown as DaemonContext;
+  // The simulated service stores no secret, so the key's file is never read.
+  const secrets = createSecretStore({ records: ports.store, keyFile: '/nonexistent', clock: ports.clock });
+  const context = { store: ports.store, machine: ports, fleet, secrets } as unknown as DaemonContext;
   const drivers = { release: ports.release, hosts: { on: () => ports } } as unknown as Drivers;
   const api = {
     ...releaseParts(context, drivers, { barred: {} }),
