@@ -151,7 +151,8 @@ function readInputs(
     environment.variable('COMPOSE_FILE') ?? variablesOf(posix.join(clone.prefix, '.env')).get('COMPOSE_FILE');
   const local = localFiles(folder, running, options.compose === undefined ? filesIn(clone.prefix, list) : []);
   const choice = composeFilesInput(basis, running.files, local);
-  const isAdded = choice.handling === 'ask' && adds(local.filter((path) => !folder.tracks(path)));
+  const untracked = local.filter((path) => !folder.tracks(path));
+  const isAdded = choice.handling === 'ask' && adds(untracked);
   const project = { ...running, files: isAdded ? local : running.files.filter((path) => folder.status(path) !== null) };
 
   const dotEnvPath = besideProject(project, '.env');
@@ -164,7 +165,7 @@ function readInputs(
   const comparison: FolderComparison = { ...basis, project, reading, dotEnv };
 
   const env = envInputs(comparison);
-  const added = isAdded ? local.filter((path) => !folder.tracks(path)) : [];
+  const added = isAdded ? untracked : [];
   const files = fileInputs(comparison, [...env.paths, ...added], uncommitted);
   const uploads = files.flatMap(({ path = '', handling, here }) => (handling === 'store' && here !== null ? path : []));
   const isTyped = environment.variable('COMPOSE_PROFILES') !== undefined && options.yes === true;

@@ -25,6 +25,9 @@ const CONFIGURATION_FILE = new RegExp(
 const isBeside = (path: string): boolean => /^(?:\.\.|~)(?:\/|$)/.test(path);
 export const isInFolder = (path: string): boolean => !isBeside(path) && !/^\/|:/.test(path);
 
+const isUntracked = ({ folder }: FolderComparison, path: string): boolean =>
+  !folder.tracks(path) && folder.status(path) !== null;
+
 const named = (path: string, handling: FolderInput['handling'], warning: string): FolderInput => ({
   key: `path ${path}`,
   label: path,
@@ -114,7 +117,6 @@ export function fileInputs(
   uncommitted: readonly string[],
 ): FolderInput[] {
   const { folder, reading, server } = comparison;
-  const isOutside = (path: string): boolean => !folder.tracks(path) && folder.status(path) !== null;
   const unsent = reading.definitions.filter((path) => /(?:^|[/.])env(?:\.|$)/.test(path));
   const needed = [
     ...reading.secretFiles,
@@ -122,7 +124,9 @@ export function fileInputs(
   ];
   const stored = Object.keys(server.untracked).filter((path) => 'secret' in (server.untracked[path] ?? {}));
   const inputs = [
-    ...[...needed, ...stored].filter(isOutside).map((path) => fileInput(comparison, path, 'store')),
+    ...[...needed, ...stored]
+      .filter((path) => isUntracked(comparison, path))
+      .map((path) => fileInput(comparison, path, 'store')),
     ...stored.flatMap((path) => obsoleteInput(comparison, path, needed)),
     ...besideInputs(comparison),
     ...(folder.isPlain ? [] : reading.mounts.flatMap((mount) => mountInputs(comparison, mount, handled))),
@@ -130,7 +134,10 @@ export function fileInputs(
   ];
   // The first input for a path has the strongest claim: a file that Compose needs may also lie in a build's context.
   const byPath = Map.groupBy(inputs, ({ path }) => path ?? '');
-  const covered = [...handled, ...reading.mounts.map(({ path }) => path).filter((path) => isOutside(path))];
+  const covered = [
+    ...handled,
+    ...reading.mounts.map(({ path }) => path).filter((path) => isUntracked(comparison, path)),
+  ];
   return [...byPath].flatMap(([path, alike]) => {
     const [first] = alike.toSorted(
       (one, other) => Number(other.handling === 'store') - Number(one.handling === 'store'),
@@ -251,9 +258,10 @@ function buildInputs(
 ): readonly FolderInput[] {
   const { folder } = comparison;
   const { ignoreFile, takes } = copiedBy(comparison, build);
-  const isOutside = (path: string): boolean => !folder.tracks(path) && folder.status(path) !== null;
   const sources = build.copies.map((source) => posix.join(build.context, source));
-  const required = sources.filter((path) => isOutside(path) && takes(path) && !uncommitted.includes(path));
+  const required = sources.filter(
+    (path) => isUntracked(comparison, path) && takes(path) && !uncommitted.includes(path),
+  );
   const forgotten = uncommitted.filter(
     (path) => takes(path) && !LITTER.test(path) && !Object.hasOwn(comparison.server.untracked, path),
   );
@@ -269,7 +277,7 @@ function buildInputs(
   return [
     ...[build.dockerfile, ignoreFile ?? []]
       .flat()
-      .filter(isOutside)
+      .filter((path) => isUntracked(comparison, path))
       .map((path) => fileInput(comparison, path, 'store')),
     ...forgotten.map((path) => ({
       ...named(path, 'name', notCommitted),
