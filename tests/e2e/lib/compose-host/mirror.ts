@@ -10,6 +10,8 @@ import { forwardToHub, isOfficial } from './official.ts';
 
 const OCI = 'application/vnd.oci.image';
 const REQUEST = /^\/v2\/(?:library\/)?(.+)\/(?:manifests|blobs)\/([^/?]+)/;
+/** What a registry says of a missing image. Docker 26 reports a 404 without this body as a server error. */
+const UNKNOWN = JSON.stringify({ errors: [{ code: 'MANIFEST_UNKNOWN', message: 'manifest unknown' }] });
 
 interface Blob {
   readonly mediaType: string;
@@ -42,7 +44,7 @@ async function answer(request: IncomingMessage, response: ServerResponse): Promi
   const published = blobs.get(reference) ?? blobs.get(`${name}:${reference}`);
   if (published === undefined && isOfficial(name)) return forwardToHub(request, response);
   const blob = published ?? (await addImage(name, reference));
-  if (blob === null) return void response.writeHead(404).end();
+  if (blob === null) return void response.writeHead(404, { 'content-type': 'application/json' }).end(UNKNOWN);
   const { mediaType, digest, size, content } = blob;
   response.writeHead(200, { 'content-type': mediaType, 'content-length': size, 'docker-content-digest': digest });
   if (method === 'HEAD') response.end();
