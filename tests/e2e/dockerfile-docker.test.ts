@@ -182,7 +182,9 @@ test('both builders work under userns-remap', { skip }, async (t) => {
   await writeFile(hostFile('ids'), 'nobody:231072:65536\nnogroup:231072:65536\n');
   // The host has a mount namespace of its own.
   for (const file of ['/etc/subuid', '/etc/subgid']) execFileSync('mount', ['--bind', hostFile('ids'), file]);
-  await configure(t, 'daemon.json', { 'userns-remap': 'nobody:nogroup' });
+  // Docker does not support containerd's image store under userns-remap (moby/moby#47377).
+  const features = { 'containerd-snapshotter': false };
+  await configure(t, 'daemon.json', { 'userns-remap': 'nobody:nogroup', features });
   await restartEngine();
   const { fleet, grant, ask, admitted } = await service(t);
   await admitted({ version: 'one' });
