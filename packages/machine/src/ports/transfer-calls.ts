@@ -55,7 +55,7 @@ export interface TransferPort {
   upload(plan: UploadSubject, what: UploadKind, bytes: Bytes, signal: AbortSignal): Promise<Outcome<'kept'>>;
   /** The archive of a release's files. */
   download(target: string, release: Digest): Promise<Outcome<Bytes>>;
-  /** The archive of an image that a Compose project has built. */
+  /** The archive of a Compose project’s image that no registry has. */
   image(target: string, id: Digest): Promise<Outcome<Bytes>>;
   /** A scrubbed copy of a backup. The caller reads or destroys the stream. */
   scrubbed(order: ScrubOrder, signal: AbortSignal, progress: ReleaseProgress): Promise<Outcome<Readable>>;

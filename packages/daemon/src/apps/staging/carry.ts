@@ -51,8 +51,8 @@ export async function carryBuild(
   if (plan.machine === to.machine) return ok(null);
   progress(`Copying the build of ${plan.target} from ${shownName(plan.machine)} to ${shownName(to.machine)}`);
   return drivers.hosts.withFiles(plan, release, async (root): Promise<Outcome<unknown>> => {
-    for (const id of projectOf(plan.launch) === null ? [] : await builtImages(root)) {
-      const carried = await carryImage(work, id, plan, to);
+    for (const image of projectOf(plan.launch) === null ? [] : await imagesOf(root)) {
+      const carried = await carryImage(work, image, plan, to);
       if (!carried.ok) return carried;
     }
     return keepBuild(work, { plan, release }, root);
@@ -66,16 +66,20 @@ export const keepBuild = (
   root: string,
 ): Promise<Outcome<string>> => drivers.builds.export({ ...staged, root }, join(context.directories.cache, 'builds'));
 
-/** The ids of the images that the project has built. The other machine pulls the remaining images by their digests. */
-async function builtImages(root: string): Promise<ReadonlySet<Digest>> {
-  const text = await readFile(join(root, PROJECT_ARTIFACTS.images), 'utf8');
-  const images = Object.values<{ id: Digest; pulledAs: string | null }>(JSON.parse(text));
-  return new Set(images.filter(({ pulledAs }) => pulledAs === null).map(({ id }) => id));
+interface SealedImage {
+  readonly id: Digest;
+  readonly pulledAs: string | null;
 }
 
+async function imagesOf(root: string): Promise<Iterable<SealedImage>> {
+  const text = await readFile(join(root, PROJECT_ARTIFACTS.images), 'utf8');
+  return new Map(Object.values<SealedImage>(JSON.parse(text)).map((image) => [image.id, image])).values();
+}
+
+/** Sends an image that no registry has. The other machine pulls any other image by its digest. */
 async function carryImage(
   { drivers: { hosts }, signal }: StagingCall,
-  id: Digest,
+  { id, pulledAs }: SealedImage,
   from: AnyPlan,
   to: AnyPlan,
 ): Promise<Outcome<unknown>> {
@@ -84,7 +88,8 @@ async function carryImage(
   const archive = await (sender === null
     ? projectImages.archive(from.target, id)
     : (sender.transfers?.image(from.target, id) ?? tooOldOrAway(from.machine)));
-  if (!archive.ok) return archive;
+  // A machine keeps a copy of a pulled image only after the registry has withdrawn it.
+  if (!archive.ok) return pulledAs === null ? archive : ok(null);
   if (receiver === null) return projectImages.load(id, archive.value, signal);
   return receiver.transfers?.upload(to, { kind: 'image', id }, archive.value, signal) ?? tooOldOrAway(to.machine);
 }
