@@ -7,6 +7,7 @@ import { processesOfContainer } from '@idunn/system';
 import { z } from 'zod';
 import type { TreeUsage } from '../../runtime/process/usage.ts';
 import type { ComposeContext } from '../context.ts';
+import { readImageList } from '../images/list.ts';
 import { imageStatus } from '../images/status.ts';
 import { livePlacement } from '../names.ts';
 import { readLedger } from '../run/stored.ts';
@@ -47,6 +48,10 @@ export async function projectStatus(
     if (output !== '') one.healthOutput = output.slice(-HEALTH_OUTPUT.characters).toWellFormed();
   }
   const launch = withImages === true ? readLaunch(context, target) : null;
+  // The live plan lacks a service that the running deployment adds. Without a name, its image would count as built.
+  const added = containers.filter(({ service }) => !now.outline?.services.some(({ name }) => name === service));
+  const sealed = launch && added.length > 0 ? await readImageList(context, launch.release) : null;
+  for (const one of added) one.image = sealed?.[one.service]?.name ?? null;
   const running = new Map(live.value.map((container) => [serviceOf(container), container.Image]));
   const images = launch && plan && (await imageStatus(context, { ...launch, launch: plan.launch }, running));
   return { containers, unprotected, ...images };
