@@ -64,6 +64,13 @@ test('a removed service gives up its port and its domain, and can still be deplo
 
   const addDomain = (target: string) => client.changeDomains(target, { add: ['notes.localhost'], deploys: false });
   assert.ok((await addDomain('notes')).ok);
+  const before = await readFile(bindingOf(fleet, 'notes'), 'utf8');
+  const fleetFile = join(fleet.directory, 'fleet.toml');
+  const agreed = await readFile(fleetFile, 'utf8');
+  await writeFile(fleetFile, agreed.replace(/\n\[acme\][^]*$/, ''));
+  assert.equal((await addDomain('shop')).ok, false, 'nobody has agreed to the terms of a certificate authority');
+  assert.equal(await readFile(bindingOf(fleet, 'notes'), 'utf8'), before);
+  await writeFile(fleetFile, agreed);
   const taken = await addDomain('shop');
   assert.match(JSON.stringify(taken), /shop got the address of notes, which was removed/);
   assert.match(JSON.stringify(await addDomain('ghostlight')), /belongs to shop/);

@@ -7,6 +7,7 @@ import { digestBytes, type Outcome, ok, refusal, refused, risingId, StoreFault }
 import { rewriteBinding } from '@idunn/release';
 import { checkCommand } from '../../access/api/ending-routes.ts';
 import { readRedeployment } from '../redeployment.ts';
+import { type AddressMove, saveWithMoves, undoAddressMoves } from '../removal/addresses.ts';
 import type { DomainDeps } from './list.ts';
 
 /** How often a deployment is submitted. A command for any service of the fleet can invalidate an attempt. */
@@ -17,6 +18,8 @@ export interface RouteEdit {
   readonly history: readonly { readonly kind: string; readonly body: Readonly<Record<string, string>> }[];
   readonly deploys: boolean;
   readonly by: Requester;
+  /** The removed services that give up an address for this edit. */
+  readonly moves?: readonly AddressMove[];
 }
 
 /** A binding's file as it was read. Its text need not be valid. */
@@ -33,11 +36,15 @@ export function parseEdited(
   deps: Pick<DomainDeps, 'context'>,
   bound: SavedBinding,
   text: string,
+  moves: readonly AddressMove[] = [],
 ): Outcome<BindingDocument> {
   const parsed = parseBinding(text, bound.document.file);
   if (!parsed.ok) return parsed;
   const edited = placedIn(deps.context.fleet.last.fleet.clusters, parsed.value);
-  const { faults } = bindTogether([...othersThan(deps, bound.binding.target), edited]);
+  const others = othersThan(deps, bound.binding.target).map(
+    (other) => moves.find(({ before }) => before.binding.target === other.binding.target)?.after ?? other,
+  );
+  const { faults } = bindTogether([...others, edited]);
   return faults.length === 0 ? ok(edited) : refusedFaults(faults);
 }
 
@@ -48,11 +55,11 @@ export function parseEdited(
 export async function applyEdit(
   deps: DomainDeps,
   bound: SavedBinding,
-  { text, history, deploys, by }: RouteEdit,
+  { text, history, deploys, by, moves = [] }: RouteEdit,
 ): Promise<Outcome<RouteChange['deployment']>> {
   const { store, machine, fleet } = deps.context;
   const { target } = bound.binding;
-  const edited = parseEdited(deps, bound, text);
+  const edited = parseEdited(deps, bound, text, moves);
   if (!edited.ok) return edited;
   // Read this before the queue. A command accepted in between then shows in the queue or changes the generation.
   const generation = (await store.get(keyOf('desired', target)))?.generation ?? 0;
@@ -61,13 +68,14 @@ export async function applyEdit(
     return refused(refusal('deployment-under-way', `Another change of ${target} is still running.`));
   }
   const atMs = machine.clock.wallMs();
-  const written = await rewriteBinding(bound, text);
+  const written = await saveWithMoves(bound, text, moves);
   if (!written.ok) return written;
   // Some faults, such as an unknown tenant, show only when the whole fleet is read.
   const reading = await fleet.readFor(target);
   const up = deploys && plan && { target, ref: pinnedRef(plan), ...by };
   const deployed = !reading.ok ? reading : up ? await deploy(deps, up, generation) : ok(null);
   const isUndone = !deployed.ok && (await rewriteBinding(edited.value, bound.document.text)).ok;
+  if (isUndone) await undoAddressMoves(moves);
   await fleet.read(target);
   if (isUndone)
     return refused({ ...deployed.refusal, reason: `The settings stay as they were. ${deployed.refusal.reason}` });

@@ -7,7 +7,7 @@ import { loginDigest, loginHash } from '@idunn/drivers';
 import { freePort } from '@idunn/init';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { readDomain } from '../../access/page/domain-record.ts';
-import { freeAddressesOfRemoved, removedBindings } from '../removal/addresses.ts';
+import { planAddressMoves, removedBindings } from '../removal/addresses.ts';
 import { applyEdit, othersThan, parseEdited } from './apply.ts';
 import { ensureAuthority } from './authority.ts';
 import { callersOf, domainsIn, holderOf, requestedDomains, withDomains } from './edit.ts';
@@ -104,8 +104,8 @@ export async function changeDomains(
 
   const localPort = domains.size === 0 ? await freePort(dirname(document.file)) : 0;
   const text = withDomains(bound, domains, others, localPort);
-  const freed = await freeAddressesOfRemoved(deps.context, document.file, text);
-  const edited = parseEdited(deps, bound, text);
+  const moves = await planAddressMoves(deps.context, document.file, text);
+  const edited = parseEdited(deps, bound, text, moves);
   if (!edited.ok) return edited;
   const hasAcme = edited.value.binding.route?.tls?.acme === true;
   if (added.length > 0 && hasAcme && !isClusterBinding(binding)) {
@@ -127,7 +127,7 @@ export async function changeDomains(
     ...additions,
     ...removed.map((name) => `Removed ${name}.`),
     ...address,
-    ...freed,
+    ...moves.map(({ note }) => note),
     ...callers,
     ...openPortNotes(edited.value.binding.route),
     ...variables.notes,
@@ -139,7 +139,7 @@ export async function changeDomains(
 
   const { check } = await dnsChecker(deps, edited.value.binding);
   const dns = await Promise.all(added.map((name) => check(name)));
-  const applied = await applyEdit(deps, bound, { text: variables.text, history, deploys, by });
+  const applied = await applyEdit(deps, bound, { text: variables.text, history, deploys, by, moves });
   if (!applied.ok) return applied;
   const addressNotes = [...additions, ...address];
   return ok({ schema: 'idunn.route-change/v1', target, notes, addressNotes, dns, deployment: applied.value });

@@ -2,13 +2,12 @@ import type { Requester } from '@idunn/authority';
 import type { ChangeProjectRequest, ProjectSettings } from '@idunn/client';
 import { type BindingDocument, type ListenAddress, PUSHED_ORIGIN } from '@idunn/config';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import { rewriteBinding } from '@idunn/release';
 import type { Drivers } from '../../core/drivers.ts';
 import { parseEdited } from '../domains/apply.ts';
 import { withHostVariables } from '../domains/host-variables.ts';
 import { recordGrant } from '../new-service/add.ts';
 import type { DraftDeps } from '../new-service/draft.ts';
-import { freeAddressesOfRemoved, removedBindings } from '../removal/addresses.ts';
+import { planAddressMoves, removedBindings, saveWithMoves } from '../removal/addresses.ts';
 import { type ProjectMachine, projectMachine } from './machine.ts';
 import { projectStage } from './stage.ts';
 import { changedText } from './text.ts';
@@ -49,8 +48,8 @@ export async function changeProject(
   const listen =
     request.route && (await addressFor(machine, bound, request.route, await removedBindings(context, target)));
   const text = changedText(bound, request, listen);
-  if (listen !== undefined) await freeAddressesOfRemoved(context, document.file, text);
-  const edited = parseEdited({ context }, bound, text);
+  const moves = listen === undefined ? [] : await planAddressMoves(context, document.file, text);
+  const edited = parseEdited({ context }, bound, text, moves);
   if (!edited.ok) return edited;
 
   const record = (kind: string, body = {}) => recordGrant(context, by, { kind, subject: target, body });
@@ -64,7 +63,7 @@ export async function changeProject(
   }
 
   const finalText = request.route && binding.route ? withHostVariables(bound, edited.value).text : text;
-  const written = finalText === document.text ? null : await rewriteBinding(bound, finalText);
+  const written = finalText === document.text ? null : await saveWithMoves(bound, finalText, moves);
   if (written?.ok === false) return written;
   await context.fleet.read();
   return ok(settingsOf(edited.value));

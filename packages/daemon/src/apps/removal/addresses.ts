@@ -4,6 +4,7 @@ import { dirname } from 'node:path';
 import { type Binding, type BindingDocument, bindTogether, isClusterBinding, parseBinding } from '@idunn/config';
 import { tomlOf, withSetting } from '@idunn/config/toml';
 import { freePort } from '@idunn/init';
+import { type Outcome, ok } from '@idunn/kernel';
 import { rewriteBinding } from '@idunn/release';
 import type { DaemonContext } from '../../core/context.ts';
 import { holderOf, withDomains } from '../domains/edit.ts';
@@ -25,27 +26,54 @@ const sharesName = (one: Binding, other: Binding): boolean =>
 const clash = (one: BindingDocument, other: BindingDocument): boolean =>
   sharesName(one.binding, other.binding) || bindTogether([one, other]).faults.length > 0;
 
+/** A removed service's binding before and after it gives up an address. */
+export interface AddressMove {
+  readonly before: BindingDocument;
+  readonly after: BindingDocument;
+  readonly note: string;
+}
+
 /**
- * Moves each removed service that has an address of the binding `text` to a free port on loopback. Returns a note for
- * each. Whatever it cannot move is left to the caller's own check of that text.
+ * Finds a free port on loopback for each removed service that has an address of the binding `text`. It writes nothing,
+ * because the caller may still refuse that text. Whatever it cannot move is left to the caller's own check.
  */
-export async function freeAddressesOfRemoved(context: Context, file: string, text: string): Promise<readonly string[]> {
+export async function planAddressMoves(context: Context, file: string, text: string): Promise<readonly AddressMove[]> {
   const wanted = parseBinding(text, file);
   if (!wanted.ok) return [];
   const { target, route } = wanted.value.binding;
-  const notes: string[] = [];
-  for (const removed of await removedBindings(context, target)) {
-    if (isClusterBinding(removed.binding) || !clash(wanted.value, removed)) continue;
-    let port = await freePort(dirname(file));
+  const moves: AddressMove[] = [];
+  let port = await freePort(dirname(file));
+  for (const before of await removedBindings(context, target)) {
+    if (isClusterBinding(before.binding) || !clash(wanted.value, before)) continue;
     if (port === route?.listen.port) port = await freePort(dirname(file), port + 1);
-    const moved = parseBinding(onLoopback(removed, port), removed.document.file);
+    const moved = parseBinding(onLoopback(before, port), before.document.file);
     if (!moved.ok || clash(wanted.value, moved.value)) continue;
-    const note = `${target} got the address of ${removed.binding.target}, which was removed.`;
-    const written = await rewriteBinding(removed, `${withHostVariables(removed, moved.value).text}\n# ${note}\n`);
-    if (written.ok) notes.push(note);
+    const note = `${target} got the address of ${before.binding.target}, which was removed.`;
+    const after = parseBinding(`${withHostVariables(before, moved.value).text}\n# ${note}\n`, before.document.file);
+    if (after.ok) moves.push({ before, after: after.value, note });
+    port = await freePort(dirname(file), port + 1);
   }
-  if (notes.length > 0) await context.fleet.read();
-  return notes;
+  return moves;
+}
+
+/** Saves the moves, and then the binding that wants their addresses. If one write fails, it undoes the others. */
+export async function saveWithMoves(
+  bound: Parameters<typeof rewriteBinding>[0],
+  text: string,
+  moves: readonly AddressMove[],
+): Promise<Outcome<unknown>> {
+  const writes = [...moves.map(({ before, after }) => [before, after.document.text] as const), [bound, text] as const];
+  for (const [index, write] of writes.entries()) {
+    const written = await rewriteBinding(...write);
+    if (written.ok) continue;
+    await undoAddressMoves(moves.slice(0, index));
+    return written;
+  }
+  return ok(null);
+}
+
+export async function undoAddressMoves(moves: readonly AddressMove[]): Promise<void> {
+  for (const { before, after } of moves) await rewriteBinding(after, before.document.text);
 }
 
 const onLoopback = (bound: BindingDocument, port: number): string =>
