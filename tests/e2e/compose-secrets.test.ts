@@ -36,7 +36,10 @@ test('a project keeps the secret that opens its data', { skip }, async (t) => {
 
   await t.test('the rehearsal refuses a wrong value, and the live container is not touched', async () => {
     const before = await website();
-    assert.notEqual((await project.idunn('env', 'set', 'safe', 'KEY=a-wrong-key')).code, 0);
+    const { code, out, err } = await project.idunn('env', 'set', 'safe', 'KEY=a-wrong-key');
+    assert.notEqual(code, 0);
+    assert.match(out + err, /what to do: Check the new value of KEY first[^]*idunn env set safe KEY --previous\n/);
+    assert.doesNotMatch(out + err, /opens-the-data|a-wrong-key/);
     assert.deepEqual([await website(), await page()], [before, 'opens-the-data']);
   });
 
@@ -60,12 +63,23 @@ test('a project keeps the secret that opens its data', { skip }, async (t) => {
     const { code, out, err } = await project.idunn('env', 'set', 'safe', 'KEY=late-failure');
     assert.deepEqual([code, await page()], [6, 'opens-the-data'], out + err);
     assert.match(await project.must('env', 'list', 'safe'), /not deployed yet/);
-    assert.match(await project.must('env', 'set', 'safe', 'KEY=opens-the-data'), /already/);
+    assert.match(await project.must('env', 'set', 'safe', 'KEY', '--previous'), /already/);
   });
 
-  await t.test('remove keeps it with the data, and --delete-state deletes it', async () => {
+  await t.test('the value outlasts down, and the deployment of a restored commit gets it', async () => {
+    await project.must('down', 'safe');
+    await project.must('env', 'set', 'safe', 'KEY=a-wrong-key');
+    await project.must('restore', 'safe', '--latest', '--with-code');
+    assert.equal(await page(), 'opens-the-data');
+  });
+
+  await t.test('removals keep it with the data, behind a wrong value too, and --delete-state deletes it', async () => {
     const remove = ['remove', 'safe', '--confirm', 'safe', '--no-backup'];
     assert.match(await project.must(...remove), /secrets stay with its data.*\n +KEY/);
+    const ended = await project.must('fleet', 'remove', '--confirm', fleet.id);
+    assert.match(ended, /secrets stay.*\n +safe +KEY\n[^]*kept-secrets\.json/);
+    await fleet.daemon();
+    await project.must('env', 'set', 'safe', 'KEY', '--previous');
     await project.firstUp();
     assert.equal(await page(), 'opens-the-data');
     await project.must(...remove, '--delete-state');

@@ -119,6 +119,7 @@ test('the daemon’s machine is lost, and its app joins another fleet with its s
   await sql(old, "CREATE TABLE orders AS SELECT 'first order' AS name");
   await redis(old, 'SET', 'job', 'queued');
   const [saved, savedAt] = [await visit(old, '/photo'), new Date().toISOString()];
+  await must(old, 'env', 'set', 'shop', 'TOKEN=never-deployed', '--no-restart');
   const { restore, laptop, server, minio } = await backUp(t, old);
   assert.ok(((await statusOf(old)).possibleLoss?.since ?? '') > savedAt);
   await visit(old, '/late');
@@ -160,12 +161,15 @@ test('after the whole fleet was restored, the old machine neither serves nor upl
   await old.daemon();
   await must(old, 'up', 'shop', '--from', old.repository);
   const saved = await visit(old, '/photo');
+  await must(old, 'env', 'set', 'shop', 'TOKEN=never-deployed', '--no-restart');
   const { restore } = await backUp(t, old);
   await powerOff(old);
   const binding = await readFile(join(old.directory, 'bindings/shop.toml'), 'utf8');
   await writeFile(join(other.directory, 'bindings/shop.toml'), binding.replace(old.work, other.work));
   await must(other, ...restore, '--yes', '--no-setup');
   assert.equal(await visit(other), saved);
+  await must(other, 'env', 'set', 'shop', 'TOKEN', '--previous');
+  assert.match(await visit(other), /never-deployed/);
   await powerOff(other);
 
   await staysDown(old, 'shop');

@@ -16,7 +16,7 @@ import { createServer } from 'node:http';
 const password = process.env.PASSWORD;
 if (password === 'wrong' || existsSync('${banned}' + password)) process.exit(1);
 createServer(({ method }, response) => {
-  response.writeHead(method === 'POST' && password === 'expired' ? 500 : 200);
+  response.writeHead(method === 'POST' && (password === 'expired' || process.env.BUG) ? 500 : 200);
   response.end(JSON.stringify({ password, pid: process.pid }));
 }).listen(Number(process.env.PORT), '127.0.0.1');
 process.on('SIGTERM', () => process.exit(0));
@@ -72,6 +72,21 @@ test('a wrong secret never keeps a service down', async (t) => {
     return variables.find(({ name }) => name === 'PASSWORD')?.state;
   };
 
+  /** Deploys a change with which the service loses orders. */
+  async function untilRolledBack(assignment: string): Promise<void> {
+    let visits = 0;
+    const visit = async () => {
+      const headers = { 'x-forwarded-for': `203.0.113.${++visits % 9}` };
+      await (await fetch(`${url}/orders/${visits}`, { method: 'POST', headers })).text();
+    };
+    for (let at = 0; at < 30; at++) await visit();
+    await idunn(0, 'env', 'set', 'shop', assignment);
+    await until(
+      () => visit().then(status),
+      (seen) => seen?.watch?.state === 'rolled-back',
+    );
+  }
+
   await t.test('the old version returns and restarts with its value, also under the next daemon', async () => {
     assert.match(await set(6, 'wrong'), /saved, but not deployed[^]*keeps the previous value/);
     assert.deepEqual([(await served()).password, await state()], ['right', 'pending']);
@@ -82,22 +97,12 @@ test('a wrong secret never keeps a service down', async (t) => {
     );
     await fleet.daemon();
     assert.equal(await afterCrash(), 'right');
-    await set(0, 'right');
+    await idunn(0, 'env', 'set', 'shop', 'PASSWORD', '--previous');
     assert.equal(await state(), 'deployed');
   });
 
   await t.test('the watch rolls back to the previous value, and a rollback by hand does not', async () => {
-    let visits = 0;
-    const visit = async () => {
-      const headers = { 'x-forwarded-for': `203.0.113.${++visits % 9}` };
-      await (await fetch(`${url}/orders/${visits}`, { method: 'POST', headers })).text();
-    };
-    for (let at = 0; at < 30; at++) await visit();
-    await set(0, 'expired');
-    await until(
-      () => visit().then(status),
-      (seen) => seen?.watch?.state === 'rolled-back',
-    );
+    await untilRolledBack('PASSWORD=expired');
     assert.deepEqual([await afterCrash(), await state()], ['right', 'pending']);
     await idunn(0, 'env', 'set', 'shop', 'PASSWORD=newer', 'MODE=other');
     await idunn(0, 'rollback', 'shop');
@@ -120,6 +125,16 @@ test('a wrong secret never keeps a service down', async (t) => {
     await idunn(5, 'cancel', (await status())?.transaction?.id ?? assert.fail());
     await idunn(0, 'hold', 'clear', 'shop');
     assert.equal(await afterCrash(), 'rotated');
+    assert.match(await idunn(3, 'env', 'set', 'shop', 'PASSWORD', '--previous'), /no previous value/);
+  });
+
+  await t.test('the watch does not bring back a value that a restart has replaced', async () => {
+    await idunn(0, 'env', 'set', 'shop', 'MODE=watched');
+    assert.equal((await piped(fleet, 'renewed', 'secret', 'set', 'shop', 'PASSWORD')).code, 0);
+    await idunn(0, 'restart', 'shop');
+    await untilRolledBack('BUG=yes');
+    assert.equal((await served()).password, 'renewed');
+    await idunn(0, 'env', 'unset', 'shop', 'BUG', '--no-restart');
   });
 
   await t.test('a previous value is deleted when the watch of the new version ends', async () => {
@@ -129,9 +144,18 @@ test('a wrong secret never keeps a service down', async (t) => {
     }
     await appendFile(join(fleet.directory, 'bindings/shop.toml'), 'duration = "10s"\n');
     await idunn(0, 'env', 'set', 'shop', 'PASSWORD=last', '--no-restart');
-    assert.equal(await keptCount(), 1);
+    assert.notEqual(await keptCount(), 0);
     await idunn(0, 'up', 'shop');
     await until(keptCount, (count) => count === 0);
     assert.match((await status())?.watch?.state ?? '', /passed|not-judged/);
+  });
+
+  await t.test('a previous value outlasts down, and the next up names it', async () => {
+    await set(6, 'wrong');
+    await idunn(0, 'down', 'shop');
+    assert.match(await idunn(5, 'up', 'shop'), /possible cause: .* idunn env set shop PASSWORD --previous/);
+    await idunn(0, 'secret', 'set', 'shop', 'PASSWORD', '--previous');
+    await idunn(0, 'up', 'shop');
+    assert.equal((await served()).password, 'last');
   });
 });

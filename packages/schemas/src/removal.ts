@@ -32,6 +32,10 @@ export const fleetEnding = z.object({
   schema: z.literal('idunn.fleet-ending/v1'),
   fleet: z.string(),
   processes: z.record(z.string(), z.int()),
+  /** After a removal: the stored secrets that stay with the data, by service, the file that has them, and its key. */
+  keptSecrets: z.exactOptional(
+    z.object({ file: z.string(), keyFile: z.string(), names: z.record(z.string(), z.array(z.string())) }),
+  ),
 });
 
 export type Removal = z.infer<typeof removal>;

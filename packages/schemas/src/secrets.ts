@@ -11,7 +11,8 @@ const value = z
 export const setSecretsRequest = z.strictObject({
   ...reasonShape,
   secrets: z
-    .array(z.strictObject({ name, value }))
+    // With `previous`, the secret gets its previous value again.
+    .array(z.union([z.strictObject({ name, value }), z.strictObject({ name, previous: z.literal(true) })]))
     .min(1)
     .refine((all) => new Set(all.map((one) => one.name)).size === all.length, 'a name is given twice'),
   /** If true, only existing secrets may be set, and a name without a stored value is refused. */

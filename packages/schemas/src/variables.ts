@@ -28,6 +28,11 @@ export const changeVariablesRequest = z
      * that release lacked it.
      */
     from: z.strictObject({ release: z.string().min(4).max(256), names: z.array(name).min(1).max(256) }).optional(),
+    /**
+     * An alternative to `variables`. Each of these secret variables gets its previous value again. A repeat may undo
+     * that, so send an empty list to get only a fresh `ref` and `expect`.
+     */
+    previous: z.array(name).max(256).optional(),
     /** Stores the values as secrets. A variable that is already a secret stays one even without this flag. */
     secret: z.boolean().optional(),
     /** The names to which `secret` does not apply. */
@@ -38,8 +43,9 @@ export const changeVariablesRequest = z
     deploys: z.boolean().optional(),
   })
   .refine(
-    ({ variables, envText, from }) => [variables[0], envText, from].filter((one) => one !== undefined).length === 1,
-    'give one of variables, envText and from',
+    ({ variables, envText, from, previous }) =>
+      [variables[0], envText, from, previous].filter((one) => one !== undefined).length === 1,
+    'give one of variables, envText, from and previous',
   );
 export type ChangeVariablesRequest = z.infer<typeof changeVariablesRequest>;
 
@@ -49,6 +55,11 @@ export type ChangeVariablesRequest = z.infer<typeof changeVariablesRequest>;
  */
 const setting = z.object({ kind: z.enum(['text', 'slots', 'secret']), value: z.string() });
 export type VariableSetting = z.infer<typeof setting>;
+
+const previousShape = {
+  /** Idunn still has the secret's previous value, and can go back to it. */
+  hasPrevious: z.literal(true).optional(),
+};
 
 export const variableList = z.object({
   schema: z.literal('idunn.variables/v1'),
@@ -63,6 +74,7 @@ export const variableList = z.object({
        * `not-asked`: the recipe does not ask for it.
        */
       state: z.enum(['deployed', 'pending', 'not-asked']),
+      ...previousShape,
       /** Why the caller may not change this variable. Set only for a dashboard session. */
       locked: z.string().optional(),
     }),
@@ -75,6 +87,7 @@ export const variableList = z.object({
       z.object({
         name: z.string(),
         state: z.enum(['stored', 'pending', 'missing', 'unused']),
+        ...previousShape,
         locked: z.string().optional(),
       }),
     )
@@ -95,6 +108,7 @@ export const variableChanges = z.object({
       change: z.enum(['created', 'changed', 'unchanged', 'removed']),
       before: setting.nullable(),
       after: setting.nullable(),
+      ...previousShape,
     }),
   ),
   notes: z.array(z.string()).optional(),

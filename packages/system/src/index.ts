@@ -81,7 +81,7 @@ export {
 } from './secrets/gather.ts';
 export type { GivenSecrets } from './secrets/given.ts';
 export { decryptFor, encryptFor, openBox, type SealedBox, sealBox } from './secrets/index.ts';
-export type { SecretUsers } from './secrets/previous.ts';
+export type { SecretsStanding, SecretUsers } from './secrets/previous.ts';
 export { currentName, SECRET_KINDS, type SecretValue } from './secrets/records.ts';
 export {
   createSecretStore,

@@ -7,7 +7,7 @@ import type { Environment } from '../edge/environment.ts';
 import { startDaemon } from '../edge/start-daemon.ts';
 import { EXIT } from '../exit.ts';
 import type { FollowOptions } from '../follow/follow.ts';
-import { keptOnServer, type Leftover, renderLeftovers } from '../removal/render.ts';
+import { keptOnServer, type Leftover, renderFleetLeftovers, renderLeftovers } from '../removal/render.ts';
 import { confirmName } from '../render/confirm.ts';
 import { printJson, printLines } from '../render/print.ts';
 
@@ -53,9 +53,8 @@ function confirmRemoval(
   { confirm }: EndFleetOptions,
 ): Promise<number | null> {
   const warning = [
-    `This removes every service of ${name}, ends its daemon and helpers, and deletes its history, keys, stored ` +
-      'secrets,',
-    'releases, caches and logs. States, backups, fleet.toml and the bindings stay.',
+    `This removes every service of ${name}, ends its daemon and helpers, and deletes its history, keys, releases,`,
+    'caches and logs. States, backups, fleet.toml and the bindings stay. Stored secrets stay only with their data.',
     ...details,
   ];
   return confirmName(context, { name, command: 'idunn fleet remove', warning }, confirm);
@@ -157,7 +156,7 @@ async function fleetRemove(context: Context, status: Status, options: EndFleetOp
   const leaves = [...leftovers, ...rest.map((path) => leftoverAt(context, path))];
   const head = `The fleet ${ended.fleet} is removed: ${exited(ended)}. Left on this machine:`;
   if (json) printJson(environment, { ...ended, schema: 'idunn.fleet-ended/v1', leaves });
-  else printLines(environment.out, renderLeftovers(head, leaves, databases));
+  else printLines(environment.out, renderFleetLeftovers(head, ended, leaves, databases));
   return EXIT.done;
 }
 

@@ -1,4 +1,4 @@
-import type { Removal } from '@idunn/client';
+import type { FleetEnding, Removal } from '@idunn/client';
 import { SERVERS } from '@idunn/kernel';
 import { printable } from '../render/print.ts';
 import { table } from '../render/table.ts';
@@ -50,6 +50,25 @@ export const keptSecretLines = ({ keptSecrets }: Removal): string[] =>
         'These stored secrets stay with its data, for the next idunn up. Any others are deleted:',
         ...keptSecrets.map(indented),
       ];
+
+/** What stays of a removed fleet. The files of its kept secrets get lines of their own. */
+export function renderFleetLeftovers(
+  head: string,
+  { keptSecrets }: FleetEnding,
+  leaves: readonly Leftover[],
+  onServer: readonly string[][],
+): string[] {
+  if (keptSecrets === undefined) return renderLeftovers(head, leaves, onServer);
+  const { file, keyFile, names } = keptSecrets;
+  const others = leaves.filter(({ path }) => path !== file && path !== keyFile);
+  return [
+    ...renderLeftovers(head, others, onServer),
+    'These stored secrets stay, because the data may not open without them:',
+    ...table(Object.entries(names).map(([target, own]) => [indented(target), own.join(', ')])),
+    'The next daemon loads them from these files. If you delete the data, delete them too:',
+    ...[file, keyFile].map(indented),
+  ];
+}
 
 /** The text that the user confirms. */
 export function renderRemoval(removal: Removal): string[] {

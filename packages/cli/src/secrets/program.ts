@@ -41,6 +41,12 @@ export function secretCommands(idunn: Command, environment: Environment, finish:
     .allowExcessArguments()
     .addOption(generate)
     .addOption(raw)
+    .addOption(
+      new Option('--previous', 'go back to the previous value, until the new one has passed its watch').conflicts([
+        'generate',
+        'raw',
+      ]),
+    )
     .addOption(reason)
     .action(async (target: string, name: string, _options, command: Command) => {
       checkName(command, name);

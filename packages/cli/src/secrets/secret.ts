@@ -20,6 +20,7 @@ export interface ChangeOptions extends CommonOptions {
 interface ValueOptions extends ChangeOptions {
   readonly generate?: boolean;
   readonly raw?: boolean;
+  readonly previous?: true;
 }
 
 export async function inFleet(
@@ -53,6 +54,7 @@ export async function storeSecret(
   { target, name, existing }: { readonly target: string; readonly name: string; readonly existing: boolean },
   options: ValueOptions,
 ): Promise<Answer<SecretChanges>> {
+  if (options.previous) return client.setSecrets(target, { secrets: [{ name, previous: true }], ...why(options) });
   // Check first, so that the user does not type a value for an unreachable daemon or a misspelled target.
   const known = await client.secrets(target);
   if (!known.ok) return known;

@@ -28,6 +28,7 @@ interface ChangeOptions extends CommonOptions, FollowOptions {
   readonly force?: boolean;
   /** The release whose values the variables get. */
   readonly from?: string;
+  readonly previous?: true;
 }
 
 /** A `value` of `null` removes the variable. An omitted value is read from standard input. */
@@ -46,12 +47,10 @@ export const changeVariables = (
     const stopReason = deploys ? await offerToKeepBack(context, target, options, names) : null;
     if (stopReason !== null) return reject(context, target, stopReason);
 
-    const { from } = options;
-    const baseRequest = await requestOf(context, target, from === undefined ? assignments : [], options);
-    const request =
-      baseRequest.ok && from !== undefined
-        ? answered({ ...baseRequest.value, from: { release: from, names } })
-        : baseRequest;
+    const { from, previous } = options;
+    const source = previous ? { previous: names } : from && { from: { release: from, names } };
+    const baseRequest = await requestOf(context, target, source ? [] : assignments, options);
+    const request = baseRequest.ok && source ? answered({ ...baseRequest.value, ...source }) : baseRequest;
     const saved = request.ok ? await context.client.changeVariables(target, request.value) : request;
     const shownExitCode = await show(context, Promise.resolve(saved), (changes) =>
       renderVariableChanges(changes, deploys, from),
@@ -64,7 +63,9 @@ export const changeVariables = (
       const reason = `The containers of ${target} keep their own ${names.join(', ')}, so Idunn deployed nothing.`;
       return reject(context, target, { code: 'compose-invalid', reason, remedy: saved.value.notes?.at(-1) ?? '' });
     }
-    const code = await deploy(context, request.value, { ...saved.value, ref: saved.value.ref }, options);
+    // To ask for the previous values again would undo the change.
+    const repeat = { ...request.value, ...(previous && { previous: [] }) };
+    const code = await deploy(context, repeat, { ...saved.value, ref: saved.value.ref }, options);
     if (code !== EXIT.done && code !== EXIT.going && !context.json) {
       printLines(environment.err, renderNotDeployed(saved.value));
     }

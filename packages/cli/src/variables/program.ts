@@ -8,6 +8,7 @@ const EXAMPLES = `
 Examples:
   idunn env set shop LOG_LEVEL=debug 'GREETING=Good morning'
   idunn env set shop API_KEY --secret             asks for the value without showing it
+  idunn env set shop API_KEY --previous           goes back from a wrong secret
   idunn env unset shop LOG_LEVEL --no-restart`;
 
 const NAME = /^[A-Za-z_]\w{0,127}$/;
@@ -51,12 +52,18 @@ export function envCommands(idunn: Command, environment: Environment, finish: Fi
         new Option('--from <release>', 'set each NAME as this retained release had it, or unset it if it had none')
           .argParser(retainedName)
           .conflicts('secret'),
+      )
+      .addOption(
+        new Option(
+          '--previous',
+          'give each secret NAME its previous value, until the new one has passed its watch',
+        ).conflicts('from'),
       ),
   ).action(
     async (
       target: string,
       words: string[],
-      { secret, from }: { secret?: boolean; from?: string },
+      { secret, from, previous }: { secret?: boolean; from?: string; previous?: true },
       command: Command,
     ) => {
       const variables = words.map((word) => {
@@ -66,10 +73,11 @@ export function envCommands(idunn: Command, environment: Environment, finish: Fi
       const bare = variables.findIndex(({ value }) => value === undefined);
       // `NAME value` may be a typo for `NAME=value`. So several words count as names only if all are in upper case.
       const areNames = words.length === 1 || words.every((word) => /^[A-Z][A-Z0-9_]*$/.test(word));
-      if (from !== undefined && variables.some(({ value }) => value !== undefined)) {
-        command.error('error: with --from, give only the names of the variables');
+      const source = previous ? '--previous' : from && '--from';
+      if (source !== undefined && variables.some(({ value }) => value !== undefined)) {
+        command.error(`error: with ${source}, give only the names of the variables`);
       }
-      if (from === undefined && bare !== -1 && (secret !== true || !areNames)) {
+      if (source === undefined && bare !== -1 && (secret !== true || !areNames)) {
         command.error(`error: variable ${bare + 1} has no "=": write NAME=VALUE, and quote a value that has spaces`);
       }
       checkNames(

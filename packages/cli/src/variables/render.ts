@@ -71,10 +71,10 @@ export function renderVariableChanges(
 /** After a failed deployment: the current settings, and how to undo the change. */
 export function renderNotDeployed({ target, file, changes, editedOn }: VariableChanges): string[] {
   const changed = changes.filter(({ change }) => change !== 'unchanged');
-  const undo = changed.map(({ name, before }) => {
+  const undo = changed.map(({ name, before, hasPrevious }) => {
     if (before === null) return shellLine(['idunn', 'env', 'unset', target, name]);
     if (before.kind === 'text') return shellLine(['idunn', 'env', 'set', target, `${name}=${before.value}`]);
-    if (before.kind === 'secret') return `idunn env set ${target} ${name} --secret`;
+    if (before.kind === 'secret') return `idunn env set ${target} ${name} ${hasPrevious ? '--previous' : '--secret'}`;
     return `in ${file}, write ${name} = ${JSON.stringify(before.value)}`;
   });
   const hasSecret = changed.some(({ before, after }) => before?.kind === 'secret' && after?.kind === 'secret');

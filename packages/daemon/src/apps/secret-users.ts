@@ -2,11 +2,13 @@
 
 import { admissionsOf, launchIn, onDuty, type TargetRecord } from '@idunn/authority';
 import type { SecretUsers } from '@idunn/system';
+import type { FleetSource } from '../core/fleet/fleet-source.ts';
 import { type RecordReader, readRecord } from '../core/records.ts';
+import { namesOfDataSecrets } from './removal/secrets.ts';
 import { admittedSecrets, furtherRecords } from './replicas.ts';
 
 /** The records of all replicas of a target, the first one first. */
-async function replicaRecords(store: RecordReader, target: string): Promise<readonly TargetRecord[]> {
+export async function replicaRecords(store: RecordReader, target: string): Promise<readonly TargetRecord[]> {
   const first = await readRecord(store, 'target', target);
   return first === null ? [] : [first, ...(await furtherRecords(store, target))];
 }
@@ -21,19 +23,20 @@ async function liveActivations(store: RecordReader, records: readonly TargetReco
   return (await Promise.all(ids)).flat().filter((id) => id !== undefined);
 }
 
-/** The users of the target's secrets. `names` has those that a launch reads; any other needs no previous value. */
-export async function secretUsers(
-  store: RecordReader,
-  target: string,
-): Promise<SecretUsers & { readonly names: readonly string[] }> {
+export async function secretUsers(store: RecordReader, target: string): Promise<SecretUsers> {
   const records = await replicaRecords(store, target);
-  const names = (await admittedSecrets(store, target)).map(({ name }) => name);
   const admissions = records[0] === undefined ? [] : admissionsOf(records[0]).map(({ transaction }) => transaction);
-  return { names, live: await liveActivations(store, records), admissions };
+  return { live: await liveActivations(store, records), admissions };
 }
 
-/** The activations that run. `null` while a command is queued, because that may still need any previous value. */
-export async function settledActivations(store: RecordReader, target: string): Promise<readonly string[] | null> {
-  const records = await replicaRecords(store, target);
-  return records.some(({ queue }) => queue.length > 0) ? null : liveActivations(store, records);
+/** The secrets that need a previous value: those that the live version reads, or else those that may open the data. */
+export async function secretsWithWayBack(
+  context: { readonly fleet: FleetSource; readonly store: RecordReader },
+  target: string,
+): Promise<readonly string[]> {
+  const admitted = await admittedSecrets(context.store, target);
+  if (admitted.length > 0) return admitted.map(({ name }) => name);
+  // Another member of a region may run the service. This one would never learn that the new value has passed.
+  const isInRegion = context.fleet.last.fleet.bindings.get(target)?.binding.region !== undefined;
+  return isInRegion ? [] : namesOfDataSecrets(context, target);
 }

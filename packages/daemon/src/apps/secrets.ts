@@ -2,13 +2,14 @@ import type { SecretChanges, SecretList } from '@idunn/client';
 import { boundSecrets, pinnedRef, type SecretGrant, serverStoreOf, withCommandSecrets } from '@idunn/config';
 import { isWildcardName } from '@idunn/drivers';
 import { ok, type Refusal, refusal, refused, SERVERS } from '@idunn/kernel';
-import type { SecretChange } from '@idunn/system';
+import type { SecretChange, SecretValue } from '@idunn/system';
 import type { SecretParts } from '../access/api/deps.ts';
 import type { DaemonContext } from '../core/context.ts';
 import { WEBHOOK_SECRET } from '../deploy/forge/forge.ts';
 import { credentialUsers } from '../deploy/graph/admitted.ts';
 import { admittedDossier } from '../deploy/verify/dossier.ts';
 import { admittedSecrets } from './replicas.ts';
+import { previousValue } from './variables/previous.ts';
 
 type Listed = SecretList['secrets'][number];
 
@@ -27,7 +28,8 @@ export const withStoredSecrets = (why: Refusal, names: readonly string[]): Refus
     : { ...why, reason: `${why.reason} The new value of ${names.join(', ')} is stored already.` };
 
 /** The API handlers for stored secrets. They check against the bindings as last read and the admitted releases. */
-export function secretParts({ secrets, fleet, store }: DaemonContext): SecretParts {
+export function secretParts(context: DaemonContext): SecretParts {
+  const { secrets, fleet, store } = context;
   const boundFor = (target: string): readonly SecretGrant[] => {
     const bound = fleet.last.fleet.bindings.get(target);
     return bound === undefined ? [] : boundSecrets(bound.binding);
@@ -72,7 +74,13 @@ export function secretParts({ secrets, fleet, store }: DaemonContext): SecretPar
       return { schema: 'idunn.secrets/v1', secrets: all };
     },
     async set(target, request, by) {
-      const values = request.secrets.map(({ name, value }) => ({ name, bytes: Buffer.from(value, 'base64') }));
+      const values: SecretValue[] = [];
+      for (const { name, ...given } of request.secrets) {
+        const bytes =
+          'value' in given ? ok(Buffer.from(given.value, 'base64')) : await previousValue(context, target, name);
+        if (!bytes.ok) return bytes;
+        values.push({ name, bytes: bytes.value });
+      }
       // Refuse if the binding reads the secret from elsewhere. An operator who rotates a leaked value would wrongly
       // believe it replaced.
       const elsewhere = boundFor(target).find(

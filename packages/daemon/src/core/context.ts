@@ -29,7 +29,7 @@ import { checkSocketPath } from '../access/sockets.ts';
 import { EXEC_KINDS } from '../apps/exec/record.ts';
 import { FOLLOWED_KIND, PREVIEW_KIND } from '../apps/previews/record.ts';
 import { REAL_IP_KIND } from '../apps/routes/real-ip.ts';
-import { secretUsers } from '../apps/secret-users.ts';
+import { secretsWithWayBack, secretUsers } from '../apps/secret-users.ts';
 import { TRIAL_KIND } from '../data/backups/trial-record.ts';
 import { BUILD_SECRETS_KIND } from '../deploy/build-secrets.ts';
 import { TAGS_KIND } from '../deploy/followed-tags/record.ts';
@@ -46,6 +46,9 @@ import { makeRoomToStart } from './full-disk.ts';
 export const OBSERVER_TARGET = 'observer';
 
 export const observerStore = ({ state }: Directories): string => join(state, 'observer');
+export const secretsKeyFile = ({ state }: Directories): string => join(state, 'secrets.key');
+/** Where `fleet remove` leaves the secrets of the data that stays. */
+export const keptSecretsFile = ({ state }: Directories): string => join(state, 'kept-secrets.json');
 export const observerSockets = ({ runtime }: Directories): string => join(runtime, 'observer');
 export const presenceSocket = (directories: Directories): string => join(observerSockets(directories), 'presence.sock');
 
@@ -123,6 +126,17 @@ export async function openDaemonContext(
     await store.value.close();
     return authority;
   }
+  const secrets = createSecretStore({
+    records: store.value,
+    keyFile: secretsKeyFile(directories),
+    clock: machine.clock,
+    usersOf: async (target) => ({
+      ...(await secretUsers(store.value, target)),
+      names: await secretsWithWayBack({ fleet: fleet.value, store: store.value }, target),
+    }),
+  });
+  const loaded = await secrets.kept.load(keptSecretsFile(directories));
+  if (!loaded.ok) log.warn({ part: 'secrets', refusal: loaded.refusal }, 'the kept secrets were not loaded');
   return ok({
     machine,
     fleet: fleet.value,
@@ -131,12 +145,7 @@ export async function openDaemonContext(
     store: store.value,
     keyring,
     machines: await MachineRecords.open(store.value, () => machine.clock.wallMs()),
-    secrets: createSecretStore({
-      records: store.value,
-      keyFile: join(directories.state, 'secrets.key'),
-      clock: machine.clock,
-      usersOf: (target) => secretUsers(store.value, target),
-    }),
+    secrets,
     authority: authority.value,
     log,
   });

@@ -15,8 +15,8 @@ import {
 import { chooseObserver } from '@idunn/drivers';
 import { createTrustJudge, uidOf } from '@idunn/release';
 import type { Rehearsed } from '../apps/adopt/rehearsed.ts';
+import { untriedSecretsWarning } from '../apps/variables/previous.ts';
 import { rolledBackWarning } from '../apps/variables/rolled-back.ts';
-import { untriedSecretsWarning } from '../apps/variables/untried-secrets.ts';
 import { probeExternal } from '../deploy/graph/probe.ts';
 import { revocationFiles } from '../deploy/revocations.ts';
 import { machinePorts } from '../hosts/machines/engine-ports.ts';

@@ -38,11 +38,12 @@ export interface WatchingDaemon {
 
 export function watchingDaemon(around: SimulatedService): WatchingDaemon {
   const { target, ports, binding, accessLog, onFault } = around;
-  const { store, clock } = ports;
+  const { store, clock, timers } = ports;
   const { context, drivers, api } = partsOf(around);
   const watches: DeploymentWatches = new DeploymentWatches({
     store,
     clock,
+    timers,
     onFault,
     durationMs: () => WATCH_MS,
     run: (watch, changes, signal) =>

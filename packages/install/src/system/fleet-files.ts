@@ -41,10 +41,12 @@ const OWN: readonly (readonly [keyof FleetDirectories, RegExp])[] = [
  * other directories.
  */
 export async function removeFleetFiles(directories: FleetDirectories): Promise<readonly string[]> {
+  // The secrets that stay with the data are of no use without their key.
+  const kept = existsSync(join(directories.state, 'kept-secrets.json')) ? 'secrets.key' : null;
   for (const [name, own] of OWN) {
     // The daemon has deleted every release that it sealed, so one that is left belongs to another fleet.
     if (name === 'releases' && (await hasSealedRelease(directories.releases))) continue;
-    const entries = (await namesIn(directories[name])).filter((entry) => own.test(entry));
+    const entries = (await namesIn(directories[name])).filter((entry) => own.test(entry) && entry !== kept);
     for (const entry of entries) await removeTree(join(directories[name], entry));
   }
   // Each removed site has already deleted its own directory. Another fleet's site may still be there.

@@ -1,10 +1,18 @@
-// Keeps the value that a secret had while a running version still needs it, so that a wrong value can be taken back.
+// Keeps the value that a secret had until the new one has proven itself, so that a wrong value can be taken back.
 
 import type { PreviousSecretsPort } from '@idunn/authority';
 import type { Mutation, StoredRecord } from '@idunn/kernel';
 import { deletionOf } from './given.ts';
-import { encrypt, type MachineKeys } from './machine-key.ts';
-import { keyIn, PREVIOUS_SECRET_KIND, type PreviousRecord, previousName, previousSchema } from './records.ts';
+import { decrypt, encrypt, type MachineKeys } from './machine-key.ts';
+import {
+  keyIn,
+  PREVIOUS_SECRET_KIND,
+  type PreviousRecord,
+  previousName,
+  previousSchema,
+  SECRET_KIND,
+  type SecretValue,
+} from './records.ts';
 import type { Vault } from './vault.ts';
 
 /** The limit on the users of one value. A restart adds one, and the one that has waited longest is dropped. */
@@ -14,16 +22,33 @@ export const PREVIOUS_LIMIT = 4;
 
 /** Who has the current value of a secret. */
 export interface SecretUsers {
-  /** The activations that run, or are being restarted. Without one, the value is not kept. */
+  /** The activations that run, or are being restarted. */
   readonly live: readonly string[];
-  /** The transactions that admitted the versions to which an automatic rollback may go. */
+  /** The transactions that admitted the versions to which an automatic rollback may go, the latest first. */
   readonly admissions: readonly string[];
 }
 
+export interface PreviousValue extends SecretValue {
+  /** The live version runs with it, or the last version did. */
+  readonly isInUse: boolean;
+}
+
+/** `unsettled`: it is not known which values the service will go on with. */
+export type SecretsStanding = 'unsettled' | 'unproven' | 'proven';
+
 export interface PreviousSecrets extends PreviousSecretsPort {
   has(target: string): Promise<boolean>;
-  /** Deletes the target's previous values that none of these activations uses. */
-  forgetUnused(target: string, live: readonly string[]): Promise<void>;
+  /**
+   * The previous values that differ from the current ones. A secret's first is the one to go back to: the one in use,
+   * or else the oldest, which is the last that has passed a watch.
+   */
+  values(target: string): Promise<readonly PreviousValue[]>;
+  /**
+   * Deletes the previous values that no activation uses, if the live version is proven. Returns whether any of them
+   * has to wait for that.
+   */
+  forgetUnused(target: string, standing: () => Promise<SecretsStanding>): Promise<boolean>;
+  forgetAll(target: string): Promise<void>;
 }
 
 type Previous = PreviousRecord & { readonly record: StoredRecord };
@@ -34,9 +59,15 @@ export const previousValues = async (vault: Vault, target: string): Promise<read
     .map((record) => ({ ...previousSchema.parse(record.value), record }))
     .toSorted((a, b) => a.version - b.version);
 
+/** The activations that run, or else the version that ran last. After a removal or on a new server, none is known. */
+const lastUsers = ({ live, admissions }: SecretUsers): readonly string[] =>
+  live.length > 0 ? live : admissions.slice(0, 1);
+
+const isUsedBy = ({ users }: Previous, some: readonly string[]): boolean => some.some((one) => users.includes(one));
+
 /**
  * The writes that keep a replaced value. `kept` has the same secret's previous values. Whoever uses one of those stays
- * with it, so a second wrong value never displaces the one that works.
+ * with it, and the oldest is never dropped, so further wrong values do not displace the one that works.
  */
 export function keeping(
   keys: MachineKeys,
@@ -45,27 +76,62 @@ export function keeping(
   kept: readonly Previous[],
 ): readonly Mutation[] {
   const isNew = (user: string): boolean => kept.every(({ users }) => !users.includes(user));
-  if (!live.some(isNew)) return [];
+  const last = lastUsers({ live, admissions });
+  if (last.length > 0 && !last.some(isNew)) return [];
   const key = keyIn(PREVIOUS_SECRET_KIND, secret.target, previousName(secret));
   const users = [...admissions, ...live].filter(isNew);
   const next = { schema: 'idunn.previous-secret/v1', ...secret, encrypted: encrypt(keys, key, bytes), users };
-  const surplus = kept.toReversed().slice(PREVIOUS_LIMIT - 1);
+  const surplus = kept
+    .slice(1)
+    .toReversed()
+    .slice(PREVIOUS_LIMIT - 2);
   return [...surplus.map(({ record }) => deletionOf(record)), { key, expect: 'any', next }];
 }
 
-/** `liveOf` returns the activations of a target that run. */
-export function previousSecrets(vault: Vault, liveOf: (target: string) => Promise<readonly string[]>): PreviousSecrets {
+export function previousSecrets(vault: Vault, usersOf: (target: string) => Promise<SecretUsers>): PreviousSecrets {
   const usedBy = async (target: string, user: string): Promise<readonly Previous[]> =>
     (await previousValues(vault, target)).filter(({ users }) => users.includes(user));
 
   /** A provider accepts only the credentials that it runs with, so its dependents get those. */
   async function acceptedBy(provider: string): Promise<readonly Previous[]> {
     const kept = await previousValues(vault, provider);
-    const live = kept.length === 0 ? [] : await liveOf(provider);
-    return kept.filter(({ users }) => live.some((activation) => users.includes(activation)));
+    const live = kept.length === 0 ? [] : (await usersOf(provider)).live;
+    return kept.filter((one) => isUsedBy(one, live));
+  }
+
+  async function values(target: string): Promise<readonly PreviousValue[]> {
+    const kept = await previousValues(vault, target);
+    const keys = kept.length === 0 ? null : await vault.keys();
+    if (!keys?.ok) return [];
+    const last = lastUsers(await usersOf(target));
+    const found: PreviousValue[] = [];
+    for (const one of kept) {
+      const record = await vault.records.get(keyIn(SECRET_KIND, target, one.name));
+      const [current, bytes] = [record && vault.open(keys, record), decrypt(keys.value, one.record.key, one.encrypted)];
+      if (bytes === null || (current?.ok === true && current.value.equals(bytes))) continue;
+      found.push({ name: one.name, bytes, isInUse: isUsedBy(one, last) });
+    }
+    return found.toSorted((a, b) => Number(b.isInUse) - Number(a.isInUse));
+  }
+
+  async function forgetUnused(target: string, readStanding: () => Promise<SecretsStanding>): Promise<boolean> {
+    // Read the activations first. A deployment that is admitted afterwards then shows as unproven.
+    const { live, admissions } = await usersOf(target);
+    const unused = (await previousValues(vault, target)).filter((one) => !isUsedBy(one, live));
+    if (live.length === 0 || unused.length === 0) return false;
+    const standing = await readStanding();
+    if (standing === 'proven') await vault.commit({ mutations: unused.map(({ record }) => deletionOf(record)) });
+    if (standing !== 'unproven') return standing === 'unsettled';
+    // A restart has given the live version the new value. The old one may be revoked, so no rollback gets it again.
+    const replaced = unused.filter((one) => isUsedBy(one, admissions.slice(0, 1)));
+    await vault.commit({
+      mutations: replaced.map(({ record: { key, value } }) => ({ key, expect: 'any', next: { ...value, users: [] } })),
+    });
+    return true;
   }
 
   return {
+    values: (target) => vault.inTurn(() => values(target)),
     has: async (target) => (await previousValues(vault, target)).length > 0,
     async planFor(plan, user) {
       const owners = new Set(plan.launch.secrets.flatMap((secret) => ('storedFor' in secret ? secret.storedFor : [])));
@@ -89,12 +155,10 @@ export function previousSecrets(vault: Vault, liveOf: (target: string) => Promis
         });
         await vault.commit({ mutations });
       }),
-    forgetUnused: (target, live) =>
+    forgetUnused: (target, standing) => vault.inTurn(() => forgetUnused(target, standing)),
+    forgetAll: (target) =>
       vault.inTurn(async () => {
-        const unused = (await previousValues(vault, target)).filter(({ users }) =>
-          live.every((activation) => !users.includes(activation)),
-        );
-        await vault.commit({ mutations: unused.map(({ record }) => deletionOf(record)) });
+        await vault.commit({ mutations: (await vault.all(PREVIOUS_SECRET_KIND, target)).map(deletionOf) });
       }),
   };
 }

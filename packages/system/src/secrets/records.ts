@@ -26,7 +26,7 @@ export type SecretRecord = z.infer<typeof secretSchema>;
 /** A value that an activation was given. It outlives the runtime directory, as the activation's log does. */
 export const givenSchema = z.strictObject({ schema: z.literal('idunn.given-secret/v1'), ...common });
 
-/** A value that was replaced while a running version had it. */
+/** A value that was replaced by one that has yet to prove itself. */
 export const previousSchema = z.strictObject({
   schema: z.literal('idunn.previous-secret/v1'),
   ...common,

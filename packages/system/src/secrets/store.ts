@@ -11,6 +11,7 @@ import {
   type StoredRecord,
 } from '@idunn/kernel';
 import { deletionOf, type GivenSecrets, givenSecrets } from './given.ts';
+import { type KeptSecrets, keptSecrets } from './kept.ts';
 import { decrypt, encrypt } from './machine-key.ts';
 import { keeping, type PreviousSecrets, previousSecrets, previousValues, type SecretUsers } from './previous.ts';
 import {
@@ -28,6 +29,8 @@ import { Vault, type VaultRecords } from './vault.ts';
 /** The limit on stored secrets per target. */
 export const SECRETS_LIMIT = 256;
 
+const NO_USERS: SecretUsers = { live: [], admissions: [] };
+
 export interface SecretChange {
   readonly name: string;
   readonly change: 'created' | 'changed' | 'unchanged' | 'removed';
@@ -44,14 +47,20 @@ export interface SecretStore {
   set(target: string, values: readonly SecretValue[], by: Requester): Promise<Outcome<readonly SecretChange[]>>;
   /** Like `set`, but no earlier value of these secrets is ever read again. */
   rotate(target: string, values: readonly SecretValue[], by: Requester): Promise<Outcome<readonly SecretChange[]>>;
+  /** Like `set`, for a target that has not run on this machine. Each replaced value stays as a previous one. */
+  carryOver(target: string, values: readonly SecretValue[], by: Requester): Promise<Outcome<readonly SecretChange[]>>;
   /** Stores only the values whose names are not set yet. */
   add(target: string, values: readonly SecretValue[], by: Requester): Promise<Outcome<readonly SecretChange[]>>;
   remove(target: string, name: string, by: Requester): Promise<Outcome<SecretChange>>;
-  /** Removes all secrets of a target whose processes are gone, and returns their names. Safe to repeat. */
+  /**
+   * Removes all secrets of a target whose processes are gone, and returns their names. Those in `except` stay, with
+   * their previous values. Safe to repeat.
+   */
   removeAll(target: string, by: Requester, except?: readonly string[]): Promise<readonly string[]>;
   /** Replaces the machine's key, and returns how many secrets were re-encrypted. */
   rotateKey(by: Requester): Promise<Outcome<number>>;
   readonly given: GivenSecrets;
+  readonly kept: KeptSecrets;
   readonly previous: PreviousSecrets;
 }
 
@@ -75,7 +84,7 @@ export function createSecretStore({ records, keyFile, clock, usersOf }: SecretSt
     target: string,
     values: readonly SecretValue[],
     by: Requester,
-    isRotation = false,
+    mode: 'set' | 'rotate' | 'carry-over' = 'set',
   ): Promise<Outcome<SecretChange[]>> {
     const before = await stored(target);
     const count = new Set([...before, ...values].map(({ name }) => name)).size;
@@ -86,7 +95,7 @@ export function createSecretStore({ records, keyFile, clock, usersOf }: SecretSt
     }
     const keys = await vault.keysToWrite();
     if (!keys.ok) return keys;
-    const users = isRotation ? undefined : await usersOf?.(target);
+    const users = mode === 'set' ? await usersOf?.(target) : undefined;
     const previous = await previousValues(vault, target);
     const mutations: Mutation[] = [];
     const history: HistoryDraft[] = [];
@@ -95,12 +104,13 @@ export function createSecretStore({ records, keyFile, clock, usersOf }: SecretSt
       const old = before.find((one) => one.name === name);
       const oldBytes = old === undefined ? null : decrypt(keys.value, key, old.encrypted);
       const kept = previous.filter((one) => one.name === name);
-      if (isRotation) mutations.push(...kept.map(({ record }) => deletionOf(record)));
+      if (mode === 'rotate') mutations.push(...kept.map(({ record }) => deletionOf(record)));
       if (old !== undefined && oldBytes !== null) {
         const { version } = old;
         if (oldBytes.equals(bytes)) return { name, change: 'unchanged', version };
         const replaced = { target, name, version, bytes: oldBytes };
-        if (users?.names.includes(name)) mutations.push(...keeping(keys.value, replaced, users, kept));
+        if (mode === 'carry-over' || users?.names.includes(name))
+          mutations.push(...keeping(keys.value, replaced, users ?? NO_USERS, kept));
       }
       const version = (old?.version ?? 0) + 1;
       const changed = { version, changedAtMs: clock.wallMs(), changedBy: by.actor };
@@ -136,7 +146,8 @@ export function createSecretStore({ records, keyFile, clock, usersOf }: SecretSt
       }),
     list: stored,
     set: (target, values, by) => vault.inTurn(() => set(target, values, by)),
-    rotate: (target, values, by) => vault.inTurn(() => set(target, values, by, true)),
+    rotate: (target, values, by) => vault.inTurn(() => set(target, values, by, 'rotate')),
+    carryOver: (target, values, by) => vault.inTurn(() => set(target, values, by, 'carry-over')),
     add: (target, values, by) =>
       vault.inTurn(async () => {
         const before = await stored(target);
@@ -158,12 +169,14 @@ export function createSecretStore({ records, keyFile, clock, usersOf }: SecretSt
       vault.inTurn(async () => {
         const given = (await vault.all(GIVEN_SECRET_KIND)).filter(({ value }) => value['target'] === target);
         const secrets = (await stored(target)).filter(({ name }) => !except.includes(name));
-        await remove(secrets, [...given, ...(await vault.all(PREVIOUS_SECRET_KIND, target))], by);
+        const previous = (await previousValues(vault, target)).filter(({ name }) => !except.includes(name));
+        await remove(secrets, [...given, ...previous.map(({ record }) => record)], by);
         return secrets.map(({ name }) => name);
       }),
     rotateKey: (by) => vault.inTurn(() => vault.rotateKey(entry('secret.key-rotated', WHOLE_FLEET, by, {}))),
     given: givenSecrets(vault),
-    previous: previousSecrets(vault, async (target) => (await usersOf?.(target))?.live ?? []),
+    previous: previousSecrets(vault, async (target) => (await usersOf?.(target)) ?? NO_USERS),
+    kept: keptSecrets(vault),
   };
 }
 

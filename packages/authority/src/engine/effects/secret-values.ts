@@ -2,6 +2,7 @@
 // ones. Whatever Idunn starts by itself gets those of the version that runs, so a wrong value never reaches it (I9).
 
 import type { Plan } from '@idunn/config';
+import { admissionsOf } from '../../decisions/checks/retention.ts';
 import { keepsUnchanged } from '../../decisions/handover/kept.ts';
 import type { EffectOf } from '../../decisions/steps/effects.ts';
 import { targetOf } from '../../model/replica-name.ts';
@@ -23,13 +24,23 @@ async function currentReplica({ ports }: Performing, target: string): Promise<Re
 const currentActivation = async (context: Performing, target: string): Promise<string | undefined> =>
   (await currentReplica(context, target))?.document.activation;
 
+/** If the transaction is the deployment that ends a restore, returns the admission of the version that ran last. */
+async function admissionBeforeRestore({ ports, tx, target }: Performing): Promise<string | undefined> {
+  if (tx?.request.kind !== 'up') return undefined;
+  const journal = new Journal(ports.store);
+  if ((await journal.read('data-version', target))?.value.version.restore?.deployment !== tx.id) return undefined;
+  const record = await journal.read('target', target);
+  return record === null ? undefined : admissionsOf(record.value)[0]?.transaction;
+}
+
 /** Whose values the effect's launch gets. Only continuity acts without a transaction. */
 async function sourceOf(context: Performing): Promise<string | undefined> {
   const { tx, target } = context;
   if (tx === undefined || tx.request.kind === 'continuity' || tx.state.phase === 'returning') {
     return currentActivation(context, target);
   }
-  return tx.request.kind === 'replicate' ? currentActivation(context, targetOf(target)) : operationUser(tx.operation);
+  if (tx.request.kind === 'replicate') return currentActivation(context, targetOf(target));
+  return (await admissionBeforeRestore(context)) ?? operationUser(tx.operation);
 }
 
 async function withValuesOf({ ports }: Performing, plan: Plan, user: () => Promise<string | undefined>): Promise<Plan> {
@@ -56,7 +67,8 @@ export async function startedPlanOf(context: Performing, subject: Planned, activ
   const plan = await asLaunched(context, stored);
   const source = plan === stored ? undefined : await sourceOf(context);
   // A later rollback finds an admitted version's values by its transaction.
-  const admission = tx?.request.kind === 'rollback' && tx.state.phase !== 'returning' ? [tx.id] : [];
+  const admits = (tx?.request.kind === 'rollback' || tx?.request.kind === 'up') && tx.state.phase !== 'returning';
+  const admission = admits ? [tx.id] : [];
   if (source !== undefined) await ports.secrets?.passOn(plan.target, source, [...admission, activation]);
   return plan;
 }

@@ -120,7 +120,10 @@ export const ROUTES: Readonly<Record<string, PageRole | ((request: Routed) => Re
     'POST /v1/releases/:build/admit': 'operate',
     // `apps/variables/locks.ts` then refuses the names that reach beyond the app.
     'GET /v1/targets/:target/variables': pathSteward,
-    'POST /v1/targets/:target/variables': only('variables envText from secret plain deploys reason', pathSteward),
+    'POST /v1/targets/:target/variables': only(
+      'variables envText from previous secret plain deploys reason',
+      pathSteward,
+    ),
     'POST /v1/targets/:target/secrets': only('secrets reason', pathSteward),
     'POST /v1/targets/:target/secrets/remove': only('name reason', pathSteward),
     'POST /v1/job-runs': bodySteward,

@@ -2,11 +2,16 @@
 // as a database's password or an encryption key, so it keeps all that the service gets.
 
 import { type Binding, boundSecrets, plannedSecrets, type SecretGrant, withCommandSecrets } from '@idunn/config';
-import type { DaemonContext } from '../../core/context.ts';
-import { readRecord } from '../../core/records.ts';
+import type { SecretStore } from '@idunn/system';
+import type { FleetSource } from '../../core/fleet/fleet-source.ts';
+import { type RecordReader, readRecord } from '../../core/records.ts';
 import { recordedPlan } from './records.ts';
 
-type Context = Pick<DaemonContext, 'fleet' | 'store' | 'secrets'>;
+interface Context {
+  readonly fleet: FleetSource;
+  readonly store: RecordReader;
+  readonly secrets: SecretStore;
+}
 
 /** The binding's secrets without its logins to the repository, the forge and the registry, which open no data. */
 function secretsOfService(binding: Binding): readonly SecretGrant[] {
@@ -19,8 +24,11 @@ function secretsOfService(binding: Binding): readonly SecretGrant[] {
   return boundSecrets(binding).filter(({ name }) => logins.every((login) => login?.secret !== name));
 }
 
-/** The names of the stored secrets that belong with the target's data. A preview's data is only a copy. */
-export async function secretsOfData({ fleet, store, secrets }: Context, target: string): Promise<readonly string[]> {
+/** The names under which the target reads the stored secrets that belong with its data. A preview's is only a copy. */
+export async function namesOfDataSecrets(
+  { fleet, store }: Omit<Context, 'secrets'>,
+  target: string,
+): Promise<readonly string[]> {
   const binding = fleet.last.fleet.bindings.get(target)?.binding;
   const plan = await recordedPlan(store, target);
   const hasData = Boolean(plan?.state ?? binding?.state ?? binding?.compose);
@@ -29,8 +37,13 @@ export async function secretsOfData({ fleet, store, secrets }: Context, target: 
     ...(binding === undefined ? [] : secretsOfService(binding)),
     ...(plan === null ? [] : plannedSecrets({ ...plan, runners: {} })),
   ]);
-  const stored = (await secrets.list(target)).map(({ name }) => name);
-  return stored.filter((name) => needed.some((secret) => 'storedFor' in secret && secret.name === name));
+  return needed.flatMap((secret) => ('storedFor' in secret ? secret.name : []));
+}
+
+/** Those of them that have a value. */
+export async function secretsOfData(context: Context, target: string): Promise<readonly string[]> {
+  const needed = await namesOfDataSecrets(context, target);
+  return (await context.secrets.list(target)).map(({ name }) => name).filter((name) => needed.includes(name));
 }
 
 /** The secrets that the removal in progress must keep. */

@@ -2,7 +2,7 @@ import type { EngineApi, Requester } from '@idunn/authority';
 import type { FleetEnding } from '@idunn/client';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { EndingParts } from '../../access/api/ending-deps.ts';
-import { type DaemonContext, OBSERVER_TARGET } from '../../core/context.ts';
+import { type DaemonContext, keptSecretsFile, OBSERVER_TARGET, secretsKeyFile } from '../../core/context.ts';
 import type { Drivers } from '../../core/drivers.ts';
 import { readRecord } from '../../core/records.ts';
 import type { RegionSlot } from '../../hosts/region/slot.ts';
@@ -33,6 +33,11 @@ export function endingParts(deps: EndingDeps): EndingParts {
     if (!down.ok) return down;
     const cleared = await teardown.clearManagers();
     if (remove && !cleared.ok) return cleared;
+    // Each removal has deleted the secrets that no data needs.
+    const [file, keyFile] = [keptSecretsFile(context.directories), secretsKeyFile(context.directories)];
+    const names = remove ? await context.secrets.kept.save(file) : ok({});
+    if (!names.ok) return names;
+    const kept = Object.keys(names.value).length > 0 && { keptSecrets: { file, keyFile, names: names.value } };
     keeper.stop();
     const observer = await stopObserver(context, engine, by);
     if (!observer.ok) return observer;
@@ -44,7 +49,8 @@ export function endingParts(deps: EndingDeps): EndingParts {
     const { id } = context.fleet.last.fleet;
     teardown.removeControlGroups();
     exit();
-    return ok({ schema: 'idunn.fleet-ending/v1', fleet: id, processes: { ...helpers.value, daemon: process.pid } });
+    const processes = { ...helpers.value, daemon: process.pid };
+    return ok({ schema: 'idunn.fleet-ending/v1', fleet: id, processes, ...kept });
   }
 
   return {

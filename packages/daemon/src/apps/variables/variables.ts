@@ -24,6 +24,7 @@ import { withStoredSecrets } from '../secrets.ts';
 import { variablesOfRelease } from './from-release.ts';
 import { lockedRefusal, whySecretLocked, whySettingLocked, whyVariableLocked } from './locks.ts';
 import { withOwnDatabase } from './own-database.ts';
+import { previousMarker, previousVariables } from './previous.ts';
 import { rolledBackVariables } from './rolled-back.ts';
 import { boundTo, listVariables, settingOf, writtenFor } from './settings.ts';
 
@@ -97,7 +98,9 @@ export function variableParts(
     if (ofRelease?.ok === false) return ofRelease;
     // With `from`, the variables come from an earlier release. Their values are looked up in `ofRelease` below.
     const restored = ofRelease && { variables: [...ofRelease.value.keys()].map((name) => ({ name, value: null })) };
-    const request = { ...given, ...pasted?.value, ...restored };
+    const previous = given.previous && (await previousVariables(context, binding, given.previous));
+    if (previous?.ok === false) return previous;
+    const request = { ...given, ...pasted?.value, ...restored, ...previous?.value };
     const whyValueLocked = (name: string) =>
       isSession ? whySettingLocked(binding, name, ofRelease?.value.get(name) ?? null) : undefined;
     const locked = lockedRefusal(
@@ -150,11 +153,12 @@ export function variableParts(
     const stored = values.length === 0 ? null : await secrets.set(target, { secrets: values }, by);
     if (stored?.ok === false) return stored;
     const renewed = (stored?.value.changes ?? []).flatMap((one) => (one.change === 'unchanged' ? [] : one.name));
+    const markOf = await previousMarker(context, target);
     const changes = request.variables.map(({ name }): VariableChanges['changes'][number] => {
       const [before, after] = [settingOf(boundTo(binding, name)), settingOf(boundTo(edited.value.binding, name))];
       const isSame = isDeepStrictEqual(before, after) && !(after?.kind === 'secret' && renewed.includes(after.value));
       const how = before === null ? 'created' : after === null ? 'removed' : 'changed';
-      return { name, change: isSame ? 'unchanged' : how, before, after };
+      return { name, change: isSame ? 'unchanged' : how, before, after, ...markOf(after) };
     });
 
     if (text !== document.text) {
@@ -204,7 +208,11 @@ export function variableParts(
       const served = await readServing(target);
       const renewed = served === null ? [] : ((await compared(served)).difference?.changedSecrets ?? []);
       const { binding } = bound.value;
-      const variables = listVariables(binding, served, new Set(renewed));
+      const markOf = await previousMarker(context, target);
+      const variables = listVariables(binding, served, new Set(renewed)).map((one) => ({
+        ...one,
+        ...markOf(one.setting),
+      }));
       const rolledBack = await rolledBackVariables(context, target);
       const list = { schema: 'idunn.variables/v1', target, variables, ...(rolledBack && { rolledBack }) } as const;
       if (!isSession) return ok(list);
@@ -222,6 +230,7 @@ export function variableParts(
         secrets: stored.map((one) => ({
           name: one.name,
           state: stateOf(one),
+          ...markOf({ kind: 'secret', value: one.name }),
           locked: whySecretLocked(binding, one.name),
         })),
       });

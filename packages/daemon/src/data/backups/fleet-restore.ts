@@ -30,6 +30,7 @@ import { pathsIn } from '../records-tool/content.ts';
 import { type MaintenanceContext, scratchIn, withCopy } from '../records-tool/context.ts';
 import { addMissing, exchange, hasRecordsOrKeys } from '../records-tool/place.ts';
 import { unpackFleet } from '../records-tool/unpack.ts';
+import { adoptServedSecrets, secretsInBackup } from './served-secrets.ts';
 
 interface RestoreOrder {
   readonly file: string;
@@ -85,7 +86,14 @@ export async function restoreFleet(
 
     await inspect?.(store);
     const people = await recordsOf(store, PERSON_KIND, null);
-    if (!hasReleasesHere) await forgetDeployments(store);
+    if (!hasReleasesHere) {
+      const secrets = secretsInBackup(store, unpackedState, context.clock);
+      for (const { target } of await listRecords(store, 'target', null)) {
+        const adopted = await adoptServedSecrets(secrets, secrets, target, operatorOf(context));
+        if (!adopted.ok) return adopted;
+      }
+      await forgetDeployments(store);
+    }
     // A claim may have been released since the backup. Only the bucket can say.
     await forget(store, REGION_RECORD_KINDS);
     // A person may have been removed, or a device lost, since the backup. So people return without a way to log in.
@@ -168,15 +176,17 @@ async function forget(store: RecordStore, kinds: readonly RecordKind[]): Promise
   }
 }
 
+const operatorOf = ({ user }: MaintenanceContext) => ({ actor: `user:${user.name}`, tenant: 'local' });
+
 async function recordRestore(
-  { user, clock }: MaintenanceContext,
+  context: MaintenanceContext,
   store: RecordStore,
   backup: FleetBackup,
   reason: string | null,
 ): Promise<void> {
-  const by = { actor: `user:${user.name}`, tenant: 'local', ...(reason === null ? {} : { reason }) };
+  const by = { ...operatorOf(context), ...(reason === null ? {} : { reason }) };
   const body = { file: backup.file, digest: backup.digest, takenAt: backup.takenAt };
-  const entry = askedEntry(by, { kind: 'fleet.restored', subject: WHOLE_FLEET, atMs: clock.wallMs(), body });
+  const entry = askedEntry(by, { kind: 'fleet.restored', subject: WHOLE_FLEET, atMs: context.clock.wallMs(), body });
   const { kind } = await store.commit({ mutations: [], history: [entry] });
   if (kind !== 'committed') throw new StoreFault('store-write-failed', `the entry of the restore: ${kind}`);
 }

@@ -8,12 +8,13 @@ import { type Binding, type BindingDocument, parseFleet } from '@idunn/config';
 import { tableText } from '@idunn/config/toml';
 import { acmeDirectory } from '@idunn/drivers';
 import { digestBytes, type Outcome, ok, type RecordValue, refusal, refused, replaceFile } from '@idunn/kernel';
-import { createSecretStore, type SecretStore } from '@idunn/system';
+import type { SecretStore } from '@idunn/system';
 import { grantBinding } from '../../apps/new-service/add.ts';
 import { type DaemonContext, RECORDS } from '../../core/context.ts';
 import { copySeenCommits } from '../../deploy/polling/poll-once.ts';
 import { MACHINE } from '../../hosts/machine.ts';
 import { changeFleetFile } from '../../hosts/region/fleet-file.ts';
+import { copySecrets, secretsInBackup } from '../backups/served-secrets.ts';
 import { pathsIn } from '../records-tool/content.ts';
 import { scratchIn, withCopy } from '../records-tool/context.ts';
 import { syncTree } from '../records-tool/place.ts';
@@ -53,7 +54,7 @@ export async function importService(
   if (!begun.ok) return begun;
 
   return await withCopy(site, join(old.state, RECORDS), async (records): Promise<Outcome<ImportedService>> => {
-    const secrets = createSecretStore({ records, keyFile: join(old.state, 'secrets.key'), clock: site.clock });
+    const secrets = secretsInBackup(records, old.state, site.clock);
     for (const bound of begun.value.bindings) {
       const copied = await copySeenCommits(records, context.store, bound.binding.target);
       if (!copied.ok) return copied;
@@ -101,11 +102,8 @@ async function addTarget(
   by: Requester,
 ): Promise<Outcome<unknown>> {
   const { target } = binding;
-  for (const { name } of await old.secrets.list(target)) {
-    const read = await old.secrets.read(target, name);
-    const stored = read.ok ? await context.secrets.set(target, [{ name, bytes: read.value }], by) : read;
-    if (!stored.ok) return stored;
-  }
+  const copied = await copySecrets(old.secrets, context.secrets, target, by);
+  if (!copied.ok) return copied;
   await copyFiles(context, binding, old);
   const authority = await copyAuthority(context, binding, old);
   if (!authority.ok) return authority;

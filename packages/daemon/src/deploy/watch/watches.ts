@@ -1,5 +1,5 @@
 import { admissionsOf, recordsOf, type TargetRecord } from '@idunn/authority';
-import { type Clock, type RecordStore, StoreFault, Turns } from '@idunn/kernel';
+import { type Clock, type RecordStore, StoreFault, type Timers, Turns } from '@idunn/kernel';
 import { listRecords, readRecord } from '../../core/records.ts';
 import { nextWatch, versionsNow } from './next-watch.ts';
 import {
@@ -24,9 +24,12 @@ import type { Watched } from './watched.ts';
  */
 const ACTS_MS = { suspected: 90_000, rolledBack: 15_000 } as const;
 
+const TIDY_AGAIN_MS = 5_000;
+
 export interface WatchesDeps {
   readonly store: Pick<RecordStore, 'get' | 'getCached' | 'list' | 'commit'>;
   readonly clock: Pick<Clock, 'wallMs'>;
+  readonly timers: Timers;
   durationMs(target: string): number;
   /** Takes one watch to its end. */
   run(watch: Watch, changes: Pick<Watched, 'keep' | 'suspect'>, signal: AbortSignal): Promise<void>;
@@ -34,9 +37,9 @@ export interface WatchesDeps {
   changed(target: string): void;
   /**
    * Deletes what only an automatic rollback would need. Called whenever a watch or a transaction may have ended.
-   * `isWatched` says whether the live version has yet to pass its watch.
+   * `isWatched` says whether the live version has yet to pass its watch. Returns whether to call it again later.
    */
-  tidy?(target: string, isWatched: () => Promise<boolean>): Promise<void>;
+  tidy?(target: string, isWatched: () => Promise<boolean>): Promise<boolean>;
   onFault(fault: unknown, target: string): void;
 }
 
@@ -52,6 +55,7 @@ export class DeploymentWatches {
   readonly #corrections = new Map<string, string>();
   readonly #running = new Map<string, AbortController>();
   readonly #actsUntilMs = new Map<string, number>();
+  readonly #cancelTidy = new Map<string, () => void>();
   readonly #turns = new Turns();
   #isStopped = false;
 
@@ -124,13 +128,20 @@ export class DeploymentWatches {
       const due = await this.#due(target, this.#records.get(target) ?? null);
       return due !== null && UNDECIDED.has(due.shown.state);
     };
-    this.#turns
-      .take(target, async () => (this.#isStopped ? undefined : this.#deps.tidy?.(target, isWatched)))
-      .catch((fault: unknown) => this.#deps.onFault(fault, target));
+    const tidy = async (): Promise<void> => {
+      this.#cancelTidy.get(target)?.();
+      this.#cancelTidy.delete(target);
+      const isDueAgain = !this.#isStopped && (await this.#deps.tidy?.(target, isWatched));
+      if (!isDueAgain || this.#isStopped) return;
+      const cancel = this.#deps.timers.after(TIDY_AGAIN_MS, () => this.#tidy(target));
+      this.#cancelTidy.set(target, cancel);
+    };
+    this.#turns.take(target, tidy).catch((fault: unknown) => this.#deps.onFault(fault, target));
   }
 
   async stop(): Promise<void> {
     this.#isStopped = true;
+    for (const cancel of this.#cancelTidy.values()) cancel();
     for (const running of this.#running.values()) running.abort();
     await Promise.all([...this.#running.keys()].map((target) => this.#turns.take(target, async () => {})));
   }

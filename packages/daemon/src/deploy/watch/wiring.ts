@@ -1,12 +1,12 @@
 import { type EngineEvent, type IncidentCode, type WatchPort, WHOLE_FLEET } from '@idunn/authority';
 import type { Headroom } from '@idunn/system';
 import type { ApiParts } from '../../access/api/deps.ts';
-import { settledActivations } from '../../apps/secret-users.ts';
 import { type DaemonContext, OBSERVER_TARGET } from '../../core/context.ts';
 import type { Drivers } from '../../core/drivers.ts';
 import type { PollRetry } from '../polling/poll-once.ts';
 import type { TriedCommits } from '../tried-commits.ts';
 import { UnseenFailures } from './failures.ts';
+import { tidyPreviousSecrets } from './previous-secrets.ts';
 import type { Watch } from './record.ts';
 import { causeOf, isOfWatch, remedyOf, retryOf, statusOf } from './report.ts';
 import { type ShortagesDeps, watchShortages } from './shortages.ts';
@@ -53,15 +53,12 @@ export function wireWatching(
       api().engine.reportCauses(target, 'deployments', causes);
     },
   };
+  const durationMs = (target: string): number =>
+    fleet.last.fleet.bindings.get(target)?.binding.watch?.duration ?? DEFAULT_WATCH_MS;
   const watches: DeploymentWatches = new DeploymentWatches({
     ...shared,
-    durationMs: (target) => fleet.last.fleet.bindings.get(target)?.binding.watch?.duration ?? DEFAULT_WATCH_MS,
-    async tidy(target, isWatched) {
-      const { previous } = context.secrets;
-      // Read the activations first. A deployment that is admitted afterwards then shows as watched.
-      const live = (await previous.has(target)) ? await settledActivations(store, target) : null;
-      if (live !== null && !(await isWatched())) await previous.forgetUnused(target, live);
-    },
+    durationMs,
+    tidy: (target, isWatched) => tidyPreviousSecrets(context, target, { isWatched, watchMs: durationMs(target) }),
     async run(record, changes, signal) {
       const [{ watchDeployment }, { worldOf }] = await Promise.all([import('./watch.ts'), import('./world.ts')]);
       await watchDeployment({ ...worldOf(context, drivers, api(), record), ...changes }, record, signal);

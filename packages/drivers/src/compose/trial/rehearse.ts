@@ -23,7 +23,16 @@ import { fitting, type LeftOut, type ProjectShape, withoutUnfit } from './select
 import { changedServices } from './services.ts';
 import { websiteOf } from './start.ts';
 import { freeMemoryBytes, memoryOfServices } from './usage.ts';
-import { endedByItself, isKnown, nextStep, nextStepOfMove, refusalOf, type StartFailure, wayToTry } from './verdict.ts';
+import {
+  changedSettings,
+  endedByItself,
+  isKnown,
+  nextStep,
+  nextStepOfMove,
+  refusalOf,
+  type StartFailure,
+  wayToTry,
+} from './verdict.ts';
 import { isEmptyData, isLargerThan } from './written.ts';
 
 /** A project that did not get healthy on its last copy, in either version, gets only this long. */
@@ -188,7 +197,10 @@ async function tryInRounds(trial: Trial, signal: AbortSignal): Promise<Outcome<M
     const liveResult = live === null ? 'none' : live.value.ok ? 'passed' : live.value.failure;
     const round = { failure, live: liveResult, shape, leftOut, hasStandIns: hostPaths.length > 0 } as const;
     const next = change.movesFrom ? nextStepOfMove(round, projectOf(plan.launch)?.grants ?? []) : nextStep(round);
-    if (next === 'refuse') return refused(refusalOf(plan.target, failure, hasNetwork));
+    if (next === 'refuse') {
+      const working = liveResult === 'passed' ? change.incumbent?.plan.launch : undefined;
+      return refused(refusalOf(plan.target, failure, hasNetwork, working && changedSettings(working, plan.launch)));
+    }
     if (next === 'untried') return giveUp(trial, failure);
     leftOut = next;
   }

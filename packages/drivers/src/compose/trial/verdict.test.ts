@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { fitting, type ProjectShape, withoutUnfit } from './selection.ts';
-import { type FailedRound, isKnown, nextStep, refusalOf, type StartFailure } from './verdict.ts';
+import { changedSettings, type FailedRound, isKnown, nextStep, refusalOf, type StartFailure } from './verdict.ts';
 
 const needing = (name: string) => ({ depends_on: { [name]: { condition: 'service_started' } } });
 const shape: ProjectShape = {
@@ -64,4 +64,16 @@ test('with less memory, fewer containers start, and at last none', () => {
 test('a refusal names the network only where that may help', () => {
   assert.match(refusalOf('shop', at('ended', 'web', 'EAI_AGAIN'), false).remedy, /network = true/);
   assert.doesNotMatch(refusalOf('shop', at('ended', 'db', 'incompatible'), false).remedy, /network/);
+});
+
+test('the advice begins with the values that the live version lacks', () => {
+  const key = { name: 'key', storedFor: 'shop', variables: ['KEY'] };
+  const same = { name: 'same', storedFor: 'shop' };
+  const live = {
+    environment: { A: { literal: '1' }, B: { literal: '1' } },
+    secrets: [same, { ...key, storedAs: 'key@1' }],
+  };
+  const next = { environment: { ...live.environment, B: { literal: '2' } }, secrets: [same, key] };
+  const { remedy } = refusalOf('shop', at('late', 'web'), false, changedSettings(live, next));
+  assert.match(remedy, /^Check the new value of B, KEY first/);
 });

@@ -1,4 +1,6 @@
 // Decides whether the new version is at fault when a project does not start on a copy, and words the result. Pure.
+import { isDeepStrictEqual } from 'node:util';
+import type { Plan } from '@idunn/config';
 import { type Refusal, refusal } from '@idunn/kernel';
 import { choicesOf, isDispensable, type LeftOut, leavingOut, type ProjectShape } from './selection.ts';
 
@@ -81,8 +83,31 @@ export function wayToTry({ kind }: Pick<StartFailure, 'kind'>, hasNetwork: boole
     : `${grants} It has no network either. If the project needs one to start, ${ALLOW_NETWORK}.`;
 }
 
-/** The refusal for a failed start. The replay takes this code as final, and does not rehearse again. */
-export function refusalOf(target: string, failure: StartFailure, hasNetwork: boolean): Refusal {
+type Settings = Pick<Plan['launch'], 'environment' | 'secrets'>;
+
+/** The variables and secrets that differ. A live version that has a previous value reads it under another name. */
+export function changedSettings(live: Settings, next: Settings): readonly string[] {
+  const byName = ({ environment, secrets }: Settings) =>
+    new Map<string, unknown>([
+      ...Object.entries(environment),
+      ...secrets.flatMap(({ variables, ...secret }) =>
+        (variables ?? [secret.name]).map((name) => [name, secret] as const),
+      ),
+    ]);
+  const before = byName(live);
+  return [...byName(next)].flatMap(([name, value]) => (isDeepStrictEqual(before.get(name), value) ? [] : name));
+}
+
+/**
+ * The refusal for a failed start. The replay takes this code as final, and does not rehearse again. `changed` names the
+ * settings in which the new version differs from a live one that starts.
+ */
+export function refusalOf(
+  target: string,
+  failure: StartFailure,
+  hasNetwork: boolean,
+  changed: readonly string[] = [],
+): Refusal {
   const { kind, service, because, lastLines } = failure;
   const remedies = {
     ended: 'Correct what the output shows, and deploy again.',
@@ -91,7 +116,12 @@ export function refusalOf(target: string, failure: StartFailure, hasNetwork: boo
     room: 'The new version needs more than the live one. Give the machine more memory, swap or disk space.',
   };
   const mayNeedNetwork = !hasNetwork && (kind === 'late' || lacksNetwork(failure));
-  const remedy = remedies[kind] + (mayNeedNetwork ? ` If it now needs the network to start, ${ALLOW_NETWORK}.` : '');
+  const isSuspect = changed.length > 0 && kind !== 'room';
+  const first = isSuspect
+    ? `Check the new value of ${changed.join(', ')} first: the live version starts without it. `
+    : '';
+  const remedy =
+    first + remedies[kind] + (mayNeedNetwork ? ` If it now needs the network to start, ${ALLOW_NETWORK}.` : '');
   const detail = { ...(service !== null && { service }), lastLines: [...lastLines] };
   return refusal('migration-rehearsal-failed', `The rehearsal of ${target} failed: ${because}.`, { remedy, detail });
 }

@@ -1,8 +1,9 @@
 // The requests of `idunn env set`, `idunn env unset` and `idunn secret rotate`.
-import type { Answer, ChangeVariablesRequest, SecretChanges, VariableChanges } from '@idunn/client';
+import type { Answer, ChangeVariablesRequest, SecretChanges, SetSecretsRequest, VariableChanges } from '@idunn/client';
 import { runCommand, startTask, type TaskState } from '../../actions/task.tsx';
 import { post } from '../../api.ts';
 import { showTask } from '../../components/tasks.ts';
+import type { VariableRow } from './rows.ts';
 
 /** How often the deployment is attempted. A command for any service in the fleet can invalidate its preconditions. */
 const DEPLOY_ATTEMPTS = 8;
@@ -21,10 +22,10 @@ const toTaskState = (result: Answer<unknown>): TaskState =>
       };
 
 export async function saveVariables(target: string, request: ChangeVariablesRequest): Promise<Answer<unknown>> {
-  const save = () => post<VariableChanges>(`/v1/targets/${target}/variables`, request);
-  const saved = await save();
+  const save = (body: ChangeVariablesRequest) => post<VariableChanges>(`/v1/targets/${target}/variables`, body);
+  const saved = await save(request);
   if (!saved.ok) {
-    const remedy = 'Try again when that has ended, or untick “Apply now”.';
+    const remedy = `Try again when that has ended${request.previous ? '' : ', or untick “Apply now”'}.`;
     return saved.refusal.code === 'deployment-under-way' ? { ok: false, refusal: { ...saved.refusal, remedy } } : saved;
   }
 
@@ -34,7 +35,8 @@ export async function saveVariables(target: string, request: ChangeVariablesRequ
     if (ref === null || !request.deploys) return LATER;
     const result = await runCommand({ kind: 'up', target, ref, expect });
     if (result.ok || result.refusal.code !== 'state-changed' || attempt === DEPLOY_ATTEMPTS) return toTaskState(result);
-    const savedAgain = await save();
+    // To ask for the previous values again would undo the change.
+    const savedAgain = await save({ ...request, ...(request.previous && { previous: [] }) });
     return savedAgain.ok ? deploy(savedAgain.value, attempt + 1) : toTaskState(savedAgain);
   }
   startTask(variablesTask(target), async (report) => {
@@ -46,14 +48,25 @@ export async function saveVariables(target: string, request: ChangeVariablesRequ
 }
 
 /** Saves a secret that the app reads from a file. With `restarts`, it also restarts the app if the secret is in use. */
-export async function saveSecret(
+export function saveSecret(target: string, name: string, text: string, restarts: boolean): Promise<Answer<unknown>> {
+  const value = btoa(Array.from(new TextEncoder().encode(text), (byte) => String.fromCodePoint(byte)).join(''));
+  return storeSecret(target, { name, value }, restarts);
+}
+
+/** Gives a secret its previous value again, and applies that. */
+export async function goBack(target: string, { name, kind }: VariableRow): Promise<void> {
+  const saved = await (kind === 'file'
+    ? storeSecret(target, { name, previous: true }, true)
+    : saveVariables(target, { variables: [], previous: [name], deploys: true }));
+  if (!saved.ok) showTask(variablesTask(target), { ...saved, tone: 'bad', text: `${name} keeps its value.` });
+}
+
+async function storeSecret(
   target: string,
-  name: string,
-  text: string,
+  secret: SetSecretsRequest['secrets'][number],
   restarts: boolean,
 ): Promise<Answer<unknown>> {
-  const value = btoa(Array.from(new TextEncoder().encode(text), (byte) => String.fromCodePoint(byte)).join(''));
-  const saved = await post<SecretChanges>(`/v1/targets/${target}/secrets`, { secrets: [{ name, value }] });
+  const saved = await post<SecretChanges>(`/v1/targets/${target}/secrets`, { secrets: [secret] });
   if (!saved.ok) return saved;
   startTask(variablesTask(target), async (report) => {
     report(STARTING);

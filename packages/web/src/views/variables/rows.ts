@@ -11,6 +11,7 @@ export interface VariableRow {
   readonly value?: string | undefined;
   readonly state: VariableList['variables'][number]['state'] | 'missing' | 'stored';
   readonly locked?: string | undefined;
+  readonly hasPrevious?: true | undefined;
 }
 
 /** One list of variables and secrets, the missing ones first. A refused plan names the variables that it lacks. */
@@ -23,7 +24,7 @@ export function rowsOf(
   for (const name of unset) rows.set(name, { name, kind: 'new', state: 'missing' });
 
   const unmatchedSecrets = new Set(secrets);
-  for (const { name, setting, state, locked } of variables) {
+  for (const { name, setting, state, locked, hasPrevious } of variables) {
     // Skip a variable without a setting if it is already listed as missing, or is locked. An example is PATH, which
     // Idunn adds for the languages that it installs.
     if (setting === null && (locked || rows.has(name))) continue;
@@ -31,7 +32,8 @@ export function rowsOf(
     if (secret) unmatchedSecrets.delete(secret);
     const isMissing = secret?.state === 'missing' && state !== 'not-asked';
     const value = setting?.kind === 'text' ? setting.value : undefined;
-    rows.set(name, { name, kind: setting?.kind ?? 'new', value, state: isMissing ? 'missing' : state, locked });
+    const row = { name, value, locked, ...(hasPrevious && { hasPrevious }) };
+    rows.set(name, { ...row, kind: setting?.kind ?? 'new', state: isMissing ? 'missing' : state });
   }
 
   const secretRows = [...unmatchedSecrets].map(

@@ -10,7 +10,7 @@ import { Refusal } from '../../components/index.ts';
 import { Table } from '../../components/table.tsx';
 import { mayOperate, useSession } from '../../session.ts';
 import { type TabProps, Tag } from '../service/bits.tsx';
-import { variablesTask } from './apply.ts';
+import { goBack, variablesTask } from './apply.ts';
 import { EditDialog, type VariableEdit } from './edit-dialog.tsx';
 import { rowsOf, type VariableRow } from './rows.ts';
 
@@ -88,6 +88,19 @@ function VariableTable({ status, version }: TabProps) {
               <td>
                 {row.locked && row.kind !== 'slots' && <span className="muted">Command line only</span>}
                 {!row.locked && row.kind !== 'unused' && button(row.state === 'missing' ? 'Set' : 'Change', row)}{' '}
+                {!row.locked && row.hasPrevious && row.kind !== 'unused' && (
+                  <>
+                    <button
+                      type="button"
+                      className="small"
+                      aria-label={`Use previous value of ${row.name}`}
+                      disabled={task?.tone === 'info'}
+                      onClick={() => void goBack(target, row)}
+                    >
+                      Use previous value
+                    </button>{' '}
+                  </>
+                )}
                 {!row.locked && row.kind !== 'new' && row.kind !== 'file' && button('Remove', row)}
               </td>
             </tr>

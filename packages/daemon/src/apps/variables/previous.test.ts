@@ -1,0 +1,27 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { SAMPLE_BUILD } from '@idunn/authority/testing';
+import { untriedSecretsWarning } from './previous.ts';
+
+const [LIVE, DOWN] = [{}, null].map((admitted) => ({ admitted, stranded: null }));
+
+/** The warning for a service with a variable and a file. `inUse` has the secrets with a previous value. */
+function warningFor(record: unknown, inUse: Readonly<Record<string, boolean>>): Promise<string | null> {
+  const secrets = [
+    { name: 'key', storedFor: 'shop', variables: ['KEY'] },
+    { name: 'tls.key', storedFor: 'shop' },
+  ];
+  const plan = { ...SAMPLE_BUILD.plan, target: 'shop', launch: { ...SAMPLE_BUILD.plan.launch, secrets } };
+  const values = async () => Object.entries(inUse).map(([name, isInUse]) => ({ name, isInUse }));
+  const context = { store: { get: async () => ({ value: record }) }, secrets: { previous: { values } } };
+  return untriedSecretsWarning(context as unknown as Parameters<typeof untriedSecretsWarning>[0], plan);
+}
+
+test('a failure names the way back from the new value of a variable or a file', async () => {
+  assert.match((await warningFor(DOWN, { key: false, unused: true })) ?? '', /: idunn env set shop KEY --previous$/);
+  assert.match((await warningFor(LIVE, { 'tls.key': true })) ?? '', /: idunn secret set shop tls.key --previous$/);
+});
+
+test('no secret is blamed if none changed, or the service runs with the new value', async () => {
+  assert.deepEqual([await warningFor(DOWN, {}), await warningFor(LIVE, { key: false })], [null, null]);
+});

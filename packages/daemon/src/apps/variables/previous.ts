@@ -1,0 +1,70 @@
+// The way back from a secret's new value: finds the previous value, and words the advice that names it.
+
+import { onDuty } from '@idunn/authority';
+import type { Binding, Plan } from '@idunn/config';
+import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import type { DaemonContext } from '../../core/context.ts';
+import { readRecord } from '../../core/records.ts';
+import { boundTo, settingOf } from './settings.ts';
+
+type Context = Pick<DaemonContext, 'secrets'>;
+
+export async function previousValue({ secrets }: Context, target: string, name: string): Promise<Outcome<Buffer>> {
+  const found = (await secrets.previous.values(target)).find((one) => one.name === name);
+  if (found !== undefined) return ok(found.bytes);
+  const reason =
+    `Idunn has no previous value of ${name} of ${target}. ` +
+    'It keeps one only until the new value has passed its watch, and none after secret rotate.';
+  return refused(refusal('secret-not-set', reason, { remedy: 'Leave out --previous, and give the value yourself.' }));
+}
+
+/** The previous values of variables that are secrets. */
+export async function previousVariables(
+  context: Context,
+  binding: Binding,
+  names: readonly string[],
+): Promise<Outcome<{ variables: { name: string; value: string }[] }>> {
+  const variables: { name: string; value: string }[] = [];
+  for (const name of new Set(names)) {
+    const setting = settingOf(boundTo(binding, name));
+    if (setting?.kind !== 'secret') {
+      const reason = `${name} of ${binding.target} is not a secret, and only secrets have a previous value.`;
+      const remedy = `For its value in a release, run idunn env set ${binding.target} ${name} --from RELEASE.`;
+      return refused(refusal('secret-not-set', reason, { remedy }));
+    }
+    const value = await previousValue(context, binding.target, setting.value);
+    if (!value.ok) return value;
+    variables.push({ name, value: value.value.toString() });
+  }
+  return ok({ variables });
+}
+
+/** Returns a function that gives the field `hasPrevious` for a setting of the target. */
+export async function previousMarker({ secrets }: Context, target: string) {
+  const names = new Set((await secrets.previous.values(target)).map(({ name }) => name));
+  return (setting: ReturnType<typeof settingOf>): { hasPrevious?: true } =>
+    setting?.kind === 'secret' && names.has(setting.value) ? { hasPrevious: true } : {};
+}
+
+/** Advice for a deployment that fails, if it gets a new value that the service does not run with yet. */
+export async function untriedSecretsWarning(
+  { store, secrets }: Pick<DaemonContext, 'store' | 'secrets'>,
+  { target, launch }: Plan,
+): Promise<string | null> {
+  const previous = launch.secrets.length === 0 ? [] : await secrets.previous.values(target);
+  if (previous.length === 0) return null;
+  const record = await readRecord(store, 'target', target);
+  const isDown = record === null || onDuty(record) === null;
+  const changed = launch.secrets.filter((secret) =>
+    previous.some(({ name, isInUse }) => name === secret.name && (isInUse || isDown)),
+  );
+  // Variables come first, because their way back also corrects a stored `.env`.
+  const variables = changed.flatMap((secret) => (secret.around ? [] : (secret.variables?.[0] ?? [])));
+  const names = variables.length > 0 ? variables : changed.map(({ name }) => name);
+  if (names.length === 0) return null;
+  const commands =
+    variables.length > 0
+      ? [`idunn env set ${target} ${names.join(' ')} --previous`]
+      : names.map((name) => `idunn secret set ${target} ${name} --previous`);
+  return `the new value of ${names.join(', ')}. To go back to the previous one: ${commands.join(' && ')}`;
+}
