@@ -57,8 +57,8 @@ export const changeVariables = (
     );
 
     if (!request.ok || !saved.ok || !deploys || saved.value.ref === null) return shownExitCode;
-    // A script may set a variable before the commit that uses it, so only an overridden one is a failure.
-    if (saved.value.noEffect === 'unused' && !context.json) return shownExitCode;
+    // A script may set a variable before the commit that uses it, so only an overridden one is a failure. An unused one
+    // is deployed like any other, because that also applies the changes that `--no-restart` has saved.
     if (saved.value.noEffect === 'overridden') {
       const reason = `The containers of ${target} keep their own ${names.join(', ')}, so Idunn deployed nothing.`;
       return reject(context, target, { code: 'compose-invalid', reason, remedy: saved.value.notes?.at(-1) ?? '' });

@@ -51,7 +51,6 @@ export function renderVariableChanges(
   }
   // The refusal of an overridden variable has the last note as its remedy.
   lines.push(...(deploys && noEffect === 'overridden' ? notes.slice(0, -1) : notes));
-  if (noEffect === 'unused') return [...lines, 'Saved, and not deployed, because no container would change.'];
 
   if (ref === null) {
     return [
