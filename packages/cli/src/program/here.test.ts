@@ -64,7 +64,7 @@ test('a second recipe beside the first is a candidate, so that production is nev
 
 test('without a usable recipe it stays a usage error, which says why', async (t) => {
   const { typed, top } = await inRepository(t, { 'a.js': '' });
-  assert.match(await typed('.', 'up'), /^2 error: missing required argument .*Run idunn init/);
+  assert.match(await typed('.', 'up'), /^2 error: missing required argument .*idunn init sets up/);
   await writeAll(top, { [RECIPE]: 'target = ' });
   assert.match(await typed('.', 'up'), /^2 .*recipe\.toml:1:/);
   await writeAll(top, { [RECIPE]: recipeOf('../x') });

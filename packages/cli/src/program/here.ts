@@ -5,6 +5,8 @@ import { Argument, type Command } from 'commander';
 import type { Environment } from '../edge/environment.ts';
 import { isTargetName } from './arguments.ts';
 
+const FIRST_SERVICE = 'idunn up deploys a compose file or a Dockerfile, and idunn init sets up any other app.';
+
 export const OR_HERE = '(default: this directory’s service)';
 
 /** The arguments that `withService` supplies. */
@@ -60,7 +62,7 @@ export async function serviceHere(
     unreadable[0] !== undefined
       ? `${unreadable[0]}. Correct it, or name the service: ${example}`
       : firstTarget === undefined
-        ? `no recipe is in a Git repository here. Run idunn init in one, or name the service: ${example}`
+        ? `no service belongs to this folder. ${FIRST_SERVICE} Or name the service: ${example}`
         : `this repository has recipes for ${targets.join(', ')}. Name one: ${example}`;
   const { printable } = await import('../render/print.ts');
   const missing = flag
