@@ -45,6 +45,12 @@ test('a Compose project gets a staging, promotes its images, and copies scrubbed
   assert.equal(await page(shop), `next ${CUSTOMER}`);
   assert.equal(await imageOf(shop), await imageOf(staging));
 
+  await shop.commit({ Dockerfile: `${SHOP['Dockerfile']}COPY . /sources\n` });
+  await shop.must('up', shop.name, '--yes');
+  await shop.must('up', staging.name, '--yes');
+  const withDotEnv = await shop.idunn('ladder', 'promote', 'staging', 'production');
+  assert.match(withDotEnv.out + withDotEnv.err, /copied another \.env into the image of web/);
+
   const withArgument = `build: { context: ., args: { URL: '\${DATABASE_URL}' } }`;
   await shop.commit({ 'compose.yaml': SHOP['compose.yaml']?.replace('build: .', withArgument) ?? '' });
   await shop.must('up', staging.name);

@@ -3,6 +3,7 @@ import { chmod, lstat, mkdir, readdir, writeFile } from 'node:fs/promises';
 import { dirname, join, relative } from 'node:path';
 import type { Outcome } from '@idunn/kernel';
 import { removeTree } from '@idunn/kernel/ownership';
+import { mountModeOf } from '@idunn/kernel/text';
 import type { SourceHistory } from '@idunn/release';
 import { ignoringOf, inTree } from './context.ts';
 import { type DockerfileFacts, mayRead } from './facts.ts';
@@ -52,6 +53,8 @@ export interface CloneFiles {
   readonly history: SourceHistory | undefined;
   readonly uses: readonly ContextUse[];
   readonly uploads?: ReadonlyMap<string, Buffer>;
+  /** The `mountModeText` of some uploads. `COPY` keeps a file's mode, and not its owner. */
+  readonly modes?: Readonly<Record<string, string>> | undefined;
 }
 
 /** Runs `work` while the tree has its untracked files and its history. Neither becomes a part of the release. */
@@ -60,7 +63,7 @@ export async function asClone<T>(
   signal: AbortSignal,
   work: () => Promise<Outcome<T>>,
 ): Promise<Outcome<T>> {
-  const { tree, history, uploads = [] } = clone;
+  const { tree, history, uploads = [], modes = {} } = clone;
   const repositories = await neededRepositories(clone);
   const added = repositories.map((repository) => join(tree, repository, '.git'));
   try {
@@ -69,7 +72,7 @@ export async function asClone<T>(
       if (!file.startsWith(`${tree}/`) || (await isThere(file))) continue;
       added.push((await mkdir(dirname(file), { recursive: true })) ?? file);
       await writeFile(file, content, { flag: 'wx' });
-      await chmod(file, 0o644);
+      await chmod(file, modes[path] === undefined ? 0o644 : mountModeOf(modes[path]).mode);
     }
     const written = repositories.length === 0 ? null : await history?.addHistory(repositories, signal);
     if (written?.ok === false) return written;

@@ -21,6 +21,7 @@ import {
   withBases,
 } from './builds.ts';
 import { callCompose, type ImageWork, inPrivate } from './call.ts';
+import { copiedUploads } from './copied.ts';
 import { type EngineImage, inspectImage, removeImage, runsAlike, tagImage } from './engine.ts';
 import { furtherImagesOf, furtherKey } from './further.ts';
 import { entryOf, type ImageEntry, type ImageList, readImageList } from './list.ts';
@@ -118,14 +119,24 @@ async function buildAll(
   }
   const groups = inOrder(ordered, buildsAtOnce(availableParallelism(), totalmem()));
   if (!groups.ok) return groups;
-  const clone = { tree, history: project, uses, uploads: loaded.uploads };
+  const clone = { tree, history: project, uses, uploads: loaded.uploads, modes: loaded.modes };
   return asClone(clone, work.signal, async () => {
     for (const group of groups.value) {
       const built = await inPrivate(work, 'build', (directory) => buildGroup(work, directory, group, images));
       if (!built.ok) return built;
     }
+    for (const build of builds) await recordUploads(work, build, images);
     return ok('done');
   });
+}
+
+/** Notes which uploaded files an image may hold, so that a promotion can compare them with production's. */
+async function recordUploads({ tree, loaded }: ProjectBuild, build: ProjectImageBuild, images: Images): Promise<void> {
+  const uploads = await copiedUploads(tree, build.section, loaded.uploads);
+  for (const service of Object.keys(uploads).length === 0 ? [] : build.services) {
+    const entry = images.get(service);
+    if (entry !== undefined) images.set(service, { ...entry, uploads });
+  }
 }
 
 /**

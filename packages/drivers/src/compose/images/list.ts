@@ -15,6 +15,8 @@ const entrySchema = z.object({
   platform: z.exactOptional(z.string()),
   /** A digest of the build arguments. It is set only for an image that was built with arguments. */
   args: z.exactOptional(z.string()),
+  /** The digests of the uploaded files that the build may have copied, by their path in the tree. */
+  uploads: z.exactOptional(z.record(z.string(), z.string())),
   volumes: z.array(z.string()),
   ports: z.array(z.int()),
 });

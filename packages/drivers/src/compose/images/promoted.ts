@@ -5,6 +5,7 @@ import { type Digest, digestJson, type Outcome, refusal, refused } from '@idunn/
 import type { ComposeContext } from '../context.ts';
 import { loadProject } from '../read/load.ts';
 import { type BuildSection, buildsOf, textAt } from './builds.ts';
+import { copiedUploads } from './copied.ts';
 import { type ImageEntry, readImageList } from './list.ts';
 import { ensureImages } from './sealed.ts';
 import { withDeclaredArgs } from './stage.ts';
@@ -13,8 +14,8 @@ export const argsOf = ({ args = {} }: BuildSection): Pick<ImageEntry, 'args'> =>
   Object.keys(args).length === 0 ? {} : { args: digestJson(args) };
 
 /**
- * Refuses a promotion if production's variables would give other image names or build arguments. Otherwise staging's
- * values would go live inside the images.
+ * Refuses a promotion if production's variables would give other image names, build arguments or copied files.
+ * Otherwise staging's values would go live inside the images.
  */
 export async function checkPromotedImages(
   context: ComposeContext,
@@ -27,11 +28,11 @@ export async function checkPromotedImages(
   if (!images.ok) return images;
   const loaded = await loadProject(context, { target, launch, tree }, signal);
   if (!loaded.ok) return loaded;
-  const { model, variables } = loaded.value;
-  const differs = (what: string): Outcome<never> =>
+  const { model, variables, uploads } = loaded.value;
+  const differs = (what: string, remedy = 'Give both the same values'): Outcome<never> =>
     refused(
       refusal('compose-invalid', `${promoted?.from} has ${what} than ${target} would.`, {
-        remedy: `Give both the same values, or build it anew: idunn up ${target} --ref ${source.commit}`,
+        remedy: `${remedy}. Or build it anew: idunn up ${target} --ref ${source.commit}`,
       }),
     );
   const sealed = (await readImageList(context, release)) ?? {};
@@ -40,6 +41,12 @@ export async function checkPromotedImages(
     const section = isLone ? await withDeclaredArgs(tree, written, variables) : written;
     if (argsOf(section).args !== sealed[services[0]]?.args)
       return differs(`built ${services[0]} with other arguments (${Object.keys(section.args ?? {}).join(', ')})`);
+    const [ours, theirs = {}] = [await copiedUploads(tree, written, uploads), sealed[services[0]]?.uploads];
+    const files = Object.keys({ ...ours, ...theirs }).filter((path) => ours[path] !== theirs[path]);
+    if (files.length > 0) {
+      const what = `copied another ${files.join(', ')} into the image of ${services[0]}`;
+      return differs(what, 'Name that in .dockerignore, and commit');
+    }
   }
   for (const [service, definition] of Object.entries(model.services)) {
     const name = sealed[service]?.name;
