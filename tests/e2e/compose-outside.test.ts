@@ -1,10 +1,10 @@
 // What a project takes from outside its commit reaches its containers.
 import assert from 'node:assert/strict';
-import { chown, mkdir, writeFile } from 'node:fs/promises';
+import { chmod, chown, mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { git } from '../../scripts/lib/ghostlight-source.mjs';
-import { enterComposeHost } from './lib/compose-host.ts';
+import { enterComposeHost, hostFile } from './lib/compose-host.ts';
 import { addProject, composeFleet } from './lib/compose-project.ts';
 
 const skip = await enterComposeHost();
@@ -19,11 +19,19 @@ const FILES = {
     ports: ["8080:8000"]
     env_file: .env
     environment: { FIXED: own }
-    volumes: ["./theme:/www:ro", "./app.yml:/app.yml:ro", "./data:/data", "./state.db:/state.db"]
+    volumes:
+      - ./theme:/www:ro
+      - ./app.yml:/app.yml:ro
+      - ./tls.key:/tls.key:ro
+      - ./settings.yml:/settings.yml
+      - ./data:/data
+      - ./state.db:/state.db
 `,
-  '.gitignore': '.env\napp.yml\ndata\nstate.db\ncompose.override.yaml\n',
+  '.gitignore': '.env\napp.yml\ntls.key\nsettings.yml\ndata\nstate.db\ncompose.override.yaml\n',
   '.env': 'KEY=first-key\nspring.profile=prod\n',
   'app.yml': 'first-file\n',
+  'tls.key': 'private\n',
+  'settings.yml': 'initial\n',
   'state.db': '',
   'compose.override.yaml': 'services:\n  web: { environment: { MORE: overridden } }\n',
 };
@@ -39,13 +47,18 @@ test('ignored files, owners and a submodule are deployed, and env set has an eff
   git(shop.repository, '-c', 'protocol.file.allow=always', 'submodule', '--quiet', 'add', theme.repository, 'theme');
   await shop.commit({});
   await mkdir(here('data'));
-  for (const path of ['data', 'state.db']) await chown(here(path), 472, 472);
-  const seen = async () =>
-    (await shop.idunn('exec', 'shop', 'web', '--', 'sh', '-c', 'echo $KEY $MORE $(cat /app.yml)')).out;
+  for (const path of ['data', 'state.db', 'settings.yml']) await chown(here(path), 472, 472);
+  await chmod(here('tls.key'), 0o600);
+  const inWeb = async (line: string) => (await shop.idunn('exec', 'shop', 'web', '--', 'sh', '-c', line)).out;
+  const seen = () => inWeb('echo $KEY $MORE $(cat /app.yml /settings.yml)');
 
   assert.match(await shop.firstUp(), /--store compose\.override\.yaml/);
   assert.equal(await (await fetch(await shop.url())).text(), 'themed');
-  assert.equal(await seen(), 'first-key first-file\n');
+  assert.equal(await seen(), 'first-key first-file initial\n');
+  assert.equal(await inWeb('echo saved >> /settings.yml && stat -c "%u %a" /tls.key'), '0 600\n');
+  const backup = hostFile('shop.tar.gz');
+  await shop.must('backup', 'shop', '--to', backup);
+  await inWeb('echo late >> /settings.yml');
 
   await shop.must('env', 'set', 'shop', 'KEY=second-key');
   const overridden = await shop.idunn('env', 'set', 'shop', 'FIXED=other');
@@ -55,5 +68,7 @@ test('ignored files, owners and a submodule are deployed, and env set has an eff
   await writeFile(here('app.yml'), 'second-file\n');
   const output = await shop.must('up', 'shop', '--yes', '--store', 'compose.override.yaml');
   assert.doesNotMatch(output, /first-key|second-key|second-file/);
-  assert.equal(await seen(), 'second-key overridden second-file\n');
+  assert.equal(await seen(), 'second-key overridden second-file initial saved late\n');
+  await shop.must('restore', 'shop', '--from', backup);
+  assert.equal(await seen(), 'second-key overridden second-file initial saved\n');
 });

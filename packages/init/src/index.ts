@@ -50,6 +50,7 @@ export {
 export { type FolderMount, folderUse } from './project/folder.ts';
 export {
   appServices,
+  databasesWithoutVolume,
   hasOnlyHelpers,
   isPortGrant,
   isRoutersPort,

@@ -21,6 +21,8 @@ export const surveyedService = z.object({
     z.object({ port: z.int(), protocol: z.enum(['tcp', 'udp']), host: z.string(), published: z.int().nullable() }),
   ),
   dependsOn: z.array(z.string()),
+  /** Whether the compose file gives it a place for its data: a named volume, or a writable path outside Git. */
+  hasVolume: z.exactOptional(z.boolean()),
 });
 
 /** What Compose read in a commit, before anything is granted. Only `oldProject` holds values of variables. */

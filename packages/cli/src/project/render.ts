@@ -1,4 +1,5 @@
 import type { DeepReadonly, ProjectSettings } from '@idunn/client';
+import { databasesWithoutVolume } from '@idunn/init';
 import { table } from '../render/table.ts';
 import type { SurveyAnswer } from './values.ts';
 
@@ -13,6 +14,9 @@ export function renderSurvey({ services, volumes, otherProfiles, warnings, templ
   return [
     ...table(rows),
     ...(volumes.length === 0 ? [] : [`Kept, and backed up daily: ${volumes.join(', ')}.`]),
+    ...databasesWithoutVolume(services).map(
+      (name) => `${name} has no named volume. Each volume that its image declares is kept, and backed up daily.`,
+    ),
     ...(profile === undefined
       ? []
       : [`Profiles left out: ${otherProfiles.join(', ')}. COMPOSE_PROFILES=${profile} idunn up would add one.`]),

@@ -14,6 +14,13 @@ import { compareFolder } from '../project/outside/compare.ts';
 /** By path. `null` deletes the file. */
 export type FolderFiles = Readonly<Record<string, string | null>>;
 
+interface FolderUp {
+  readonly isFirst?: boolean;
+  readonly isLinux?: boolean;
+  readonly shell?: Readonly<Record<string, string>>;
+  readonly options?: ProjectOptions;
+}
+
 export class MemoryServer {
   files: string[] = [];
   profiles: string[] = [];
@@ -106,13 +113,13 @@ export class ProjectFolder implements Disposable {
   }
 
   /** Runs the comparison of `idunn up shop --yes`, and returns all that it prints, with a refusal's words. */
-  async up(how: { isFirst?: boolean; shell?: Readonly<Record<string, string>>; options?: ProjectOptions } = {}) {
+  async up(how: FolderUp = {}) {
     let output = '';
     const environment = {
       argv: ['up', 'shop'],
       directory: this.top,
       home: this.home,
-      isLinux: true,
+      isLinux: how.isLinux ?? true,
       root: false,
       variable: (name: string) => how.shell?.[name],
       err: { write: (text: string) => void (output += text), terminal: false },

@@ -2,6 +2,7 @@
 
 import type { HealthContract, LaunchContract, StateContract } from '@idunn/config';
 import type { Digest, Outcome } from '@idunn/kernel';
+import type { MountMode } from '@idunn/kernel/text';
 import type { ReleaseProgress } from '@idunn/release';
 import type { ComposeContext, ProjectRelease } from './context.ts';
 import type { ComposeModel } from './model.ts';
@@ -14,6 +15,8 @@ export interface LoadedProject {
   readonly variables: Readonly<Record<string, string>>;
   /** The contents of the untracked files that the binding provides, by their path in the tree. */
   readonly uploads: ReadonlyMap<string, Buffer>;
+  /** The paths of those uploads whose changes by a container are kept as data. */
+  readonly writable?: readonly string[];
   /** The owners and modes that mounted paths have in the operator's folder, by their path in the tree. */
   readonly modes?: Readonly<Record<string, string>>;
   /** Takes the project's secrets out of a text (F30). */
@@ -45,8 +48,20 @@ export type EnsureImages = (
   signal: AbortSignal,
 ) => Promise<Outcome<Readonly<Record<string, ProjectImage>>>>;
 
+/** An uploaded file that a container may write. */
+export interface WritableUpload {
+  readonly content: Buffer;
+  /** Its owner and mode in the operator's folder. */
+  readonly mode?: MountMode;
+}
+
+/** By their path in the tree, without links. */
+export type WritableUploads = ReadonlyMap<string, WritableUpload>;
+
 /** A release, with the model that Compose runs at one placement. */
-export interface RunnableProject extends ProjectRelease, Omit<LoadedProject, 'model'> {
+export interface RunnableProject extends ProjectRelease, Omit<LoadedProject, 'model' | 'writable'> {
+  /** The uploads that lie in the data. `uploads` has only the others. */
+  readonly writableUploads?: WritableUploads;
   readonly placement: ProjectPlacement;
   readonly images: Readonly<Record<string, ProjectImage>>;
   /** The model that runs: with images by id, names and paths of the placement, no TCP ports, and no restart policy. */

@@ -29,6 +29,10 @@ const isDatabasePort = (service: Service, port: number): boolean => isDatabase(s
 export const hasOnlyHelpers = (services: readonly Service[]): boolean =>
   services.length > 0 && services.every((one) => isDatabase(one) || isHelper(one));
 
+/** The databases whose data lies only in a volume that their image declares. */
+export const databasesWithoutVolume = (services: readonly Service[]): readonly string[] =>
+  services.filter((one) => isDatabase(one) && !one.isOneOff && one.hasVolume === false).map(({ name }) => name);
+
 /** The containers that could be the app, for a website on a port that the file does not name. */
 export const appServices = (services: readonly Service[]): readonly string[] =>
   services.filter((one) => !one.isOneOff && !isDatabase(one) && !isHelper(one)).map(({ name }) => name);

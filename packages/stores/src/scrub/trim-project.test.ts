@@ -39,7 +39,7 @@ for (const keepsUploads of [false, true]) {
     const orders = {
       data,
       mounts: ['app', 'wal'],
-      ofServers: ['wal'],
+      withheld: ['wal'],
       keepsUploads,
       draft: `${data}.draft`,
       dumps: [],

@@ -13,9 +13,9 @@ const SERVER_FILE = /^(?:PG_VERSION|ibdata1|WiredTiger|appendonlydir|.*\.rdb)$/;
 
 export interface ProjectTrimOrders {
   readonly data: string;
-  /** The mounted paths, and those of them that a database server writes. Both are relative to `data`. */
+  /** The mounted paths, and the paths that never stay, such as a database server's. Both are relative to `data`. */
   readonly mounts: readonly string[];
-  readonly ofServers: readonly string[];
+  readonly withheld: readonly string[];
   /** A SQLite database that was last written before this time has not been scrubbed. */
   readonly changedSinceMs: number;
   readonly keepsUploads: boolean;
@@ -50,10 +50,10 @@ async function trimDirectory(orders: ProjectTrimOrders, directory: string): Prom
 
 /** Trims an entry, and returns whether it stays. */
 async function trimEntry(orders: ProjectTrimOrders, path: string): Promise<boolean> {
-  const { data, mounts, ofServers, keepsUploads, draft } = orders;
+  const { data, mounts, withheld, keepsUploads, draft } = orders;
   const name = join(data, path);
   const status = lstatSync(name, { throwIfNoEntry: false });
-  if (status === undefined || ofServers.includes(path)) return false;
+  if (status === undefined || withheld.includes(path)) return false;
   if (status.isDirectory()) return trimDirectory(orders, path);
   if (!mounts.some((mount) => isWithin(path, mount))) return false;
   if (!status.isFile()) return keepsUploads;

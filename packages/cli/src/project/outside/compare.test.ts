@@ -31,15 +31,22 @@ test('up stores a changed line of .env, and never undoes env set', async () => {
   folder.write({ '.env': 'KEY=leaked\nMODE=b\n' });
   assert.match(
     await folder.up(),
-    /^Storing MODE of \.env\.\n.* differs .* KEY of \.env\. .*: idunn up shop --store \.env\n$/,
+    /^Storing MODE of \.env\.\nThe server keeps its own setting of KEY of \.env, and not this folder’s\.\n$/,
   );
   assert.deepEqual(Object.fromEntries(folder.server.variables), { KEY: 'rotated', MODE: 'b' });
 
   folder.write({ '.env': 'KEY=leaked\nMODE=b\nlog.level=info\n' });
-  assert.match(await folder.up(), /warning: The server lacks \.env/);
+  assert.match(await folder.up(), /warning: The server lacks \.env\..* also replaces the server’s KEY of \.env: /);
   assert.equal(folder.server.stored('.env'), undefined, 'the whole file has the leaked key');
   await folder.up(storing('.env'));
   assert.equal(folder.server.variables.get('KEY'), 'leaked');
+});
+
+test('up does not advise undoing env unset', async () => {
+  using folder = new ProjectFolder(compose('env_file: .env'), { '.env': 'DEBUG=1\nMODE=a\n' });
+  await folder.up(FIRST);
+  folder.server.variables.delete('DEBUG');
+  assert.equal(await folder.up(), 'The server keeps its own setting of DEBUG of .env, and not this folder’s.\n');
 });
 
 test('another clone stores nothing by itself, and neither does a command that cannot ask', async () => {
@@ -107,14 +114,13 @@ test('nothing outside the folder is read, and data is named once', async () => {
   assert.match(await folder.up(storing('data')), /refused: Idunn has nothing to store for data/);
 });
 
-test('what a container may have written is not stored, and a writable stored file gets a warning', async () => {
+test('what a container may have written is not stored unless the user asks', async () => {
   using folder = new ProjectFolder(
     { ...compose('volumes: ["./conf:/opt/conf", "./config:/app/config"]'), 'config/default.yml': 'a' },
     { 'conf/app.yaml': 'made by the app', 'config/local.yml': 'a', 'config/users.json': '[]' },
   );
   const output = await folder.up(FIRST);
   assert.match(output, /not sent: conf\/app\.yaml, config\/users\.json\..*--store conf\/app\.yaml/);
-  assert.match(output, /does not keep what a container writes to config\/local\.yml\./);
   folder.write({ 'config/local.yml': 'b', 'config/secret.key': 'made by a run on the laptop' });
   assert.match(await folder.up(), /^Storing config\/local\.yml\.\n.*not sent: config\/secret\.key\..*\n$/);
   assert.deepEqual(
@@ -168,12 +174,32 @@ test('the owners and modes of mounted paths are stored', {
   ]);
 });
 
-test('a mounted key for ssh stays private, and any user may read another stored file', async () => {
-  const ignored = { 'keys/deploy': '-----BEGIN OPENSSH PRIVATE KEY-----\n', 'keys/token': 'a' };
-  using folder = new ProjectFolder(compose('volumes: ["./keys:/root/.ssh:ro"]'), ignored);
-  folder.shell('chmod 600 keys/*');
-  await folder.up(FIRST);
-  assert.match(folder.server.stored(MOUNT_MODES_FILE) ?? '', /^file \d+:\d+ 600 keys\/deploy\n$/);
+test('a private file keeps its owner and mode, however it reaches a container', async () => {
+  const files = {
+    'compose.yaml': `services:
+  web: {build: ., secrets: [password], volumes: ["./keys:/keys:ro", "./conf:/opt/conf"]}
+secrets: {password: {file: password.txt}}
+`,
+    Dockerfile: 'FROM busybox\nCOPY .netrc /root/\n',
+  };
+  const ignored = { 'keys/tls.key': 'a', 'keys/tls.crt': 'a', 'password.txt': 'a', '.netrc': 'a', 'conf/a.yml': 'a' };
+  const modesOf = ({ server }: ProjectFolder) =>
+    server
+      .stored(MOUNT_MODES_FILE)
+      ?.match(/(?<=^file \S+ ).*/gm)
+      ?.toSorted();
+  const makePrivate = 'chmod 600 keys/tls.key .netrc conf/a.yml && chmod 640 password.txt';
+  using linux = new ProjectFolder(files, ignored);
+  linux.shell(makePrivate);
+  await linux.up({ ...FIRST, options: { yes: true, store: ['conf'] } });
+  assert.deepEqual(modesOf(linux), ['600 .netrc', '600 conf/a.yml', '600 keys/tls.key', '640 password.txt']);
+  assert.equal(await linux.up(), '');
+
+  using mac = new ProjectFolder(files, ignored);
+  mac.shell(makePrivate);
+  assert.match(await mac.up({ ...FIRST, isLinux: false }), /password\.txt, keys\/tls\.key gets the mode 644/);
+  assert.deepEqual(modesOf(mac), ['600 .netrc']);
+  assert.equal(await mac.up({ isLinux: false }), '');
 });
 
 test('the advice for Git LFS and for hidden changes works as printed', async () => {

@@ -17,7 +17,7 @@ import { gitInputs, withoutLfs } from './git.ts';
 import { type FolderInput, type InputVerdict, verdictOn } from './input.ts';
 import { openMemory } from './memory.ts';
 import { modeInputs } from './modes.ts';
-import { renderDifferences, renderOverwritten, renderStored } from './render.ts';
+import { renderDifferences, renderStored } from './render.ts';
 import { composeFilesInput, localFiles, profileInputs, profilesIn, serverFiles, shellInputs } from './settings.ts';
 import { storeChanges } from './store.ts';
 import { envInputs } from './variables.ts';
@@ -80,10 +80,7 @@ export async function compareFolder(request: Request): Promise<Answer<readonly s
       environment,
       paths.flatMap((path) => ['--store', basis.typed(path)]),
     );
-  printLines(environment.err, [
-    ...renderOverwritten(having('store')),
-    ...renderDifferences(having('new'), having('known'), toStore),
-  ]);
+  printLines(environment.err, renderDifferences(having('new'), having('known'), toStore));
   // If nobody could be asked, the next `up` offers the same inputs again.
   const remembered = inputs.flatMap((input) => {
     const isOpen = dialogue === null && decided.value.get(input) === 'new' && verdictOn(input, basis.seen) === 'store';
@@ -107,12 +104,12 @@ async function listInputs(request: Request, basis: Basis, chosen: readonly strin
   const uncommitted = await clone.uncommitted();
   let found: ReturnType<typeof readInputs>;
   try {
-    found = readInputs(request, basis, uncommitted, (paths) => paths.some((path) => chosen.includes(path)));
+    found = readInputs(request, basis, { uncommitted, chosen }, (paths) => paths.some((path) => chosen.includes(path)));
     const offer = found.inputs.find(({ key, handling }) => key === 'compose files' && handling === 'ask');
     if (offer !== undefined && dialogue !== null && verdictOn(offer, basis.seen) === 'new') {
       const agreed = await dialogue.confirm(`Git does not track ${offer.label}. Is it meant for the server?`, false);
       if (!agreed.ok) return agreed;
-      if (agreed.value) found = readInputs(request, basis, uncommitted, () => true);
+      if (agreed.value) found = readInputs(request, basis, { uncommitted, chosen }, () => true);
     }
   } catch (error) {
     const reason = `Idunn cannot compare this folder with the server: ${messageOf(error)}`;
@@ -138,7 +135,7 @@ async function listInputs(request: Request, basis: Basis, chosen: readonly strin
 function readInputs(
   { context: { environment }, clone, options }: Request,
   basis: Basis,
-  uncommitted: readonly string[],
+  { uncommitted, chosen }: Readonly<Record<'uncommitted' | 'chosen', readonly string[]>>,
   adds: (untracked: readonly string[]) => boolean,
 ) {
   const { folder, server } = basis;
@@ -167,7 +164,9 @@ function readInputs(
   const env = envInputs(comparison);
   const added = isAdded ? untracked : [];
   const files = fileInputs(comparison, [...env.paths, ...added], uncommitted);
-  const uploads = files.flatMap(({ path = '', handling, here }) => (handling === 'store' && here !== null ? path : []));
+  const uploads = files
+    .filter(({ path = '', handling }) => handling === 'store' || chosen.some((root) => isWithin(path, root)))
+    .flatMap(({ changes }) => changes.flatMap((one) => (one.kind === 'file' && one.bytes !== null ? one.path : [])));
   const isTyped = environment.variable('COMPOSE_PROFILES') !== undefined && options.yes === true;
   const inputs: readonly FolderInput[] = [
     isAdded ? { ...choice, isChosen: true } : choice,

@@ -29,8 +29,6 @@ export interface FolderInput {
   readonly handling: 'store' | 'quiet' | 'ask' | 'name' | 'name-once';
   /** The user has asked for it with this command, so Idunn stores it without a question. */
   readonly isChosen?: boolean;
-  /** A container may write to this file. The server does not keep such writes to a stored file. */
-  readonly isWritable?: boolean;
   /** Says what differs. `{}` stands for the labels of all inputs that have the same sentence. */
   readonly warning?: string;
 }

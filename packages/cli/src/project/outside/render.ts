@@ -13,20 +13,13 @@ export function renderStored(inputs: readonly FolderInput[]): readonly string[] 
   ];
 }
 
-/** Warns when a writable file is first stored, because Compose would keep what a container writes to it. */
-export function renderOverwritten(stored: readonly FolderInput[]): readonly string[] {
-  const writable = stored.filter(({ isWritable, there }) => isWritable && there === null);
-  if (writable.length === 0) return [];
-  return [
-    `warning: The server does not keep what a container writes to ${labelsOf(writable)}. ` +
-      'If your app saves its settings there, commit the file, or let the app create it in a mounted directory.',
-  ];
-}
-
 const sentenceOf = ({ warning, there }: FolderInput): string =>
   warning ?? (there === null ? 'The server lacks {}.' : 'The server has another version of {} than this folder.');
 
-/** A new difference gets a warning. Those that the user knows share one line. */
+/** The server's version may be the newer one, as after `idunn env set`. */
+const wouldReplace = ({ there, changes }: FolderInput): boolean => there !== null && changes.length > 0;
+
+/** A new difference gets a warning. Those that the user knows get a reminder. */
 export function renderDifferences(
   fresh: readonly FolderInput[],
   known: readonly FolderInput[],
@@ -37,16 +30,25 @@ export function renderDifferences(
     if (paths.length === 0) return '';
     const what = paths.length > NAMED_IN_COMMAND || inputs.some(({ changes }) => changes.length === 0) ? 'some' : 'it';
     const command = toStore(paths.slice(0, NAMED_IN_COMMAND));
-    // The server's value may be the newer one, as after `idunn env set`.
-    if (inputs.some(({ there, changes }) => there !== null && changes.length > 0))
+    if (inputs.some(wouldReplace))
       return ` The server keeps its own. Only if this folder’s should replace that: ${command}`;
-    return ` To store ${what} from here: ${command}`;
+    // `--store` takes a whole env file, with the variables that the server has changed.
+    const replaced = [...fresh, ...known].filter((input) => wouldReplace(input) && paths.includes(input.path ?? ''));
+    const also = replaced.length === 0 ? '' : `, which also replaces the server’s ${labelsOf(replaced)}`;
+    return ` To store ${what} from here${also}: ${command}`;
   };
   const warnings = Array.from(
     Map.groupBy(fresh, sentenceOf),
     ([sentence, alike]) => `warning: ${sentence.replace('{}', () => labelsOf(alike))}${adviceFor(alike)}`,
   );
   const repeated = known.filter(({ handling }) => handling !== 'name-once' && handling !== 'quiet');
-  const reminder = `The server differs from this folder in ${labelsOf(repeated)}.${adviceFor(repeated)}`;
-  return [...warnings, ...(repeated.length === 0 ? [] : [reminder])];
+  // The folder has not changed these, so advice to store them could undo an `idunn env set` or `env unset`.
+  const mayBeNewer = (input: FolderInput): boolean =>
+    wouldReplace(input) || input.changes.some(({ kind }) => kind === 'variable');
+  const { own = [], lacked = [] } = Object.groupBy(repeated, (input) => (mayBeNewer(input) ? 'own' : 'lacked'));
+  return [
+    ...warnings,
+    ...(own.length === 0 ? [] : [`The server keeps its own setting of ${labelsOf(own)}, and not this folder’s.`]),
+    ...(lacked.length === 0 ? [] : [`The server differs from this folder in ${labelsOf(lacked)}.${adviceFor(lacked)}`]),
+  ];
 }

@@ -20,6 +20,7 @@ import { rewriteModel } from '../run/rewrite.ts';
 import { mapValues } from '../run/services.ts';
 import { syncFiles } from '../run/sync-files.ts';
 import { resolveInTree } from '../run/tracked.ts';
+import { splitUploads } from '../run/writable-uploads.ts';
 import { isLargerThan } from '../trial/written.ts';
 import { withEncodedPasswords } from './lone-services.ts';
 import { mainFile, OVERRIDE_FILE, overrideFile, readme, SOURCE, TEMPLATE_FILE, templateFiles } from './plain-files.ts';
@@ -67,7 +68,8 @@ async function writeFolder(
   if (!loaded.ok) throw new Error(loaded.refusal.reason);
   const { model: written, uploads } = loaded.value;
   const variables = withEncodedPasswords(contract, loaded.value.variables);
-  const storage = { placement, images, uploads, resolve: (path: string) => resolveInTree(tree, path) ?? path };
+  const resolve = (path: string): string => resolveInTree(tree, path) ?? path;
+  const storage = { placement, images, uploads: splitUploads(tree, loaded.value).uploads, resolve };
   const model = rewriteModel(written, context.fleet, storage);
   const profiles = contract.profiles.length > 0 && { COMPOSE_PROFILES: contract.profiles.join() };
   const plainValue = (name: string): string => Object(launch.environment[name]).literal ?? '';

@@ -94,7 +94,8 @@ Unpack the backup as root, with \`tar -xzpf FILE --numeric-owner\`. Then, in thi
     cp -r secrets/. .
     docker compose up -d
 
-The backup holds no stored secret. \`secrets\` is a link into the memory of the server that took the backup.
+The backup holds no stored secret, except a file that a container may write.
+\`secrets\` is a link into the memory of the server that took the backup.
 Anywhere else, or after a boot, copy \`.env.example\` to \`.env\`, and fill in the empty values.
 ${files.map((file) => `You then also need your own ${join(SOURCE, file)}.\n`).join('')}
 \`${SOURCE}\` holds the commit. \`${OVERRIDE_FILE}\` mounts the folders beside this one, and pins the pulled images.

@@ -16,7 +16,7 @@ import { mountsInData } from '../run/mounts.ts';
 import { prepareProject } from '../run/prepare.ts';
 import { RUN_LABEL } from '../run/services.ts';
 import { below } from '../run/storage.ts';
-import { trackedAt } from '../run/tracked.ts';
+import { providedAt } from '../run/writable-uploads.ts';
 import { whyDatabase, whyInUse, whyUnseen, whyWritable } from './mounts.ts';
 import { describeCauses, type Neighbour, type PauseCause, whyNotSideBySide, whyUnproven } from './obstacles.ts';
 
@@ -139,11 +139,12 @@ async function whyFilesChange(
   website: string,
   projects: readonly [old: RunnableProject, next: RunnableProject],
 ): Promise<PauseCause | null> {
-  const trees = projects.map(({ release }) => context.artifactPath(release, PROJECT_ARTIFACTS.tree));
+  const listAt = ({ release, writableUploads }: RunnableProject, inTree: string) =>
+    providedAt(context.artifactPath(release, PROJECT_ARTIFACTS.tree), inTree, writableUploads);
   const changed: string[] = [];
   for (const inTree of mountsInData(projects[0], [website]).flatMap(({ path }) => below('files', path) ?? [])) {
     const [before, after] = await Promise.all(
-      trees.map(async (tree) => digestJson([...(await trackedAt(tree, inTree))])),
+      projects.map(async (project) => digestJson([...(await listAt(project, inTree))])),
     );
     if (before !== after) changed.push(`./${inTree}`);
   }

@@ -8,7 +8,10 @@ import { volumePath } from '../names.ts';
 /** The search stops after this many entries, and assumes that the directory contains data. */
 const ENTRY_LIMIT = 10_000;
 
-type Outline = Pick<ProjectOutline, 'state'> & { readonly contract: Pick<ProjectOutline['contract'], 'services'> };
+type Outline = Pick<ProjectOutline, 'state'> & {
+  readonly contract: Pick<ProjectOutline['contract'], 'services'> &
+    Partial<Pick<ProjectOutline['contract'], 'untracked'>>;
+};
 
 /** The paths of the data directory that hold data, that `served` mounts, and that `next` does not. */
 export async function abandonedData(
@@ -17,7 +20,11 @@ export async function abandonedData(
   next: Outline & Pick<ProjectOutline, 'covers'>,
 ): Promise<readonly string[]> {
   const [before, after] = [served.state.volumes, next.state.volumes];
-  const dropped = before.filter((path) => !after.some((mounted) => `${path}/`.startsWith(`${mounted}/`)));
+  // An uploaded file counts like a tracked one, so the operator may commit it, or mount it read-only.
+  const uploaded = Object.keys(served.contract.untracked ?? {}).map((path) => join('files', path));
+  const dropped = before.filter(
+    (path) => !uploaded.includes(path) && !after.some((mounted) => `${path}/`.startsWith(`${mounted}/`)),
+  );
   const covered = after.filter((path) => !before.includes(path)).flatMap((path) => next.covers[path] ?? []);
   const onDisk = await readdir(join(data, volumePath(''))).catch(() => []);
   // Find the anonymous volumes of services that the next version no longer has.

@@ -18,6 +18,8 @@ interface Facts {
   /** The published ports that the route replaces. */
   readonly replaced: readonly Publication[];
   readonly mounted: readonly MountedDataPath[];
+  /** The uploaded files whose changes are kept. */
+  readonly writable: readonly string[];
   readonly inspection: Inspection;
 }
 
@@ -36,12 +38,23 @@ export const pathName = ({ inTree, inData }: MountedDataPath): string =>
 
 const portName = ({ service, published, port }: Publication): string => `${published ?? port} of ${service}`;
 
-export function changesOf({ written, judged, website, replaced, mounted, inspection }: Facts): readonly string[] {
+export function changesOf({
+  written,
+  judged,
+  website,
+  replaced,
+  mounted,
+  writable,
+  inspection,
+}: Facts): readonly string[] {
   const servicesWith = (has: (service: ModelService) => unknown): readonly string[] =>
     Object.entries(written.services).flatMap(([name, service]) => (has(service) ? name : []));
   const isFromGit = ({ tracked }: MountedDataPath): boolean => tracked !== 'untracked';
   const uploaded = Object.keys(inspection.reading.project.untracked);
   const inState = mounted.filter((mount) => !isFromGit(mount) && !uploaded.includes(mount.inTree ?? '/'));
+  const notKept = uploaded.filter(
+    (path) => !writable.includes(path) && mounted.some(({ inTree, isWritable }) => isWritable && inTree === path),
+  );
   const withoutHostPort = publicationsOf(written).filter(
     (publication) =>
       publication.published === null && !replaced.some((other) => portName(other) === portName(publication)),
@@ -64,6 +77,8 @@ export function changesOf({ written, judged, website, replaced, mounted, inspect
       mounted.filter(isFromGit).map(pathName),
       (names) => `Each release provides ${names}. What a container writes there is kept as data.`,
     ),
+    ...about(writable, (names) => `The data directory holds the stored ${names}, with what a container writes there.`),
+    ...about(notKept, (names) => `What a container writes to ${names} is not kept, because no backup may hold it.`),
     ...about(
       inspection.madeFiles,
       (names) => `Idunn makes ${names} from the service’s variables, because Git has no such file.`,

@@ -8,6 +8,7 @@ import { PREVIEW_GRANTS, withoutGrants } from '../preview/model.ts';
 import { AS_JSON, type ConfigRequest, loneModel, modelOf, runConfig } from './config.ts';
 import { withFileVariables } from './file-variables.ts';
 import { judgeModel, whyRefused } from './grants/judge.ts';
+import { writableUploadPaths } from './paths.ts';
 import type { ReadingContext } from './sandboxed.ts';
 import { trackedAt } from './tree.ts';
 import { readValues, untrackedContents } from './values.ts';
@@ -43,6 +44,7 @@ export const loadProject: LoadProject = async (context, { target, launch, tree }
     model: judged.model,
     variables: variables.value,
     uploads: new Map(uploads),
+    writable: writableUploadPaths(judged.model, project, (path) => trackedAt(tree, path)),
     modes: launch.isolated ? {} : readMountModes(String(contents.get(MOUNT_MODES_FILE) ?? '')),
     redact: values.value.redact,
   });

@@ -20,7 +20,7 @@ function outline(model: object, more: Partial<ProjectOrder> = {}): ProjectOutlin
   const given = { environment: {}, secrets: [], generated: [], grants: ['root'] };
   const order = { ...PROJECT, ...given, target: 'shop', website: null, routeAddresses: [], ...more };
   const values = { variables: {}, secrets: [], redact: String };
-  const reading = { target: 'shop', tree: '', project: PROJECT, values };
+  const reading = { target: 'shop', tree: '', project: { ...PROJECT, untracked: order.untracked }, values };
   const inspection = {
     reading,
     model: modelSchema.parse(model),
@@ -85,6 +85,16 @@ test('the outline has the containers, the directories that hold data, and time f
   assert.deepEqual(state.volumes, ['beside/1/2/files', 'files/db', 'files/uploads']);
   assert.match(contract.changes.join(), /holds .* \.\.\/files/);
   assert.equal(graceMs, 110_000);
+});
+
+test('a stored file in a writable mount is data, unless it is an env file or a secret', () => {
+  const paths = ['app.yml', 'read.yml', '.env', 'uploads/users.json', 'uploads/password', 'uploads/app.env'];
+  const untracked = Object.fromEntries(paths.map((path) => [path, { secret: path }]));
+  const volumes = [bind('app.yml'), { ...bind('read.yml'), read_only: true }, bind('.env'), bind('uploads')];
+  const secrets = { password: { file: `${TREE_PATH}/uploads/password` } };
+  const { contract, state } = outline({ services: { web: { image: 'a', volumes } }, secrets }, { untracked });
+  assert.deepEqual(state.volumes, ['files/app.yml', 'files/uploads', 'files/uploads/users.json']);
+  assert.match(contract.changes.join(), /writes to \.env is not kept/);
 });
 
 test('mounted sources and a development server are named', () => {

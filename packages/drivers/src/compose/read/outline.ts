@@ -13,7 +13,7 @@ import { type GrantJudgement, judgeModel, whyRefused } from './grants/judge.ts';
 import { outsideServerNeeds } from './grants/outside.ts';
 import { openedBy, type Publication, publicationsOf } from './grants/ports.ts';
 import type { Inspection } from './inspect.ts';
-import { dataPaths, mountedPaths, stateVolumes, untrackedSecretFiles } from './paths.ts';
+import { dataPaths, mountedPaths, stateVolumes, untrackedSecretFiles, writableUploadPaths } from './paths.ts';
 import { proxyGuardWarnings } from './proxy-guards.ts';
 import { warningsOf } from './warnings.ts';
 
@@ -66,7 +66,8 @@ export function outlineOf(order: ProjectOrder, inspection: Inspection, trackedAt
   const mounted = mountedPaths(model, trackedAt);
   const covers = stateVolumes(model, dataPaths(mounted, uploaded));
   const replaced = publicationsOf(written).filter(isReplacedFor(order, written, website.value));
-  const changes = changesOf({ written, judged, website: website.value?.service, replaced, mounted, inspection });
+  const writable = writableUploadPaths(model, reading.project, trackedAt);
+  const facts = { written, judged, website: website.value?.service, replaced, mounted, writable, inspection };
   const closed = closedPorts(order, written, website.value, trackedAt);
   return ok({
     contract: {
@@ -77,12 +78,12 @@ export function outlineOf(order: ProjectOrder, inspection: Inspection, trackedAt
       services,
       ports: ports.value,
       changes: [
-        ...changes,
+        ...changesOf(facts),
         ...closed.map(({ grant, because }) => `${because}. It stays closed without --grant ${grant}.`),
       ],
     },
     state: {
-      volumes: Object.keys(covers).toSorted(),
+      volumes: [...Object.keys(covers), ...writable.map((path) => `files/${path}`)].toSorted(),
       unprotected,
       ...(bypassesRoute && { bypassesRoute }),
     },

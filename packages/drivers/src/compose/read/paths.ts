@@ -1,9 +1,11 @@
 // The paths that a model mounts. Pure.
 import { basename, resolve } from 'node:path';
+import type { ProjectFiles } from '@idunn/config';
+import { MOUNT_MODES_FILE } from '@idunn/kernel/text';
 import type { ProjectSurvey } from '@idunn/release';
 import type { ComposeModel } from '../model.ts';
 import { placeOfPath, volumePath } from '../names.ts';
-import { anonymousVolume, pathsOf } from '../run/storage.ts';
+import { anonymousVolume, below, pathsOf } from '../run/storage.ts';
 import { type TrackedAt, textOf } from './grants/findings.ts';
 import type { Tracked } from './tree.ts';
 
@@ -76,10 +78,32 @@ export function stateVolumes(
   );
 }
 
+const isEnvFile = (path: string): boolean => /^\.env(?:\.[\w.-]+)?$|\.env$/.test(basename(path));
+
+/**
+ * The uploaded files in a writable mount, whose changes by a container are kept as data. Env files, compose files and
+ * the files of `secrets` are left out, because backups hold the data and must not hold those.
+ */
+export function writableUploadPaths(
+  model: ComposeModel,
+  { files, untracked }: Pick<ProjectFiles, 'files' | 'untracked'>,
+  trackedAt: TrackedAt,
+): readonly string[] {
+  const roots = mountedPaths(model, trackedAt).flatMap(({ inTree, isWritable }) => (isWritable ? (inTree ?? []) : []));
+  const secrets = untrackedSecretFiles(model, trackedAt).flatMap(({ path, use }) => (use === 'secret' ? path : []));
+  const leftOut = [MOUNT_MODES_FILE, ...files, ...secrets];
+  return Object.entries(untracked).flatMap(([path, file]) => {
+    // An empty file is stored as an env file without variables.
+    const hasVariables = isEnvFile(path) || ('variables' in file && file.variables.length > 0);
+    const isMounted = !path.startsWith('../') && roots.some((root) => below(root, path) !== null);
+    return isMounted && !hasVariables && !leftOut.includes(path) ? path : [];
+  });
+}
+
 /** The untracked env files that containers mount. Docker would mount an empty directory for a missing one. */
 export const mountedEnvFiles = (mounted: readonly MountedDataPath[]): readonly string[] =>
   mounted.flatMap(({ inTree, tracked }) =>
-    inTree !== null && tracked === 'untracked' && /^\.env(?:\.[\w.-]+)?$|\.env$/.test(basename(inTree)) ? inTree : [],
+    inTree !== null && tracked === 'untracked' && isEnvFile(inTree) ? inTree : [],
   );
 
 /** The files of secrets and configs that are in the repository, and that Git does not track. */

@@ -12,7 +12,7 @@ import { whyRefused } from './grants/judge.ts';
 import { publicationOf } from './grants/ports.ts';
 import { type Inspection, inspectProject } from './inspect.ts';
 import { closedPorts, judgeFor, servicesOf, websiteOf } from './outline.ts';
-import { keptVolumes, mountedPaths, untrackedSecretFiles } from './paths.ts';
+import { keptVolumes, type MountedDataPath, mountedPaths, untrackedSecretFiles, writableUploadPaths } from './paths.ts';
 import { proxyGuardWarnings } from './proxy-guards.ts';
 import type { ReadingContext } from './sandboxed.ts';
 import { trackedAt } from './tree.ts';
@@ -84,7 +84,9 @@ export function surveyOf(
   if (fault !== null) return refused(fault);
 
   const mounted = mountedPaths(judged.model, tracked);
-  const kept = mounted.filter(({ inTree }) => !Object.hasOwn(project.untracked, inTree ?? '/'));
+  const writable = writableUploadPaths(judged.model, project, tracked);
+  const isInMemory = (path: string): boolean => Object.hasOwn(project.untracked, path) && !writable.includes(path);
+  const kept = mounted.filter(({ inTree }) => !isInMemory(inTree ?? '/'));
   const files = untrackedSecretFiles(model, tracked).filter(({ path }) => !Object.hasOwn(project.untracked, path));
   return ok({
     ...survey,
@@ -93,6 +95,7 @@ export function surveyOf(
       ...service,
       ports: portsOf(model, service.name),
       dependsOn: Object.keys(model.services[service.name]?.depends_on ?? {}),
+      hasVolume: hasVolume(model, service.name, mounted),
     })),
     volumes: [...new Set([...keptVolumes(judged.model), ...kept.map(pathName)])],
     neededGrants: [...judged.missing],
@@ -103,6 +106,13 @@ export function surveyOf(
       ...(template && order.website ? unroutedWarnings(template, order.website) : []),
     ],
   });
+}
+
+function hasVolume({ services }: ComposeModel, name: string, mounted: readonly MountedDataPath[]): boolean {
+  const fromGit = mounted.filter(({ service, tracked }) => service === name && tracked !== 'untracked');
+  return (services[name]?.volumes ?? []).some(
+    ({ source, target, read_only }) => source && !read_only && !fromGit.some((mount) => mount.target === target),
+  );
 }
 
 function portsOf({ services }: ComposeModel, name: string): Survey['services'][number]['ports'] {

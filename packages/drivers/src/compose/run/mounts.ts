@@ -16,7 +16,7 @@ import { MODES, makeOpenDirectory, walk } from './pinned.ts';
 import { below, type MountedPath, pathsOf, uploadFile } from './storage.ts';
 import { readLedger, updateLedger } from './stored.ts';
 import { syncFiles } from './sync-files.ts';
-import { trackedAt } from './tracked.ts';
+import { providedAt } from './writable-uploads.ts';
 
 type Mounting = Pick<RunnableProject, 'model' | 'placement'>;
 
@@ -79,7 +79,7 @@ export async function checkVolumes(
 
 /** Creates and updates the mounted paths. The caller must first remove the containers that mount a changed file. */
 export async function prepareMounts(context: ComposeContext, project: RunnableProject): Promise<Outcome<'prepared'>> {
-  const { placement, target } = project;
+  const { placement, target, writableUploads } = project;
   const tree = context.artifactPath(project.release, PROJECT_ARTIFACTS.tree);
   const mounts = mountsInData(project, Object.keys(project.model.services));
   const paths = [...new Set(mounts.map(({ path }) => path))];
@@ -90,7 +90,7 @@ export async function prepareMounts(context: ComposeContext, project: RunnablePr
   if (!presence.ok) return presence;
 
   const roots = paths.flatMap((path) => below('files', path) ?? []);
-  const conflicts = await syncFiles({ placement, tree, roots, id: context.ids.fresh('sync') });
+  const conflicts = await syncFiles({ placement, tree, roots, writableUploads, id: context.ids.fresh('sync') });
   if (!placement.isCopy) for (const conflict of conflicts) context.warn(conflict, target);
 
   await applyModes(project, tree, roots);
@@ -98,9 +98,9 @@ export async function prepareMounts(context: ComposeContext, project: RunnablePr
   const holdingData: string[] = [];
   for (const { path, kind, isWritable } of mounts) {
     const inTree = below('files', path);
-    const isTracked = inTree !== null && (await trackedAt(tree, inTree)).size > 0;
-    if (isWritable && (!isTracked || (await isDirectoryAt(placement, path)))) holdingData.push(path);
-    if (isTracked || kind === 'file') continue;
+    const isProvided = inTree !== null && (await providedAt(tree, inTree, writableUploads)).size > 0;
+    if (isWritable && (!isProvided || (await isDirectoryAt(placement, path)))) holdingData.push(path);
+    if (isProvided || kind === 'file') continue;
     await using _ = await walk(placement.data, path, makeOpenDirectory);
   }
   await placeUploads(project, mounts);

@@ -11,18 +11,19 @@ import { trackedAt } from './tracked.ts';
 
 const appliedSchema = z.object({ modes: z.record(z.string(), z.string()).default({}) });
 
-type Owned = Pick<RunnableProject, 'placement' | 'modes' | 'uploads'>;
+type Owned = Pick<RunnableProject, 'placement' | 'modes' | 'uploads' | 'writableUploads'>;
 
 /**
  * Applies each mode once, so that a container's later `chmod` stays. `roots` are the mounted paths of the tree. A data
  * file that is mounted by itself is created empty, because Docker would mount a directory in its place.
  */
-export async function applyModes({ placement, modes = {}, uploads }: Owned, tree: string, roots: readonly string[]) {
+export async function applyModes(project: Owned, tree: string, roots: readonly string[]) {
+  const { placement, modes = {}, uploads, writableUploads } = project;
   const file = join(placement.data, 'modes.json');
   const applied = (await readStored(file, appliedSchema)).modes;
-  const due = Object.entries(modes).filter(
-    ([path, text]) => roots.includes(path === '.' ? '' : path) && !uploads.has(path) && applied[path] !== text,
-  );
+  const isInData = (path: string): boolean =>
+    writableUploads?.has(path) === true || (roots.includes(path === '.' ? '' : path) && !uploads.has(path));
+  const due = Object.entries(modes).filter(([path, text]) => isInData(path) && applied[path] !== text);
   for (const [path, text] of due) {
     const { kind, uid, gid, mode } = mountModeOf(text);
     const inData = join('files', path);

@@ -11,7 +11,8 @@ import { withLimits } from './limits.ts';
 import { mountsInData } from './mounts.ts';
 import { rewriteModel } from './rewrite.ts';
 import { below } from './storage.ts';
-import { resolveInTree, trackedAt } from './tracked.ts';
+import { resolveInTree } from './tracked.ts';
+import { providedAt, splitUploads } from './writable-uploads.ts';
 
 export const prepareProject: PrepareProject = async (context, release, placement, signal) => {
   const { target, launch } = release;
@@ -22,7 +23,8 @@ export const prepareProject: PrepareProject = async (context, release, placement
   ]);
   if (!loaded.ok) return loaded;
   if (!images.ok) return images;
-  const { model: written, variables, uploads, modes = {}, redact } = loaded.value;
+  const { model: written, variables, modes = {}, redact } = loaded.value;
+  const { uploads, writableUploads } = splitUploads(tree, loaded.value);
   const unsealed = Object.keys(written.services).find((name) => images.value[name] === undefined);
   if (unsealed !== undefined) {
     const reason = `The release has no image for the service ${unsealed}.`;
@@ -43,7 +45,7 @@ export const prepareProject: PrepareProject = async (context, release, placement
   const contents = new Map<string, Digest>();
   for (const { path } of mountsInData({ model: rewritten, placement }, Object.keys(rewritten.services))) {
     const inTree = below('files', path);
-    if (inTree !== null) contents.set(path, digestJson([...(await trackedAt(tree, inTree))]));
+    if (inTree !== null) contents.set(path, digestJson([...(await providedAt(tree, inTree, writableUploads))]));
   }
   const contentAt = (path: string): Digest | null => contents.get(below(placement.data, path) ?? '') ?? null;
   const limited = withLimits(rewritten, projectOf(launch)?.limits, availableParallelism());
@@ -61,6 +63,7 @@ export const prepareProject: PrepareProject = async (context, release, placement
     written,
     variables,
     uploads,
+    writableUploads,
     modes,
     redact,
   });

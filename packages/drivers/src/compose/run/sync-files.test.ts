@@ -79,6 +79,23 @@ test('a file at which a mount begins comes back if it was deleted', async (t) =>
   assert.deepEqual(['nginx.conf', 'other'].map(read), ['1', null]);
 });
 
+test('a writable upload keeps what a container wrote, until the upload changes too', async (t) => {
+  const { root, placement, files, read } = bench(t);
+  const { uid, gid } = fs.statSync(root);
+  const sync = (text: string) => {
+    const upload = { content: Buffer.from(text), mode: { kind: 'file', uid, gid, mode: 0o600 } } as const;
+    const writableUploads = new Map([['conf/app.yml', upload]]);
+    return syncFiles({ placement, tree: join(root, 'tree'), roots: ['conf'], writableUploads, id: 'one' });
+  };
+  put(files, { 'conf/app.yml': '' });
+  assert.deepEqual(await sync('first'), [], 'the mount point of a read-only upload is no conflict');
+  put(files, { 'conf/app.yml': 'saved' });
+  assert.deepEqual([await sync('first'), read('conf/app.yml')], [[], 'saved']);
+  assert.match((await sync('second')).join(), /^conf\/app\.yml changed in your folder and in a container/);
+  assert.deepEqual(['conf/app.yml', '../conflicts/one/conf/app.yml'].map(read), ['second', 'saved']);
+  assert.equal(fs.statSync(join(files, 'conf/app.yml')).mode & 0o777, 0o600);
+});
+
 test('a sync that was cut short is turned back for the earlier release', () => {
   const manifest = new Map([
     ['a', ['file:1', 'file:2']],

@@ -1,18 +1,23 @@
-// Brings the tracked files of a release to the mounted paths in `data/files`. What containers wrote there stays.
-import { constants } from 'node:fs';
-import { chown, copyFile, lstat, open, readlink, rename, rmdir, symlink, unlink } from 'node:fs/promises';
+// Brings a release's tracked files and the writable uploads to the mounted paths in `data/files`. What containers wrote
+// there stays.
+import { constants, type Stats } from 'node:fs';
+import { chown, copyFile, lstat, open, readlink, rename, rmdir, symlink, unlink, writeFile } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { isErrno, sideBySide, syncToDisk } from '@idunn/kernel';
 import { pin, SQLITE_HEADER } from '@idunn/kernel/ownership';
 import { makeDirectory, unlinkIfThere } from '@idunn/system/files';
 import { z } from 'zod';
 import type { ProjectPlacement } from '../names.ts';
+import type { WritableUploads } from '../ports.ts';
 import { actionFor, type Change, changesOf, type OnDisk } from './merge.ts';
 import { MODES, makeOpenDirectory, walk } from './pinned.ts';
 import { pathInData, readStored, writeStored } from './stored.ts';
-import { DIRECTORY, fileDigest, linkEntry, type TrackedEntry, trackedAt } from './tracked.ts';
+import { DIRECTORY, fileDigest, linkEntry, type TrackedEntry } from './tracked.ts';
+import { fileEntry, providedAt } from './writable-uploads.ts';
 
 const FILES_AT_ONCE = 16;
+/** An upload that was read-only has left an empty file as its mount point. */
+const MOUNT_POINT = fileEntry(Buffer.alloc(0));
 const manifestSchema = z.object({ paths: z.array(z.tuple([pathInData, z.array(z.string().nullable())])).default([]) });
 
 export interface FileSync {
@@ -20,21 +25,23 @@ export interface FileSync {
   readonly tree: string;
   /** The mounted paths of the tree, without links. */
   readonly roots: readonly string[];
+  readonly writableUploads?: WritableUploads | undefined;
   /** Names this sync's folder in `data/conflicts`. */
   readonly id: string;
 }
 
 /** Returns one sentence for each conflict. */
 export async function syncFiles(sync: FileSync): Promise<readonly string[]> {
-  const { placement, tree, roots } = sync;
+  const { placement, tree, roots, writableUploads } = sync;
+  const listAt = (root: string) => providedAt(tree, root, writableUploads);
   const file = join(placement.data, 'files.json');
   const manifest = new Map((await readStored(file, manifestSchema)).paths);
-  const tracked = new Map((await Promise.all(roots.map((root) => trackedAt(tree, root)))).flatMap((one) => [...one]));
+  const tracked = new Map((await Promise.all(roots.map(listAt))).flatMap((one) => [...one]));
   // A file that a container deleted stays deleted. But if a mount's root is gone, all its files are written again.
   for (const root of roots.filter((one) => tracked.has(one) && manifest.has(one))) {
     await using there = await walk(placement.data, join('files', root));
     if (there.found !== null) continue;
-    for (const path of (await trackedAt(tree, root)).keys()) manifest.delete(path);
+    for (const path of (await listAt(root)).keys()) manifest.delete(path);
   }
   const changes = changesOf(manifest, tracked, roots);
   if (changes.length === 0) return [];
@@ -83,17 +90,23 @@ class Merge {
       throw new Error(`a container changed ${parent.at} while Idunn updated it`);
     }
     const name = `${parent.found.path}/${basename(inData)}`;
-    const action = actionFor(change, await readDisk(name));
+    const earlier = this.#sync.writableUploads?.has(path) ? [...change.earlier, MOUNT_POINT] : change.earlier;
+    const action = actionFor({ ...change, earlier }, await readDisk(name));
     if (action === 'leave') return;
     this.#changedDirectories.add(dirname(inData));
     if (action === 'keep-data') {
-      this.#conflicts.push(`The database ${path} changed in Git and in a container. The container’s data stays.`);
+      this.#conflicts.push(`The database ${this.#changedTwice(path)}. The container’s data stays.`);
     } else if (wanted === null) {
       if (!(await removeIfEmpty(name))) await unlink(name).catch(ignoring('EISDIR', 'ENOENT'));
     } else {
+      const old = await lstat(name).catch(ignoring('ENOENT'));
       if (action === 'displace' && !(await removeIfEmpty(name))) await this.#moveAside(name, path);
-      await this.#write(name, path, wanted);
+      await this.#write(name, path, wanted, old?.isFile() ? old : null);
     }
+  }
+
+  #changedTwice(path: string): string {
+    return `${path} changed in ${this.#sync.writableUploads?.has(path) ? 'your folder' : 'Git'} and in a container`;
   }
 
   async #makeDirectory(name: string, at: string): Promise<void> {
@@ -113,15 +126,15 @@ class Merge {
     await rename(name, `${parent.found.path}/${basename(path)}`);
     this.#changedDirectories.add(folder);
     const aside = join(placement.data, folder, basename(path));
-    this.#conflicts.push(`${path} changed in Git and in a container. The container’s version is now ${aside}.`);
+    this.#conflicts.push(`${this.#changedTwice(path)}. The container’s version is now ${aside}.`);
   }
 
   /**
-   * Writes one tracked path. The temporary file lies where no container can reach it, and gets the owner of the old
-   * file.
+   * Writes one path. The temporary file lies where no container can reach it. It gets the owner of the `old` file,
+   * unless it is an upload with an owner of its own.
    */
-  async #write(name: string, path: string, wanted: TrackedEntry): Promise<void> {
-    const { placement, tree } = this.#sync;
+  async #write(name: string, path: string, wanted: TrackedEntry, old: Stats | null): Promise<void> {
+    const { placement, tree, writableUploads } = this.#sync;
     if (wanted === DIRECTORY) {
       await unlinkIfThere(name);
       return makeOpenDirectory(name);
@@ -131,12 +144,14 @@ class Merge {
     await unlinkIfThere(draft);
     if (wanted.startsWith('link:')) await symlink(await readlink(join(tree, path)), draft);
     else {
-      const earlier = await lstat(name).catch(ignoring('ENOENT'));
-      const shared = earlier?.isFile() ? earlier.mode & 0o022 : 0;
-      await copyFile(join(tree, path), draft, constants.COPYFILE_FICLONE);
-      if (earlier?.isFile()) await chown(draft, earlier.uid, earlier.gid);
+      const upload = writableUploads?.get(path);
+      if (upload) await writeFile(draft, upload.content);
+      else await copyFile(join(tree, path), draft, constants.COPYFILE_FICLONE);
+      const owner = upload?.mode ?? old;
+      if (owner) await chown(draft, owner.uid, owner.gid);
+      const usual = wanted.startsWith('executable:') ? MODES.executable : MODES.file;
       await using file = await open(draft);
-      await file.chmod((wanted.startsWith('executable:') ? MODES.executable : MODES.file) | shared);
+      await file.chmod(upload?.mode?.mode ?? usual | ((old?.mode ?? 0) & 0o022));
       if (!placement.isCopy) await file.sync();
     }
     await rename(draft, name);

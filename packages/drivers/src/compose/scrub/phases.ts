@@ -26,7 +26,7 @@ export interface ProjectScrub extends Required<Pick<ScrubRequest, 'project'>>, O
   readonly signal: AbortSignal;
 }
 
-interface Scrubbed extends Pick<ProjectTrimOrders, 'mounts' | 'ofServers' | 'changedSinceMs'> {
+interface Scrubbed extends Pick<ProjectTrimOrders, 'mounts' | 'withheld' | 'changedSinceMs'> {
   readonly dumps: readonly ServerDump[];
 }
 
@@ -66,7 +66,9 @@ async function scrubRunning(job: ProjectScrub, copy: RunningCopy): Promise<Scrub
     mountsInData(project, services).flatMap(({ path, isWritable }) => (isWritable ? path : []));
   // After a scrub, keep only these two containers' volumes. Others may contain anything, such as last night's dump.
   const mounts = written(isScrubbed ? [website, container] : Object.keys(project.model.services));
-  return { dumps, mounts, ofServers: written(names), changedSinceMs };
+  // A stored file is a secret of production, whatever a container has made of it.
+  const stored = [...(project.writableUploads?.keys() ?? [])].map((path) => `files/${path}`);
+  return { dumps, mounts, withheld: [...written(names), ...stored], changedSinceMs };
 }
 
 const dumpAll = ({ work }: ProjectScrub, copy: RunningCopy, servers: readonly CopiedServer[]): Promise<ServerDump[]> =>
