@@ -243,7 +243,7 @@ test('whatever differs from Compose is stored or named, at a first and at a late
     async function judge(isFirst: boolean): Promise<void> {
       output += await folder.up({ isFirst, shell });
       const found = await differences(folder, shell);
-      const aboutStored = /^(?:Storing|Removing|warning: The server does not keep|$)/;
+      const aboutStored = /^(?:Storing|Removing|$)/;
       const warnings = output.split('\n').filter((line) => !aboutStored.test(line));
       assert.deepEqual(
         found.filter((word) => !warnings.join().includes(word)),

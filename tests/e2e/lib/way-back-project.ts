@@ -13,7 +13,9 @@ const FILES = {
   '.gitignore': '.env\n',
   '.env': 'TOKEN=set-by-the-release\n',
 };
-const BLOG = 'services:\n  web: { image: busybox, init: true, command: httpd -f -h /etc, expose: ["80"] }\n';
+const blogWith = (mount: string): string =>
+  `services:\n  web: { image: busybox, init: true, command: httpd -f -h /etc, expose: ["80"], volumes: [${mount}] }\n`;
+const BLOG = { 'compose.yaml': blogWith('./app.yml:/etc/app.yml'), '.gitignore': 'app.yml\n', 'app.yml': 'stored' };
 
 /** The release runs a project. This version takes it over and changes it, adds another, and hands both back. */
 export async function goBackWithProject(t: TestContext, release: Release): Promise<void> {
@@ -32,12 +34,18 @@ export async function goBackWithProject(t: TestContext, release: Release): Promi
   assert.deepEqual(await project.containers(), ofRelease, 'the upgrade touches no container');
   await project.commit(guestbookPage('two'));
   await project.must('up', 'guestbook');
-  await project.must('env', 'set', 'guestbook', 'TOKEN=set-by-the-newer-version');
+  await project.must('env', 'set', 'guestbook', 'TOKEN=set-by-the-newer-version', '--no-restart');
+  assert.match(await project.must('env', 'set', 'guestbook', 'LATER=1'), /No container uses LATER/);
+  assert.equal(await token(), 'set-by-the-newer-version', 'an unused variable deploys what was saved before');
   await sign(project, 'second');
   const backup = hostFile('guestbook.tar.gz');
   await project.must('backup', 'guestbook', '--to', backup);
-  const blog = await addProject(fleet, 'blog', { 'compose.yaml': BLOG });
+  const blog = await addProject(fleet, 'blog', BLOG);
   await blog.firstUp();
+  assert.match((await blog.idunn('upgrade', '--back')).err, /blog would lose what .* the stored app\.yml[^]* with :ro/);
+  await blog.commit({ 'compose.yaml': blogWith('./app.yml:/etc/app.yml:ro') });
+  await blog.must('up', 'blog');
+  await blog.drained();
   await project.drained();
   const before = [await project.containers(), await blog.containers()];
   assert.deepEqual(before[0]?.['sidecar'], ofRelease['sidecar'], 'an unchanged container has run all along');
@@ -49,7 +57,7 @@ export async function goBackWithProject(t: TestContext, release: Release): Promi
   assert.deepEqual([await shown(project), await token()], ['two: first second', 'set-by-the-newer-version']);
 
   await blog.must('restart', 'blog');
-  assert.equal((await fetch(`${await blog.url()}/passwd`)).status, 200);
+  assert.equal(await (await fetch(`${await blog.url()}/app.yml`)).text(), 'stored');
   await sign(project, 'late');
   await project.must('restore', 'guestbook', '--from', backup);
   await project.commit(guestbookPage('three'));

@@ -20,7 +20,7 @@ test('I13: the fleet does not go back to a version that would ignore a revocatio
     const check = JSON.stringify({
       faulty: [],
       unreadable: null,
-      newerUses: [],
+      projectUses: [],
       ...(knowsRevocations && { knowsRevocations }),
     });
     mkdirSync(dirname(commandOf(work, 'old')), { recursive: true });

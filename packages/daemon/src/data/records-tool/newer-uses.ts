@@ -1,5 +1,5 @@
 // Finds the features of a fleet that the release `53424c07` would handle wrongly. Its own check cannot find them,
-// because it notices only unknown fields. `6cc5d56c`, which also calls itself 0.2.0, handles them all.
+// because it notices only unknown fields. `project-uses.ts` does the same for `6cc5d56c`.
 import type { TargetRecord } from '@idunn/authority';
 import type { FleetCheck } from '@idunn/client';
 import { type AnyPlan, type Fleet, isStaticPlan, traitsOf } from '@idunn/config';

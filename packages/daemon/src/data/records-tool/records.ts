@@ -16,6 +16,7 @@ import {
   undoReturn,
 } from '@idunn/kernel';
 import { REGION_FORMAT } from '@idunn/region';
+import { createSecretStore } from '@idunn/system';
 import { OBSERVER_TARGET, RECORDS } from '../../core/context.ts';
 import { openFleet } from '../../core/fleet/fleet-source.ts';
 import { listRecords, readRecord } from '../../core/records.ts';
@@ -25,6 +26,7 @@ import { checkSecrets } from '../../monitoring/notify/notifiers.ts';
 import { openLastSeen } from '../offsite/last-seen.ts';
 import { type MaintenanceContext, scratchIn, withCopy } from './context.ts';
 import { newerUses } from './newer-uses.ts';
+import { projectUses } from './project-uses.ts';
 
 /** Reads the fleet as this version's daemon would. A migration is tried on a copy; nothing of the fleet changes. */
 export async function checkFleet(context: MaintenanceContext): Promise<Outcome<FleetCheck>> {
@@ -46,6 +48,7 @@ export async function checkFleet(context: MaintenanceContext): Promise<Outcome<F
     inRoots: [],
     inLayers: [],
     newerUses: [],
+    projectUses: [],
     regionFormat: REGION_FORMAT,
   } as const;
   if (storeFormat === null) return ok(check);
@@ -62,6 +65,10 @@ export async function checkFleet(context: MaintenanceContext): Promise<Outcome<F
       agents: (await MachineRecords.open(store, () => 0)).entries().map(({ name }) => name),
       moves: (await recordsOf(store, MOVE_KIND, null)).map(({ value }) => moveSchema.parse(value)),
     }),
+    projectUses: await projectUses(
+      await livePlans(store),
+      createSecretStore({ records: store, keyFile: join(state, 'secrets.key'), clock: context.clock }),
+    ),
   }));
   return read.ok ? ok({ ...check, ...read.value }) : read;
 }

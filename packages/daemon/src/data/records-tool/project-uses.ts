@@ -1,0 +1,63 @@
+// Finds what the release `6cc5d56c` would get wrong in a Compose project. Its own check passes, because these features
+// use only fields that it knows.
+import type { FleetCheck } from '@idunn/client';
+import { type AnyPlan, isStaticPlan, PUSHED_ORIGIN, projectOf, registryPinsOf } from '@idunn/config';
+import { MOUNT_MODES_FILE, readMountModes } from '@idunn/kernel/text';
+import type { SecretStore } from '@idunn/system';
+
+type ProjectUse = NonNullable<FleetCheck['projectUses']>[number];
+
+export async function projectUses(
+  plans: readonly AnyPlan[],
+  secrets: Pick<SecretStore, 'read'>,
+): Promise<ProjectUse[]> {
+  const uses: ProjectUse[] = [];
+  for (const plan of plans) {
+    const file = projectOf(plan.launch)?.untracked[MOUNT_MODES_FILE];
+    const modes = file && 'secret' in file ? await secrets.read(plan.target, file.secret) : null;
+    uses.push(...usesBy(plan, readMountModes(modes?.ok ? String(modes.value) : '')));
+  }
+  return uses;
+}
+
+function usesBy(plan: AnyPlan, modes: Readonly<Record<string, string>>): readonly ProjectUse[] {
+  const project = projectOf(plan.launch);
+  if (project === null || isStaticPlan(plan)) return [];
+  const { target, source, state } = plan;
+  const stored = Object.keys(project.untracked);
+  const inData = state?.project?.volumes ?? [];
+  const writable = stored.filter((path) => inData.includes(`files/${path}`));
+  const fromRegistries = registryPinsOf(plan);
+
+  const use = (names: readonly string[], what: (names: string) => string, remedy: (names: string) => string) =>
+    names.length === 0
+      ? []
+      : { what: what(names.join(', ')), remedy: `${remedy(names.join(', '))}. Then run idunn up ${target}.` };
+  return [
+    use(
+      project.files.filter((path) => stored.includes(path)),
+      (names) => `${target} runs the stored compose file ${names}, so it could not be deployed again`,
+      (names) => `Commit ${names}`,
+    ),
+    use(
+      source.gitlinks.flatMap(({ origin, path }) => (origin === PUSHED_ORIGIN ? path : [])),
+      (names) => `${target} has the pushed submodule ${names}, so it could not be deployed again`,
+      (names) => `Add a [[source.submodule]] with path, origin and ref for ${names} to the binding`,
+    ),
+    use(
+      writable,
+      (names) => `${target} would lose what its containers write to the stored ${names}`,
+      (names) => `If no container writes to ${names}, mount that with :ro. Otherwise commit the container’s version`,
+    ),
+    use(
+      stored.filter((path) => modes[path] !== undefined && !writable.includes(path)),
+      (names) => `${target} would lose the owner and mode of the stored ${names}`,
+      (names) => `If root and the mode 644 do for ${names}, take ${MOUNT_MODES_FILE} out of the binding`,
+    ),
+    use(
+      Object.keys(project.pinnedImages ?? {}).filter((name) => !Object.hasOwn(fromRegistries, name)),
+      (names) => `${target} would keep its present image of ${names} for every new commit`,
+      () => 'Make a new commit',
+    ),
+  ].flat();
+}
