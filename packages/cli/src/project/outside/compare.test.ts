@@ -151,6 +151,16 @@ test('a build gets .env and the files that it names, and the rest is named', asy
   assert.equal(await folder.up(), '');
 });
 
+test('a build that begins to copy .env gets it', async () => {
+  const files = { ...compose('build: ., environment: [KEY]'), Dockerfile: 'FROM busybox\n' };
+  using folder = new ProjectFolder(files, { '.env': 'KEY=a\n' });
+  await folder.up(FIRST);
+  folder.write({ Dockerfile: 'FROM busybox\nCOPY . .\n' });
+  folder.shell('git commit -qam two');
+  await folder.up();
+  assert.deepEqual(folder.server.untracked.get('.env'), { variables: ['KEY'] });
+});
+
 test('the owners and modes of mounted paths are stored', {
   skip: process.getuid?.() !== 0 && 'needs root',
 }, async () => {

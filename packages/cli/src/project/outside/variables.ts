@@ -123,25 +123,21 @@ function variableInputs(
 ): readonly FolderInput[] {
   const given = use === 'listed' && server.untracked[path] === undefined ? [] : namesOnServer(server, path, use);
   const removed = given.filter((name) => !variables.has(name) && seen?.[variableKey(path, name)] !== undefined);
-  return [...variables.keys(), ...removed].flatMap((name): FolderInput | [] => {
+  return [...variables.keys(), ...removed].flatMap((name): FolderInput[] => {
     const [value = null, stored] = [variables.get(name), server.variables[name]];
     // The binding takes this value from elsewhere, such as a server of `idunn add`.
     if (stored === null) return [];
     const here = value === null ? null : fingerprint(value);
     const isOnlyUnlisted = stored === here && !given.includes(name);
-    const there = isOnlyUnlisted ? null : (stored ?? null);
-    if (there !== here && !isUsed(name)) return [];
+    const there = stored ?? null;
+    if ((there !== here || isOnlyUnlisted) && !isUsed(name)) return [];
     const changes = [{ kind: 'variable', path, name, value }] as const;
     const label = `${name} of ${posix.normalize(path)}`;
-    return {
-      key: variableKey(path, name),
-      label,
-      path,
-      here,
-      there,
-      changes,
-      handling: isOnlyUnlisted ? 'quiet' : 'store',
-    };
+    const input: FolderInput = { key: variableKey(path, name), label, path, here, there, changes, handling: 'store' };
+    // The file may need the variable only since this commit. Under the variable's own key, that would count as known.
+    return isOnlyUnlisted
+      ? [input, { ...input, key: `listed ${name} ${path}`, there: null, handling: 'quiet' }]
+      : [input];
   });
 }
 
