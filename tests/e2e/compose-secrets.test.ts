@@ -78,6 +78,7 @@ test('a project keeps the secret that opens its data', { skip }, async (t) => {
     assert.match(await project.must(...remove), /secrets stay with its data.*\n +KEY/);
     const ended = await project.must('fleet', 'remove', '--confirm', fleet.id);
     assert.match(ended, /secrets stay.*\n +safe +KEY\n[^]*kept-secrets\.json/);
+    assert.doesNotMatch(ended, /not made by this fleet/);
     await fleet.daemon();
     await project.must('env', 'set', 'safe', 'KEY', '--previous');
     await project.firstUp();

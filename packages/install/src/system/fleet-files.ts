@@ -31,6 +31,8 @@ const OWN: readonly (readonly [keyof FleetDirectories, RegExp])[] = [
   ['releases', /^\.database-copies$/],
   ['state', /^\.database-copies$/],
   ['runtime', /^\.pg$/],
+  ['releases', /^\.project-images$/],
+  ['runtime', /^(?:frozen|projects|project-execs|project-images)$/],
   ['state', /^\.scratch$/],
   ['state', /^\.(?:restoring|replaced-.+|idunn-scratch-\d+)$/],
   ['state', /^(?:acme|packages|pushes|proxies|keys|secrets\.key(?:\.next)?|records\.sqlite(?:[-.].+)?)$/],
@@ -51,8 +53,9 @@ export async function removeFleetFiles(directories: FleetDirectories): Promise<r
   }
   // Each removed site has already deleted its own directory. Another fleet's site may still be there.
   await rmdir(join(directories.releases, 'sites')).catch(() => undefined);
-  // These are removed only if empty, because an application may keep its own files under `migrations`.
-  for (const name of ['migrations/runs', 'migrations'])
+  // These are removed only if empty. An application may keep its own files under `migrations`, and `projects` may hold
+  // files that were saved from containers.
+  for (const name of ['migrations/runs', 'migrations', 'projects'])
     await rmdir(join(directories.state, name)).catch(() => undefined);
   const left: string[] = [];
   // Longest first, because one directory may be inside another.
