@@ -126,6 +126,7 @@ export class SetProber {
     const atMs = clock.monotonicMs();
     const health = judge(this.#health, good, isVerdict ? { successes: 1, failures: 1 } : this.#contract);
     if (!hasPassed && health.verdict === 'good') await passed();
+    const saidBefore = this.#last?.said;
     this.#last = {
       good,
       said: good ? said : await redact(said),
@@ -140,7 +141,9 @@ export class SetProber {
     // As for a process: `active` needs a good reading, and a `degraded` presence is left to expire.
     const isDue = state !== 'degraded' && atMs + againMs - (this.#said?.atMs ?? 0) >= presenceEveryMs;
     const isBacked = good || health.verdict !== 'good';
-    if (state !== null && isBacked && (isDue || state !== this.#said?.state)) this.#speak(state, this.#last);
+    // An operator follows a start by these reports, so each new one is sent at once.
+    const isNews = state !== this.#said?.state || (state === 'warming' && this.#last.said !== saidBefore);
+    if (state !== null && isBacked && (isDue || isNews)) this.#speak(state, this.#last);
     return Math.min(againMs, presenceEveryMs);
   }
 

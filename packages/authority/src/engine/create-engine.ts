@@ -37,6 +37,7 @@ import { Journal } from './journal.ts';
 import { Library } from './library.ts';
 import { ReleaseCommands } from './life/release-commands.ts';
 import { TargetMachines } from './machines/target-machines.ts';
+import { tellQueued, waitBehind } from './queued-waits.ts';
 import { MoveCoordinator } from './region/move-coordinator.ts';
 import { troubleReporter } from './region/region-troubles.ts';
 import { Collections } from './removal/collect.ts';
@@ -127,7 +128,7 @@ export function createEngine(
     emit: (event) => {
       for (const publicEvent of replicas.publicEvents(event)) for (const listener of listeners) listener(publicEvent);
       if (event.event === 'outcome') batches.changed(event.target);
-      rollouts.tellQueued(event);
+      if (event.target !== null) tellQueued(core, actors.get(event.target), event);
     },
     fault: (fault, target) =>
       fault instanceof MachineSilent ? machines.named(fault.machine)?.missed() : options.onFault?.(fault, target),
@@ -291,7 +292,9 @@ export function createEngine(
       if (stored === null) return null;
       const run = actors.get(stored.value.target)?.runs.get(stored.value.id);
       const behind =
-        stored.value.state.phase === 'queued' && !stored.value.ended ? rollouts.behind(stored.value.target) : null;
+        stored.value.state.phase === 'queued' && !stored.value.ended
+          ? waitBehind(actors.get(stored.value.target))
+          : null;
       const view = transactionView(stored.value, run?.waiting ?? behind, moment(ports.clock));
       return view.kind === 'restore' ? withFollowUp(journal, view) : view;
     },

@@ -132,7 +132,7 @@ export function restartCommand(idunn: Command, environment: Environment, finish:
 
 export function withdrawCommands(idunn: Command, environment: Environment, finish: Finish): void {
   for (const [kind, what] of [
-    ['cancel', 'cancel a deployment while the old version is still live, or a batch'],
+    ['cancel', 'cancel a deployment while the old version is still live, a first deployment, or a batch'],
     ['expire', 'stop waiting for a deployment’s start or switch, as if its time were up'],
   ] as const) {
     withCommandOptions(

@@ -44,7 +44,7 @@ const ORDINARY: Readonly<Partial<Record<WaitCode, string>>> = {
 export function ordinaryWait(wait: WaitNoteAnswer): string | null {
   const { code, endsAlone, hasFault } = waitFacts(wait);
   if (hasFault) return null;
-  if (code === 'pods') return wait.what.replace(/^.*?: /, '');
+  if (code === 'pods' || code === 'containers') return wait.what.replace(/^.*?: /, '');
   const description = code === undefined ? undefined : ORDINARY[code];
   return description ?? (endsAlone ? `waiting for ${abridged(withoutLaunchIds(wait.what))}` : null);
 }

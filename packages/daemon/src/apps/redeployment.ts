@@ -1,8 +1,8 @@
 // Finds what a change of settings deploys again, and which running command stands in its way.
 
-import { onDuty, servedSite } from '@idunn/authority';
-import type { AnyPlan } from '@idunn/config';
-import { type RecordReader, readRecord } from '../core/records.ts';
+import { onDuty, servedSite, type TransactionRecord } from '@idunn/authority';
+import { type AnyPlan, traitsOf } from '@idunn/config';
+import { type RecordReader, readRecord, readServicePlan } from '../core/records.ts';
 
 export interface Redeployment {
   /** The plan whose commit to deploy. Absent if nothing runs. */
@@ -14,15 +14,25 @@ export interface Redeployment {
 /**
  * A deployment that has failed is no blocker, because the change may be what mends it. If it is going back, the old
  * commit is deployed. If it cannot go back, its own commit is, because only that fits the data.
+ *
+ * The switch of a Compose project is no blocker either, because its containers may be waiting for the change. Its
+ * commit is deployed after it, or in its place if the start has stalled.
  */
 export async function readRedeployment(store: RecordReader, target: string): Promise<Redeployment> {
   const record = await readRecord(store, 'target', target);
   const [head, next] = record?.queue ?? [];
-  const state = head === undefined ? undefined : (await readRecord(store, 'transaction', head))?.state;
-  const isReturning = state?.phase === 'returning';
-  const stuck =
-    state && !isReturning && 'passage' in state && state.stuck ? state.passage?.successor.subject : undefined;
-  const serving = stuck ?? (record && (onDuty(record) ?? servedSite(record)));
+  const tx = head === undefined ? null : await readRecord(store, 'transaction', head);
+  const starting = tx && (await startingPlan(store, tx));
+  if (starting) return { plan: starting, blocker: next };
+  const serving = record && (onDuty(record) ?? servedSite(record));
   const plan = serving ? (await readRecord(store, 'plan', serving.plan))?.plan : undefined;
-  return { plan, blocker: isReturning || stuck ? next : head };
+  return { plan, blocker: tx?.state.phase === 'returning' ? next : head };
+}
+
+/** The plan of a switch that is stuck, or that starts a Compose project. */
+async function startingPlan(store: RecordReader, { state, migration }: TransactionRecord): Promise<AnyPlan | null> {
+  if (state.phase === 'returning' || !('passage' in state)) return null;
+  const plan = await readServicePlan(store, state.passage.successor.subject.plan);
+  const startsProject = traitsOf(plan?.state).keepsUnchanged && migration?.failure === undefined;
+  return state.stuck !== null || startsProject ? plan : null;
 }

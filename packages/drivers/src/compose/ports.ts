@@ -91,6 +91,8 @@ export interface StartOrders {
     readonly port: number;
     readonly pid: number;
   }) => Promise<boolean | string>;
+  /** Whether the website answers as a proxy does that cannot reach its app. */
+  readonly isBadGateway?: (address: { readonly host: string; readonly port: number }) => Promise<boolean>;
   /** The services whose failure does not fail the start. */
   readonly tolerated?: readonly string[];
   /** The services that were `steady` in this release's rehearsal. If one keeps crashing, the start fails sooner. */

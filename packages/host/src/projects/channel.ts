@@ -34,7 +34,7 @@ export function openProjectChannel(driver: ProjectDriver, host: HostOptions): Si
         // This activation ran before, and has got its lease back. Its website is healthy, but it is not active until
         // its other containers are up, so there is nothing to report yet.
         if (note.running !== undefined) return null;
-        return { ...bad(driver.awaited(activation) ?? 'it starts'), againMs: STARTING_MS };
+        return { ...bad(driver.awaited(activation) ?? 'its containers are being created'), againMs: STARTING_MS };
       case 'failed':
         return { ...bad(note.failure ?? 'it has failed'), isVerdict: true, isFinal: true };
       case 'stopping':

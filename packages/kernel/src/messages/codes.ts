@@ -11,6 +11,7 @@ export type WaitCode =
   | 'first-report'
   | 'pods'
   | 'active'
+  | 'containers'
   | 'observer-confirmation'
   | 'observer-start'
   | 'rollout-window'

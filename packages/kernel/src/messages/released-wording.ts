@@ -132,12 +132,15 @@ export const MARKS = {
   snapshot: ' backed up with it',
   // An agent's answers and progress.
   keptDatabase: 'the database ',
+  loginOpen: 'none of its processes runs, but its login may be open: ',
   noData: 'there is no data to protect yet',
   notTried: 'not tried',
   reused: 'reused ',
   reusedBuild: 'reused the build',
   fromCache: ' from the cache: ',
   startScript: 'its start script',
+  // The detail of a presence.
+  stalled: 'the start has stalled: ',
   // A refusal of the API whose detail is a list.
   wholeBody: 'body',
   // A comment in a recipe or a binding.

@@ -61,6 +61,7 @@ const UNREACHED: Partial<Record<Code, string>> = {
   'offsite-overdue': 'the daemon reports it; the simulated world schedules no backups',
   'restore-failed': 'the simulated machine has a driver that restores',
   'restore-unfinished': 'an incident of a restore; restore-state.test.ts reaches it',
+  'route-listener-unavailable': 'the simulated proxy can always listen; mending.test.ts reaches it',
   'adopt-interrupted': 'the daemon reports it; the simulated world has no systemd units',
   'batch-limit': 'the answer to a batch; batches.test.ts reaches it',
   'batch-skipped': 'these courses have no batch; batches.test.ts reaches it',

@@ -1,5 +1,6 @@
 import type { DatabaseFindings, MigrationGrant, MigrationPort, StateChange } from '@idunn/authority';
 import { type Outcome, ok, refusal, refused, unknown } from '@idunn/kernel';
+import { MARKS } from '@idunn/kernel/messages';
 import type { Scenario } from '../scenario.ts';
 import { UNSTARTABLE } from '../world/behaviour.ts';
 import { DATABASE } from '../world/postgres-plan.ts';
@@ -83,7 +84,7 @@ export function withDatabase(world: World, life: Life, shapes: Scenario['shapes'
     async revoke(grant) {
       const end = await port.revoke(grant);
       return life.effect('lock-migration', () => {
-        if (databaseOf(grant).isAway) return unknown(AWAY);
+        if (databaseOf(grant).isAway) return unknown(MARKS.loginOpen + AWAY);
         databaseOf(grant).lockOut([roleOf(grant)]);
         return end;
       });

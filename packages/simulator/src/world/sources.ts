@@ -29,6 +29,8 @@ export interface TargetShape {
   /** Its binding leaves `route.hold_ms` out. */
   readonly defaultHold?: true;
   readonly backoff?: Omit<Plan['continuity'], 'failedAfterMs'>;
+  /** How long a start may take after its grant. */
+  readonly readyMs?: number;
   readonly stores: number;
   readonly routed: boolean;
   /** The operator's own proxy serves the route. */
@@ -231,7 +233,7 @@ function compiled(target: string, ref: string, shape: TargetShape, schema: strin
       warmingMs: 1_500,
       handoverMs: 1_500,
       relinquishMs: 120,
-      readyMs: 1_000,
+      readyMs: shape.readyMs ?? 1_000,
       routeMs: 1_000,
       stopMs: 100,
     },

@@ -27,7 +27,7 @@ import {
 import type { Confirmation } from '../steps/effects.ts';
 import type { DeployEvidence } from '../steps/evidence.ts';
 import { repeat, retryForever, type Steps } from '../steps/steps.ts';
-import { currentLaunch, type HandoverContext } from './progress.ts';
+import { currentLaunch, type HandoverContext, programActivationMs } from './progress.ts';
 import { earlierHoldWithinMs } from './route-hold.ts';
 import { firstWriteDueMs, writeGapMs } from './write-gap.ts';
 
@@ -51,12 +51,13 @@ export function* recordPhases({ kind, e, state, handover, plan }: HandoverContex
   yield persist({ ...state, passage: proven, phase: 'route-observed' }, { entered, foreignMs });
 }
 
-/** The time from the grant to `active` counts as the program's, not Idunn's. */
-const programActivationMs = (e: DeployEvidence): number => {
-  const from = e.marks.reached['write-lease-granted'];
-  const to = e.marks.reached['ready-observed'];
-  return from === undefined || to === undefined ? 0 : Math.max(0, to - from);
-};
+/** A return marks no phases, so the old version's start is counted from the answer to its grant. */
+function returnedStartMs(e: DeployEvidence, id: string): number {
+  const granted = Object.values(e.answers).findLast(
+    ({ effect }) => effect.kind === 'grant' && effect.grant.activation === id,
+  );
+  return granted === undefined ? 0 : Math.max(0, e.now.monotonicMs - granted.atMs);
+}
 
 /** Idunn syncs the lease row, then reads the row and the route again. Each must name the successor (I3). */
 export function* checkLeaseAndRoute(h: HandoverContext, epoch: number | null): Steps<Confirmation> {
@@ -96,7 +97,7 @@ export function admit(h: HandoverContext, epoch: number | null, { report, warnin
     const restored = e.target.stranded === null ? { admitted } : { stranded: replica };
     return persist(
       { ...state, settled: true, stuck: null, ...requestCounts },
-      { target: { ...restored, takenBy: null } },
+      { target: { ...restored, takenBy: null }, foreignMs: returnedStartMs(e, launch.id) },
     );
   }
 

@@ -2,7 +2,7 @@
 // route.
 
 import type { Plan } from '@idunn/config';
-import { seen } from '@idunn/kernel';
+import { type Refusal, refusal, seen } from '@idunn/kernel';
 import { type WaitCode } from '@idunn/kernel/messages';
 import { exited } from '../candidate/launch.ts';
 import { judgePresence } from '../checks/judge-presence.ts';
@@ -23,8 +23,9 @@ import {
   type Steps,
 } from '../steps/steps.ts';
 import { amend, currentLaunch, type HandoverContext } from './progress.ts';
+import { type StartStatus, startReportOf } from './start-report.ts';
 
-const REMEDY = 'idunn logs shows what it does; after the deadline Idunn returns';
+const REMEDY = 'idunn logs shows what it does';
 const waitingFor = ({ untilMs }: HandoverContext, what: string): RetryOptions => ({ what, remedy: REMEDY, untilMs });
 const waitFor = ({ untilMs }: HandoverContext, what: string, code?: WaitCode): Wait =>
   wait(what, REMEDY, { code, untilMs, wakeAtMs: untilMs });
@@ -97,8 +98,21 @@ export function* awaitActive(h: HandoverContext, epoch: number | null): Fallible
     // No grant has opened the connection, and a rollback does not use the observer (I4).
     yield* retryForever(e, { kind: 'open-channel', handle: launch.handle }, { ...waitingFor(h, what), code: 'active' });
   }
-  yield waitFor(h, what, 'active');
+  const report = startReportOf(h);
+  if (report === null) return yield waitFor(h, what, 'active');
+  const waiting = waitFor(h, `${what}: ${report.text}`, 'containers');
+  if (!report.isStalled) yield waiting;
+  // A return and a restart give way by their own rules, because they have no version to go back to.
+  if (!h.persistent && e.target.queue.length > 1) yield fail(superseded(h, report));
+  const { target } = h.plan;
+  const remedy = `Find the cause with idunn logs ${target}. Then idunn up, env set or down ends this start`;
+  yield { ...waiting, remedy, hasFault: true };
 }
+
+const superseded = ({ plan }: HandoverContext, { text }: StartStatus): Refusal =>
+  refusal('candidate-never-active', `Idunn ended it for a later command, because ${text}.`, {
+    remedy: `idunn status ${plan.target} shows how the later command goes.`,
+  });
 
 /** A deployment needs the observer's Ready receipt for this activation and epoch. Undoing one does not (I4). */
 export function* awaitReady(h: HandoverContext, epoch: number | null): Steps {

@@ -7,7 +7,7 @@ import { observerAway } from '../checks/receipt.ts';
 import { checkFiles } from '../checks/release-files.ts';
 import { readRows } from '../checks/rows.ts';
 import { handoverStandsAlone } from '../checks/strategy.ts';
-import { isExpired } from '../operator/withdrawing.ts';
+import { isExpired, whyCancelled } from '../operator/withdrawing.ts';
 import { abandon } from '../recovery/abandon.ts';
 import { neverLasting } from '../recovery/supersede.ts';
 import { isPast, nextLookMs, overdue } from '../steps/deadline.ts';
@@ -15,7 +15,9 @@ import { wait } from '../steps/decision.ts';
 import { slotOf } from '../steps/evidence.ts';
 import { decideBy, type Steps } from '../steps/steps.ts';
 import { unsettled } from './companions.ts';
-import { amend, type HandoverContext, type HandoverProgress, mayAbort } from './progress.ts';
+import { keepsUnchanged } from './kept.ts';
+import { amend, type HandoverContext, type HandoverProgress, mayAbort, mayBeTorn } from './progress.ts';
+import { startReportOf } from './start-report.ts';
 import { besideNobody, checksFiles } from './successor.ts';
 
 /** Nothing moves while the lease row is unreadable or names an activation that the intent does not know (I1, I10). */
@@ -39,8 +41,14 @@ export function* checkLeaseRow(h: HandoverContext): Steps {
   const isOutdated = h.tx.migration?.database !== undefined && e.rows.kind === 'seen' && otherLaunch === null;
   const why = refusal(incident, `${place}: ${progress.detail}${how}.`, isOutdated ? { remedy } : {});
   if (isPast(e, untilMs)) yield decideBy(abandon(h, why, true));
-  yield wait(`the lease row in ${why.reason}`, why.remedy, { untilMs, wakeAtMs: nextLookMs(e), incident });
+  const advice = mayBeTorn(h) && e.rows.kind !== 'seen' ? tornRemedy(h.tx.target) : why.remedy;
+  yield wait(`the lease row in ${why.reason}`, advice, { untilMs, wakeAtMs: nextLookMs(e), incident });
 }
+
+/** Only this transaction can finish a move that may have reached some stores, so it does not yield to `down` (I1). */
+const tornRemedy = (target: string): string =>
+  'Make every database readable again, and the switch goes on by itself. ' +
+  `If one is lost, run idunn restore ${target}, or idunn remove ${target} --delete-state. Other commands wait`;
 
 /**
  * During a rollback the row may name another launch of this fleet: a later one, or an earlier one from a restored copy
@@ -66,8 +74,10 @@ export function* checkDeadline(h: HandoverContext): Steps {
     const files = yield* checkFiles(h.e, subject, h.plan, launch.id);
     if (!files.ok) yield decideBy(abandon(h, files.refusal, true));
   }
-  const why = explainTimeout(h, h.progress);
-  yield decideBy(abandon(h, isExpired(h.tx) ? why : overdue(why, h.plan, missedDeadline(h)), !mayAbort(h)));
+  const why = (h.kind === 'deployment' ? whyCancelled(h.tx) : null) ?? explainTimeout(h, h.progress);
+  // More time would not free a port.
+  const namesNoLimit = isExpired(h.tx) || why.code === 'route-listener-unavailable';
+  yield decideBy(abandon(h, namesNoLimit ? why : overdue(why, h.plan, missedDeadline(h)), !mayAbort(h)));
 }
 
 /** A handover's deadlines are cumulative. Returns the deadline of the unfinished step. */
@@ -107,7 +117,8 @@ function explainTimeout(h: HandoverContext, progress: HandoverProgress): Refusal
   const { reached } = h.e.marks;
   if (reached['ready-observed'] === undefined) {
     if (h.plan.state !== null) {
-      const reason = 'It was started on the live data, and never became healthy.';
+      const lastSeen = startReportOf(h)?.text;
+      const reason = `It was started on the live data, and never became healthy${lastSeen ? `: ${lastSeen}` : ''}.`;
       // The catalogue's advice is about the SDK.
       if (h.plan.health.kind === 'idunn') return refusal('candidate-never-active', reason);
       const remedy = `Find the cause with idunn logs ${h.plan.target}, correct it, and deploy again.`;
@@ -125,6 +136,9 @@ function explainTimeout(h: HandoverContext, progress: HandoverProgress): Refusal
     return refusal('process-exited', `Process ${process} was not seen running in time.`, { detail: { process } });
   }
   const staging = Object.values(h.e.answers).findLast(({ effect }) => effect.kind === 'stage-route')?.outcome;
-  if (staging?.ok === false && staging.refusal.code === 'route-listener-unavailable') return staging.refusal;
+  if (staging?.ok === false && staging.refusal.code === 'route-listener-unavailable') {
+    const remedy = `End the program that has the port, or choose another: idunn up ${h.plan.target} --port PORT`;
+    return keepsUnchanged(h.plan) ? { ...staging.refusal, remedy } : staging.refusal;
+  }
   return refusal('route-not-observed', 'No request reached the new version through its route by the deadline.');
 }

@@ -43,6 +43,12 @@ export function currentLaunch({ handover }: HandoverContext): ObservedLaunch {
   return launch;
 }
 
+/** The time from the grant to `active`, or else until now, counts as the program's, not Idunn's. */
+export function programActivationMs({ marks: { reached }, now }: DeployEvidence): number {
+  const fromMs = reached['write-lease-granted'];
+  return fromMs === undefined ? 0 : Math.max(0, (reached['ready-observed'] ?? now.monotonicMs) - fromMs);
+}
+
 /** Makes a change to the handover's record durable. */
 export const amend = (h: HandoverContext, change: Partial<Handover>): Persist =>
   persist({ ...h.state, passage: { ...h.handover, ...change } });

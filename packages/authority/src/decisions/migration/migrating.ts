@@ -10,7 +10,7 @@ import { stopPredecessors } from '../handover/fence.ts';
 import { type HandoverContext } from '../handover/progress.ts';
 import { quiesceMs, quiesceRoute } from '../handover/quiesce.ts';
 import { holdRoute, keepHolding } from '../handover/route-hold.ts';
-import { expiredBy } from '../operator/withdrawing.ts';
+import { expiredBy, whyCancelled } from '../operator/withdrawing.ts';
 import { pinCopy } from '../region/announce.ts';
 import { isPast, outOfTime, overdue } from '../steps/deadline.ts';
 import { type Decision, type Persist, persist } from '../steps/decision.ts';
@@ -62,7 +62,8 @@ function stepMs({ plan }: HandoverContext, migration: Migration): number {
 
 function* migrate(h: HandoverContext, migration: Migration): Fallible<Decision> {
   const { tx, e, untilMs } = h;
-  if (tx.withdrawal !== null && migration.step !== 'ran') yield fail(expiredBy(tx.withdrawal.actor, named(migration)));
+  if (tx.withdrawal !== null && migration.step !== 'ran')
+    yield fail(whyCancelled(tx) ?? expiredBy(tx.withdrawal.actor, named(migration)));
   if (migration.step !== 'ran') yield* passPermit({ tx, e, subject: h.handover.successor.subject }, 'restart');
   const limit = migration.step === 'ran' ? 'handoverMs' : 'sealMs';
   if (isPast(e, untilMs)) yield fail(outOfTime(`Time ran out in ${named(migration)}.`, h.plan, limit));

@@ -1,6 +1,6 @@
 import { codeVersionOf, traitsOf } from '@idunn/config';
 import type { Refusal } from '@idunn/kernel';
-import { startsWithMark } from '@idunn/kernel/messages';
+import { hasMark, startsWithMark } from '@idunn/kernel/messages';
 import { type Migration, movesFrom, type OpenCut } from '../../records/migration.ts';
 import { agreedPosition } from '../checks/rows.ts';
 import { backupVersionOf } from '../data-version/version.ts';
@@ -9,10 +9,11 @@ import type { HandoverContext } from '../handover/progress.ts';
 import { holdRoute, keepHolding } from '../handover/route-hold.ts';
 import { beginReturn } from '../recovery/abandon.ts';
 import { spend, unpublish } from '../recovery/clearing.ts';
+import { isLeftUnfinished, unfinishedRemedy } from '../recovery/unfinished-restore.ts';
 import { isPast } from '../steps/deadline.ts';
 import { conclude, type Decision, persist, resultAbout, selfEndingWait, wait } from '../steps/decision.ts';
 import type { MigrationAsks } from '../steps/effects.ts';
-import { answerTo, isRunning, planOf } from '../steps/evidence.ts';
+import { answerTo, can, isRunning, planOf } from '../steps/evidence.ts';
 import { ask, bestEffort, decideBy, retryAfter, retryAtMs, type Steps } from '../steps/steps.ts';
 import { partial, schemaAfterRun } from './choose.ts';
 import { fitsCut, givenUp, withRefusal } from './cut.ts';
@@ -36,8 +37,9 @@ function* undoSteps(h: HandoverContext, migration: Migration, why: Refusal): Ste
   if (migration.step === 'restored') return yield* resume(h, migration, why);
   if (migration.restoreEpoch !== undefined) return yield* restore(h, migration, why, migration.restoreEpoch);
   // Every way back needs the database server, and only its row shows that no later holder has written (P6).
-  if (traitsOf(plan.state).hasServer && e.rows.kind === 'unknown')
-    yield awaitRows({ ...h, untilMs: null }, e.rows.because);
+  // The server may be gone for good, so a stop that has waited too long ends the undo without a restore.
+  const whyAway = traitsOf(plan.state).hasServer && e.rows.kind === 'unknown' ? e.rows.because : null;
+  if (whyAway !== null && e.overdueStop === undefined) yield awaitRows({ ...h, untilMs: null }, whyAway);
 
   yield* spend(e, handover.successor.launch, plan, { wholeTree: true, graceMs: plan.deadlines.relinquishMs });
   if (!migration.keepsUnchanged) yield* stopKeptAfter(e, plan, handover.successor.launch.id);
@@ -45,6 +47,7 @@ function* undoSteps(h: HandoverContext, migration: Migration, why: Refusal): Ste
     if (h.progress.at === 'moving' && !isPast(e, h.untilMs)) yield* finishMove(h, migration.from);
     return yield* resume(h, migration, why);
   }
+  if (whyAway !== null) return yield* halt(h, migration, why, 'Its database server is away, so nothing is restored.');
   if (yield* isUnchanged(h, migration)) return yield* resume(h, migration, why);
 
   yield* markPartial(h, migration);
@@ -61,7 +64,19 @@ function* undoSteps(h: HandoverContext, migration: Migration, why: Refusal): Ste
  */
 function* mayHaveChanged(h: HandoverContext, migration: Migration): Steps<boolean> {
   if (migration.step !== 'rehearsed' && migration.step !== 'backed-up') return true;
+  if (leavesLoginOpen(h, migration)) return migration.step === 'backed-up';
   return (yield* revokeGrant(h.e, grantOf(h, migration))) !== null;
+}
+
+/**
+ * True if a stop has waited too long for the database server to lock the migration out. It is then enough that the
+ * migration's processes are gone, because the next restore or deployment locks every earlier role (P2).
+ */
+function leavesLoginOpen(h: HandoverContext, migration: Migration): boolean {
+  const { e } = h;
+  if (e.overdueStop === undefined || e.rows.kind !== 'unknown' || can(e).runsPods) return false;
+  const revoked = answerTo(e, { kind: 'revoke-migration', ...grantOf(h, migration) })?.outcome;
+  return revoked?.ok === false && hasMark(revoked.refusal.reason, 'loginOpen');
 }
 
 /**
@@ -127,14 +142,16 @@ function* restore(h: HandoverContext, migration: Migration, why: Refusal, epoch:
     });
   }
 
-  const { code, reason, remedy } = answered.outcome.refusal;
+  const { code, reason } = answered.outcome.refusal;
   // Wait for a missing disk or database server, unless another command is queued. If the disk or server is lost for
   // good, the wait must not block the command that gives the service a state again.
   const awaitsState = (code === 'state-gone' || code === 'postgres-unavailable') && e.target.queue.length === 1;
   // A driver that threw may already have begun the restore, so a driver fault is retried too (I10).
-  if (code !== 'restore-unfinished' && code !== 'driver-fault' && !awaitsState) {
+  const mayHaveBegun = code === 'restore-unfinished' || code === 'driver-fault';
+  if (mayHaveBegun ? isLeftUnfinished(e, h.plan) : !awaitsState) {
     return yield* halt(h, migration, why, `The restore failed, so nothing serves: ${reason}`);
   }
+  const remedy = mayHaveBegun ? unfinishedRemedy(answered.outcome.refusal, h.plan) : answered.outcome.refusal.remedy;
   const unfinished = { wakeAtMs: retryAtMs(answered), incident: 'restore-unfinished' } as const;
   return retryAfter(e, effect, wait(`the restore of ${file}: ${reason}`, remedy, unfinished));
 }

@@ -2,7 +2,7 @@
 
 import { codeVersionOf, versionBeside } from '@idunn/config';
 import { type Digest, type Refusal, refusal } from '@idunn/kernel';
-import { MARKS } from '@idunn/kernel/messages';
+import { MARKS, startsWithMark } from '@idunn/kernel/messages';
 import { type Migration, movesFrom } from '../../records/migration.ts';
 import type { Deployable } from '../../records/replica.ts';
 import type { TargetRecord } from '../../records/target.ts';
@@ -31,6 +31,10 @@ function withDatabase(why: Refusal, target: string, migration: Migration, outcom
   // Unless processes kept running, an undo ends without a restore only if it has found the state unchanged.
   if (failure !== undefined && backup !== null && outcome === 'rolled-back' && !migration.keepsUnchanged)
     return withNote('It had committed nothing, so the data is unchanged, and Idunn restored nothing.');
+
+  // The backup of a first deployment is empty, so it is not worth offering.
+  if (startsWithMark(database?.untried, 'noData'))
+    return withNote('The volumes keep what the containers have written.');
 
   const keeps = database?.containers === undefined ? 'the database keeps' : 'the volumes keep';
   const keptNote = `Nothing was restored, so ${keeps} whatever this deployment has changed.`;

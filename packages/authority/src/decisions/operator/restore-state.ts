@@ -11,7 +11,9 @@ import { incumbentsOf, unprovableEnd } from '../checks/lease-check.ts';
 import { checkServingFiles } from '../checks/release-files.ts';
 import { backupVersionOf } from '../data-version/version.ts';
 import { mayMove, moved } from '../machine/moving.ts';
+import { shellWord } from '../migration/cut.ts';
 import { unpublish } from '../recovery/clearing.ts';
+import { isLeftUnfinished, unfinishedRemedy } from '../recovery/unfinished-restore.ts';
 import { acceptState } from '../state/steps.ts';
 import { isPast, plannedUntilMs, unplanned } from '../steps/deadline.ts';
 import {
@@ -241,11 +243,17 @@ export function* replaceState(
     });
   }
 
-  const { code, reason, remedy } = outcome.refusal;
+  const { code, reason } = outcome.refusal;
   // A driver that threw may already have begun the replacement, so a driver fault is retried too (I10).
   if (code !== 'restore-unfinished' && code !== 'driver-fault') {
     return conclude(state, 'aborted', resultAbout(onDuty(e.target), outcome.refusal), { target });
   }
+  if (isLeftUnfinished(e, planOf(e, plan))) {
+    const remedy = `Remove the cause, and run: idunn restore ${tx.target} --from ${shellWord(file)}`;
+    const why = refusal('restore-unfinished', `A later command ended the restore unfinished: ${reason}`, { remedy });
+    return conclude(state, 'operator-required', resultAbout(onDuty(e.target), why), { target });
+  }
+  const remedy = unfinishedRemedy(outcome.refusal, planOf(e, plan));
   const unfinished = { wakeAtMs: retryAtMs(answered), incident: 'restore-unfinished' } as const;
   return retryAfter(e, effect, wait(`the replacement of the state: ${reason}`, remedy, unfinished));
 }

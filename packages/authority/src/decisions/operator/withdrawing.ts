@@ -3,6 +3,8 @@
 import { type Refusal, refusal } from '@idunn/kernel';
 import { isPhase, phaseRow } from '../../model/phase-table.ts';
 import { isFurther } from '../../model/replica-name.ts';
+import { movesFrom } from '../../records/migration.ts';
+import { lastServed, type TargetRecord } from '../../records/target.ts';
 import type { TransactionRecord } from '../../records/transaction.ts';
 import { abort } from '../recovery/failing.ts';
 import type { Decision } from '../steps/decision.ts';
@@ -13,13 +15,14 @@ type Kind = NonNullable<TransactionRecord['withdrawal']>['kind'];
 
 /**
  * Why a transaction cannot be cancelled or expired, or `null` if it can. The engine checks this in the compare-and-swap
- * that records the withdrawal, so the transaction cannot pass its fence in between.
+ * that records the withdrawal, so the transaction cannot pass its fence in between. Without `target`, the fence
+ * ends every cancellation.
  */
-export function whyNotWithdrawn(tx: TransactionRecord, kind: Kind): Refusal | null {
-  return kind === 'cancel' ? whyNotCancelled(tx) : whyNotExpired(tx);
+export function whyNotWithdrawn(tx: TransactionRecord, kind: Kind, target?: TargetRecord): Refusal | null {
+  return kind === 'cancel' ? whyNotCancelled(tx, target) : whyNotExpired(tx);
 }
 
-function whyNotCancelled(tx: TransactionRecord): Refusal | null {
+function whyNotCancelled(tx: TransactionRecord, target: TargetRecord | undefined): Refusal | null {
   const { phase } = tx.state;
   if (tx.ended || tx.withdrawal !== null || phase === 'aborting') {
     return refusal('nothing-to-cancel', `${tx.id} ${describeProgress(tx)}.`);
@@ -34,10 +37,26 @@ function whyNotCancelled(tx: TransactionRecord): Refusal | null {
     const remedy = `Let it end, or give it up while it waits: idunn expire ${tx.id}`;
     return refusal('too-late-to-cancel', `${tx.id} has recorded its flip.`, { remedy });
   }
-  return isBeforeFence(phase) || phase === 'sealing' || phase === 'scaling'
-    ? null
-    : refusal('too-late-to-cancel', `${tx.id} has begun its switch.`);
+  if (isBeforeFence(phase) || phase === 'sealing' || phase === 'scaling') return null;
+  const isExpirable = whyNotExpired(tx) === null;
+  if (isExpirable && target !== undefined && isFirstStart(tx, target)) return null;
+  const advice = isExpirable ? { remedy: `Let it end, or make it fail now: idunn expire ${tx.id}` } : {};
+  return refusal('too-late-to-cancel', `${tx.id} has begun its switch.`, advice);
 }
+
+/**
+ * True if the handover has no old version to stop, and no change of schema to interrupt. Ending it then needs no
+ * operator. A take-over has an old version outside Idunn.
+ */
+function isFirstStart(tx: TransactionRecord, target: TargetRecord): boolean {
+  const { migration } = tx;
+  const isPlain =
+    migration === undefined || (migration.reversible && migration.from === migration.to && !movesFrom(migration));
+  return tx.request.kind === 'up' && isPlain && hasNoPredecessor(tx) && lastServed(target) === null;
+}
+
+const hasNoPredecessor = ({ state }: TransactionRecord): boolean =>
+  'passage' in state && state.passage?.predecessors.length === 0;
 
 function whyNotExpired(tx: TransactionRecord): Refusal | null {
   const { state } = tx;
@@ -59,18 +78,22 @@ export function decideWithdrawn(tx: TransactionRecord, e: DeployEvidence): Decis
   return withdrawn === null ? null : decideBy(abort(e, tx.state, withdrawn.why, withdrawn.outcome));
 }
 
-export function whyWithdrawn({ withdrawal, state }: TransactionRecord) {
+export function whyWithdrawn(tx: TransactionRecord) {
+  const { withdrawal, state } = tx;
   if (withdrawal === null || !isBeforeFence(state.phase)) return null;
-  const { kind, actor } = withdrawal;
-  if (kind === 'expire') return { why: expiredBy(actor, state.phase), outcome: 'expired' } as const;
-  const why = refusal('cancelled-by-operator', `${actor} cancelled it.`);
+  const why = whyCancelled(tx);
+  if (why === null) return { why: expiredBy(withdrawal.actor, state.phase), outcome: 'expired' } as const;
   return { why, outcome: 'cancelled' } as const;
 }
+
+export const whyCancelled = ({ withdrawal }: TransactionRecord): Refusal | null =>
+  withdrawal?.kind === 'cancel' ? refusal('cancelled-by-operator', `${withdrawal.actor} cancelled it.`) : null;
 
 const isBeforeFence = (phase: string): boolean => phase === 'queued' || (isPhase(phase) && phaseRow(phase).cancellable);
 
 export const expiredBy = (actor: string, phase: string): Refusal =>
   refusal('expired-by-operator', `${actor} ended it in ${phase}.`);
 
-/** After the fence, an operator's `expire` counts as a missed deadline. */
-export const isExpired = ({ withdrawal }: TransactionRecord): boolean => withdrawal?.kind === 'expire';
+/** After the fence, an operator's `expire` counts as a missed deadline. So does the `cancel` of a first start. */
+export const isExpired = (tx: TransactionRecord): boolean =>
+  tx.withdrawal !== null && (tx.withdrawal.kind === 'expire' || hasNoPredecessor(tx));

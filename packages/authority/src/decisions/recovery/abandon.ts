@@ -11,7 +11,14 @@ import {
 } from '../../records/replica.ts';
 import type { TargetRecord } from '../../records/target.ts';
 import { handoverEndsFirst, runsBeforeGrant } from '../checks/strategy.ts';
-import { type HandoverContext, mayBeTorn, mayHaveMoved, planFor, progressOf } from '../handover/progress.ts';
+import {
+  type HandoverContext,
+  mayBeTorn,
+  mayHaveMoved,
+  planFor,
+  programActivationMs,
+  progressOf,
+} from '../handover/progress.ts';
 import { fitsCut, foreignRow } from '../migration/cut.ts';
 import { wayOut } from '../migration/failing.ts';
 import { isExpired } from '../operator/withdrawing.ts';
@@ -31,10 +38,19 @@ export function* abandon(h: HandoverContext, cause: Refusal, fenced: boolean): S
   }
   if (!fenced) {
     const withdraw = { activation: handover.origin?.activation ?? null, requestId: handover.requestId };
-    return yield* abortHandover(e, { subject, launch, withdraw }, cause, isExpired(tx) ? 'expired' : 'aborted');
+    const outcome = cause.code === 'cancelled-by-operator' ? 'cancelled' : isExpired(tx) ? 'expired' : 'aborted';
+    return yield* abortHandover(e, { subject, launch, withdraw }, cause, outcome);
   }
 
   const why = yield* withDiagnostics(e, launch, handover.overlaps ? withOverlapAdvice(cause) : cause);
+  // The phase `route-observed` has counted the program's time already.
+  return { ...afterFailure(h, why), foreignMs: state.phase === 'route-observed' ? 0 : programActivationMs(e) };
+}
+
+/** Begins the return or the undo of a deployment that has failed after its fence, or calls the operator. */
+function afterFailure(h: HandoverContext, why: Refusal): Persist {
+  const { tx, e, state, handover } = h;
+  const { subject } = handover.successor;
   const migration = fencedMigration(tx);
   const way = migration === undefined ? 'return' : wayOut(h, migration, why);
   if (way !== 'return') return way;
@@ -61,7 +77,7 @@ export function* abortHandover(...what: Parameters<typeof abort>): Steps<Decisio
 }
 
 /** The transaction can neither finish nor roll back. Idunn notifies the operator once and keeps trying. */
-export const callOperator = (state: HandoverContext['state'], build: Deployable | null, why: Refusal): Decision =>
+export const callOperator = (state: HandoverContext['state'], build: Deployable | null, why: Refusal): Persist =>
   persist({ ...state, stuck: why }, { result: { outcome: 'operator-required', ...resultAbout(build, why) } });
 
 /**

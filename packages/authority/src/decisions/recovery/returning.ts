@@ -39,7 +39,8 @@ export function* decideReturning(tx: TransactionRecord, e: DeployEvidence, state
   }
   yield* unpublish(e, subject, launch);
   const requestCounts = state.requests === undefined ? {} : { requests: state.requests };
-  return conclude(state, 'rolled-back', { ...resultAbout(onDuty(e.target), state.why), ...requestCounts });
+  const outcome = state.why.code === 'cancelled-by-operator' ? 'cancelled' : 'rolled-back';
+  return conclude(state, outcome, { ...resultAbout(onDuty(e.target), state.why), ...requestCounts });
 }
 
 /**

@@ -4,6 +4,7 @@ import type { Handover } from '../../records/handover.ts';
 import { launchOf } from '../../records/replica.ts';
 import { swapOf } from '../handover/fence.ts';
 import { type HandoverContext, holderIn, mayBeTorn } from '../handover/progress.ts';
+import { startReportOf } from '../handover/start-report.ts';
 import { conclude, type Decision, resultAbout } from '../steps/decision.ts';
 import { answerTo, type DeployEvidence, planOf } from '../steps/evidence.ts';
 import { decideBy, type Steps } from '../steps/steps.ts';
@@ -54,7 +55,13 @@ function whyHopeless(h: HandoverContext): Refusal | null {
   if (progress.at === 'unreadable' && isLeftUnread(h)) {
     return refusal('lease-row-unreadable', `The lease cannot be read: ${progress.detail}.`);
   }
-  return kind === 'return' && handover.relaunches >= RELAUNCHES_BEFORE_YIELDING ? neverLasting(handover) : null;
+  if (kind !== 'return') return null;
+  const report = startReportOf(h);
+  if (report?.isStalled) {
+    const remedy = `Find the cause with idunn logs ${h.plan.target}, correct it, and deploy again.`;
+    return refusal('phase-deadline', `The old version does not come back, because ${report.text}.`, { remedy });
+  }
+  return handover.relaunches >= RELAUNCHES_BEFORE_YIELDING ? neverLasting(handover) : null;
 }
 
 export const neverLasting = ({ relaunches, successor }: Handover): Refusal => ({

@@ -8,7 +8,9 @@ import type { EngineCore } from '../core.ts';
 /** Whether the run waits for a store or a database server, which may be lost for good. */
 export const awaitsStore = ({ effects }: TransactionRun, { rows }: RunReadings): boolean =>
   (rows.kind !== 'seen' && rows !== NOT_READ) ||
-  Object.values(effects.answers).some(({ effect, outcome }) => effect.kind === 'lock-out' && !outcome.ok);
+  Object.values(effects.answers).some(
+    ({ effect, outcome }) => (effect.kind === 'lock-out' || effect.kind === 'replace-state') && !outcome.ok,
+  );
 
 /** Finds the other commands that stop every process, and that have waited for the target for too long. */
 export async function readOverdueStop(

@@ -256,7 +256,11 @@ async function whyNoWayBack(journal: Journal, target: TargetRecord, to: string |
     const kind = (await journal.read('transaction', id))?.value.request.kind;
     const hasCode = kind === 'restore' && (await journal.read('restore-code', id)) !== null;
     if (kind !== 'up' && kind !== 'rollback' && !hasCode) continue;
-    return refusal('rollback-ambiguous', `${id} may change which release of ${target.target} is the previous one.`);
+    const remedy =
+      `Wait for its outcome, or name the release with --to. To end it and keep the live release, ` +
+      `run idunn cancel ${id}, or once its switch has begun, idunn expire ${id}`;
+    const reason = `${id} may change which release of ${target.target} is the previous one.`;
+    return refusal('rollback-ambiguous', reason, { remedy });
   }
   const chosen = flipsOf(target).length === 0 ? chooseRelease(target, to) : chooseFlip(target, to);
   return chosen.ok ? null : chosen.refusal;

@@ -46,12 +46,12 @@ export async function withdraw(context: IntakeContext, command: Withdrawal): Pro
       const answer = await answerIfChanged(journal, command.expect, { ...command, target, request });
       if (answer !== null) return answer.ok ? ok({ receipt: answer.value, target, ended: null }) : answer;
     }
-    const why = whyNotWithdrawn(stored.value, kind);
+    const record = await journal.read('target', target);
+    const why = whyNotWithdrawn(stored.value, kind, record?.value);
     if (why !== null) return refused(why);
     const receipts = await keepReceipt(journal, { target, operationId }, ports.clock.wallMs());
     if (!receipts.ok) return receipts;
 
-    const record = await journal.read('target', target);
     const now = moment(ports.clock);
     const operation: OperationRecord = {
       schema: 'idunn.operation/v1',

@@ -1,12 +1,10 @@
 import { type Moment, moment, type Outcome } from '@idunn/kernel';
 import { countsIn } from '../../decisions/rollout/changes.ts';
 import { lastPoll, SHARE_TERM_MS, windowMs } from '../../decisions/rollout/window.ts';
-import { wait } from '../../decisions/steps/decision.ts';
 import type { RolloutRecord } from '../../records/rollout.ts';
-import { isInStages, type TransactionRecord } from '../../records/transaction.ts';
+import type { TransactionRecord } from '../../records/transaction.ts';
 import type { TargetActor } from '../actor/actor.ts';
 import type { TransactionRun } from '../actor/transaction-run.ts';
-import type { EngineEvent } from '../api.ts';
 import type { EngineCore } from '../core.ts';
 import { isoAt, noteOf } from '../show.ts';
 import type { RolloutState, RolloutsApi, RolloutView, Steering, SteeringReceipt } from './rollouts-api.ts';
@@ -72,29 +70,6 @@ export class RolloutControl implements RolloutsApi {
     });
     if (receipt.ok ? !receipt.value.repeated : receipt.refusal.code === 'intake-uncertain') reload();
     return receipt;
-  }
-
-  /** The wait shown for a command queued behind a rollout, which may take days. */
-  behind(target: string): TransactionRun['waiting'] {
-    const head = this.#actors.get(target)?.head ?? null;
-    if (head === null || !isInStages(head)) return null;
-    const remedy = `idunn rollout abort ${target} ends it, idunn rollout advance --all ${target} promotes it`;
-    return { wait: wait(`the rollout ${head.id}, which is ahead`, remedy), since: head.since };
-  }
-
-  /**
-   * Publishes a wait event for commands queued behind a rollout: when a command is queued, and when the rollout
-   * changes.
-   */
-  tellQueued(event: EngineEvent): void {
-    const isRollout = event.event === 'progress' && event.step === 'rollout';
-    if (!isRollout && event.event !== 'queued') return;
-    const { at, target } = event;
-    const behind = this.behind(target);
-    if (behind === null) return;
-    const wait = noteOf(behind, moment(this.#core.ports.clock));
-    const queued = isRollout ? (this.#actors.get(target)?.record?.value.queue.slice(1) ?? []) : [event.transaction];
-    for (const transaction of queued) this.#core.emit({ event: 'wait', at, target, transaction, wait });
   }
 }
 

@@ -115,7 +115,7 @@ export function variableParts(
     if (request.deploys === true && blocker !== undefined) {
       const remedy =
         'Run the command again when that has ended, or add --no-restart to only save the change. ' +
-        `If it waits for a start that cannot succeed, end it with idunn expire ${blocker}`;
+        `To end it, run idunn cancel ${blocker}`;
       return refused(refusal('deployment-under-way', `${blocker} of ${target} is still running.`, { remedy }));
     }
 

@@ -10,6 +10,8 @@ import type { NotedAddress } from './notes.ts';
 const PATIENCE_MS = 10_000;
 /** The status of an error in the app itself. A proxy that cannot reach its app answers 502, 503 or 504. */
 const OWN_ERROR = 500;
+/** An app that is starting may answer 503 itself. A proxy needs about 3 s to find out that an address is gone. */
+const BAD_GATEWAY = { statuses: [502, 504], timeoutMs: 5_000 } as const;
 
 export interface FrontPageHistory {
   /** Whether `/` failed at the last start; `null` before the first. */
@@ -49,6 +51,13 @@ export class FrontPage {
     if (this.#history.hasFailed !== true && clock.monotonicMs() - this.#failingSinceMs < PATIENCE_MS) return answer;
     this.failure = answer;
     return true;
+  }
+
+  async isBadGateway(address: NotedAddress): Promise<boolean> {
+    const [health, { statuses, timeoutMs }] = [this.#health, BAD_GATEWAY];
+    if (health.kind !== 'attended' || health.probe.kind !== 'http') return false;
+    const probe = { ...health.probe, statuses: [...statuses], body: null };
+    return (await this.#host.probe({ ...health, probe, timeoutMs }, address)) === true;
   }
 
   /** The health check that also accepts status 500, or `null` if `/` must work. */

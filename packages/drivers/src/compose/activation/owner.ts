@@ -116,6 +116,7 @@ export class ActivationOwner {
       // Compare with the rehearsal only in a deployment, because only a deployment has an old version to go back to.
       steadyOnCopy: isDeployment ? await steadyInTrial(compose, target, release) : [],
       isServing: (address) => page.isServing(address),
+      isBadGateway: (address) => page.isBadGateway(address),
       progress: ({ text }) => void (this.awaited = text),
     };
     const overlap: WebsiteOverlap = {

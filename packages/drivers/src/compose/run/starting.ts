@@ -75,6 +75,10 @@ export class StartingContainer {
     return this.#crashesAtMs.length === 0;
   }
 
+  get listens(): boolean {
+    return this.#listens;
+  }
+
   /** Whether the container is still starting, so that others may be failing only because they need it. */
   isComingUp(container: ProjectContainer): boolean {
     const { isServer, isOneOff, policy } = this.#service;

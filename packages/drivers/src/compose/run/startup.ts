@@ -12,9 +12,10 @@ import type { ContainerFeed } from './feed.ts';
 import { needOf, nextWave, type ServiceProgress, START_LIMITS } from './judge.ts';
 import { outlineOf, type ServiceOutline } from './outline.ts';
 import { DEFAULT_GRACE_MS } from './services.ts';
-import { type ContainerFinding, StartingContainer } from './starting.ts';
+import { StartingContainer } from './starting.ts';
 import { removeContainers, stopContainer } from './stop.ts';
 import { type DataLedger, updateLedger, withOneOffs } from './stored.ts';
+import { type ServiceFinding, WaitingStart } from './waiting.ts';
 import { type ContainerAddress, findAddress } from './website.ts';
 
 /** The bounds of the polling interval. It is a fiftieth of the time since the last container was started. */
@@ -52,8 +53,6 @@ export interface Beginning {
   readonly signal: AbortSignal;
 }
 
-type Finding = ContainerFinding & { readonly container?: ProjectContainer | undefined };
-
 export class Startup {
   readonly #context: ComposeContext;
   readonly #given: Beginning;
@@ -61,7 +60,8 @@ export class Startup {
   readonly #skipped: ReadonlySet<string>;
   readonly #launched = new Set<string>();
   readonly #starting = new Map<string, StartingContainer>();
-  readonly #findings = new Map<string, Finding>();
+  readonly #findings = new Map<string, ServiceFinding>();
+  readonly #waiting: WaitingStart;
   #website: ContainerAddress | null = null;
   #loopbackSinceMs: number | null = null;
 
@@ -70,6 +70,8 @@ export class Startup {
     this.#context = context;
     this.#given = given;
     this.#services = outlineOf(project);
+    const seen = { services: this.#services, findings: this.#findings, starting: this.#starting };
+    this.#waiting = new WaitingStart(context, { project, orders, ledger, ...seen });
     const isSkipped = ({ name, isOneOff, isLender, policy, program }: ServiceOutline): boolean => {
       const hasCompleted = policy.when !== 'always' && ledger.oneOffs.some((oneOff) => oneOff.program === program);
       return !orders.runsOneOffs && !isLender && !kept.has(name) && (isOneOff || hasCompleted);
@@ -78,9 +80,9 @@ export class Startup {
   }
 
   async run(): Promise<Outcome<StartedProject>> {
-    const [{ clock }, { project, feed, signal, orders }] = [this.#context, this.#given];
+    const [{ clock }, { feed, signal }] = [this.#context, this.#given];
     const untilMs = clock.monotonicMs() + START_LIMIT_MS;
-    let [launchedAtMs, lastProgress] = [clock.monotonicMs(), ''];
+    let launchedAtMs = clock.monotonicMs();
     for (let ageMs = 0; !signal.aborted && clock.monotonicMs() < untilMs; ) {
       const containers = await feed.containers(ageMs);
       if (!containers.ok) return containers;
@@ -103,9 +105,14 @@ export class Startup {
       }
       const awaited = this.#awaited();
       if (awaited === undefined) return ok(await this.#conclude(looked.value));
-      const text = `${awaited.name} ${this.#findings.get(awaited.name)?.text ?? 'is not up yet'}`;
-      if (text !== lastProgress) orders.progress?.({ step: 'start', text: project.redact(text) });
-      lastProgress = text;
+      const outlook = await this.#waiting.outlook({
+        waitedMs: clock.monotonicMs() - launchedAtMs,
+        awaitsOneOff: this.#services.some((service) => service.isOneOff && this.#isAwaited(service)),
+        isWebsiteUp: this.#website !== null,
+      });
+      if (outlook === 'hopeless')
+        return this.#failure(this.#waiting.lost[0] ?? awaited, 'The website does not come up, and ');
+      this.#waiting.report(awaited, outlook);
       const pauseMs = Math.min(POLL_MS.longest, Math.max(POLL_MS.shortest, (clock.monotonicMs() - launchedAtMs) / 50));
       await feed.changeWithin(pauseMs, signal);
     }
@@ -199,9 +206,9 @@ export class Startup {
   /** Updates the finding of each kept or launched service. A service gets the finding of its worst container. */
   async #look(containers: readonly ProjectContainer[]): Promise<Outcome<readonly ProjectContainer[]>> {
     const { kept, ledger, orders, project, signal } = this.#given;
-    let website: readonly [string, Finding] | null = null;
+    let website: readonly [string, ServiceFinding] | null = null;
     for (const service of this.#services.filter(({ name }) => kept.has(name) || this.#launched.has(name))) {
-      const findings: Finding[] = [];
+      const findings: ServiceFinding[] = [];
       for (const container of containers.filter((one) => one.service === service.name)) {
         const starting =
           this.#starting.get(container.id) ?? new StartingContainer(this.#context, project.placement, service, signal);
@@ -218,7 +225,7 @@ export class Startup {
         await this.#rejoin(service, container, containers);
       }
 
-      const rank = ({ standing, text }: Finding): number =>
+      const rank = ({ standing, text }: ServiceFinding): number =>
         2 * PROGRESS_ORDER.indexOf(standing) + Number(text === null);
       const [worst = { standing: 'failed', text: 'has no container' } as const] = findings.toSorted(
         (one, other) => rank(one) - rank(other),
@@ -269,9 +276,11 @@ export class Startup {
     return this.#services.find(isCause) ?? service;
   }
 
-  async #lookAtWebsite(finding: Finding, containers: readonly ProjectContainer[]): Promise<Finding> {
+  async #lookAtWebsite(finding: ServiceFinding, containers: readonly ProjectContainer[]): Promise<ServiceFinding> {
     const [{ clock }, { project, orders }] = [this.#context, this.#given];
     const website = projectOf(project.launch)?.website;
+    const failedBefore = this.#waiting.failing;
+    this.#waiting.failing = null;
     if (!website || finding.container?.isRunning !== true) {
       [this.#website, this.#loopbackSinceMs] = [null, null];
       return finding;
@@ -292,8 +301,12 @@ export class Startup {
       this.#website = null;
       return finding;
     }
+    // For the same reason, report an exit before the probe.
+    this.#waiting.reportNewExits();
     const answer = address !== null && kind === 'listening' ? ((await orders.isServing?.(address)) ?? true) : text;
     this.#website = answer === true ? address : null;
+    if (answer !== true && address !== null && kind === 'listening')
+      this.#waiting.failing = { address, sinceMs: failedBefore?.sinceMs ?? clock.monotonicMs() };
     return answer === true ? finding : { ...finding, text: answer || 'does not answer yet' };
   }
 

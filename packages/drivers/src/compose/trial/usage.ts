@@ -29,7 +29,7 @@ interface ContainerUsage {
 /**
  * The usage of each running container. It serves only for estimates, so the list is empty if Docker does not answer.
  */
-async function usageOf(context: ComposeContext, project: string): Promise<readonly ContainerUsage[]> {
+export async function usageOf(context: ComposeContext, project: string): Promise<readonly ContainerUsage[]> {
   const listed = await context.engine.list({ [LABEL.project]: project });
   const running = listed.ok ? listed.value.filter(({ State }) => State === 'running') : [];
   const query = { stream: 'false', 'one-shot': 'true' };

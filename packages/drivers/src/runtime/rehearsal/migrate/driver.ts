@@ -12,6 +12,7 @@ import {
   Turns,
   unknown,
 } from '@idunn/kernel';
+import { MARKS } from '@idunn/kernel/messages';
 import { type BackupFile, backUpFor, backupAt, type ServerMigration, serverFor, whyLiveUnshared } from '@idunn/stores';
 import { stateOf } from '@idunn/stores/backups/restore';
 import { closeState, inForeground, openState, urgently } from '@idunn/system';
@@ -149,7 +150,7 @@ export class Migrations implements MigrationPort {
     await this.#grants.write(grant, { status: 'void' });
     const database = this.#databaseOf(grant);
     const locked = database?.mayBeOpen() ? await database.lockOut() : null;
-    if (locked?.ok === false) return unknown(locked.refusal.reason);
+    if (locked?.ok === false) return unknown(MARKS.loginOpen + locked.refusal.reason);
     await database?.forget();
     return absent;
   }
@@ -249,7 +250,8 @@ export class Migrations implements MigrationPort {
     const database = this.#databaseOf(grant);
     const surviving = await this.#live.end(grant.id);
     const locked = await database?.lockOut();
-    const whyMayWrite = locked?.ok === false ? locked.refusal.reason.replace(/\.$/, '') : surviving;
+    const whyOpen = locked?.ok === false ? MARKS.loginOpen + locked.refusal.reason.replace(/\.$/, '') : null;
+    const whyMayWrite = surviving ?? whyOpen;
     if (whyMayWrite !== null)
       return refused(refusal('migration-not-ended', `The migration may still write: ${whyMayWrite}.`));
 
