@@ -44,9 +44,26 @@ test('an app that exits or hangs behind nginx is named, and a changed variable m
     ({ nginx }) => nginx?.state === 'running',
     { limitMs: 120_000, againMs: 500 },
   );
+  assert.match(await project.idunn('status', 'shop').then(({ out }) => out), /container nginx +running.* nginx\b/);
   const mended = await project.must('env', 'set', 'shop', 'MODE=serve');
   assert.match(mended, /The container optional exited with code 1\. The project runs without it/);
   const { out, err } = await hanging;
   assert.match(out + err, /ended it for a later command, because the start has stalled/);
+  assert.equal(await (await fetch(await project.url())).text(), 'hello\n');
+
+  // Now a version serves, so a change has to wait until the next start has stalled.
+  // The new version passes its rehearsal, because a copy has no default route.
+  const hangsWhenLive = 'test "$MODE" = serve && ip route | grep -q default && exec sleep 1d\n';
+  await project.commit({
+    'web/app': APP.replace('case', () => `${hangsWhenLive}case`).replace('serve)', 'serve | mended)'),
+  });
+  const stalling = project.idunn('up', 'shop');
+  await until(
+    () => project.idunn('status', 'shop'),
+    (status) => /has stalled/.test(status.out),
+    { limitMs: 180_000, againMs: 2_000 },
+  );
+  await project.must('env', 'set', 'shop', 'MODE=mended');
+  assert.notEqual((await stalling).code, 0);
   assert.equal(await (await fetch(await project.url())).text(), 'hello\n');
 });

@@ -96,7 +96,9 @@ export interface FleetPorts {
   /** Returns a warning that applies if the plan goes live, or `null`. `retained` is the release of a rollback. */
   readonly planWarning?: ((plan: Plan, retained?: string) => Promise<string | null>) | undefined;
   /** Returns a warning that applies if the plan fails, or `null`. */
-  readonly possibleCause?: ((plan: Plan) => Promise<string | null>) | undefined;
+  readonly possibleCause?:
+    | ((plan: Plan, deployment: { readonly endsRestore: boolean }) => Promise<string | null>)
+    | undefined;
   /** The region. If omitted, a plan that has `region` is refused. */
   readonly home?: HomePort | undefined;
   /**

@@ -67,10 +67,9 @@ export async function offerUpload(
 ): Promise<Answer<boolean>> {
   const names = paths.length > 2 ? someFiles(paths) : paths.join(' and ');
   const why = clone?.isFolder ? `The project uses ${names}` : `Git does not track ${names}`;
-  const question = `${why}. Store such files on the server, with their secrets encrypted?`;
+  const question = `${why}. Store such files on the server?`;
   const isDecided = dialogue.isScript || [...uploadAnswers.values()].includes(true);
-  if (isDecided)
-    dialogue.say(`Storing ${names}, ${clone?.isFolder ? 'with its secrets encrypted' : 'which Git does not track'}.`);
+  if (isDecided) dialogue.say(`Storing ${names}${clone?.isFolder ? '' : ', which Git does not track'}.`);
   const agreed = isDecided ? answered(true) : await dialogue.confirm(question, true);
   if (agreed.ok) for (const path of paths) uploadAnswers.set(path, agreed.value);
   return agreed;

@@ -262,7 +262,7 @@ export function apiParts(
       onFault: (fault) => context.log.error({ err: fault }, 'a command of idunn exec hit an internal error'),
     }),
     secrets,
-    variables: variableParts(context, { ...releases, secrets }, drivers.hosts.local.release),
+    variables: variableParts(context, { ...releases, secrets, engine }, drivers.hosts.local.release),
     domains: { context, hosts: drivers.hosts },
     routes: routeParts(context, drivers),
     graph: createGraph(context, drivers.release, drivers.home),

@@ -2,6 +2,7 @@
 
 import { onDuty, servedSite, type TransactionRecord } from '@idunn/authority';
 import { type AnyPlan, traitsOf } from '@idunn/config';
+import type { ApiParts } from '../access/api/deps.ts';
 import { type RecordReader, readRecord, readServicePlan } from '../core/records.ts';
 
 export interface Redeployment {
@@ -15,24 +16,33 @@ export interface Redeployment {
  * A deployment that has failed is no blocker, because the change may be what mends it. If it is going back, the old
  * commit is deployed. If it cannot go back, its own commit is, because only that fits the data.
  *
- * The switch of a Compose project is no blocker either, because its containers may be waiting for the change. Its
- * commit is deployed after it, or in its place if the start has stalled.
+ * Nor is a Compose project's first or stalled start, because its containers may be waiting for the change. Any other
+ * start may still fail for its own reasons, and the change would then deploy the failed commit again.
  */
-export async function readRedeployment(store: RecordReader, target: string): Promise<Redeployment> {
+export async function readRedeployment(
+  store: RecordReader,
+  engine: Pick<ApiParts['engine'], 'transaction'>,
+  target: string,
+): Promise<Redeployment> {
   const record = await readRecord(store, 'target', target);
   const [head, next] = record?.queue ?? [];
   const tx = head === undefined ? null : await readRecord(store, 'transaction', head);
-  const starting = tx && (await startingPlan(store, tx));
-  if (starting) return { plan: starting, blocker: next };
   const serving = record && (onDuty(record) ?? servedSite(record));
+  const mayNeedChange = tx !== null && (!serving || (await engine.transaction(tx.id))?.waitingOn?.hasFault === true);
+  const starting = tx && (await startingPlan(store, tx, mayNeedChange));
+  if (starting) return { plan: starting, blocker: next };
   const plan = serving ? (await readRecord(store, 'plan', serving.plan))?.plan : undefined;
   return { plan, blocker: tx?.state.phase === 'returning' ? next : head };
 }
 
-/** The plan of a switch that is stuck, or that starts a Compose project. */
-async function startingPlan(store: RecordReader, { state, migration }: TransactionRecord): Promise<AnyPlan | null> {
+/** The plan of a switch that is stuck, or that starts a Compose project which may need the change. */
+async function startingPlan(
+  store: RecordReader,
+  { state, migration }: TransactionRecord,
+  mayNeedChange: boolean,
+): Promise<AnyPlan | null> {
   if (state.phase === 'returning' || !('passage' in state)) return null;
   const plan = await readServicePlan(store, state.passage.successor.subject.plan);
   const startsProject = traitsOf(plan?.state).keepsUnchanged && migration?.failure === undefined;
-  return state.stuck !== null || startsProject ? plan : null;
+  return state.stuck !== null || (startsProject && mayNeedChange) ? plan : null;
 }

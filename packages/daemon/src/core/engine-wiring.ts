@@ -102,7 +102,7 @@ export async function wireEngine(
       ...ports,
       secrets: context.secrets.previous,
       planWarning: (plan, retained) => rolledBackWarning(context, plan, retained),
-      possibleCause: (plan) => untriedSecretsWarning(context, plan),
+      possibleCause: (plan, deployment) => untriedSecretsWarning(context, plan, deployment),
       observerFor: (target) => (target === OBSERVER_TARGET ? own : choose(target)),
       links: {
         observer: link,

@@ -249,7 +249,9 @@ export function* replaceState(
     return conclude(state, 'aborted', resultAbout(onDuty(e.target), outcome.refusal), { target });
   }
   if (isLeftUnfinished(e, planOf(e, plan))) {
-    const remedy = `Remove the cause, and run: idunn restore ${tx.target} --from ${shellWord(file)}`;
+    const flags = (followedBy ? ' --with-code' : '') + (e.restoreGroup?.own.role === 'app' ? ' --with-parts' : '');
+    const command = `idunn restore ${tx.target} --from ${shellWord(file)}${flags}`;
+    const remedy = `The data may still be what it was before. Remove the cause, and run: ${command}`;
     const why = refusal('restore-unfinished', `A later command ended the restore unfinished: ${reason}`, { remedy });
     return conclude(state, 'operator-required', resultAbout(onDuty(e.target), why), { target });
   }

@@ -22,7 +22,7 @@ import { replaceKnownState, restore } from './perform-restore.ts';
 import { endProcess, stopKept } from './perform-stop.ts';
 import { anyPlanOf, type Performing, planOf, unfit } from './performing.ts';
 import { restoreRoute } from './restore-route.ts';
-import { asLaunched, launchedPlanOf, startBefore, startedPlanOf } from './secret-values.ts';
+import { admissionBeforeRestore, asLaunched, launchedPlanOf, startBefore, startedPlanOf } from './secret-values.ts';
 
 /** Number of log lines attached to the refusal when a candidate dies. */
 const LAST_LINES = 20;
@@ -53,7 +53,8 @@ async function carryOut(context: Performing, effect: Effect): Promise<Outcome<un
       const planned = await (machine.release.planAny?.(order, signal) ?? machine.release.plan(order, signal));
       if (!planned.ok || isStaticPlan(planned.value.plan)) return planned;
       const warning = await context.ports.planWarning?.(planned.value.plan, retained?.release);
-      const possibleCause = await context.ports.possibleCause?.(planned.value.plan);
+      const endsRestore = (await admissionBeforeRestore(context)) !== undefined;
+      const possibleCause = await context.ports.possibleCause?.(planned.value.plan, { endsRestore });
       const value = {
         ...planned.value,
         ...(warning && { warningIfLive: warning }),

@@ -25,7 +25,7 @@ const currentActivation = async (context: Performing, target: string): Promise<s
   (await currentReplica(context, target))?.document.activation;
 
 /** If the transaction is the deployment that ends a restore, returns the admission of the version that ran last. */
-async function admissionBeforeRestore({ ports, tx, target }: Performing): Promise<string | undefined> {
+export async function admissionBeforeRestore({ ports, tx, target }: Performing): Promise<string | undefined> {
   if (tx?.request.kind !== 'up') return undefined;
   const journal = new Journal(ports.store);
   if ((await journal.read('data-version', target))?.value.version.restore?.deployment !== tx.id) return undefined;

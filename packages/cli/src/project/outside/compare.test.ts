@@ -121,6 +121,7 @@ test('what a container may have written is not stored unless the user asks', asy
   );
   const output = await folder.up(FIRST);
   assert.match(output, /not sent: conf\/app\.yaml, config\/users\.json\..*--store conf\/app\.yaml/);
+  assert.match(output, /may write to config\/local\.yml, .* unencrypted in backups\./);
   folder.write({ 'config/local.yml': 'b', 'config/secret.key': 'made by a run on the laptop' });
   assert.match(await folder.up(), /^Storing config\/local\.yml\.\n.*not sent: config\/secret\.key\..*\n$/);
   assert.deepEqual(

@@ -17,7 +17,7 @@ import { gitInputs, withoutLfs } from './git.ts';
 import { type FolderInput, type InputVerdict, verdictOn } from './input.ts';
 import { openMemory } from './memory.ts';
 import { modeInputs } from './modes.ts';
-import { renderDifferences, renderStored } from './render.ts';
+import { renderDifferences, renderStored, renderUnencrypted } from './render.ts';
 import { composeFilesInput, localFiles, profileInputs, profilesIn, serverFiles, shellInputs } from './settings.ts';
 import { storeChanges } from './store.ts';
 import { envInputs } from './variables.ts';
@@ -80,7 +80,10 @@ export async function compareFolder(request: Request): Promise<Answer<readonly s
       environment,
       paths.flatMap((path) => ['--store', basis.typed(path)]),
     );
-  printLines(environment.err, renderDifferences(having('new'), having('known'), toStore));
+  printLines(environment.err, [
+    ...renderUnencrypted(having('store')),
+    ...renderDifferences(having('new'), having('known'), toStore),
+  ]);
   // If nobody could be asked, the next `up` offers the same inputs again.
   const remembered = inputs.flatMap((input) => {
     const isOpen = dialogue === null && decided.value.get(input) === 'new' && verdictOn(input, basis.seen) === 'store';

@@ -68,9 +68,9 @@ export function fileInput(comparison: FolderComparison, path: string, handling: 
 }
 
 /** After a take-over, the data may have the old project's copy of a mounted file. A stored file would hide that. */
-function mountedInput(comparison: FolderComparison, path: string): FolderInput {
+function mountedInput(comparison: FolderComparison, path: string, isWritable: boolean): FolderInput {
   const { takesOver, untracked } = comparison.server;
-  const input = fileInput(comparison, path, 'store');
+  const input = { ...fileInput(comparison, path, 'store'), isWritable };
   if (!takesOver || untracked[path] !== undefined) return input;
   return { ...input, handling: 'name-once', warning: 'The server has the old project’s version of {}, if any.' };
 }
@@ -196,7 +196,7 @@ function mountInputs(
   if (!isInFolder(root)) return [];
   if (folder.status(root)?.isFile()) {
     if (folder.tracks(root)) return [];
-    if (!isDataFile(comparison, mount)) return [mountedInput(comparison, root)];
+    if (!isDataFile(comparison, mount)) return [mountedInput(comparison, root, isWritable)];
     return folder.status(root)?.size === 0 ? [] : [named(root, 'name-once', AS_DATA)];
   }
   const isSources = (path: string): boolean => path === '.' || reading.builds.some(({ context }) => context === path);
@@ -213,7 +213,9 @@ function mountInputs(
   const hasDataSigns = isWritable && (!isConfiguration || !mayBeStored || files.some((file) => DATA_FILE.test(file)));
   if (hasDataSigns || reading.mounts.some(holdsData)) return [named(root, 'name-once', AS_DATA)];
   if (files.length > DIRECTORY_FILES_LIMIT) return [notStorable(comparison, root)];
-  return files.map((file) => (isWritable ? writableInput(comparison, root, file) : mountedInput(comparison, file)));
+  return files.map((file) =>
+    isWritable ? writableInput(comparison, root, file) : mountedInput(comparison, file, false),
+  );
 }
 
 /**
@@ -222,7 +224,7 @@ function mountInputs(
  */
 function writableInput(comparison: FolderComparison, root: string, path: string): FolderInput {
   const { folder, isFirst } = comparison;
-  const input = mountedInput(comparison, path);
+  const input = mountedInput(comparison, path, true);
   const isConfiguration = isFirst && folder.tracks(root) && CONFIGURATION_FILE.test(path);
   if (isConfiguration || input.handling !== 'store') return input;
   const warning = 'Taken for data, and not sent: {}. A stored file would replace what a container has written there.';

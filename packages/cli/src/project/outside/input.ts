@@ -29,6 +29,8 @@ export interface FolderInput {
   readonly handling: 'store' | 'quiet' | 'ask' | 'name' | 'name-once';
   /** The user has asked for it with this command, so Idunn stores it without a question. */
   readonly isChosen?: boolean;
+  /** A container may write to this file, so the server keeps it with the data. */
+  readonly isWritable?: boolean;
   /** Says what differs. `{}` stands for the labels of all inputs that have the same sentence. */
   readonly warning?: string;
 }

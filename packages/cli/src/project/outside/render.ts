@@ -13,6 +13,16 @@ export function renderStored(inputs: readonly FolderInput[]): readonly string[] 
   ];
 }
 
+/** Warns when a writable file is first stored. It may be a key that somebody has mounted without `:ro`. */
+export function renderUnencrypted(stored: readonly FolderInput[]): readonly string[] {
+  const writable = stored.filter(({ isWritable, there }) => isWritable && there === null);
+  if (writable.length === 0) return [];
+  return [
+    `warning: A container may write to ${labelsOf(writable)}, so that counts as data, and lies unencrypted in backups. ` +
+      'To keep a secret out of them, mount it with :ro.',
+  ];
+}
+
 const sentenceOf = ({ warning, there }: FolderInput): string =>
   warning ?? (there === null ? 'The server lacks {}.' : 'The server has another version of {} than this folder.');
 

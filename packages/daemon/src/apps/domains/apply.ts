@@ -63,7 +63,7 @@ export async function applyEdit(
   if (!edited.ok) return edited;
   // Read this before the queue. A command accepted in between then shows in the queue or changes the generation.
   const generation = (await store.get(keyOf('desired', target)))?.generation ?? 0;
-  const { plan, blocker } = await readRedeployment(store, target);
+  const { plan, blocker } = await readRedeployment(store, deps.parts.engine, target);
   if (deploys && blocker !== undefined) {
     return refused(refusal('deployment-under-way', `Another change of ${target} is still running.`));
   }

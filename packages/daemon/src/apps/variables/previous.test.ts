@@ -6,7 +6,11 @@ import { untriedSecretsWarning } from './previous.ts';
 const [LIVE, DOWN] = [{}, null].map((admitted) => ({ admitted, stranded: null }));
 
 /** The warning for a service with a variable and a file. `inUse` has the secrets with a previous value. */
-function warningFor(record: unknown, inUse: Readonly<Record<string, boolean>>): Promise<string | null> {
+function warningFor(
+  record: unknown,
+  inUse: Readonly<Record<string, boolean>>,
+  endsRestore = false,
+): Promise<string | null> {
   const secrets = [
     { name: 'key', storedFor: 'shop', variables: ['KEY'] },
     { name: 'tls.key', storedFor: 'shop' },
@@ -14,12 +18,19 @@ function warningFor(record: unknown, inUse: Readonly<Record<string, boolean>>): 
   const plan = { ...SAMPLE_BUILD.plan, target: 'shop', launch: { ...SAMPLE_BUILD.plan.launch, secrets } };
   const values = async () => Object.entries(inUse).map(([name, isInUse]) => ({ name, isInUse }));
   const context = { store: { get: async () => ({ value: record }) }, secrets: { previous: { values } } };
-  return untriedSecretsWarning(context as unknown as Parameters<typeof untriedSecretsWarning>[0], plan);
+  return untriedSecretsWarning(context as unknown as Parameters<typeof untriedSecretsWarning>[0], plan, {
+    endsRestore,
+  });
 }
 
 test('a failure names the way back from the new value of a variable or a file', async () => {
   assert.match((await warningFor(DOWN, { key: false, unused: true })) ?? '', /: idunn env set shop KEY --previous$/);
   assert.match((await warningFor(LIVE, { 'tls.key': true })) ?? '', /: idunn secret set shop tls.key --previous$/);
+});
+
+test('a failure after a restore names the way to the saved value, which it did not get', async () => {
+  assert.match((await warningFor(DOWN, { key: true }, true)) ?? '', /KEY that ran last.*: idunn up shop --ref \w+$/);
+  assert.equal(await warningFor(DOWN, { key: false }, true), null);
 });
 
 test('no secret is blamed if none changed, or the service runs with the new value', async () => {

@@ -46,22 +46,32 @@ export async function previousMarker({ secrets }: Context, target: string) {
     setting?.kind === 'secret' && names.has(setting.value) ? { hasPrevious: true } : {};
 }
 
-/** Advice for a deployment that fails, if it gets a new value that the service does not run with yet. */
+/**
+ * Advice for a deployment that fails, if a secret has a new value that the service does not run with yet. The
+ * deployment that ends a restore does not get that value, and every other one does.
+ */
 export async function untriedSecretsWarning(
   { store, secrets }: Pick<DaemonContext, 'store' | 'secrets'>,
-  { target, launch }: Plan,
+  { target, launch, source }: Plan,
+  { endsRestore }: { readonly endsRestore: boolean },
 ): Promise<string | null> {
   const previous = launch.secrets.length === 0 ? [] : await secrets.previous.values(target);
   if (previous.length === 0) return null;
   const record = await readRecord(store, 'target', target);
   const isDown = record === null || onDuty(record) === null;
   const changed = launch.secrets.filter((secret) =>
-    previous.some(({ name, isInUse }) => name === secret.name && (isInUse || isDown)),
+    previous.some(({ name, isInUse }) => name === secret.name && (isInUse || (isDown && !endsRestore))),
   );
   // Variables come first, because their way back also corrects a stored `.env`.
   const variables = changed.flatMap((secret) => (secret.around ? [] : (secret.variables?.[0] ?? [])));
   const names = variables.length > 0 ? variables : changed.map(({ name }) => name);
   if (names.length === 0) return null;
+  if (endsRestore) {
+    return (
+      `the value of ${names.join(', ')} that ran last. A restore does not apply a value that was only saved. ` +
+      `If the restored data needs it: idunn up ${target} --ref ${source.commit}`
+    );
+  }
   const commands =
     variables.length > 0
       ? [`idunn env set ${target} ${names.join(' ')} --previous`]

@@ -36,7 +36,7 @@ const SURVEY_MS = 60_000;
  */
 export function variableParts(
   context: DaemonContext,
-  { secrets, compared }: Pick<ApiParts, 'secrets' | 'compared'>,
+  { secrets, compared, engine }: Pick<ApiParts, 'secrets' | 'compared' | 'engine'>,
   projects?: Pick<ReleaseService, 'surveyProject'>,
 ): VariableParts {
   const { fleet, store, machine } = context;
@@ -111,11 +111,11 @@ export function variableParts(
     // Read the generation before the queue. A command that is accepted in between then either shows in the queue or
     // changes the generation.
     const generation = (await store.get(keyOf('desired', target)))?.generation ?? 0;
-    const [served, { plan, blocker }] = [await readServing(target), await readRedeployment(store, target)];
+    const [served, { plan, blocker }] = [await readServing(target), await readRedeployment(store, engine, target)];
     if (request.deploys === true && blocker !== undefined) {
       const remedy =
         'Run the command again when that has ended, or add --no-restart to only save the change. ' +
-        `To end it, run idunn cancel ${blocker}`;
+        `To end it, run idunn cancel ${blocker}, or idunn expire ${blocker} once its switch has begun.`;
       return refused(refusal('deployment-under-way', `${blocker} of ${target} is still running.`, { remedy }));
     }
 

@@ -8,7 +8,7 @@ export const OUTLOOK_LIMITS = {
   badGatewayMs: 10_000,
   /** How long the project may be idle before its start has stalled. It exceeds the wait for an optional container. */
   idleMs: 20_000,
-  /** How long the website may fail its probe, or lack a server that it needs. */
+  /** How long the website may lack its app, or a server that it needs. */
   faultMs: 30_000,
 } as const;
 
@@ -38,9 +38,11 @@ export function outlookOf(facts: WaitingFacts): Outlook {
   const { badGatewayMs, faultMs } = OUTLOOK_LIMITS;
   const idleMs = awaitsOneOff ? 0 : facts.idleMs;
   // An image with its own proxy also answers 502 while its app starts, but then its container is busy.
-  const lacksApp = isBadGateway && !isOtherComingUp && Math.min(failingMs, websiteIdleMs) >= badGatewayMs;
-  if ((lost !== 'none' && lacksApp) || (lost === 'server' && idleMs >= faultMs)) return 'hopeless';
+  const proxyFails = isBadGateway && !isOtherComingUp && Math.min(failingMs, websiteIdleMs) >= badGatewayMs;
+  const lacksApp = lost !== 'none' && proxyFails;
+  if ((lacksApp && idleMs >= badGatewayMs) || (lost === 'server' && idleMs >= faultMs)) return 'hopeless';
 
-  const keepsFailing = (failingMs >= faultMs && !isOtherComingUp) || (lost === 'server' && waitedMs >= faultMs);
-  return keepsFailing || idleMs >= OUTLOOK_LIMITS.idleMs ? 'stalled' : 'starting';
+  // A website that fails its probe while a container is busy may be migrating, and no command may interrupt that.
+  const lacksContainer = (lacksApp || lost === 'server') && waitedMs >= faultMs;
+  return lacksContainer || idleMs >= OUTLOOK_LIMITS.idleMs ? 'stalled' : 'starting';
 }
