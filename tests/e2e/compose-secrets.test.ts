@@ -1,4 +1,6 @@
 import assert from 'node:assert/strict';
+import { readFile, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
 import { test } from 'node:test';
 import { docker, enterComposeHost } from './lib/compose-host.ts';
 import { addProject, composeFleet } from './lib/compose-project.ts';
@@ -86,4 +88,48 @@ test('a project keeps the secret that opens its data', { skip }, async (t) => {
     await project.must(...remove, '--delete-state');
     assert.match(await project.must('secret', 'list', 'safe'), /KEY.*not set/);
   });
+});
+
+/** The app starts with any key, and only the page `/cgi-bin/users` needs the right one. */
+const LAZY = {
+  'compose.yaml': `services:
+  web:
+    image: busybox
+    init: true
+    command: httpd -f -h /www
+    environment: { KEY: "\${KEY}" }
+    ports: ["8080:80"]
+    volumes: ["./www:/www:ro"]
+`,
+  'www/index.html': 'home',
+  'www/cgi-bin/users': `#!/bin/sh
+[ "$KEY" = the-right-key ] || printf 'Status: 500\\r\\n'
+printf 'Content-Type: text/plain\\r\\n\\r\\n'
+`,
+  '.gitignore': '.env\n',
+  '.env': 'KEY=the-right-key\n',
+};
+
+test('a wrong secret that breaks only one page is stopped, or else the advice undoes it', { skip }, async (t) => {
+  const fleet = await composeFleet(t);
+  await fleet.daemon();
+  const project = await addProject(fleet, 'lazy', LAZY);
+  await project.firstUp();
+  const users = async (): Promise<number> => (await fetch(`${await project.url()}/cgi-bin/users`)).status;
+  for (let visit = 0; visit < 20; visit++) assert.equal(await users(), 200);
+
+  const stopped = await project.idunn('env', 'set', 'lazy', 'KEY=a-wrong-key');
+  assert.match(stopped.out + stopped.err, /users answered 500[^]*idunn env set lazy KEY --previous/);
+  assert.equal(await users(), 200);
+
+  const binding = join(fleet.directory, 'bindings/lazy.toml');
+  await writeFile(binding, (await readFile(binding, 'utf8')).replace('replay = "stop"', 'replay = "off"'));
+  await project.must('up', 'lazy');
+  await until(
+    async () => [await Promise.all([users(), users(), users()]), await project.idunn('status', 'lazy')] as const,
+    ([, { out }]) => /errors-after-deployment.*: idunn env set lazy KEY --previous/.test(out),
+    { limitMs: 120_000 },
+  );
+  await project.must('env', 'set', 'lazy', 'KEY', '--previous');
+  assert.equal(await users(), 200);
 });

@@ -93,8 +93,13 @@ export interface FleetPorts {
   readonly watch?: WatchPort | undefined;
   /** If omitted, every launch gets the current values of its secrets. */
   readonly secrets?: PreviousSecretsPort | undefined;
-  /** Returns a warning that applies if the plan goes live, or `null`. `retained` is the release of a rollback. */
-  readonly planWarning?: ((plan: Plan, retained?: string) => Promise<string | null>) | undefined;
+  /**
+   * Returns a warning that applies if the plan goes live, or `null`. `retained` is the release of a rollback. An
+   * automatic one may start with previous values of secrets.
+   */
+  readonly planWarning?:
+    | ((plan: Plan, retained?: string, hasPreviousSecrets?: boolean) => Promise<string | null>)
+    | undefined;
   /** Returns a warning that applies if the plan fails, or `null`. */
   readonly possibleCause?:
     | ((plan: Plan, deployment: { readonly endsRestore: boolean }) => Promise<string | null>)

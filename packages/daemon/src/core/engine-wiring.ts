@@ -101,7 +101,7 @@ export async function wireEngine(
       },
       ...ports,
       secrets: context.secrets.previous,
-      planWarning: (plan, retained) => rolledBackWarning(context, plan, retained),
+      planWarning: (...asked) => rolledBackWarning(context, ...asked),
       possibleCause: (plan, deployment) => untriedSecretsWarning(context, plan, deployment),
       observerFor: (target) => (target === OBSERVER_TARGET ? own : choose(target)),
       links: {

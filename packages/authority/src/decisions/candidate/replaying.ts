@@ -1,4 +1,4 @@
-import { pinnedRef, traitsOf, withRehearsalTime } from '@idunn/config';
+import { differsOnlyInDomains, pinnedRef, traitsOf, withRehearsalTime } from '@idunn/config';
 import { MARKS } from '@idunn/kernel/messages';
 import { REPLAY_MS, type ReplaySummary } from '../../ports/replay-port.ts';
 import type { Deployable } from '../../records/replica.ts';
@@ -21,9 +21,12 @@ function replayEffect(
 ): EffectOf<'replay'> | 'new-data' | null {
   const { admitted } = e.target;
   if (request.kind !== 'up' || admitted === null || can(e).replays !== true) return null;
-  // A restart with changed settings arrives as an `up` of the live commit and images, and gets no replay either.
-  if (request.ref === pinnedRef(planOf(e, admitted.plan)) && subject.imagesMark === admitted.imagesMark) return null;
-  if (planOf(e, subject.plan).route?.protocol !== 'http') return null;
+  const [livePlan, plan] = [planOf(e, admitted.plan), planOf(e, subject.plan)];
+  // A restart with changed settings arrives as an `up` of the live commit and images, and gets no replay either. But a
+  // project is rehearsed for that anyway, and a wrong password often breaks only the pages that use the database.
+  const changesSettings = request.ref === pinnedRef(livePlan) && subject.imagesMark === admitted.imagesMark;
+  if (changesSettings && (!traitsOf(plan.state).keepsUnchanged || differsOnlyInDomains(livePlan, plan))) return null;
+  if (plan.route?.protocol !== 'http') return null;
   if (request.newState === true || migration?.kind === 'fresh-root') return 'new-data';
   const live = { plan: admitted.plan, release: admitted.release };
   return { kind: 'replay', subject, live, migrations: migration?.migrations ?? [], from: migration?.from };

@@ -52,7 +52,9 @@ async function carryOut(context: Performing, effect: Effect): Promise<Outcome<un
       const order = { ...request, ...retainedRelease, progress, onInstall: context.onInstall };
       const planned = await (machine.release.planAny?.(order, signal) ?? machine.release.plan(order, signal));
       if (!planned.ok || isStaticPlan(planned.value.plan)) return planned;
-      const warning = await context.ports.planWarning?.(planned.value.plan, retained?.release);
+      const launched = await asLaunched(context, planned.value.plan);
+      const hasPreviousSecrets = launched !== planned.value.plan;
+      const warning = await context.ports.planWarning?.(planned.value.plan, retained?.release, hasPreviousSecrets);
       const endsRestore = (await admissionBeforeRestore(context)) !== undefined;
       const possibleCause = await context.ports.possibleCause?.(planned.value.plan, { endsRestore });
       const value = {
@@ -61,7 +63,7 @@ async function carryOut(context: Performing, effect: Effect): Promise<Outcome<un
         ...(possibleCause && { possibleCause }),
       };
       if (effect.running === undefined) return ok(value);
-      const { launch, state } = await asLaunched(context, planned.value.plan);
+      const { launch, state } = launched;
       const withLogin = state !== null && traitsOf(state).hasServer ? state : undefined;
       const changed = await machine.workload.secretsChanged?.(effect.running, launch, withLogin);
       return ok(changed === true ? { ...value, otherSecrets: true } : value);

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { SAMPLE_BUILD } from '@idunn/authority/testing';
-import { untriedSecretsWarning } from './previous.ts';
+import { keptSecretsWarning, untriedSecretsWarning } from './previous.ts';
 
 const [LIVE, DOWN] = [{}, null].map((admitted) => ({ admitted, stranded: null }));
 
@@ -31,6 +31,19 @@ test('a failure names the way back from the new value of a variable or a file', 
 test('a failure after a restore names the way to the saved value, which it did not get', async () => {
   assert.match((await warningFor(DOWN, { key: true }, true)) ?? '', /KEY that ran last.*: idunn up shop --ref \w+$/);
   assert.equal(await warningFor(DOWN, { key: false }, true), null);
+});
+
+test('a rollback by hand says which new secret it keeps', async () => {
+  const plan = { target: 'shop', launch: { secrets: [{ name: 'tls.key' }, { name: 'other' }] } };
+  const warningWith = (...names: string[]) => {
+    const context = { secrets: { previous: { values: async () => names.map((name) => ({ name })) } } };
+    return keptSecretsWarning(context as never, plan as never);
+  };
+  assert.match(
+    (await warningWith('tls.key')) ?? '',
+    /: idunn secret set shop tls.key --previous && idunn restart shop$/,
+  );
+  assert.equal(await warningWith(), null);
 });
 
 test('no secret is blamed if none changed, or the service runs with the new value', async () => {

@@ -62,19 +62,44 @@ export async function untriedSecretsWarning(
   const changed = launch.secrets.filter((secret) =>
     previous.some(({ name, isInUse }) => name === secret.name && (isInUse || (isDown && !endsRestore))),
   );
-  // Variables come first, because their way back also corrects a stored `.env`.
-  const variables = changed.flatMap((secret) => (secret.around ? [] : (secret.variables?.[0] ?? [])));
-  const names = variables.length > 0 ? variables : changed.map(({ name }) => name);
-  if (names.length === 0) return null;
+  const way = wayToPrevious(target, changed);
+  if (way === null) return null;
   if (endsRestore) {
     return (
-      `the value of ${names.join(', ')} that ran last. A restore does not apply a value that was only saved. ` +
+      `the value of ${way.names} that ran last. A restore does not apply a value that was only saved. ` +
       `If the restored data needs it: idunn up ${target} --ref ${source.commit}`
     );
   }
-  const commands =
-    variables.length > 0
-      ? [`idunn env set ${target} ${names.join(' ')} --previous`]
-      : names.map((name) => `idunn secret set ${target} ${name} --previous`);
-  return `the new value of ${names.join(', ')}. To go back to the previous one: ${commands.join(' && ')}`;
+  return `the new value of ${way.names}. To go back to the previous one: ${way.command}`;
+}
+
+/** The warning of a rollback by hand, if the live version has a new value that has not passed its watch. */
+export async function keptSecretsWarning({ secrets }: Context, { target, launch }: Plan): Promise<string | null> {
+  const previous = launch.secrets.length === 0 ? [] : await secrets.previous.values(target);
+  const changed = launch.secrets.filter(({ name }) => previous.some((one) => one.name === name));
+  const way = wayToPrevious(target, changed);
+  return way && `A rollback keeps the new value of ${way.names}. To go back to the previous one: ${way.applying}`;
+}
+
+export interface WayToPrevious {
+  readonly names: string;
+  /** Saves the previous values. It also deploys those of variables. */
+  readonly command: string;
+  /** Only saves them. */
+  readonly saving: string;
+  /** Saves and deploys them. */
+  readonly applying: string;
+}
+
+export function wayToPrevious(target: string, secrets: Plan['launch']['secrets']): WayToPrevious | null {
+  // Variables come first, because their way back also corrects a stored `.env`.
+  const variables = secrets.flatMap((secret) => (secret.around ? [] : (secret.variables?.[0] ?? [])));
+  if (variables.length > 0) {
+    const command = `idunn env set ${target} ${variables.join(' ')} --previous`;
+    return { names: variables.join(', '), command, saving: `${command} --no-restart`, applying: command };
+  }
+  if (secrets.length === 0) return null;
+  const names = secrets.map(({ name }) => name);
+  const command = names.map((name) => `idunn secret set ${target} ${name} --previous`).join(' && ');
+  return { names: names.join(', '), command, saving: command, applying: `${command} && idunn restart ${target}` };
 }

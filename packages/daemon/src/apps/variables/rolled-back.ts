@@ -4,6 +4,7 @@ import { type Admission, admissionsOf } from '@idunn/authority';
 import type { Binding, Plan } from '@idunn/config';
 import type { DaemonContext } from '../../core/context.ts';
 import { readRecord, readServicePlan } from '../../core/records.ts';
+import { keptSecretsWarning } from './previous.ts';
 import { listVariables } from './settings.ts';
 
 type Context = Pick<DaemonContext, 'store' | 'fleet'>;
@@ -62,12 +63,18 @@ export async function rolledBackVariables(context: Context, target: string): Pro
 }
 
 /** The warning of a rollback to the release `retained`, or else of a deployment that brings a variable back. */
-export async function rolledBackWarning(context: Context, plan: Plan, retained?: string): Promise<string | null> {
+export async function rolledBackWarning(
+  context: Context & Pick<DaemonContext, 'secrets'>,
+  plan: Plan,
+  retained?: string,
+  hasPreviousSecrets = false,
+): Promise<string | null> {
   const { target } = plan;
   if (retained !== undefined) {
     const names = await undoneBy(context, plan, await releasesOf(context, target));
     const { text, command } = keepBackAdvice(target, { names, release: retained });
-    return names.length === 0 ? null : `${text}: ${command}`;
+    const ofSecrets = hasPreviousSecrets ? null : await keptSecretsWarning(context, plan);
+    return [names.length > 0 && `${text}: ${command}`, ofSecrets].filter(Boolean).join('\n') || null;
   }
   const undone = await rolledBackVariables(context, target);
   if (undone === null) return null;

@@ -33,6 +33,10 @@ export const readAndFix = (watch: Watch): string => `${whereErrorsAre(watch)} De
 export function adviceFor(watch: Watch, good: ServedVersion, way: WayBack, trial: OldVersionTrial): Advice {
   const { refusal } = way;
   const version = `the last good version, ${versionText(watch, good)}`;
+  if (way.secrets?.isOnlyChange) {
+    const text = `${whereErrorsAre(watch)} Only ${way.secrets.names} has changed. To go back to the previous value`;
+    return { text, command: way.secrets.applying };
+  }
   if (way.lacksMigrations) {
     const text = `${whereErrorsAre(watch)} To deploy ${version}, and run its migrations again`;
     return { text, command: deploying(watch, way) };
@@ -58,7 +62,7 @@ const deploying = ({ target }: Watch, { ref }: WayBack): string => `idunn up ${t
 /** The command that starts the good version, once the data fits it. */
 function commandToStart(watch: Watch, good: ServedVersion, way: WayBack): Outcome<string> {
   const { refusal, unset } = way;
-  const rollback = rollingBack(watch.target, good);
+  const rollback = (way.secrets ? `${way.secrets.saving} && ` : '') + rollingBack(watch.target, good);
   if (refusal === null || refusal.code === 'state-moved-on') return ok(rollback);
   if (refusal.code === 'grant-withdrawn' && unset.length > 0) {
     return ok(`${takingVariables(watch.target, unset, good.release)} --no-restart && ${rollback}`);

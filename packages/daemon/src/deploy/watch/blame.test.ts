@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { refusal } from '@idunn/kernel';
+import { wayToPrevious } from '../../apps/variables/previous.ts';
 import { causeOf, correctionOf, remedyOf, retryOf, statusOf } from './report.ts';
 import { bench, migration } from './testing/bench.ts';
 
@@ -42,6 +43,18 @@ test('the advice names the last good version, with what must come before its rol
     assert.equal(await pass(10, 5, 500), 'errors');
     assert.equal(statusOf(seen.record).command, command);
     assert.ok(remedyOf(seen.record, 'errors-after-deployment')?.endsWith(command ?? 'no rollback does that.'));
+  }
+});
+
+test('the advice goes back to a secret’s previous value, which a rollback by hand would not do', async () => {
+  const way = wayToPrevious('shop', [{ name: 'key', storedFor: 'shop', variables: ['KEY'] }] as never) ?? assert.fail();
+  for (const [isOnlyChange, command] of [
+    [true, 'idunn env set shop KEY --previous'],
+    [false, 'idunn env set shop KEY --previous --no-restart && idunn rollback shop --to old'],
+  ] as const) {
+    const { pass, seen } = bench({ wayBack: { isAllowed: false, secrets: { ...way, isOnlyChange } } });
+    assert.equal(await pass(10, 5, 500), 'errors');
+    assert.deepEqual([statusOf(seen.record).command, seen.record.blame], [command, null]);
   }
 });
 

@@ -58,7 +58,9 @@ export async function blameVersion(
   const lastGood = { release: good.release, revision: good.revision };
   const blame: Blame = { revision, lastGood, risen, data: dataChangeOf(way), backup: backupBefore(way) };
   const why = whyNoRollback(way, trial, { isOneClient, isRollback: watch.isRollback === true });
-  if (why !== null) return { ...withoutRollback(why), blame, advice: adviceFor(watch, good, way, trial) };
+  // A rollback by hand keeps a new secret. If that fails alike, it says nothing about who is to blame.
+  const testable = way.secrets ? null : blame;
+  if (why !== null) return { ...withoutRollback(why), blame: testable, advice: adviceFor(watch, good, way, trial) };
   const previous = { ...lastGood, sinceMs: good.sinceMs, untilMs: good.untilMs ?? good.sinceMs };
   return { ...inState(watch, 'rolling-back', says), previous, blame, operationId: world.freshId() };
 }

@@ -3,6 +3,7 @@
 import { onlyReindexes } from '@idunn/authority';
 import type { DeepReadonly, TargetStatus } from '@idunn/client';
 import type { Refusal } from '@idunn/kernel';
+import type { WayToPrevious } from '../../apps/variables/previous.ts';
 import type { Blame } from './record.ts';
 
 type Status = DeepReadonly<Pick<TargetStatus, 'maintenance' | 'dependencies'>>;
@@ -57,6 +58,8 @@ export interface WayBack {
   readonly hasState: boolean;
   /** Whether both versions have the same code and variables, and no secret has a previous value to go back to. */
   readonly isSameVersion: boolean;
+  /** Set if the good version ran with previous values of secrets. A rollback by hand does not bring those back. */
+  readonly secrets?: WayToPrevious & { readonly isOnlyChange: boolean };
   /** A restore has taken away the good version's migrations, and only a deployment runs them again. */
   readonly lacksMigrations: boolean;
   /** Why a rollback would be refused before it starts anything, or `null`. */

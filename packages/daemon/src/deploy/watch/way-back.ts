@@ -1,19 +1,22 @@
 // Reads what a rollback to the last good version would run into: migrations, restores, missing variables and refusals.
 
+import { isDeepStrictEqual } from 'node:util';
 import { type Admission, currentVersion } from '@idunn/authority';
 import { codeVersionOf, differsOnlyInDomains, type Plan, pinnedRef } from '@idunn/config';
 import type { Digest, Refusal } from '@idunn/kernel';
 import type { ApiParts } from '../../access/api/deps.ts';
 import { runsAlike } from '../../access/api/restart.ts';
 import { readTargets } from '../../access/api/status.ts';
+import { wayToPrevious } from '../../apps/variables/previous.ts';
 import { listVariables } from '../../apps/variables/settings.ts';
 import type { DaemonContext } from '../../core/context.ts';
 import { readDataRecords, readRecord, readServicePlan } from '../../core/records.ts';
-import type { DataStep } from './obstacles.ts';
+import type { DataStep, WayBack } from './obstacles.ts';
 import type { ServedVersion, Watch } from './record.ts';
 import type { Watched } from './watched.ts';
 
-type PlannedRelease = { readonly plan: Plan; readonly release: Digest } | null;
+/** `stored` is the plan with today's values of its secrets. */
+type PlannedRelease = { readonly plan: Plan; readonly stored: Plan; readonly release: Digest } | null;
 
 /**
  * The live release and an older one, with the values of the secrets that it ran with. Each is `null` if it is no longer
@@ -27,7 +30,8 @@ export async function plansOf(
   const admissions = (await readRecord(store, 'target', target))?.admissions ?? [];
   async function planned(admission: Admission | undefined, user = admission?.transaction): Promise<PlannedRelease> {
     const plan = admission && (await readServicePlan(store, admission.plan));
-    return plan && user ? { plan: await secrets.previous.planFor(plan, user), release: admission.release } : null;
+    if (!plan || !user) return null;
+    return { plan: await secrets.previous.planFor(plan, user), stored: plan, release: admission.release };
   }
   const retained = admissions.find(({ release }) => release === old.release);
   return { live: await planned(admissions[0]), old: await planned(retained, old.transaction) };
@@ -35,6 +39,14 @@ export async function plansOf(
 
 const isSameVersion = (one: Plan, other: Plan): boolean =>
   one.source.commit === other.source.commit && (runsAlike(one, other) || differsOnlyInDomains(one, other));
+
+function secretsOf(live: PlannedRelease, old: PlannedRelease): Pick<WayBack, 'secrets'> {
+  if (live === null || old === null) return {};
+  const { target, launch } = old.stored;
+  const changed = launch.secrets.filter((secret, at) => !isDeepStrictEqual(secret, old.plan.launch.secrets[at]));
+  const way = wayToPrevious(target, changed);
+  return way === null ? {} : { secrets: { ...way, isOnlyChange: isSameVersion(live.stored, old.stored) } };
+}
 
 /** Returns the function that reads what a rollback from the watched version would meet. */
 export function wayBackReader(context: DaemonContext, api: ApiParts, { target, versions }: Watch): Watched['wayBack'] {
@@ -83,6 +95,7 @@ export function wayBackReader(context: DaemonContext, api: ApiParts, { target, v
       isFrozen: (await readTargets(api, [target]))[0]?.freezes.length !== 0,
       hasState: live?.plan.state !== null,
       isSameVersion: live !== null && old !== null && isSameVersion(live.plan, old.plan),
+      ...secretsOf(live, old),
       lacksMigrations: data !== null && currentVersion(data).lacks.includes(codeVersionOf(good)),
       refusal: await whyRefused(good.release, document?.text ?? '', signal),
       // PATH is not missing from the binding: Idunn adds it for the languages that it installs.

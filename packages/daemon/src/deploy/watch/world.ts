@@ -43,7 +43,10 @@ export function worldOf(
     const [settings, explicit] = [bound.binding.rehearsal, explicitWaits(bound)];
     return {
       deps: { ...api.routes, host: hosts.on(live.plan.machine), settings, explicit, clock: machine.clock },
-      builds: { candidate: { ...old, migrations: [] }, live: { ...live, migrations: [] } },
+      builds: {
+        candidate: { plan: old.plan, release: old.release, migrations: [] },
+        live: { plan: live.plan, release: live.release, migrations: [] },
+      },
     };
   }
   const trials = new Map<string, Promise<OldVersionTrial>>();
