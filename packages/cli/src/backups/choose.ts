@@ -1,10 +1,12 @@
 import { type Answer, answered, type BackupAnswer, type Backups, declined } from '@idunn/client';
 import { versionNote } from '@idunn/client/words';
+import { shellQuoted } from '@idunn/install/shell';
 import { codeVersionOf, commitOfVersion } from '@idunn/schemas/traits';
 import type { Context } from '../context.ts';
 import { ago, bytes, dateTimeOf, short } from '../render/format.ts';
 import { printable, printLines } from '../render/print.ts';
 import { table } from '../render/table.ts';
+import { secretsChangedSince } from './changed-secrets.ts';
 
 export interface ChosenBackup {
   readonly path: string;
@@ -78,8 +80,8 @@ export async function chooseBackup(context: Context, service: string, target: st
 }
 
 /**
- * If the backup is of another commit, checks by a test restore that the live release runs on it. The check is needed
- * because the restart after a restore runs no migration.
+ * If the backup is of another commit, or older than a secret, checks by a test restore that the live release runs on
+ * it. The check is needed because the restart after a restore runs no migration, and keeps today's secrets.
  */
 export async function checkLiveFits(
   context: Context,
@@ -90,7 +92,8 @@ export async function checkLiveFits(
   const status = await client.status(target);
   const admitted = status.ok ? status.value.targets.find((view) => view.target === target)?.admitted : undefined;
   const live = admitted ? codeVersionOf(admitted) : undefined;
-  if (live === undefined || live === backup.revision) return answered(backup);
+  if (live === undefined) return answered(backup);
+  if (live === backup.revision) return checkSecretsFit(context, target, backup);
 
   const say = (text: string): void => void (json || printLines(environment.err, [text]));
   say(`Commit ${short(live)} serves now. Running a test restore with it…`);
@@ -118,6 +121,26 @@ export async function checkLiveFits(
   );
 }
 
+async function checkSecretsFit(context: Context, target: string, backup: ChosenBackup): Promise<Answer<ChosenBackup>> {
+  const { client, environment, json } = context;
+  const changed = await secretsChangedSince(context, target, backup.path);
+  if (changed === null) return answered(backup);
+  if (!json) printLines(environment.err, ['A secret has changed since this backup. Running a test restore…']);
+  const testRestore = await client.tryBackup({ target, file: backup.path });
+  if (!testRestore.ok || testRestore.value.outcome !== 'failed') return answered(backup);
+  const steps = [
+    changed.saving,
+    `idunn down ${target}`,
+    `idunn restore ${target} --from ${shellQuoted(backup.path)}`,
+    `idunn up ${target} --ref ${commitOfVersion(backup.revision)}`,
+  ];
+  return declined(
+    'backup-not-accepted',
+    `${target} does not run on this backup, so nothing changed. ${testRestore.value.reason}`,
+    `${changed.text} To restore it with that: ${steps.join(' && ')}`,
+  );
+}
+
 /**
  * Asks before restoring a file on which the live release does not start. Returns `null` to go on. Only a person at a
  * terminal is asked, because scripts rely on `--from` to restore whatever it names.
@@ -128,9 +151,7 @@ export async function whyNotFromFile(context: Context, target: string, path: str
   const backup = listed?.ok ? listed.value.backups.find(({ file }) => file === path) : undefined;
   const fits = backup === undefined ? null : await checkLiveFits(context, target, chosenOf(backup));
   if (fits?.ok !== false) return null;
-  const typed = await environment.ask(
-    `${target} does not start on this backup without --with-code. Restore it? [y/N] `,
-  );
+  const typed = await environment.ask(`${target} does not start on this backup as it runs now. Restore it? [y/N] `);
   return /^y(?:es)?$/i.test(typed?.trim() ?? '') ? null : fits;
 }
 

@@ -51,6 +51,29 @@ test('--latest skips what a restore or another fleet made', async (t) => {
   assert.partialDeepStrictEqual(command, { target: 'staging', file: '/backups/27.tar.gz', fromService: 'ghostlight' });
 });
 
+test('a backup from before a secret changed is tested first, and a script’s --from gets a warning', async (t) => {
+  const changedOn = (day: number): CannedAnswers => ({
+    'GET /v1/status?target=ghostlight': {
+      targets: [{ target: 'ghostlight', admitted: { revision: '27'.repeat(20) } }],
+    },
+    'GET /v1/secrets?target=ghostlight': {
+      secrets: [{ name: 'db', bound: true, version: 2, changedAt: `2026-11-${day}T00:00:00.000Z` }],
+    },
+    'GET /v1/targets/ghostlight/variables': {
+      variables: [{ name: 'PASSWORD', setting: { kind: 'secret', value: 'db' } }],
+    },
+    'POST /v1/backups/try': { outcome: 'failed', reason: 'web exited.' },
+  });
+  const refused = await restore(t, 'ghostlight --latest', [], changedOn(28));
+  assert.equal(refused.command, undefined);
+  assert.match(refused.err, /idunn env set ghostlight PASSWORD --secret --no-restart && idunn down ghostlight && /);
+
+  const warned = await restore(t, 'ghostlight --from /backups/27.tar.gz', [], changedOn(28));
+  assert.ok(warned.command);
+  assert.match(warned.err, /^warning: PASSWORD changed after this backup/);
+  assert.ok((await restore(t, 'ghostlight --latest', [], changedOn(26))).command);
+});
+
 test('--confirm may name the service, also from a laptop, and no other', async (t) => {
   assert.ok(worksRemotely('restore', ['latest', 'confirm']));
   assert.ok((await restore(t, 'ghostlight --latest --confirm ghostlight')).command);

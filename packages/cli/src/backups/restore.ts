@@ -12,6 +12,7 @@ import { type DaemonFile, forDaemon, forTransfer } from '../remote/files.ts';
 import { printLines } from '../render/print.ts';
 import { signsOf } from '../render/style.ts';
 import { chooseParts, holderOfData, reportParts } from './app-parts.ts';
+import { type ChangedSecrets, secretsChangedSince } from './changed-secrets.ts';
 import { checkLiveFits, chooseBackup, latestBackup, whyNotFromFile } from './choose.ts';
 import { followCode } from './with-code.ts';
 
@@ -52,6 +53,9 @@ export async function restore(environment: Environment, target: string, options:
     return giveUp(parts.refusal);
   }
 
+  const changed = await secretsChangedSince(context, target, file.value.path);
+  if (changed !== null && !json) printLines(environment.err, [`warning: ${changed.text}`]);
+
   const operationId = options.operationId ?? environment.freshId('op');
   const request = {
     kind: 'restore',
@@ -70,16 +74,24 @@ export async function restore(environment: Environment, target: string, options:
   const [restored] = outcomes;
   if (restoreExit !== EXIT.done || restored === undefined) return restoreExit;
   const partsExit = await reportParts(context, restored, parts.value, options);
-  const appExit = await awaitStart(context, restored, options);
+  const appExit = await awaitStart(context, restored, options, changed);
   return partsExit === EXIT.done ? appExit : partsExit;
 }
 
 /** Waits for what starts on the restored data: the live build, or the backup's commit. */
-function awaitStart(context: Context, restored: OutcomeEvent, options: RestoreOptions): Promise<number> {
-  const commit = commitAfterRestore(restored);
-  return commit === null
-    ? awaitReturn(context, restored.target, options.timeout ?? RETURN_SECONDS)
-    : followCode(context, restored, commit, options);
+function awaitStart(
+  context: Context,
+  restored: OutcomeEvent,
+  options: RestoreOptions,
+  changed: ChangedSecrets | null,
+): Promise<number> {
+  const [{ target }, commit] = [restored, commitAfterRestore(restored)];
+  if (commit !== null) return followCode(context, restored, commit, options, changed);
+  const advice = [
+    ...(changed ? [`${changed.text} To go back to that: ${changed.saving} && idunn restart ${target}`] : []),
+    ...(options.withCode ? [] : ['If the backup is from before a migration, restore it again with --with-code.']),
+  ];
+  return awaitReturn(context, target, options.timeout ?? RETURN_SECONDS, advice);
 }
 
 async function findBackup(context: Context, target: string, options: RestoreOptions): Promise<Answer<DaemonFile>> {
@@ -117,10 +129,11 @@ async function awaitReturn(
   { environment, client, json, style }: Context,
   target: string,
   seconds: number,
+  advice: readonly string[],
 ): Promise<number> {
   const untilMs = environment.nowMs() + seconds * 1_000;
-  const notYet = (why: string): number => {
-    environment.err.write(`${target} does not serve yet; ${why}.\n`);
+  const notYet = (why: string, ...more: readonly string[]): number => {
+    printLines(environment.err, [`${target} does not serve yet; ${why}.`, ...more]);
     return EXIT.going;
   };
   while (environment.nowMs() < untilMs) {
@@ -134,8 +147,7 @@ async function awaitReturn(
     if (view !== undefined && view.hold !== null) return notYet(`it is held until ${view.hold.clearedBy}`);
     await new Promise<void>((wake) => void environment.after(LOOK_AGAIN_MS, wake));
   }
-  const older = 'If the backup is from before a migration, restore it again with --with-code';
-  return notYet(`Idunn keeps restarting it, and idunn logs ${target} may show why. ${older}`);
+  return notYet(`Idunn keeps restarting it, and idunn logs ${target} may show why`, ...advice);
 }
 
 /**

@@ -4,6 +4,7 @@ import type { Context } from '../context.ts';
 import { EXIT, exitOfOutcome } from '../exit.ts';
 import { type FollowOptions, followTransaction } from '../follow/follow.ts';
 import { printLines } from '../render/print.ts';
+import type { ChangedSecrets } from './changed-secrets.ts';
 
 /** `--with-code`: follows the deployment that the daemon has begun after the restore. */
 export async function followCode(
@@ -11,6 +12,7 @@ export async function followCode(
   { target, transaction: restore }: OutcomeEvent,
   ref: string,
   options: FollowOptions,
+  changed: ChangedSecrets | null,
 ): Promise<number> {
   const say = (text: string): void => printLines(context.environment.err, [text]);
   const restoreView = await context.client.transaction(restore);
@@ -23,6 +25,7 @@ export async function followCode(
   const code = exitOfOutcome(await followTransaction(context, { request, target, transaction }, options));
   if (code === EXIT.done || code === EXIT.going) return code;
   say(`${target} has the restored data, but is down. Remove the cause and run idunn up ${target} --ref ${ref}`);
+  if (changed !== null) say(`${changed.text} To save that first: ${changed.saving}`);
   // The undo of a failed deployment may have kept a newer backup, so this looks for the restore's own.
   const listed = await context.client.backups(target);
   const backupBefore = listed.ok ? listed.value.backups.find(({ reason }) => reason?.includes(restore)) : undefined;

@@ -129,7 +129,9 @@ export function fileInputs(
       .map((path) => fileInput(comparison, path, 'store')),
     ...stored.flatMap((path) => obsoleteInput(comparison, path, needed)),
     ...besideInputs(comparison),
-    ...(folder.isPlain ? [] : reading.mounts.flatMap((mount) => mountInputs(comparison, mount, handled))),
+    ...(folder.isPlain
+      ? []
+      : reading.mounts.flatMap((mount) => mountInputs(comparison, mount, [...handled, ...needed]))),
     ...(folder.isPlain ? [] : reading.builds.flatMap((build) => buildInputs(comparison, build, uncommitted))),
   ];
   // The first input for a path has the strongest claim: a file that Compose needs may also lie in a build's context.
