@@ -118,11 +118,13 @@ test('a wrong secret that breaks only one page is stopped, or else the advice un
   const users = async (): Promise<number> => (await fetch(`${await project.url()}/cgi-bin/users`)).status;
   for (let visit = 0; visit < 20; visit++) assert.equal(await users(), 200);
 
+  // With another text, the binding gives a plan that looks as if nothing that runs had changed.
+  const binding = join(fleet.directory, 'bindings/lazy.toml');
+  await writeFile(binding, `# edited\n${await readFile(binding, 'utf8')}`);
   const stopped = await project.idunn('env', 'set', 'lazy', 'KEY=a-wrong-key');
   assert.match(stopped.out + stopped.err, /users answered 500[^]*idunn env set lazy KEY --previous/);
   assert.equal(await users(), 200);
 
-  const binding = join(fleet.directory, 'bindings/lazy.toml');
   await writeFile(binding, (await readFile(binding, 'utf8')).replace('replay = "stop"', 'replay = "off"'));
   await project.must('up', 'lazy');
   await until(

@@ -1,5 +1,5 @@
-// Finds the secrets that have changed since a backup. A database keeps its password in its data, so a restore brings the
-// old password back, while the app goes on with the new one.
+// Finds the secrets that have changed since a backup. A database keeps its password in its data, so a restore brings
+// the old password back, while the app goes on with the new one.
 import type { Context } from '../context.ts';
 
 export interface ChangedSecrets {
@@ -32,8 +32,9 @@ export async function secretsChangedSince(
     const source = variable.hasPrevious ? '--previous' : '--secret';
     return { name: variable.name, command: `idunn env set ${target} ${variable.name} ${source} --no-restart` };
   });
+  const names = ways.map(({ name }) => name).join(', ');
   return {
-    text: `${ways.map(({ name }) => name).join(', ')} changed after this backup, whose data may need the earlier value.`,
+    text: `${names} changed after this backup, whose data may need the earlier value.`,
     saving: ways.map(({ command }) => command).join(' && '),
   };
 }

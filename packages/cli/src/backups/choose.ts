@@ -1,4 +1,4 @@
-import { type Answer, answered, type BackupAnswer, type Backups, declined } from '@idunn/client';
+import { type Answer, answered, type BackupAnswer, type Backups, type BackupTrial, declined } from '@idunn/client';
 import { versionNote } from '@idunn/client/words';
 import { shellQuoted } from '@idunn/install/shell';
 import { codeVersionOf, commitOfVersion } from '@idunn/schemas/traits';
@@ -6,7 +6,7 @@ import type { Context } from '../context.ts';
 import { ago, bytes, dateTimeOf, short } from '../render/format.ts';
 import { printable, printLines } from '../render/print.ts';
 import { table } from '../render/table.ts';
-import { secretsChangedSince } from './changed-secrets.ts';
+import { type ChangedSecrets, secretsChangedSince } from './changed-secrets.ts';
 
 export interface ChosenBackup {
   readonly path: string;
@@ -114,10 +114,11 @@ export async function checkLiveFits(
   }
   const { outcome, reason, commit } = testRestore.value;
   const because = outcome === 'failed' && commit === live ? ` ${reason}` : '';
+  const changed = failsToStart(testRestore.value) ? await secretsChangedSince(context, target, backup.path) : null;
   return declined(
     'backup-not-accepted',
     `Commit ${short(live)} does not run on this backup, so nothing changed.${because}`,
-    remedy,
+    changed === null ? remedy : `${remedy} But ${withEarlierSecrets(target, backup, changed)}`,
   );
 }
 
@@ -127,18 +128,26 @@ async function checkSecretsFit(context: Context, target: string, backup: ChosenB
   if (changed === null) return answered(backup);
   if (!json) printLines(environment.err, ['A secret has changed since this backup. Running a test restore…']);
   const testRestore = await client.tryBackup({ target, file: backup.path });
-  if (!testRestore.ok || testRestore.value.outcome !== 'failed') return answered(backup);
+  if (!testRestore.ok || !failsToStart(testRestore.value)) return answered(backup);
+  return declined(
+    'backup-not-accepted',
+    `${target} does not run on this backup, so nothing changed. ${testRestore.value.reason}`,
+    withEarlierSecrets(target, backup, changed),
+  );
+}
+
+/** A damaged backup has no counts. The restore itself refuses it, before it stops anything. */
+const failsToStart = ({ outcome, counts }: Pick<BackupTrial, 'outcome' | 'counts'>): boolean =>
+  outcome === 'failed' && counts !== null;
+
+function withEarlierSecrets(target: string, backup: ChosenBackup, { text, saving }: ChangedSecrets): string {
   const steps = [
-    changed.saving,
+    saving,
     `idunn down ${target}`,
     `idunn restore ${target} --from ${shellQuoted(backup.path)}`,
     `idunn up ${target} --ref ${commitOfVersion(backup.revision)}`,
   ];
-  return declined(
-    'backup-not-accepted',
-    `${target} does not run on this backup, so nothing changed. ${testRestore.value.reason}`,
-    `${changed.text} To restore it with that: ${steps.join(' && ')}`,
-  );
+  return `${text} To restore it with that: ${steps.join(' && ')}`;
 }
 
 /**

@@ -52,7 +52,7 @@ test('--latest skips what a restore or another fleet made', async (t) => {
 });
 
 test('a backup from before a secret changed is tested first, and a script’s --from gets a warning', async (t) => {
-  const changedOn = (day: number): CannedAnswers => ({
+  const changedOn = (day: number, counts: object | null = { files: 1 }): CannedAnswers => ({
     'GET /v1/status?target=ghostlight': {
       targets: [{ target: 'ghostlight', admitted: { revision: '27'.repeat(20) } }],
     },
@@ -62,7 +62,7 @@ test('a backup from before a secret changed is tested first, and a script’s --
     'GET /v1/targets/ghostlight/variables': {
       variables: [{ name: 'PASSWORD', setting: { kind: 'secret', value: 'db' } }],
     },
-    'POST /v1/backups/try': { outcome: 'failed', reason: 'web exited.' },
+    'POST /v1/backups/try': { outcome: 'failed', reason: 'web exited.', counts },
   });
   const refused = await restore(t, 'ghostlight --latest', [], changedOn(28));
   assert.equal(refused.command, undefined);
@@ -72,6 +72,11 @@ test('a backup from before a secret changed is tested first, and a script’s --
   assert.ok(warned.command);
   assert.match(warned.err, /^warning: PASSWORD changed after this backup/);
   assert.ok((await restore(t, 'ghostlight --latest', [], changedOn(26))).command);
+  assert.doesNotMatch((await restore(t, 'ghostlight --latest', [], changedOn(28, null))).err, /idunn down/, 'damaged');
+
+  const status = { targets: [{ target: 'ghostlight', admitted: { revision: 'new' } }] };
+  const laterCommit = { ...changedOn(28), 'GET /v1/status?target=ghostlight': status };
+  assert.match((await restore(t, 'ghostlight --latest', [], laterCommit)).err, /--with-code.*PASSWORD changed/);
 });
 
 test('--confirm may name the service, also from a laptop, and no other', async (t) => {

@@ -54,7 +54,10 @@ export async function restore(environment: Environment, target: string, options:
   }
 
   const changed = await secretsChangedSince(context, target, file.value.path);
-  if (changed !== null && !json) printLines(environment.err, [`warning: ${changed.text}`]);
+  if (changed !== null && !json) {
+    const goingBack = `${changed.saving} && idunn restart ${target}`;
+    printLines(environment.err, [`warning: ${changed.text} If pages fail afterwards: ${goingBack}`]);
+  }
 
   const operationId = options.operationId ?? environment.freshId('op');
   const request = {

@@ -1,4 +1,5 @@
 import { differsOnlyInDomains, pinnedRef, traitsOf, withRehearsalTime } from '@idunn/config';
+import { digestJson } from '@idunn/kernel';
 import { MARKS } from '@idunn/kernel/messages';
 import { REPLAY_MS, type ReplaySummary } from '../../ports/replay-port.ts';
 import type { Deployable } from '../../records/replica.ts';
@@ -25,7 +26,9 @@ function replayEffect(
   // A restart with changed settings arrives as an `up` of the live commit and images, and gets no replay either. But a
   // project is rehearsed for that anyway, and a wrong password often breaks only the pages that use the database.
   const changesSettings = request.ref === pinnedRef(livePlan) && subject.imagesMark === admitted.imagesMark;
-  if (changesSettings && (!traitsOf(plan.state).keepsUnchanged || differsOnlyInDomains(livePlan, plan))) return null;
+  // A plan holds no secret's value. If it differs only in the binding's text, a secret may still have changed.
+  const changesDomains = digestJson(plan.route) !== digestJson(livePlan.route) && differsOnlyInDomains(livePlan, plan);
+  if (changesSettings && (!traitsOf(plan.state).keepsUnchanged || changesDomains)) return null;
   if (plan.route?.protocol !== 'http') return null;
   if (request.newState === true || migration?.kind === 'fresh-root') return 'new-data';
   const live = { plan: admitted.plan, release: admitted.release };

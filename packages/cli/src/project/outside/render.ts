@@ -18,8 +18,8 @@ export function renderUnencrypted(stored: readonly FolderInput[]): readonly stri
   const writable = stored.filter(({ isWritable, there }) => isWritable && there === null);
   if (writable.length === 0) return [];
   return [
-    `warning: A container may write to ${labelsOf(writable)}, so that counts as data, and lies unencrypted in backups. ` +
-      'To keep a secret out of them, mount it with :ro.',
+    `warning: A container may write to ${labelsOf(writable)}, so that counts as data, ` +
+      'and lies unencrypted in backups. To keep a secret out of them, mount it with :ro.',
   ];
 }
 

@@ -8,6 +8,8 @@ import { withNextVersion } from './versions.ts';
 
 type Store = Parameters<typeof readPlans>[0];
 
+export type RanWithOtherSecrets = (one: Admission, other: Admission) => Promise<boolean>;
+
 /** Whether a deployment changed only domains or the password. A rollback keeps those, so this is not a new version. */
 const changesOnlyDomains = async (
   store: Store,
@@ -21,6 +23,7 @@ export async function versionsNow(
   store: Store,
   record: TargetRecord,
   known: readonly ServedVersion[],
+  ranWithOtherSecrets?: RanWithOtherSecrets,
 ): Promise<readonly ServedVersion[]> {
   const admissions = admissionsOf(record);
   // Admissions are newest first. If no version is known yet, take the live one and its predecessor.
@@ -33,7 +36,9 @@ export async function versionsNow(
     if (!isNew(admission, at) || admission.beforeMove) continue;
     const before = admissions[at + 1];
     if (before?.beforeMove) versions = [];
-    if (versions.length > 0 && (await changesOnlyDomains(store, admission, before))) continue;
+    const hasSamePlan = versions.length > 0 && (await changesOnlyDomains(store, admission, before));
+    // A plan holds no secret's value, so equal plans may still be two versions.
+    if (hasSamePlan && !(before && (await ranWithOtherSecrets?.(before, admission)))) continue;
 
     const { transaction, release, revision, imagesMark, admittedAt } = admission;
     const code = { revision, ...(imagesMark && { imagesMark }) };

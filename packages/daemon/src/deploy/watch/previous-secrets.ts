@@ -1,10 +1,11 @@
 // Decides when the previous values of a service's secrets are no longer needed.
 
-import type { TargetRecord } from '@idunn/authority';
+import { isDeepStrictEqual } from 'node:util';
+import type { Admission, TargetRecord } from '@idunn/authority';
 import type { SecretsStanding } from '@idunn/system';
 import { replicaRecords } from '../../apps/secret-users.ts';
 import type { DaemonContext } from '../../core/context.ts';
-import { readRecord } from '../../core/records.ts';
+import { readRecord, readServicePlan } from '../../core/records.ts';
 
 interface WatchFacts {
   readonly isWatched: boolean;
@@ -26,6 +27,18 @@ export function standingOf(
   const since = records.flatMap(({ admitted }) => admitted?.runningSince.wallMs ?? []);
   const hasRun = since.length > 0 && nowMs >= Math.max(...since) + watchMs;
   return hasRun && !isBusy && !isWatched ? 'proven' : 'unproven';
+}
+
+/** Whether two admitted versions started with different values of a secret, as far as previous values show that. */
+export async function ranWithOtherSecrets(
+  { store, secrets: { previous } }: Pick<DaemonContext, 'store' | 'secrets'>,
+  one: Admission,
+  other: Admission,
+): Promise<boolean> {
+  const plan = await readServicePlan(store, one.plan);
+  if (plan === null) return false;
+  const [first, second] = await Promise.all([one, other].map(({ transaction }) => previous.planFor(plan, transaction)));
+  return !isDeepStrictEqual(first, second);
 }
 
 /** Deletes the previous values that are no longer needed. Returns whether others only wait for a verdict. */

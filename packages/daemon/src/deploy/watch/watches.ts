@@ -1,7 +1,7 @@
 import { admissionsOf, recordsOf, type TargetRecord } from '@idunn/authority';
 import { type Clock, type RecordStore, StoreFault, type Timers, Turns } from '@idunn/kernel';
 import { listRecords, readRecord } from '../../core/records.ts';
-import { nextWatch, versionsNow } from './next-watch.ts';
+import { nextWatch, type RanWithOtherSecrets, versionsNow } from './next-watch.ts';
 import {
   FINDINGS_KIND,
   type FindingsRecord,
@@ -30,6 +30,7 @@ export interface WatchesDeps {
   readonly store: Pick<RecordStore, 'get' | 'getCached' | 'list' | 'commit'>;
   readonly clock: Pick<Clock, 'wallMs'>;
   readonly timers: Timers;
+  readonly ranWithOtherSecrets?: RanWithOtherSecrets;
   durationMs(target: string): number;
   /** Takes one watch to its end. */
   run(watch: Watch, changes: Pick<Watched, 'keep' | 'suspect'>, signal: AbortSignal): Promise<void>;
@@ -85,7 +86,10 @@ export class DeploymentWatches {
     const { store } = this.#deps;
     const record = await readRecord(store, 'target', target);
     const isOpen = record !== null && (shown.state === 'watching' || shown.state === 'errors');
-    return { ...NO_FINDINGS, versions: isOpen ? await versionsNow(store, record, []) : [] };
+    return {
+      ...NO_FINDINGS,
+      versions: isOpen ? await versionsNow(store, record, [], this.#deps.ranWithOtherSecrets) : [],
+    };
   }
 
   async start(): Promise<void> {
@@ -187,7 +191,8 @@ export class DeploymentWatches {
     if (tx !== null && tx.operation === current?.operationId) return current;
     const kind = tx?.request.kind;
     if (tx === null || (kind !== 'up' && kind !== 'rollback') || !this.#isRecent(record)) return null;
-    const [newest, ...earlier] = await versionsNow(store, record, this.#versions.get(target) ?? []);
+    const known = this.#versions.get(target) ?? [];
+    const [newest, ...earlier] = await versionsNow(store, record, known, this.#deps.ranWithOtherSecrets);
     if (newest?.transaction !== latest.transaction) return null;
     const watchMs = this.#deps.durationMs(target);
     return nextWatch(target, [newest, ...earlier], { before: current, watchMs, isRollback: kind === 'rollback' });
