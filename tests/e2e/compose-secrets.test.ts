@@ -115,6 +115,9 @@ test('a wrong secret that breaks only one page is stopped, or else the advice un
   await fleet.daemon();
   const project = await addProject(fleet, 'lazy', LAZY);
   await project.firstUp();
+  // A first deployment has no watch. The watch of this one must give way to that of the wrong secret.
+  await project.commit({ 'www/index.html': 'changed' });
+  await project.must('up', 'lazy');
   const users = async (): Promise<number> => (await fetch(`${await project.url()}/cgi-bin/users`)).status;
   for (let visit = 0; visit < 20; visit++) assert.equal(await users(), 200);
 
@@ -126,12 +129,16 @@ test('a wrong secret that breaks only one page is stopped, or else the advice un
   assert.equal(await users(), 200);
 
   await writeFile(binding, (await readFile(binding, 'utf8')).replace('replay = "stop"', 'replay = "off"'));
-  await project.must('up', 'lazy');
+  const { out: watched } = await project.idunn('up', 'lazy');
   await until(
     async () => [await Promise.all([users(), users(), users()]), await project.idunn('status', 'lazy')] as const,
     ([, { out }]) => /errors-after-deployment.*: idunn env set lazy KEY --previous/.test(out),
     { limitMs: 120_000 },
   );
+  const [{ watch }] = JSON.parse((await project.idunn('status', 'lazy', '--json')).out).targets.filter(
+    ({ target }: { target: string }) => target === 'lazy',
+  );
+  assert.ok(watched.includes(watch.transaction), watched);
   await project.must('env', 'set', 'lazy', 'KEY', '--previous');
   assert.equal(await users(), 200);
 });

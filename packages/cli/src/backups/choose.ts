@@ -1,6 +1,7 @@
 import { type Answer, answered, type BackupAnswer, type Backups, type BackupTrial, declined } from '@idunn/client';
 import { versionNote } from '@idunn/client/words';
 import { shellQuoted } from '@idunn/install/shell';
+import { startsWithMark } from '@idunn/kernel/messages';
 import { codeVersionOf, commitOfVersion } from '@idunn/schemas/traits';
 import type { Context } from '../context.ts';
 import { ago, bytes, dateTimeOf, short } from '../render/format.ts';
@@ -136,9 +137,9 @@ async function checkSecretsFit(context: Context, target: string, backup: ChosenB
   );
 }
 
-/** A damaged backup has no counts. The restore itself refuses it, before it stops anything. */
-const failsToStart = ({ outcome, counts }: Pick<BackupTrial, 'outcome' | 'counts'>): boolean =>
-  outcome === 'failed' && counts !== null;
+/** A damaged backup has no counts. Neither it nor one with an obstacle can be restored with any secret. */
+const failsToStart = ({ outcome, counts, reason }: Pick<BackupTrial, 'outcome' | 'counts' | 'reason'>): boolean =>
+  outcome === 'failed' && counts !== null && !startsWithMark(reason ?? '', 'restoreObstacle');
 
 function withEarlierSecrets(target: string, backup: ChosenBackup, { text, saving }: ChangedSecrets): string {
   const steps = [

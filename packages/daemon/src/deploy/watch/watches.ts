@@ -179,20 +179,21 @@ export class DeploymentWatches {
 
   /** The record that the target should have now. */
   async #due(target: string, current: Watch | null): Promise<Watch | null> {
-    const { store } = this.#deps;
+    const { store, ranWithOtherSecrets } = this.#deps;
     const record = await readRecord(store, 'target', target);
     // Forget the versions of a removed service, because a new service may get its name.
     if (record === null || admissionsOf(record).length === 0) this.#versions.delete(target);
     const [latest] = record?.admitted ? admissionsOf(record) : [];
     if (record === null || latest === undefined) return null;
-    if (current !== null && (await isStillLive(store, record, current.shown.transaction))) return current;
+    if (current !== null && (await isStillLive(store, record, current.shown.transaction, ranWithOtherSecrets)))
+      return current;
     const tx = await readRecord(store, 'transaction', latest.transaction);
     // The watch's own rollback starts no new watch.
     if (tx !== null && tx.operation === current?.operationId) return current;
     const kind = tx?.request.kind;
     if (tx === null || (kind !== 'up' && kind !== 'rollback') || !this.#isRecent(record)) return null;
     const known = this.#versions.get(target) ?? [];
-    const [newest, ...earlier] = await versionsNow(store, record, known, this.#deps.ranWithOtherSecrets);
+    const [newest, ...earlier] = await versionsNow(store, record, known, ranWithOtherSecrets);
     if (newest?.transaction !== latest.transaction) return null;
     const watchMs = this.#deps.durationMs(target);
     return nextWatch(target, [newest, ...earlier], { before: current, watchMs, isRollback: kind === 'rollback' });
