@@ -158,6 +158,7 @@ export {
   type RouteContract,
   type RouteLimits,
   type RouteTls,
+  type RouteWebsite,
   type RunnerGrant,
   type SealedInterpreter,
   type SecretGrant,

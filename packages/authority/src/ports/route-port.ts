@@ -7,6 +7,10 @@ export interface RouteMember {
   readonly incarnation: IncarnationKey;
   readonly activation: string;
   readonly backend: { readonly host: string; readonly port: number };
+  /** The backend of each further website that this member serves, by name. It gets no request for the others. */
+  readonly websites?: Readonly<Record<string, { readonly host: string; readonly port: number }>>;
+  /** The member serves only `websites`, and gets no request for the route's first website. */
+  readonly skipsFirstWebsite?: true;
   /** Set on read: the Unix socket that the proxy uses instead of `backend`. */
   readonly socket?: string;
   /** Set on read: why the proxy sends this member no traffic. */

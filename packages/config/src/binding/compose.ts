@@ -4,6 +4,7 @@ import { environmentName, relativePath, secretName } from '../document/fields.ts
 import { list, MEBIBYTE } from '../document/limits.ts';
 import { dailySchedule } from '../schedule/schedule.ts';
 import { cpuMillis } from './build-tables.ts';
+import { websiteAddress } from './route.ts';
 
 const GRANT_LIMIT = 512;
 const VARIABLE_LIMIT = 1_024;
@@ -14,6 +15,16 @@ const website = z
   .string()
   .regex(/^\w[\w.-]{0,127}(?::[1-9]\d{0,4})?$/, 'a service and the port in its container, such as "web:8080"')
   .refine((text) => Number(text.split(':')[1] ?? 1) <= 65_535, 'a port up to 65535');
+
+const healthPath = z
+  .string()
+  .regex(/^\/[\u0021-\u007e]{0,1023}$/, 'a path that begins with a slash, in printable ASCII');
+
+/** `[compose.websites.NAME]`: a website beside the one of `[route]`. */
+const furtherWebsite = websiteAddress.extend({
+  to: website.refine((text) => text.includes(':'), 'a service and the port in its container, such as "api:8000"'),
+  health: healthPath.optional(),
+});
 
 const untrackedFile = z.union(
   [z.strictObject({ secret: secretName }), z.array(environmentName).max(VARIABLE_LIMIT)],
@@ -46,10 +57,8 @@ export const composeTable = z.strictObject({
     .refine((text) => dailySchedule(text) !== null, 'a time of day, such as "04:00" or "04:00 Europe/Oslo"')
     .optional(),
   website: website.optional(),
-  health: z
-    .string()
-    .regex(/^\/[\u0021-\u007e]{0,1023}$/, 'a path that begins with a slash, in printable ASCII')
-    .optional(),
+  health: healthPath.optional(),
+  websites: z.record(composeName, furtherWebsite).optional(),
   limits: z.record(composeName, containerLimits).optional(),
   grants: z
     .array(z.string().regex(/^[a-z][a-z-]*(?::\P{Cc}{1,4096})?$/u, 'a grant such as "root" or "port:0.0.0.0:25"'))
@@ -61,3 +70,4 @@ export const composeTable = z.strictObject({
 });
 
 export type ComposeBinding = z.infer<typeof composeTable>;
+export type BoundWebsite = z.infer<typeof furtherWebsite>;

@@ -37,6 +37,10 @@ const keyPair = { certificate: absolutePath, key: absolutePath };
 
 const STICKY = 'true, false or "cookie:NAME"';
 
+const addressRanges = z
+  .array(z.union([z.ipv4(), z.ipv6(), z.cidrv4(), z.cidrv6()], 'an IP address, or a range such as 10.0.0.0/8'))
+  .max(256);
+
 export const route = z.strictObject({
   driver: z.enum(['router', 'haproxy', 'nginx', 'nginx-stream']).default('router'),
   name: id.optional(),
@@ -51,6 +55,8 @@ export const route = z.strictObject({
       hash: z.string().regex(/^scrypt:[0-9a-f]{32}:[0-9a-f]{64}$/, 'a hash that idunn password set wrote'),
     })
     .optional(),
+  /** The clients that may connect. Defaults to all. */
+  allow: addressRanges.min(1).optional(),
   /** The path prefixes that distinguish the route from others with the same names. */
   prefixes: z.array(pathPrefix).min(1).max(64).optional(),
   strip_prefix: z.boolean().optional(),
@@ -68,10 +74,7 @@ export const route = z.strictObject({
   internal: listen.optional(),
   proxy_protocol: z.boolean().default(false),
   /** Peers whose forwarded headers are trusted. Defaults to every peer on loopback. */
-  trusted_proxies: z
-    .array(z.union([z.ipv4(), z.ipv6(), z.cidrv4(), z.cidrv6()], 'an IP address, or a range such as 10.0.0.0/8'))
-    .max(256)
-    .optional(),
+  trusted_proxies: addressRanges.optional(),
   idle_ms: durationMs(DAY_MS).default(HOUR_MS),
   configuration: absolutePath.optional(),
   firewall: z.boolean().default(false),
@@ -89,4 +92,17 @@ export const route = z.strictObject({
       connections: positive(1_000_000).optional(),
     })
     .optional(),
+});
+
+/** The keys of `[route]` that each further website has too. */
+export const websiteAddress = route.pick({
+  listen: true,
+  names: true,
+  name_redirects: true,
+  prefixes: true,
+  strip_prefix: true,
+  tls: true,
+  redirect: true,
+  password: true,
+  allow: true,
 });

@@ -1,6 +1,7 @@
+import type { BoundWebsite } from '../binding/compose.ts';
 import type { BindingDocument } from '../binding/parse.ts';
 import { routeName } from '../fleet/fleet.ts';
-import type { RouteContract, RouteLimits, RouteTls } from '../model/plan.ts';
+import type { RouteContract, RouteLimits, RouteTls, RouteWebsite } from '../model/plan.ts';
 import { rulesOf } from '../proxies/check.ts';
 import type { BoundRoute } from '../proxies/rules.ts';
 
@@ -12,24 +13,19 @@ export const SLOW_START_HOLD_MS = 15_000;
 
 /** Unset optional fields are omitted from the contract, so the plan's digest is unaffected. */
 export function compileRoute(bound: BindingDocument, speaks: 'http' | 'h2c' | 'tcp' | undefined): RouteContract | null {
-  const { route, region, state } = bound.binding;
+  const { route, region, state, compose } = bound.binding;
   const name = routeName(bound);
   if (route === undefined || name === null) return null;
   const isHoldSet = Object.hasOwn(bound.document.value['route'] ?? {}, 'hold_ms');
   const isSlow = region !== undefined || state?.backup_on_deploy === true || (state?.transition ?? 'none') !== 'none';
   const proxy = rulesOf(route)?.contract(route);
+  const websites = Object.entries(compose?.websites ?? {}).map(([key, one]) => ({ name: key, ...compileAddress(one) }));
   return {
     name,
-    listen: route.listen,
     protocol: route.protocol,
-    names: route.names,
-    ...(route.name_redirects && { nameRedirects: route.name_redirects }),
-    ...(route.password && { password: route.password }),
-    ...(route.prefixes === undefined ? {} : { prefixes: route.prefixes }),
-    ...(route.strip_prefix === true ? { stripPrefix: true } : {}),
+    ...compileAddress(route),
+    ...(websites.length > 0 && { websites }),
     ...(route.sticky ? { sticky: route.sticky === true ? 'client' : route.sticky } : {}),
-    tls: route.tls === undefined ? null : compileTls(route.tls),
-    redirect: route.redirect ?? null,
     ...(route.internal && { internal: route.internal }),
     proxyProtocol: route.proxy_protocol,
     idleMs: route.idle_ms,
@@ -44,6 +40,18 @@ export function compileRoute(bound: BindingDocument, speaks: 'http' | 'h2c' | 't
     ...(route.firewall ? { firewall: true } : {}),
   };
 }
+
+const compileAddress = (website: Omit<BoundWebsite, 'to' | 'health'>): Omit<RouteWebsite, 'name'> => ({
+  listen: website.listen,
+  names: website.names,
+  ...(website.name_redirects && { nameRedirects: website.name_redirects }),
+  ...(website.password && { password: website.password }),
+  ...(website.allow && { allow: website.allow }),
+  ...(website.prefixes && { prefixes: website.prefixes }),
+  ...(website.strip_prefix === true && { stripPrefix: true }),
+  tls: website.tls === undefined ? null : compileTls(website.tls),
+  redirect: website.redirect ?? null,
+});
 
 const compileTls = ({ certificate, key, more, http2 }: NonNullable<BoundRoute['tls']>): RouteTls => ({
   // A checked binding has both files, or ACME.

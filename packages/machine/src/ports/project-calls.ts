@@ -55,6 +55,7 @@ const order = typed<ProjectOrder>(
     isStaging: z.literal(true).exactOptional(),
     closesOtherPorts: z.literal(true).exactOptional(),
     generated: list(text),
+    websites: compose.shape.websites,
   } satisfies ShapeOf<ProjectOrder>),
 );
 

@@ -20,6 +20,8 @@ export interface ProjectOrder extends ProjectFiles {
    * service.
    */
   readonly website: ProjectContract['website'];
+  /** The binding's further websites. */
+  readonly websites?: NonNullable<ProjectContract['websites']>;
   /** Where the route listens and redirects. Empty without a route. */
   readonly routeAddresses: readonly ListenAddress[];
   readonly grants: readonly string[];

@@ -30,6 +30,7 @@ export function projectOrder(binding: Binding, compose: ComposeBinding): Project
       Object.entries(untracked).map(([path, file]) => [path, 'secret' in file ? file : { variables: file }]),
     ),
     website: service === undefined ? null : { service, port: port === undefined ? null : Number(port) },
+    ...(compose.websites && { websites: furtherWebsites(compose.websites) }),
     routeAddresses: listenAddresses(binding),
     grants,
     ...(compose.other_ports === 'closed' && { closesOtherPorts: true }),
@@ -49,4 +50,13 @@ export function projectOrder(binding: Binding, compose: ComposeBinding): Project
     secrets: compileSecrets(binding, environment, [...uploaded]),
     generated: Object.keys(secret).filter((name) => secret[name]?.generate === true),
   };
+}
+
+function furtherWebsites(websites: NonNullable<ComposeBinding['websites']>): NonNullable<ProjectOrder['websites']> {
+  return Object.fromEntries(
+    Object.entries(websites).map(([name, { to, health }]) => {
+      const [service = '', port] = to.split(':');
+      return [name, { service, port: Number(port), ...(health !== undefined && { health }) }];
+    }),
+  );
 }

@@ -55,6 +55,10 @@ export const compose = z.object({
    * container.
    */
   website: z.object({ service: z.string(), port: z.int().nullable() }).nullable(),
+  /** The container behind each further website of the route, by the website's name. `health` is the path to probe. */
+  websites: z.exactOptional(
+    z.record(z.string(), z.object({ service: z.string(), port: z.int(), health: z.exactOptional(z.string()) })),
+  ),
   services: z.array(projectService),
   /** By service: the binding's limits, which replace those of the compose file. */
   limits: z.exactOptional(

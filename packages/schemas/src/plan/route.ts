@@ -21,6 +21,26 @@ export const routeLimits = z
   })
   .partial();
 
+const password = z.object({ user: z.string(), hash: z.string() });
+
+/**
+ * A further website of a route: where visitors reach it, and who may. Each field means what it means in `route`, whose
+ * own fields describe the first website.
+ */
+export const routeWebsite = z.object({
+  /** Unique in the route. A member lists its backend for this website under this name. */
+  name: z.string(),
+  listen: listenAddress,
+  names: z.array(z.string()),
+  nameRedirects: z.record(z.string(), z.string()).optional(),
+  prefixes: z.array(z.string()).optional(),
+  stripPrefix: z.literal(true).optional(),
+  tls: routeTls.nullable(),
+  redirect: listenAddress.nullable(),
+  password: password.optional(),
+  allow: z.array(z.string()).optional(),
+});
+
 export const route = z.object({
   /** Route name, unique in the fleet. */
   name: z.string(),
@@ -35,7 +55,11 @@ export const route = z.object({
   /** For some of the names, the other name to which the router redirects their requests. */
   nameRedirects: z.record(z.string(), z.string()).optional(),
   /** The login that the router requires. A router or an agent that does not know this field refuses the route. */
-  password: z.object({ user: z.string(), hash: z.string() }).optional(),
+  password: password.optional(),
+  /** The addresses and ranges of the clients that may connect. If omitted, all may. */
+  allow: z.array(z.string()).optional(),
+  /** The further websites. One publication switches them together with the first. */
+  websites: z.array(routeWebsite).optional(),
   /** The TLS settings with which the router serves clients. `null` means no TLS. */
   tls: routeTls.nullable(),
   /** The address that redirects plain HTTP requests to the same URL under https. `null` if there is none. */

@@ -15,7 +15,7 @@ import type { container, haproxy, kubernetes, nginx, nomad, proxy, systemd } fro
 import type { health } from './health.ts';
 import type { compiledFile, launchValue, limits, namedGroup, writablePaths } from './launch.ts';
 import type { compose, projectFiles, publishedPort } from './project.ts';
-import type { listenAddress, route, routeLimits, routeTls, site, siteHeaders } from './route.ts';
+import type { listenAddress, route, routeLimits, routeTls, routeWebsite, site, siteHeaders } from './route.ts';
 import type { fileSecret, secret, storedSecret } from './secret.ts';
 import type { postgresStore, region, rehearsal, state, stateStore } from './state.ts';
 
@@ -96,6 +96,7 @@ export type RehearsalContract = Planned<typeof rehearsal>;
 export type RegionContract = Planned<typeof region>;
 
 export type RouteContract = Planned<typeof route>;
+export type RouteWebsite = Planned<typeof routeWebsite>;
 export type RouteTls = Planned<typeof routeTls>;
 /** An omitted field means no limit, except that the router has its own first-byte timeout. */
 export type RouteLimits = Planned<typeof routeLimits>;

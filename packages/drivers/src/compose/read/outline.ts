@@ -75,6 +75,7 @@ export function outlineOf(order: ProjectOrder, inspection: Inspection, trackedAt
       ...reading.project,
       grants: used,
       website: website.value,
+      ...(order.websites && { websites: order.websites }),
       services,
       ports: ports.value,
       changes: [
