@@ -1,0 +1,30 @@
+import type { RouteContract, RouteWebsite } from '@idunn/schemas/plan-types';
+
+/** Where visitors reach one website of a route, and who may. `website` is its name, and is omitted for the first. */
+export type Website = Omit<RouteWebsite, 'name'> & { readonly website?: string };
+
+/** The first website's key, where a list or a table needs one for each website. No further website has this name. */
+export const FIRST_WEBSITE = '';
+
+/** All websites of a route, beginning with the first. Code that reads a route's addresses, names or TLS uses this. */
+export function websitesOf(route: RouteContract | null | undefined): readonly Website[] {
+  if (route === null || route === undefined) return [];
+  const { listen, names, nameRedirects, prefixes, stripPrefix, tls, redirect, password, allow, websites = [] } = route;
+  const first: Website = {
+    listen,
+    names,
+    tls,
+    redirect,
+    ...(nameRedirects && { nameRedirects }),
+    ...(prefixes && { prefixes }),
+    ...(stripPrefix && { stripPrefix }),
+    ...(password && { password }),
+    ...(allow && { allow }),
+  };
+  return [first, ...websites.map(({ name, ...address }) => ({ website: name, ...address }))];
+}
+
+/** The host names of a route for which Idunn orders certificates, each once. */
+export const acmeNamesOf = (route: RouteContract | null | undefined): readonly string[] => [
+  ...new Set(websitesOf(route).flatMap(({ tls, names }) => (tls?.acme === true ? names : []))),
+];
