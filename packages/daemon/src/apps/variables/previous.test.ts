@@ -28,6 +28,13 @@ test('a failure names the way back from the new value of a variable or a file', 
   assert.match((await warningFor(LIVE, { 'tls.key': true })) ?? '', /: idunn secret set shop tls.key --previous$/);
 });
 
+test('a variable and a file that changed together both go back, with one deployment', async () => {
+  assert.match(
+    (await warningFor(LIVE, { key: true, 'tls.key': true })) ?? '',
+    /of KEY, tls.key\. .*: idunn secret set shop tls.key --previous && idunn env set shop KEY --previous$/,
+  );
+});
+
 test('a failure after a restore names the way to the saved value, which it did not get', async () => {
   assert.match((await warningFor(DOWN, { key: true }, true)) ?? '', /KEY that ran last.*: idunn up shop --ref \w+$/);
   assert.equal(await warningFor(DOWN, { key: false }, true), null);

@@ -92,14 +92,18 @@ export interface WayToPrevious {
 }
 
 export function wayToPrevious(target: string, secrets: Plan['launch']['secrets']): WayToPrevious | null {
-  // Variables come first, because their way back also corrects a stored `.env`.
-  const variables = secrets.flatMap((secret) => (secret.around ? [] : (secret.variables?.[0] ?? [])));
-  if (variables.length > 0) {
-    const command = `idunn env set ${target} ${variables.join(' ')} --previous`;
-    return { names: variables.join(', '), command, saving: `${command} --no-restart`, applying: command };
-  }
   if (secrets.length === 0) return null;
-  const names = secrets.map(({ name }) => name);
-  const command = names.map((name) => `idunn secret set ${target} ${name} --previous`).join(' && ');
-  return { names: names.join(', '), command, saving: command, applying: `${command} && idunn restart ${target}` };
+  const variableOf = (secret: (typeof secrets)[number]): string | undefined =>
+    secret.around ? undefined : secret.variables?.[0];
+  const variables = secrets.flatMap((secret) => variableOf(secret) ?? []);
+  const files = secrets.flatMap((secret) => (variableOf(secret) === undefined ? secret.name : []));
+  const names = [...variables, ...files].join(', ');
+  const savingFiles = files.map((name) => `idunn secret set ${target} ${name} --previous`);
+  if (variables.length === 0) {
+    const command = savingFiles.join(' && ');
+    return { names, command, saving: command, applying: `${command} && idunn restart ${target}` };
+  }
+  // The variables come last, because their command deploys.
+  const command = [...savingFiles, `idunn env set ${target} ${variables.join(' ')} --previous`].join(' && ');
+  return { names, command, saving: `${command} --no-restart`, applying: command };
 }
