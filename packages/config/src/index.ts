@@ -17,6 +17,16 @@ export { type Binding, DEFAULT_COPY_LIMIT_BYTES } from './binding/schema.ts';
 export { isSecretReference } from './binding/secrets.ts';
 export { serverHostOf } from './binding/server-host.ts';
 export { isStaticBinding } from './binding/static.ts';
+export {
+  freeWebsiteName,
+  serviceOf,
+  type Website,
+  type WebsiteSettings,
+  websitesOf,
+  websiteTable,
+  withoutWebsite,
+  withWebsite,
+} from './binding/websites.ts';
 export { type RefusedCell, refusedCell } from './combinations/cells.ts';
 export { contradicts } from './combinations/contradictions.ts';
 export { FEATURES, type Feature } from './combinations/features.ts';

@@ -13,6 +13,7 @@ import { checkAccess, checkOrigin } from './access.ts';
 import { checkInterpreters, checkRunners } from './build-checks.ts';
 import { checkGraph } from './check-graph.ts';
 import { checkPreviews } from './check-previews.ts';
+import { checkRoute } from './check-route.ts';
 import { checkFirewall } from './firewall.ts';
 import { checkGenerated, generatorOf } from './generated.ts';
 import { checkPackage } from './package.ts';
@@ -117,100 +118,6 @@ function checkRollout(document: Document, { rollout }: Sections<BindingShape>): 
     : 'rollout.reason: only strategy "stop-then-start" has a reason';
   const code = stops ? 'missing-field' : 'invalid-value';
   return [faultAt(document, ['rollout', 'reason'], code, message, document.place(['rollout', 'strategy']))];
-}
-
-function checkRoute(document: Document, { route }: Sections<BindingShape>): ConfigFault[] {
-  if (route === undefined) return [];
-  const not = (field: string, message: string, related: string): ConfigFault =>
-    faultAt(
-      document,
-      ['route', ...field.split('.')],
-      'invalid-value',
-      `route.${field}: ${message}`,
-      document.place(['route', related]),
-    );
-  const faults = checkTls(document, route);
-  const streams = route.protocol === 'tcp';
-  if (streams && route.names.length > 0 && route.tls === undefined) {
-    faults.push(not('names', 'a TCP stream carries a name only with TLS, and there is no [route.tls]', 'protocol'));
-  }
-  if (streams && route.redirect !== undefined) {
-    faults.push(not('redirect', 'only http is redirected', 'protocol'));
-  }
-  const forRequests = {
-    'limits.body_bytes': route.limits?.body_bytes,
-    'limits.first_byte_ms': route.limits?.first_byte_ms,
-    trusted_proxies: route.trusted_proxies?.[0],
-    prefixes: route.prefixes,
-    internal: route.internal,
-    password: route.password,
-    name_redirects: route.name_redirects,
-    'tls.http2': route.tls?.http2,
-  };
-  for (const [field, value] of Object.entries(forRequests)) {
-    if (streams && value !== undefined) faults.push(not(field, 'it is for http; a stream has no requests', 'protocol'));
-  }
-  if (streams && typeof route.sticky === 'string') {
-    faults.push(not('sticky', 'a stream has no cookies; sticky = true goes by the address', 'protocol'));
-  }
-  if (!streams && route.redirect !== undefined && route.tls === undefined) {
-    faults.push(not('redirect', 'it leads to https, and there is no [route.tls]', 'listen'));
-  }
-  for (const [from, to] of Object.entries(route.name_redirects ?? {})) {
-    const areNames = [from, to].every((name) => route.names.includes(name) && !name.startsWith('*'));
-    if (areNames && route.name_redirects?.[to] === undefined) continue;
-    faults.push(not('name_redirects', `route.names must list ${from} and ${to}, which must not redirect`, 'names'));
-  }
-  if (route.strip_prefix === true && route.prefixes === undefined) {
-    faults.push(not('strip_prefix', 'there are no route.prefixes to strip', 'listen'));
-  }
-  if (!streams && route.proxy_protocol) {
-    faults.push(not('proxy_protocol', 'it is for streams; a request names its client in X-Forwarded-For', 'protocol'));
-  }
-  if (route.internal && [route.listen.port, route.redirect?.port].includes(route.internal.port)) {
-    faults.push(not('internal', 'it needs a port of its own', 'listen'));
-  }
-  if (route.redirect?.port === route.listen.port && route.redirect.host === route.listen.host) {
-    faults.push(not('redirect', 'it is the address of the route itself', 'listen'));
-  }
-  return faults;
-}
-
-/** Certificates come from files or from ACME. ACME can validate only an exact host name of an HTTP route. */
-function checkTls(
-  document: Document,
-  { tls, names, protocol }: NonNullable<Sections<BindingShape>['route']>,
-): ConfigFault[] {
-  if (tls === undefined) return [];
-  const at = (field: string): string[] => ['route', 'tls', field];
-  if (tls.acme !== true) {
-    const missing = (['certificate', 'key'] as const).filter((field) => tls[field] === undefined);
-    return missing.map((field) =>
-      faultAt(
-        document,
-        at(field),
-        'missing-field',
-        `route.tls.${field} is missing: name both files, or set acme = true`,
-      ),
-    );
-  }
-  const faults: ConfigFault[] = [];
-  const not = (path: readonly (string | number)[], message: string): void =>
-    void faults.push(faultAt(document, path, 'invalid-value', message, document.place(at('acme'))));
-  for (const [field, value] of Object.entries({ certificate: tls.certificate, key: tls.key, more: tls.more[0] })) {
-    if (value !== undefined) not(at(field), `route.tls.${field}: with acme = true Idunn keeps the certificates`);
-  }
-  if (protocol === 'tcp')
-    not(['route', 'protocol'], 'route.protocol: only an http route answers the challenges of ACME');
-  if (names.length === 0) not(['route', 'names'], 'route.names: ACME needs the host names to order certificates for');
-  names.forEach((name, index) => {
-    const path = ['route', 'names', index];
-    if (name.startsWith('*.')) {
-      not(path, `route.names: ${name} is a wildcard; with acme = true list each name, or use certificate files`);
-    } else if (/(?:^|\.)\d+$/.test(name))
-      not(path, `route.names: ${name} is an address, and ACME is asked only for host names`);
-  });
-  return faults;
 }
 
 function checkEndpoint(document: Document, binding: Sections<BindingShape>): ConfigFault[] {

@@ -9,7 +9,7 @@ export const FEATURES = {
   static: 'static sites',
   maintenance: 'maintenance mode',
   sleep: 'sleep',
-  password: 'a password for visitors',
+  password: 'a password or allowed addresses for visitors',
   'name-redirects': 'redirects between domains',
   'error-pages': 'error pages',
   'access-log': 'the access log',

@@ -1,7 +1,7 @@
 // Builds the fleet from fleet.toml and the bindings, and finds the conflicts between those files.
 
 import { resolve } from 'node:path';
-import { isClusterBinding, machineOfFiles, placedIn } from '../binding/in-cluster.ts';
+import { machineOfFiles, placedIn } from '../binding/in-cluster.ts';
 import type { BindingDocument } from '../binding/parse.ts';
 import type { Binding } from '../binding/schema.ts';
 import { faultAt } from '../document/document.ts';
@@ -9,6 +9,7 @@ import type { ConfigFault, ConfigLocation } from '../document/fault.ts';
 import { OWN_NODE } from '../model/graph.ts';
 import { withServerLogins } from '../servers/logins.ts';
 import type { Checkers } from './checkers.ts';
+import { checkSharedNames, routeClaims } from './claims.ts';
 import { type ClusterSettings, clustersOf } from './clusters.ts';
 import type { Directories } from './directories.ts';
 import type { HaproxySettings } from './haproxy.ts';
@@ -238,68 +239,6 @@ export function bindTogether(bindings: readonly BindingDocument[]): {
     else if (hasUniqueName && hasFreeAddresses) byTarget.set(target, binding);
   }
   return { byTarget, faults };
-}
-
-/** Routes that share a name must agree on HTTP/2, because the TLS handshake decides that before any path is known. */
-function checkSharedNames(
-  { binding, document }: BindingDocument,
-  others: Iterable<BindingDocument>,
-): ConfigFault | null {
-  const { route } = binding;
-  if (route?.tls === undefined) return null;
-  for (const other of others) {
-    const { route: otherRoute, target, node } = other.binding;
-    if (node !== binding.node) continue;
-    if (otherRoute?.tls === undefined || (otherRoute.tls.http2 ?? true) === (route.tls.http2 ?? true)) continue;
-    if (otherRoute.listen.host !== route.listen.host || otherRoute.listen.port !== route.listen.port) continue;
-    const areNameless = route.names.length + otherRoute.names.length === 0;
-    if (!areNameless && !route.names.some((name) => otherRoute.names.includes(name))) continue;
-    const message = `route.tls.http2: it must be the same as that of ${target}, which shares a host name`;
-    return faultAt(document, ['route', 'tls'], 'invalid-value', message, other.document.place(['route', 'tls']));
-  }
-  return null;
-}
-
-interface RouteClaim {
-  readonly path: readonly string[];
-  /** `name` is the host plus path prefix. It is `''` for the catch-all route, and `null` where names do not matter. */
-  readonly key: { readonly address: string; readonly name: string | null };
-  readonly kind: string;
-  readonly message: string;
-}
-
-/** What a route claims: its names on its address, and the address that redirects to it. */
-function routeClaims(binding: BindingDocument['binding']): readonly RouteClaim[] {
-  const { route, node } = binding;
-  if (route === undefined) return [];
-  const { listen, redirect, internal, protocol, tls } = route;
-  const hasIngress = isClusterBinding(binding) && (route.names.length > 0 || route.prefixes !== undefined);
-  const address = hasIngress ? `the ingress of ${node}` : `${listen.host}:${listen.port}`;
-  const through = route.driver === 'router' ? '' : ` through ${route.driver}`;
-  const kind = (tls === undefined || hasIngress ? protocol : `${protocol} over TLS`) + through;
-  const names = route.names.length === 0 ? [''] : route.names;
-  const claimed: RouteClaim[] = names
-    .flatMap((name) => (route.prefixes ?? ['']).map((prefix) => name + prefix))
-    .map((name) => ({
-      path: ['route', route.prefixes === undefined ? 'listen' : 'prefixes'],
-      key: { address, name },
-      kind,
-      message:
-        name === '' ? `${address} is bound twice in the fleet` : `${name} on ${address} is bound twice in the fleet`,
-    }));
-
-  if (internal !== undefined) {
-    const key = { address: `${internal.host}:${internal.port}`, name: route.prefixes?.[0] ?? '' };
-    claimed.push({
-      path: ['route', 'internal'],
-      key,
-      kind: 'http',
-      message: `${key.address} is bound twice in the fleet`,
-    });
-  }
-  if (redirect === undefined) return claimed;
-  const from = { address: `${redirect.host}:${redirect.port}`, name: null };
-  return [...claimed, { path: ['route', 'redirect'], key: from, kind: `redirects${through}`, message: '' }];
 }
 
 /** The route's name, which defaults to the target's. `null` if there is no route. */

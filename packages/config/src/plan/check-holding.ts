@@ -1,5 +1,6 @@
 // Checks that the machine lets the router listen on a route's ports, and can prove that an old build has exited.
 import type { BindingDocument } from '../binding/parse.ts';
+import { websitesOf, websiteTable } from '../binding/websites.ts';
 import { faultAt } from '../document/document.ts';
 import type { ConfigFault } from '../document/fault.ts';
 import type { Plan } from '../model/plan.ts';
@@ -7,23 +8,34 @@ import { addressName, type HostFacts } from './host-facts.ts';
 
 /** Reports addresses where the router could never listen, before anything is fetched or built. */
 export function checkPorts(
-  { binding: { route, node }, document }: BindingDocument,
+  { binding, document }: BindingDocument,
   { barred = {} }: HostFacts,
   hasAgent = false,
 ): readonly ConfigFault[] {
-  return (['listen', 'redirect', 'internal'] as const).flatMap((field) => {
-    const address = route?.[field];
+  const { route, node } = binding;
+  const uses = websitesOf(binding).flatMap((website) =>
+    (['listen', 'redirect'] as const).map((field) => ({
+      path: [...websiteTable(website.key), field],
+      address: website[field],
+    })),
+  );
+  // Websites share addresses, and one fault for each address is enough.
+  const distinct = [...uses, { path: ['route', 'internal'], address: route?.internal }].filter(
+    ({ address }, at, all) =>
+      all.findIndex((use) => use.address?.port === address?.port && use.address?.host === address?.host) === at,
+  );
+  return distinct.flatMap(({ path, address }) => {
     const obstacle = address === undefined ? null : (barred[addressName(address)] ?? null);
     if (address === undefined || obstacle === null) return [];
-    if (obstacle.kind === 'taken') return faultAt(document, ['route', field], 'port-taken', obstacle.because);
+    if (obstacle.kind === 'taken') return faultAt(document, path, 'port-taken', obstacle.because);
 
     // The message names the way out too, because a refusal with faults of several codes has only a general remedy.
     const setting = `net.ipv4.ip_unprivileged_port_start=${address.port}`;
     const until = hasAgent ? `root runs sysctl ${setting} on ${node}` : 'idunn setup allows it';
-    const fault = faultAt(document, ['route', field], 'port-forbidden', `${obstacle.because} until ${until}`);
+    const fault = faultAt(document, path, 'port-forbidden', `${obstacle.because} until ${until}`);
     const remedy =
       `On ${node}, write ${setting} into /etc/sysctl.d/60-idunn.conf and run sudo sysctl --system. ` +
-      'Or name a port from 1024 on under [route] of the binding.';
+      `Or name a port from 1024 on under [${path.slice(0, -1).join('.')}] of the binding.`;
     return hasAgent ? { ...fault, remedy } : fault;
   });
 }

@@ -1,5 +1,6 @@
 import { type Evidence, parseServer, SERVERS } from '@idunn/kernel';
 import type { BindingDocument } from '../binding/parse.ts';
+import { websitesOf, websiteTable } from '../binding/websites.ts';
 import { placesOfAgent } from '../combinations/places.ts';
 import { faultAt } from '../document/document.ts';
 import type { ConfigFault } from '../document/fault.ts';
@@ -51,12 +52,14 @@ export function checkHost(
 }
 
 function checkAuthority(fleet: Fleet, { binding, document }: BindingDocument): ConfigFault[] {
-  if (binding.route?.tls?.acme !== true) return [];
+  const website = websitesOf(binding).find(({ tls }) => tls?.acme === true);
+  if (website === undefined) return [];
   const cluster = fleet.clusters?.get(binding.node);
   if (cluster !== undefined) return checkIssuer(cluster, document, binding.node);
   if (fleet.acme !== undefined) return [];
-  const message = 'route.tls.acme: fleet.toml has no [acme] that names the certificate authority';
-  return [faultAt(document, ['route', 'tls', 'acme'], 'acme-not-configured', message)];
+  const path = [...websiteTable(website.key), 'tls', 'acme'];
+  const message = `${path.join('.')}: fleet.toml has no [acme] that names the certificate authority`;
+  return [faultAt(document, path, 'acme-not-configured', message)];
 }
 
 export function checkNode({ binding, document }: BindingDocument, machine: string): ConfigFault[] {

@@ -19,6 +19,7 @@ const OF_BINDING: readonly Use[] = [
   ['certificate-files', { at: ['route', 'tls', 'certificate'] }],
   ['proxy-protocol', { at: ['route', 'proxy_protocol'], when: is(true) }],
   ['password', { at: ['route', 'password'] }],
+  ['password', { at: ['route', 'allow'] }],
   ['name-redirects', { at: ['route', 'name_redirects'] }],
   ['body-limit', { at: ['route', 'limits', 'body_bytes'] }],
   ['route-options', { at: ['route', 'internal'] }],

@@ -2,6 +2,7 @@ import { posix } from 'node:path';
 import type { BindingDocument } from '../binding/parse.ts';
 import { isSecretReference } from '../binding/secrets.ts';
 import { isStaticBinding } from '../binding/static.ts';
+import { websitesOf } from '../binding/websites.ts';
 import type { Feature } from '../combinations/features.ts';
 import type { Fleet } from '../fleet/fleet.ts';
 import { hostQuestions, usersOf } from './host-facts.ts';
@@ -23,13 +24,13 @@ export interface ServiceNeeds {
 /** What a binding would need on `node`, as far as that shows without a commit. */
 export function needsOfBinding(fleet: Fleet, bound: BindingDocument, node: string): ServiceNeeds {
   const { binding } = bound;
-  const { target, state, route, workload, secret, environment, compose } = binding;
+  const { target, state, workload, secret, environment, compose } = binding;
   const { interpreters, programs, secrets, mounts, devices = [] } = hostQuestions(fleet, bound);
   const referenced = Object.values(environment).flatMap((value) => (isSecretReference(value) ? value.secret : []));
   const isStored = (name: string): boolean => (secret[name]?.file ?? secret[name]?.command) === undefined;
   const secretFeatures: Feature[] = [...referenced, ...Object.keys(secret)].some(isStored) ? ['stored-secret'] : [];
   const site = isStaticBinding(binding) ? sitePlaces(fleet, { ...binding, node }) : null;
-  const keyPairs = route?.tls === undefined ? [] : [route.tls, ...route.tls.more];
+  const keyPairs = websitesOf(binding).flatMap(({ tls }) => (tls === undefined ? [] : [tls, ...tls.more]));
   const paths = [
     state?.root,
     state?.backup_root,

@@ -1,35 +1,54 @@
 // Sets and removes keys, whether the text has them under a header, as dotted keys or in an inline table.
-// The text must be valid TOML with Unix line endings. Names must be bare keys, and values are written in TOML.
+// The text must be valid TOML with Unix line endings. Values are written in TOML.
 import type { AST } from 'toml-eslint-parser';
 import type { Path } from '../document/path.ts';
-import { isTopLevel, pairNamed, splice, syntaxOf } from './syntax.ts';
+import { keyOf } from './format.ts';
+import { isTopLevel, pairNamed, splice, syntaxOf, type TomlPair } from './syntax.ts';
 
-/** Sets a key of a top-level table, or removes it if `value` is `null`. */
-export function withSetting(text: string, section: string, name: string, value: string | null): string {
+/** Sets a key of a table, or removes it if `value` is `null`. `section` is a top-level table's name, or a path. */
+export function withSetting(
+  text: string,
+  section: string | readonly string[],
+  name: string,
+  value: string | null,
+): string {
   const { pairs, tables, commas } = syntaxOf(text);
-  const isSetting = ([table, key]: Path): boolean => table === section && key === name;
-  const existing = pairs.find(({ path }) => isSetting(path));
-  if (existing?.path.length === 2 && value !== null) return splice(text, existing.node.value.range, value);
-  const header = tables.find(({ resolvedKey }) => isSetting(resolvedKey));
+  const tablePath = [section].flat();
+  const keyPath = [...tablePath, name];
+  const existing = pairs.find(({ path }) => startsWith(path, keyPath));
+  if (existing?.path.length === keyPath.length && value !== null) return splice(text, existing.node.value.range, value);
+  const header = tables.find(({ resolvedKey }) => startsWith(resolvedKey, keyPath));
   // A value may be spread over dotted keys or have its own table. Each removal shifts the remaining offsets, so
   // parse again.
   if (existing !== undefined) return withSetting(withoutPair(text, existing.node, commas), section, name, value);
   if (header !== undefined) return withSetting(withoutLine(text, header.range), section, name, value);
   if (value === null) return text;
 
-  // The key is new. Add it in the form that its table has: under a header, as a dotted key, or inline.
-  const line = `${name} = ${value}`;
-  const table = tables.find(({ resolvedKey }) => resolvedKey.length === 1 && resolvedKey[0] === section);
-  if (table !== undefined) return afterLine(text, table.range[1], line);
-  const last = pairs.findLast(({ node, path }) => path[0] === section && node.parent.type === 'TOMLTopLevelTable');
-  if (last === undefined) return `${text.replace(/\n?$/, '\n')}\n[${section}]\n${line}\n`;
-  const inline = last.node.value;
-  if (last.path.length > 1 || inline.type !== 'TOMLInlineTable') {
-    return afterLine(text, last.node.range[1], `${section}.${line}`);
+  // The key is new. Add it in the form that its table has: under a header, inline, or as a dotted key.
+  const lineFrom = (depth: number): string => `${keyPath.slice(depth).map(keyOf).join('.')} = ${value}`;
+  const table = tables.find(
+    ({ resolvedKey }) => resolvedKey.length === tablePath.length && startsWith(resolvedKey, tablePath),
+  );
+  if (table !== undefined) return afterLine(text, table.range[1], lineFrom(tablePath.length));
+
+  const around = pairs.findLast(
+    ({ node, path }) => node.value.type === 'TOMLInlineTable' && startsWith(tablePath, path),
+  );
+  if (around?.node.value.type === 'TOMLInlineTable') {
+    const [{ body, range }, line] = [around.node.value, lineFrom(around.path.length)];
+    const at = body.at(-1)?.range[1] ?? range[0] + 1;
+    return splice(text, [at, at], body.length === 0 ? ` ${line} ` : `, ${line}`);
   }
-  const at = inline.body.at(-1)?.range[1] ?? inline.range[0] + 1;
-  return splice(text, [at, at], inline.body.length === 0 ? ` ${line} ` : `, ${line}`);
+
+  const dotted = pairs.findLast((pair) => startsWith(pair.path, tablePath) && depthOf(pair) < tablePath.length);
+  if (dotted !== undefined) return afterLine(text, dotted.node.range[1], lineFrom(depthOf(dotted)));
+  return `${text.replace(/\n?$/, '\n')}\n[${tablePath.map(keyOf).join('.')}]\n${lineFrom(tablePath.length)}\n`;
 }
+
+const startsWith = (path: Path, beginning: Path): boolean => beginning.every((key, at) => path[at] === key);
+
+/** The length of the path of the table in which a pair is written. */
+const depthOf = ({ node, path }: TomlPair): number => path.length - node.key.keys.length;
 
 /** Removes a top-level table with all that is in it. Comments stay. */
 export function withoutTable(text: string, section: string): string {
