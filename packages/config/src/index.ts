@@ -18,11 +18,11 @@ export { isSecretReference } from './binding/secrets.ts';
 export { serverHostOf } from './binding/server-host.ts';
 export { isStaticBinding } from './binding/static.ts';
 export {
+  type BindingWebsite,
+  boundWebsites,
   freeWebsiteName,
   serviceOf,
-  type Website,
   type WebsiteSettings,
-  websitesOf,
   websiteTable,
   withoutWebsite,
   withWebsite,

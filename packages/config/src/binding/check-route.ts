@@ -5,13 +5,13 @@ import type { ConfigFault } from '../document/fault.ts';
 import type { Sections } from '../document/sections.ts';
 import type { BoundRoute } from '../proxies/rules.ts';
 import type { BindingShape } from './schema.ts';
-import { WEBSITE_LIMIT, type Website, websitesOf, websiteTable } from './websites.ts';
+import { type BindingWebsite, boundWebsites, WEBSITE_LIMIT, websiteTable } from './websites.ts';
 
 export function checkRoute(document: Document, binding: Sections<BindingShape>): ConfigFault[] {
   const { route } = binding;
-  const isStream = ({ key }: Website): boolean => key === null && route?.protocol === 'tcp';
+  const isStream = ({ key }: BindingWebsite): boolean => key === null && route?.protocol === 'tcp';
   return [
-    ...websitesOf(binding).flatMap((website) => [
+    ...boundWebsites(binding).flatMap((website) => [
       ...checkTls(document, website, isStream(website)),
       ...checkAddress(document, website, isStream(website)),
     ]),
@@ -68,7 +68,7 @@ function checkProtocol(document: Document, route: BoundRoute): ConfigFault[] {
   return faults;
 }
 
-function checkAddress(document: Document, website: Website, isStream: boolean): ConfigFault[] {
+function checkAddress(document: Document, website: BindingWebsite, isStream: boolean): ConfigFault[] {
   const { listen, redirect, names, name_redirects: redirects = {} } = website;
   const [table, not] = [websiteTable(website.key).join('.'), faultsIn(document, websiteTable(website.key))];
   const faults: ConfigFault[] = [];
@@ -90,7 +90,7 @@ function checkAddress(document: Document, website: Website, isStream: boolean): 
 }
 
 /** Certificates come from files or from ACME. ACME can validate only an exact host name of an HTTP route. */
-function checkTls(document: Document, { key, tls, names }: Website, isStream: boolean): ConfigFault[] {
+function checkTls(document: Document, { key, tls, names }: BindingWebsite, isStream: boolean): ConfigFault[] {
   if (tls === undefined) return [];
   const table = websiteTable(key);
   const label = table.join('.');

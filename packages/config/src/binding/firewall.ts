@@ -4,7 +4,7 @@ import { type Document, faultAt } from '../document/document.ts';
 import type { ConfigFault } from '../document/fault.ts';
 import type { Sections } from '../document/sections.ts';
 import type { BindingShape } from './schema.ts';
-import { websitesOf, websiteTable } from './websites.ts';
+import { boundWebsites, websiteTable } from './websites.ts';
 
 const address = z.union([z.ipv4(), z.ipv6()]);
 
@@ -22,7 +22,7 @@ export function checkFirewall(
     const why = 'every machine takes its requests, but route.firewall would open the port only at its home';
     return not(['region'], why).map((fault) => ({ ...fault, remedy: cell.wayOut }));
   }
-  const addresses = websitesOf({ route, compose }).flatMap(({ key, listen, redirect }) => [
+  const addresses = boundWebsites({ route, compose }).flatMap(({ key, listen, redirect }) => [
     { path: [...websiteTable(key), 'listen'], host: listen.host, mayBeLocal: key !== null },
     { path: [...websiteTable(key), 'redirect'], host: redirect?.host, mayBeLocal: key !== null },
   ]);

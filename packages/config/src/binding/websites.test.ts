@@ -4,7 +4,7 @@ import { bindTogether } from '../fleet/fleet.ts';
 import { listenAddresses } from '../plan/host-facts.ts';
 import { binding, faultLines } from '../testing/documents.ts';
 import { parseBinding } from './parse.ts';
-import { websitesOf, withoutWebsite, withWebsite } from './websites.ts';
+import { boundWebsites, withoutWebsite, withWebsite } from './websites.ts';
 
 const project = (lines: string, target = 'shop'): string => `schema = "idunn.binding/v1"
 target = "${target}"
@@ -26,12 +26,12 @@ test('a website is added, changed and removed in each spelling of [compose]', ()
   ]) {
     const added = withWebsite(withWebsite(project(`${FIRST}\n${compose}`), 'a.pi', API), 'a.pi', { health: '/up' });
     const changed = withWebsite(added, null, { to: 'web:81', allow: ['10.0.0.0/8'] });
-    assert.partialDeepStrictEqual(websitesOf(binding(changed).binding), [
+    assert.partialDeepStrictEqual(boundWebsites(binding(changed).binding), [
       { key: null, name: 'web', to: 'web:81', allow: ['10.0.0.0/8'] },
       { key: 'a.pi', name: 'a.pi', ...API, health: '/up' },
     ]);
     const removed = withoutWebsite(changed, 'a.pi');
-    assert.equal(websitesOf(binding(removed).binding).length, 1);
+    assert.equal(boundWebsites(binding(removed).binding).length, 1);
     assert.match(removed, /# mine/);
   }
 });

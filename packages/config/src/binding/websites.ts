@@ -13,7 +13,7 @@ export const WEBSITE_LIMIT = 32;
 /** Where visitors reach a website, and who may. */
 export type WebsiteAddress = z.infer<typeof websiteAddress>;
 
-export interface Website extends WebsiteAddress {
+export interface BindingWebsite extends WebsiteAddress {
   /** The name under `[compose.websites]`. `null` for the first website. */
   readonly key: string | null;
   /** What users call it. The first website has the name of its container's service, or else that of the target. */
@@ -26,7 +26,7 @@ export interface Website extends WebsiteAddress {
 type Tables = { readonly [Table in 'target' | 'route' | 'compose']?: Binding[Table] | undefined };
 
 /** The binding's websites, beginning with the first. Any service with a route has that one. */
-export function websitesOf({ target = '', route, compose }: Tables): readonly Website[] {
+export function boundWebsites({ target = '', route, compose }: Tables): readonly BindingWebsite[] {
   const further = Object.entries(compose?.websites ?? {}).map(([key, website]) => ({ ...website, key, name: key }));
   if (route === undefined) return further;
   const taken = further.map(({ name }) => name);

@@ -3,17 +3,17 @@
 import { isClusterBinding } from '../binding/in-cluster.ts';
 import type { BindingDocument } from '../binding/parse.ts';
 import type { Binding } from '../binding/schema.ts';
-import { type Website, websitesOf, websiteTable } from '../binding/websites.ts';
+import { type BindingWebsite, boundWebsites, websiteTable } from '../binding/websites.ts';
 import { faultAt } from '../document/document.ts';
 import type { ConfigFault } from '../document/fault.ts';
 
 /** Websites that share a name must agree on HTTP/2, because the TLS handshake decides that before any path is known. */
 export function checkSharedNames(bound: BindingDocument, others: Iterable<BindingDocument>): ConfigFault | null {
-  const secured = websitesOf(bound.binding).filter(({ tls }) => tls !== undefined);
+  const secured = boundWebsites(bound.binding).filter(({ tls }) => tls !== undefined);
   if (secured.length === 0) return null;
   for (const other of [...others, bound]) {
     if (other.binding.node !== bound.binding.node) continue;
-    for (const theirs of websitesOf(other.binding)) {
+    for (const theirs of boundWebsites(other.binding)) {
       const website = secured.find((one) => disagreeOnHttp2(one, theirs));
       if (website === undefined) continue;
       const path = [...websiteTable(website.key), 'tls'];
@@ -31,7 +31,7 @@ export function checkSharedNames(bound: BindingDocument, others: Iterable<Bindin
   return null;
 }
 
-function disagreeOnHttp2(one: Website, other: Website): boolean {
+function disagreeOnHttp2(one: BindingWebsite, other: BindingWebsite): boolean {
   if (other.tls === undefined || (other.tls.http2 ?? true) === (one.tls?.http2 ?? true)) return false;
   if (other.listen.host !== one.listen.host || other.listen.port !== one.listen.port) return false;
   return one.names.length + other.names.length === 0 || one.names.some((name) => other.names.includes(name));
@@ -47,7 +47,7 @@ interface RouteClaim {
 
 /** What a route claims: each website's names on its address, the addresses that redirect, and the one for links. */
 export function routeClaims(binding: Binding): readonly RouteClaim[] {
-  const claims = websitesOf(binding).flatMap((website) => websiteClaims(binding, website));
+  const claims = boundWebsites(binding).flatMap((website) => websiteClaims(binding, website));
   const { internal, prefixes } = binding.route ?? {};
   if (internal === undefined) return claims;
   const key = { address: `${internal.host}:${internal.port}`, name: prefixes?.[0] ?? '' };
@@ -57,7 +57,10 @@ export function routeClaims(binding: Binding): readonly RouteClaim[] {
   ];
 }
 
-function websiteClaims(binding: Binding, { key, listen, redirect, tls, names, prefixes }: Website): RouteClaim[] {
+function websiteClaims(
+  binding: Binding,
+  { key, listen, redirect, tls, names, prefixes }: BindingWebsite,
+): RouteClaim[] {
   const { driver = 'router', protocol = 'http' } = binding.route ?? {};
   const hasIngress = isClusterBinding(binding) && (names.length > 0 || prefixes !== undefined);
   const address = hasIngress ? `the ingress of ${binding.node}` : `${listen.host}:${listen.port}`;

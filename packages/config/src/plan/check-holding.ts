@@ -1,6 +1,6 @@
 // Checks that the machine lets the router listen on a route's ports, and can prove that an old build has exited.
 import type { BindingDocument } from '../binding/parse.ts';
-import { websitesOf, websiteTable } from '../binding/websites.ts';
+import { boundWebsites, websiteTable } from '../binding/websites.ts';
 import { faultAt } from '../document/document.ts';
 import type { ConfigFault } from '../document/fault.ts';
 import type { Plan } from '../model/plan.ts';
@@ -13,7 +13,7 @@ export function checkPorts(
   hasAgent = false,
 ): readonly ConfigFault[] {
   const { route, node } = binding;
-  const uses = websitesOf(binding).flatMap((website) =>
+  const uses = boundWebsites(binding).flatMap((website) =>
     (['listen', 'redirect'] as const).map((field) => ({
       path: [...websiteTable(website.key), field],
       address: website[field],

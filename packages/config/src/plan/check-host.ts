@@ -1,6 +1,6 @@
 import { type Evidence, parseServer, SERVERS } from '@idunn/kernel';
 import type { BindingDocument } from '../binding/parse.ts';
-import { websitesOf, websiteTable } from '../binding/websites.ts';
+import { boundWebsites, websiteTable } from '../binding/websites.ts';
 import { placesOfAgent } from '../combinations/places.ts';
 import { faultAt } from '../document/document.ts';
 import type { ConfigFault } from '../document/fault.ts';
@@ -52,7 +52,7 @@ export function checkHost(
 }
 
 function checkAuthority(fleet: Fleet, { binding, document }: BindingDocument): ConfigFault[] {
-  const website = websitesOf(binding).find(({ tls }) => tls?.acme === true);
+  const website = boundWebsites(binding).find(({ tls }) => tls?.acme === true);
   if (website === undefined) return [];
   const cluster = fleet.clusters?.get(binding.node);
   if (cluster !== undefined) return checkIssuer(cluster, document, binding.node);

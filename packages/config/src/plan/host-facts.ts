@@ -6,7 +6,7 @@ import type { Untrusted } from '@idunn/kernel/ownership';
 import { isClusterBinding } from '../binding/in-cluster.ts';
 import type { BindingDocument } from '../binding/parse.ts';
 import type { Binding } from '../binding/schema.ts';
-import { websitesOf } from '../binding/websites.ts';
+import { boundWebsites } from '../binding/websites.ts';
 import { runtimeHas } from '../combinations/runtimes.ts';
 import { type Fleet, fleetOn, ownDirectories } from '../fleet/fleet.ts';
 import { readersOf } from '../fleet/readers.ts';
@@ -178,7 +178,10 @@ const groupsOf = ({ workload: { group }, state }: Binding): readonly string[] =>
 
 /** The distinct addresses on which the router listens for a service. */
 export function listenAddresses(binding: Binding): readonly ListenAddress[] {
-  const all = [...websitesOf(binding).flatMap(({ listen, redirect }) => [listen, redirect]), binding.route?.internal];
+  const all = [
+    ...boundWebsites(binding).flatMap(({ listen, redirect }) => [listen, redirect]),
+    binding.route?.internal,
+  ];
   return [...new Map(all.filter((one) => one !== undefined).map((one) => [addressName(one), one])).values()];
 }
 

@@ -2,7 +2,7 @@ import { posix } from 'node:path';
 import type { BindingDocument } from '../binding/parse.ts';
 import { isSecretReference } from '../binding/secrets.ts';
 import { isStaticBinding } from '../binding/static.ts';
-import { websitesOf } from '../binding/websites.ts';
+import { boundWebsites } from '../binding/websites.ts';
 import type { Feature } from '../combinations/features.ts';
 import type { Fleet } from '../fleet/fleet.ts';
 import { hostQuestions, usersOf } from './host-facts.ts';
@@ -30,7 +30,7 @@ export function needsOfBinding(fleet: Fleet, bound: BindingDocument, node: strin
   const isStored = (name: string): boolean => (secret[name]?.file ?? secret[name]?.command) === undefined;
   const secretFeatures: Feature[] = [...referenced, ...Object.keys(secret)].some(isStored) ? ['stored-secret'] : [];
   const site = isStaticBinding(binding) ? sitePlaces(fleet, { ...binding, node }) : null;
-  const keyPairs = websitesOf(binding).flatMap(({ tls }) => (tls === undefined ? [] : [tls, ...tls.more]));
+  const keyPairs = boundWebsites(binding).flatMap(({ tls }) => (tls === undefined ? [] : [tls, ...tls.more]));
   const paths = [
     state?.root,
     state?.backup_root,
