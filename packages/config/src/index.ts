@@ -210,6 +210,7 @@ export { covers, type Purl, parsePurl } from './names/purl.ts';
 export { IMAGE_FORM, parseImageName, parsePackageName, REPOSITORY_FORM } from './names/reference.ts';
 export { foldedName, unsafePath } from './names/tree-path.ts';
 export { checkAdmission } from './plan/admit.ts';
+export type { BoundInputs } from './plan/bound.ts';
 export { checkCapacity } from './plan/check-capacity.ts';
 export { checkEnd, checkPorts, withPortsFreed } from './plan/check-holding.ts';
 export { checkHost, checkNode, checkSigner, checkStateRoot } from './plan/check-host.ts';
@@ -217,7 +218,7 @@ export { checkSitePlaces } from './plan/check-site-places.ts';
 export { awaitsCarriedBuild, namedBuild, whyIncomplete, whyNotAdmitted, withChoices } from './plan/choices.ts';
 export { checkBindingForCluster } from './plan/cluster.ts';
 export { compileAnyPlan, compilePlan, type PlanInputs, planDigest, servicePlan } from './plan/compile.ts';
-export { checkRelations, declarationOf, externalOf } from './plan/declaration.ts';
+export { checkRelations, declarationOf, externalOf, NO_RELATIONS } from './plan/declaration.ts';
 export { type PlanChange, planChanges } from './plan/difference.ts';
 export { isBuiltImage, layersArtifact } from './plan/dockerfile.ts';
 export { differsOnlyInDomains, HOST_VARIABLES, withCurrentDomains } from './plan/domains.ts';
@@ -226,6 +227,7 @@ export { errorPagesIn } from './plan/error-pages.ts';
 export { buildsInContainers, featuresOfPlan, type PlanParts } from './plan/features.ts';
 export { forTrial, type TrialChoices } from './plan/for-trial.ts';
 export { bindDependency } from './plan/graph.ts';
+export { recipeFor } from './plan/health-path.ts';
 export {
   addressName,
   type Bar,
@@ -291,8 +293,8 @@ export {
   type TemplateRequest,
   templateRequestIn,
 } from './project/coolify-variables.ts';
-export { idleLimitWarnings, outlineIn } from './project/plan.ts';
-export { recipeFor } from './project/recipe.ts';
+export { idleLimitWarnings, outlineIn } from './project/outline.ts';
+export { checkProjectBinding, compileProjectPlan } from './project/plan.ts';
 export { clientCommand, type ProjectServer, passwordVariableOf, serverContainer } from './project/servers.ts';
 export { canServeInternal } from './proxies/check.ts';
 export { parseRecipe, type RecipeDocument } from './recipe/parse.ts';

@@ -9,12 +9,13 @@ import { refusedFaults } from '../document/fault.ts';
 import type { Fleet } from '../fleet/fleet.ts';
 import { isStaticPlan } from '../model/site.ts';
 import { compileAnyPlan } from '../plan/compile.ts';
+import { recipeFor } from '../plan/health-path.ts';
 import { type HostFacts, hostQuestions } from '../plan/host-facts.ts';
 import { checkBindingForAgent, checkPlanForAgent } from '../plan/other-machine.ts';
 import { runsOnWindows } from '../plan/windows.ts';
 import { parsePolicy } from '../policy/policy.ts';
 import { checkStages } from '../policy/share.ts';
-import { recipeFor } from '../project/recipe.ts';
+import { compileProjectPlan } from '../project/plan.ts';
 import {
   type Example,
   FEATURE_EXAMPLES,
@@ -90,11 +91,8 @@ function plan(place: TargetPlace | null, ...examples: readonly Example[]): Outco
     ...(isRemote && { isElsewhere: true }),
   } as Fleet;
   const inputs = { fleet, machine: binding.binding.node, binding, recipe, facts: factsFor(recipe) };
-  const compiled = compileAnyPlan({
-    ...inputs,
-    project: binding.binding.compose && OUTLINE,
-    hostFacts: factsOf(fleet, binding, place),
-  });
+  const observed = { ...inputs, hostFacts: factsOf(fleet, binding, place) };
+  const compiled = binding.binding.compose ? compileProjectPlan(observed, OUTLINE) : compileAnyPlan(observed);
   if (!compiled.ok) return compiled;
   const stages = examples.find(({ policy }) => policy !== undefined)?.policy ?? '';
   const policy = valueOf(parsePolicy(`schema = "idunn.policy/v1"\n${stages}`, 'policy.toml'));

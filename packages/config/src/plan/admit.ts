@@ -70,7 +70,7 @@ export function checkAdmission(asked: RecipeDocument, bound: BindingDocument): r
     const message = `the binding does not allow the capability "${name}": list it under capabilities`;
     not(['capability', index, 'name'], ['capabilities'], message);
   });
-  if (recipe.health?.kind === 'process' && !['container', 'compose'].includes(binding.workload.driver)) {
+  if (recipe.health?.kind === 'process' && binding.workload.driver !== 'container') {
     not(['health', 'kind'], ['workload', 'driver'], 'the kind "process" needs the driver "container"');
   }
   checkService(asked, bound, not);
@@ -213,8 +213,7 @@ function checkPlaces(asked: RecipeDocument, bound: BindingDocument, not: Not, fa
       name: 'endpoint',
       path: ['service', 'protocol'],
       asks: recipe.service?.protocol !== undefined,
-      // A project has its endpoint without asking, and uses it only for a website.
-      grants: binding.compose === undefined ? binding.endpoint !== undefined : recipe.service?.protocol !== undefined,
+      grants: binding.endpoint !== undefined,
     },
     {
       name: 'route',

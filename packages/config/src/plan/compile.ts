@@ -1,31 +1,18 @@
 // Compiles a recipe, a binding and the facts about a machine into a plan.
 
 import { type Digest, digestJson, type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import { givenVariables } from '../binding/environment.ts';
 import { isClusterBinding } from '../binding/in-cluster.ts';
 import type { BindingDocument } from '../binding/parse.ts';
 import type { Binding } from '../binding/schema.ts';
 import { type ConfigFault, refusedFaults } from '../document/fault.ts';
-import type { Fleet } from '../fleet/fleet.ts';
 import type { PackageContract } from '../model/package.ts';
-import type { SecretGrant } from '../model/plan.ts';
-import {
-  type ArtifactSpec,
-  type Plan,
-  type PlannedStep,
-  type RehearsalContract,
-  type RolloutContract,
-  type Steward,
-} from '../model/plan.ts';
-import type { ProjectOutline } from '../model/project-outline.ts';
+import type { ArtifactSpec, Plan, PlannedStep, SecretGrant } from '../model/plan.ts';
 import { type AnyPlan, isStaticPlan } from '../model/site.ts';
-import type { SourceFacts } from '../model/source-facts.ts';
-import { asProjectPlan } from '../project/plan.ts';
 import type { RecipeDocument } from '../recipe/parse.ts';
 import type { Recipe } from '../recipe/schema.ts';
-import { rootFolders } from '../roots/folders.ts';
 import { asServerPlan, checkServerUse } from '../servers/plan.ts';
 import { checkAdmission } from './admit.ts';
+import { type BoundInputs, compileBound, compileBoundService, compileRehearsal, unaskedIn } from './bound.ts';
 import { checkCapacity } from './check-capacity.ts';
 import { checkEnd } from './check-holding.ts';
 import { checkHost } from './check-host.ts';
@@ -33,22 +20,18 @@ import { checkRehearsal } from './check-rehearsal.ts';
 import { checkBindingForCluster, checkRecipeForCluster } from './cluster.ts';
 import { checkCompanions } from './companions.ts';
 import { checkComponent } from './component.ts';
-import { compileDeadlines } from './deadlines.ts';
 import { checkRelations } from './declaration.ts';
 import { checkDockerfile, withDockerfile } from './dockerfile.ts';
 import { checkErrorPages, compileErrorPages, errorPageArtifacts } from './error-pages.ts';
 import { type GraphInputs, withGraph } from './graph.ts';
 import { compileHealth } from './health.ts';
-import type { HostFacts } from './host-facts.ts';
 import { checkIsolation, checkSourceSecrets, withIsolation } from './isolation.ts';
 import { compileLaunch, INTERPRETER_ARTIFACT } from './launch.ts';
 import { withPodEndpoint } from './managers/kubernetes.ts';
 import { checkManager, compileManager, isManaged } from './managers/managers.ts';
 import { withoutDeclinedStore } from './own-database.ts';
 import { checkPreviewImage, confinedForPreview } from './preview-build.ts';
-import { compileRegion } from './region.ts';
 import { withReplicas } from './replicas.ts';
-import { compileRoute } from './route.ts';
 import { compileRunners } from './runners.ts';
 import { plannedSecrets, withCommandSecrets } from './secrets.ts';
 import { checkServerSecret, checkServerStore } from './server-store.ts';
@@ -58,16 +41,9 @@ import { compileState } from './state.ts';
 import { checkTransition, compileTransition } from './transition.ts';
 import { checkWritableHere } from './writable.ts';
 
-export interface PlanInputs extends Pick<GraphInputs, 'providers'> {
-  readonly fleet: Fleet;
-  readonly machine: string;
-  readonly binding: BindingDocument;
+export interface PlanInputs extends BoundInputs, Pick<GraphInputs, 'providers'> {
   readonly recipe: RecipeDocument;
-  readonly facts: SourceFacts;
-  readonly hostFacts: HostFacts;
   readonly package?: PackageContract | undefined;
-  /** What Compose read, for a binding with `[compose]`. */
-  readonly project?: ProjectOutline | undefined;
   /** The binding as it was before a trial added its grants. It has already been checked against the machine. */
   readonly beforeTrial?: BindingDocument | undefined;
 }
@@ -117,7 +93,7 @@ export function compileAnyPlan(rawInputs: PlanInputs): Outcome<AnyPlan> {
     ...checkServerUse(bound, hostFacts),
     ...checkErrorPages(recipeDocument, bound),
     ...checkServerStore(recipeDocument, bound),
-    ...checkSharedWriters(recipeDocument, bound),
+    ...checkSharedWriters(bound, recipeDocument.recipe),
     ...checkTransition(recipeDocument, bound, hostFacts),
     ...checkWritableHere(recipeDocument, bound, hostFacts),
     ...checkManager({ fleet, bound, asked: recipeDocument, host: hostFacts }),
@@ -133,8 +109,8 @@ export function compileAnyPlan(rawInputs: PlanInputs): Outcome<AnyPlan> {
 
   if (recipe.static_release !== undefined) {
     const site = compileSite(fleet, recipe.static_release, binding);
-    const unasked = unaskedIn(recipe, binding, withCommandSecrets(plannedSecrets({ runners })));
-    return ok({ schema: 'idunn.static-plan/v1', ...common, site, ...compileRegion(binding), ...unasked });
+    const unasked = unaskedBy(recipe, binding, plannedSecrets({ runners }));
+    return ok({ schema: 'idunn.static-plan/v1', ...common, site, ...unasked });
   }
 
   // Parsing refuses a recipe without health (F23).
@@ -144,7 +120,7 @@ export function compileAnyPlan(rawInputs: PlanInputs): Outcome<AnyPlan> {
   const launch = withIsolation(unisolated, binding);
   const health = compileHealth(recipe.health, launch, binding);
   const state = compileState(recipe, binding);
-  const rollout = compileRollout(binding);
+  const { continuity, rollout } = compileBoundService(binding);
 
   const exposedSecretNames = plannedSecrets({ launch, runners }).map(({ name }) => name);
   const loginFaults = [
@@ -164,7 +140,7 @@ export function compileAnyPlan(rawInputs: PlanInputs): Outcome<AnyPlan> {
     ...common,
     launch,
     health,
-    continuity: compileContinuity(binding),
+    continuity,
     state,
     ...compileTransition(recipe, binding, hostFacts),
     rehearsal,
@@ -172,62 +148,34 @@ export function compileAnyPlan(rawInputs: PlanInputs): Outcome<AnyPlan> {
     ...compileContracts(recipe),
     ...compileErrorPages(recipe),
     rollout,
-    ...compileRegion(binding),
-    ...unaskedIn(recipe, binding, withCommandSecrets(plannedSecrets({ launch, runners, state }))),
+    ...unaskedBy(recipe, binding, plannedSecrets({ launch, runners, state })),
   };
 
   const componentFaults = checkComponent(plan, bound);
   if (componentFaults.length > 0) return refusedFaults(componentFaults);
-  const replicated = withReplicas(bound, asProjectPlan(asServerPlan(plan, binding), bound, inputs.project));
+  const replicated = withReplicas(bound, asServerPlan(plan, binding));
   return replicated.ok ? withGraph(replicated.value, inputs) : replicated;
 }
 
-function compileContinuity({ continuity }: Binding): Plan['continuity'] {
-  const { failed_after_ms, immediate_restarts, backoff_ms, max_backoff_ms } = continuity;
-  return {
-    failedAfterMs: failed_after_ms ?? null,
-    ...(immediate_restarts !== undefined && { immediateRestarts: immediate_restarts }),
-    ...(backoff_ms !== undefined && { backoffMs: backoff_ms }),
-    ...(max_backoff_ms !== undefined && { maxBackoffMs: max_backoff_ms }),
-  };
-}
-
 /** The fields that service plans and static release plans share. */
-function compileCommon({ fleet, machine, binding: bound, facts, hostFacts, ...more }: PlanInputs, recipe: Recipe) {
-  const { binding } = bound;
+function compileCommon(inputs: PlanInputs, recipe: Recipe) {
+  const { binding } = inputs.binding;
   const { prebuilt } = binding;
-  if (hostFacts.signer.kind !== 'seen') throw new TypeError('an unchecked signer');
   const build = {
     runners: compileRunners(recipe, binding),
     steps: recipe.step.map((step) => compileStep(step, binding)),
     artifacts: [...recipe.artifact, ...sealedInterpreter(recipe, binding), ...errorPageArtifacts(recipe)],
   };
-  const built = withDockerfile(build, recipe, binding, prebuilt === undefined && more.package === undefined);
+  const built = withDockerfile(build, recipe, binding, prebuilt === undefined && inputs.package === undefined);
   const previewRunners = () =>
     Object.entries(built.runners).map(([name, runner]) => [name, confinedForPreview(runner, binding)] as const);
   return {
-    fleet: fleet.id,
-    machine,
-    target: binding.target,
-    source: facts,
-    bindingDigest: bound.digest,
+    ...compileBound(inputs, recipe.service?.protocol),
     inputs: recipe.external_input.map(({ id, url, sha256, max_bytes }) => ({ id, url, sha256, maxBytes: max_bytes })),
     ...built,
-    ...(binding.staging_of !== undefined && { stagingOf: binding.staging_of }),
-    ...(binding.preview_of !== undefined && {
-      previewOf: binding.preview_of,
-      runners: Object.fromEntries(previewRunners()),
-    }),
-    steward: compileSteward(binding),
-    ...(binding.tenant === undefined ? {} : { tenant: binding.tenant }),
-    ...(Object.keys(binding.roots).length > 0 && { roots: rootFolders(fleet.id, binding) }),
-    route: compileRoute(bound, recipe.service?.protocol),
-    deadlines: compileDeadlines(bound, facts),
-    drainMs: binding.rollout.drain_ms,
-    retainReleases: binding.retention.releases,
-    signer: hostFacts.signer.value,
+    ...(binding.preview_of !== undefined && { runners: Object.fromEntries(previewRunners()) }),
     ...(prebuilt === undefined ? {} : { prebuilt: { maxBytes: prebuilt.max_bytes, artifacts: [] } }),
-    ...(more.package === undefined ? {} : { package: more.package }),
+    ...(inputs.package === undefined ? {} : { package: inputs.package }),
   };
 }
 
@@ -248,29 +196,15 @@ function withoutWorkers(recipeDocument: RecipeDocument, { workload }: Binding): 
   return { ...recipeDocument, recipe: { ...recipeDocument.recipe, service, process: undefined, job: undefined } };
 }
 
-/**
- * Lists what the binding grants but the recipe does not request. The program gets none of it, because a name needs both
- * a value in the binding and a request in the recipe.
- */
-function unaskedIn(
-  { service, process: companions = [] }: Recipe,
-  binding: Binding,
-  used: readonly SecretGrant[],
-): Pick<Plan, 'unasked'> {
-  const { environment, secret, process = {} } = binding;
-  const requestedNames = new Set([
-    ...givenVariables(service?.required_environment ?? [], binding).map((name) => `environment.${name}`),
-    ...used.map(({ name }) => `secret.${name}`),
-    ...companions.map(({ id }) => `process.${id}`),
-  ]);
-  const grantedNames = [
-    ...Object.keys(process).map((name) => `process.${name}`),
-    ...Object.keys(environment).map((name) => `environment.${name}`),
-    ...Object.keys(secret).map((name) => `secret.${name}`),
-  ];
-  const unasked = grantedNames.filter((name) => !requestedNames.has(name)).toSorted();
-  return unasked.length === 0 ? {} : { unasked };
-}
+const unaskedBy = ({ service, process = [] }: Recipe, binding: Binding, used: readonly SecretGrant[]) =>
+  unaskedIn(
+    {
+      variables: service?.required_environment ?? [],
+      processes: process.map(({ id }) => id),
+      secrets: withCommandSecrets(used),
+    },
+    binding,
+  );
 
 /** The plan's content address. */
 export const planDigest = (plan: AnyPlan): Digest => digestJson(plan);
@@ -303,17 +237,3 @@ const compileContracts = ({ contract = [] }: Recipe): Pick<Plan, 'contracts'> =>
   contract.length === 0
     ? {}
     : { contracts: contract.map(({ kind, id = kind, artifact, path = '' }) => ({ id, kind, artifact, path })) };
-
-const compileSteward = ({ steward }: Binding): Steward | null =>
-  steward === undefined ? null : { user: steward.user, store: steward.store };
-
-function compileRehearsal({ rehearsal, preview_of: production }: Binding): RehearsalContract {
-  const { timeout_ms: timeoutMs, copy_limit_bytes: copyLimitBytes, network } = rehearsal;
-  return { timeoutMs, copyLimitBytes, ...(network === true && production === undefined && { network }) };
-}
-
-function compileRollout({ rollout: { strategy, reason } }: Binding): RolloutContract {
-  if (strategy === 'candidate-then-promote') return { strategy };
-  if (reason === undefined) throw new TypeError('an unchecked binding');
-  return { strategy, reason };
-}

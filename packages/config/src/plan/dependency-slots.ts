@@ -10,7 +10,8 @@ import type { LaunchPart, LaunchValue, Plan, SecretGrant } from '../model/plan.t
 import type { RecipeDocument } from '../recipe/parse.ts';
 
 export interface Documents {
-  readonly recipe: RecipeDocument;
+  /** Absent for a service whose commit has no recipe. Only its binding then relates it to others. */
+  readonly recipe?: RecipeDocument;
   readonly binding: BindingDocument;
 }
 
@@ -76,7 +77,9 @@ export function fillDependencies(
   }
 
   const recipeFault: Report = (slot, why) =>
-    void faults.push(faultAt(recipe.document, ['service'], 'undefined-reference', `slot "${slot}" ${why}`));
+    void faults.push(
+      faultAt((recipe ?? binding).document, ['service'], 'undefined-reference', `slot "${slot}" ${why}`),
+    );
   const filled = mapWords({ ...plan, launch: { ...plan.launch, environment: {} } }, (word) => {
     const value = fill(plan, word, recipeFault, outOfReach);
     for (const part of partsOf(value)) {

@@ -9,7 +9,7 @@ import { refusedFaults } from '../document/fault.ts';
 import type { Fleet } from '../fleet/fleet.ts';
 import { isLoopback, OWN_NODE, type PlannedDependency } from '../model/graph.ts';
 import type { Plan, SecretGrant } from '../model/plan.ts';
-import { addressOfBinding, declarationOf, externalOf, isRelated, isSameScope } from './declaration.ts';
+import { addressOfBinding, declarationOf, externalOf, isRelated, isSameScope, NO_RELATIONS } from './declaration.ts';
 import { type Documents, fillDependencies } from './dependency-slots.ts';
 import { admitsLink, checkLinks, linksOf, withLinks } from './links.ts';
 import { compileSecrets } from './secrets.ts';
@@ -26,7 +26,7 @@ const REGION_REMEDY =
 /** The plan with its dependencies bound, and their addresses and credentials in its launch. */
 export function withGraph(plan: Plan, inputs: GraphInputs): Outcome<Plan> {
   const { fleet, providers = {} } = inputs;
-  const { recipe } = inputs.recipe;
+  const recipe = inputs.recipe?.recipe ?? NO_RELATIONS;
   const { binding } = inputs.binding;
   const { dependencies: open, after, before, conflicts } = declarationOf(fleet, recipe, binding);
 

@@ -1,12 +1,18 @@
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { Binding } from '../binding/schema.ts';
-import type { RecipeDocument } from '../recipe/parse.ts';
+import { parseRecipe, type RecipeDocument } from '../recipe/parse.ts';
 import type { Recipe } from '../recipe/schema.ts';
 
 type Health = NonNullable<Recipe['health']>;
 
+/** Parses the recipe under which a binding is planned. */
+export function recipeFor(binding: Binding, bytes: Uint8Array, file: string): Outcome<RecipeDocument> {
+  const parsed = parseRecipe(bytes, file);
+  return parsed.ok ? withHealthPath(parsed.value, binding) : parsed;
+}
+
 /** Replaces the recipe's check with the binding's `health.path`, if it has one. */
-export function withHealthPath(document: RecipeDocument, binding: Binding): Outcome<RecipeDocument> {
+function withHealthPath(document: RecipeDocument, binding: Binding): Outcome<RecipeDocument> {
   const path = binding.health?.path;
   if (path === undefined) return ok(document);
   const { health, service } = document.recipe;

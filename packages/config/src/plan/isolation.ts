@@ -1,7 +1,7 @@
 // A preview runs code that nobody reviewed. Its plan must not lead to anything outside that preview.
 import type { Binding } from '../binding/schema.ts';
 import { isStaticBinding } from '../binding/static.ts';
-import { faultAt } from '../document/document.ts';
+import { type Document, faultAt } from '../document/document.ts';
 import type { ConfigFault } from '../document/fault.ts';
 import { fieldName, type Path } from '../document/path.ts';
 import type { Fleet } from '../fleet/fleet.ts';
@@ -20,7 +20,7 @@ export function checkIsolation(
   fleet: Fleet,
   { binding: bound, recipe: recipeDocument }: Documents,
 ): readonly ConfigFault[] {
-  const [{ binding }, { recipe }] = [bound, recipeDocument];
+  const { binding } = bound;
   if (binding.preview_of === undefined) return [];
   const { workload, route } = binding;
 
@@ -53,6 +53,9 @@ export function checkIsolation(
     ),
   ];
 
+  if (recipeDocument === undefined) return faultsOf(bound, bindingRules);
+
+  const { recipe } = recipeDocument;
   const { dependencies, after, before, conflicts } = declarationOf(fleet, recipe, binding);
   const recipeRules: readonly Rule[] = [
     ...recipe.dependency.flatMap(({ capability, provider }, index) => {
@@ -90,7 +93,7 @@ export function checkSourceSecrets(bound: Documents['binding'], given: readonly 
   );
 }
 
-function faultsOf({ document }: Documents[keyof Documents], rules: readonly Rule[]): ConfigFault[] {
+function faultsOf({ document }: { readonly document: Document }, rules: readonly Rule[]): ConfigFault[] {
   const remedy = 'Take it out. A preview may use only its own files and its own parts.';
   return rules.flatMap(([path, isBroken, why]) =>
     isBroken ? { ...faultAt(document, path, 'not-admitted', `${fieldName(path)}: ${why}`), remedy } : [],
@@ -98,10 +101,8 @@ function faultsOf({ document }: Documents[keyof Documents], rules: readonly Rule
 }
 
 /** Isolates a preview's launch. It has its own loopback, so the router and the probes connect by a Unix socket. */
-export function withIsolation(launch: LaunchContract, { preview_of: production, compose }: Binding): LaunchContract {
+export function withIsolation(launch: LaunchContract, { preview_of: production }: Binding): LaunchContract {
   if (production === undefined) return launch;
-  // The router reaches a project at its container's address, over a one-way link.
-  if (compose !== undefined) return { ...launch, isolated: { relaysPort: false } };
   const { endpoint } = launch;
   const container = containerOf(launch);
   return {

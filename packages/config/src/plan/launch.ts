@@ -35,14 +35,6 @@ export function launchValue(word: TemplatePart, binding: Binding): LaunchValue {
 export function compileLaunch(fleet: Fleet, recipe: Recipe, binding: Binding, host: HostFacts): LaunchContract {
   const { service } = recipe;
   if (service === undefined) throw new TypeError('an unchecked recipe');
-  const { from_port: fromPort = fleet.ports.from, to_port: toPort = fleet.ports.to } = binding.endpoint ?? {};
-  const { limits } = binding;
-  const identity = compileIdentity(binding, host);
-  const variables = Object.fromEntries(
-    givenVariables(service.required_environment, binding)
-      .map((name) => [name, granted(binding.environment, name)] as const)
-      .filter(([, value]) => !carriesLogin(value)),
-  );
 
   const command = (asked: AskedProgram & Pick<typeof service, 'becomes' | 'args'>) => {
     const { becomes } = asked;
@@ -75,27 +67,62 @@ export function compileLaunch(fleet: Fleet, recipe: Recipe, binding: Binding, ho
     timeoutMs,
   }));
 
+  const { required_environment: variables, secrets, protocol } = service;
+  const request = { variables, secrets, protocol, hasSocket: hasSocket(service) };
   return {
     ...command(service),
     ...(service.image === undefined ? {} : { program: imageProgram(service.image, service.entrypoint, binding) }),
     ...(service.cwd === undefined ? {} : { cwd: { artifact: service.artifact, path: service.cwd } }),
     ...compileWritable(recipe),
+    ...compileBoundLaunch(fleet, request, binding, host),
+    ...(companions.length === 0 ? {} : { companions }),
+    ...(jobs.length === 0 ? {} : { jobs }),
+    ...(compiled.length === 0 ? {} : { compiled }),
+  };
+}
+
+/** What a service asks of the binding for its launch. */
+interface LaunchRequest {
+  readonly variables: readonly string[];
+  /** The secrets that it gets as files. */
+  readonly secrets: readonly string[];
+  readonly protocol: AskedService['protocol'];
+  readonly hasSocket?: boolean;
+}
+
+/** The part of a launch that the binding provides: variables, secrets, endpoint, limits and user. */
+export function compileBoundLaunch(
+  fleet: Fleet,
+  request: LaunchRequest,
+  binding: Binding,
+  host: HostFacts,
+): Pick<LaunchContract, 'environment' | 'secrets' | 'endpoint' | 'limits' | 'identity' | 'singleProcess'> {
+  const { from_port: fromPort = fleet.ports.from, to_port: toPort = fleet.ports.to } = binding.endpoint ?? {};
+  const { limits } = binding;
+  const identity = compileIdentity(binding, host);
+  const variables = Object.fromEntries(
+    givenVariables(request.variables, binding)
+      .map((name) => [name, granted(binding.environment, name)] as const)
+      .filter(([, value]) => !carriesLogin(value)),
+  );
+
+  return {
     environment: Object.fromEntries(
       Object.entries(withoutSecrets<TemplatePart | { text: string }>(variables)).map(([name, word]) => [
         name,
         typeof word === 'object' && 'text' in word ? { literal: word.text } : launchValue(word, binding),
       ]),
     ),
-    secrets: compileSecrets(binding, variables, service.secrets),
+    secrets: compileSecrets(binding, variables, request.secrets),
     endpoint:
-      service.protocol === undefined
+      request.protocol === undefined
         ? null
         : {
-            protocol: service.protocol === 'tcp' ? 'tcp' : 'http',
+            protocol: request.protocol === 'tcp' ? 'tcp' : 'http',
             host: binding.endpoint?.host ?? '127.0.0.1',
             fromPort,
             toPort,
-            ...(hasSocket(service) ? { socket: true } : {}),
+            ...(request.hasSocket ? { socket: true } : {}),
           },
     limits: {
       memoryBytes: limits.memory_bytes ?? null,
@@ -107,9 +134,6 @@ export function compileLaunch(fleet: Fleet, recipe: Recipe, binding: Binding, ho
     },
     ...(identity === null ? {} : { identity }),
     singleProcess: binding.workload.single_process,
-    ...(companions.length === 0 ? {} : { companions }),
-    ...(jobs.length === 0 ? {} : { jobs }),
-    ...(compiled.length === 0 ? {} : { compiled }),
   };
 }
 

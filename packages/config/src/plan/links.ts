@@ -67,11 +67,12 @@ export function checkLinks(fleet: Fleet, { recipe: asked, binding: bound }: Docu
       const remedy = `Give both the same tenant, or add a [[credential]] for "${binding.target}" to ${service}.`;
       return not('service', 'not-admitted', `${service} has another tenant`, remedy);
     }
-    if (asked.recipe.dependency.some(({ capability }) => capability === name)) {
+    if (asked?.recipe.dependency.some(({ capability }) => capability === name)) {
       return not('service', 'invalid-value', 'the recipe has a [[dependency]] of that name', 'Keep one of the two.');
     }
     // Inside a container, a link cannot use the program's own port, because the program may listen on all addresses.
-    if (binding.workload.driver !== 'container' || port !== asked.recipe.service?.port || theirs === binding) return [];
+    if (binding.workload.driver !== 'container' || port !== asked?.recipe.service?.port || theirs === binding)
+      return [];
     const other = port < 55_000 ? port + 10_000 : port - 10_000;
     const remedy = `Set port = ${other} in the link, and let the app call ${name}:${other}. Leave ${service} as is.`;
     return not('port', 'invalid-value', `${binding.target} itself listens on port ${port} in its container`, remedy);

@@ -124,13 +124,13 @@ export function checkBindingForAgent(
 /** What only the recipe and the compiled plan show. Only an agent on Windows cannot gate a start. */
 export function checkPlanForAgent(
   plan: AnyPlan,
-  asked: RecipeDocument,
+  asked: RecipeDocument | undefined,
   { binding, document }: BindingDocument,
   canGate: boolean,
 ): readonly ConfigFault[] {
   const { node } = binding;
   const places = placesOfAgent(canGate ? 'linux' : 'windows');
-  const faults = refusedUses(asked.document, IN_RECIPE, node, places);
+  const faults = asked === undefined ? [] : refusedUses(asked.document, IN_RECIPE, node, places);
   const refuse = (row: Feature, file: Document, at: Path, message: string): void =>
     void faults.push(...cellFaults(refusedCell(row, places), file, at, 'feature-not-yet-supported', message));
   const secrets = withCommandSecrets(plannedSecrets(plan));
@@ -139,8 +139,8 @@ export function checkPlanForAgent(
     refuse('stored-secret', document, placeOfSecret(binding, name), message);
   }
   if (isStaticPlan(plan)) refuse('static', document, ['workload', 'driver'], `${node} cannot serve a static release`);
-  const [writable] = writableAsked(asked.recipe);
-  if (writable !== undefined) {
+  const [writable] = asked === undefined ? [] : writableAsked(asked.recipe);
+  if (asked !== undefined && writable !== undefined) {
     const message = `${fieldName(writable.at)} needs a mount namespace of Linux, and ${node} has none`;
     refuse('writable', asked.document, writable.at, message);
   }

@@ -6,7 +6,7 @@ import type { BindingDocument } from '../binding/parse.ts';
 import type { Binding } from '../binding/schema.ts';
 import { faultAt } from '../document/document.ts';
 import type { ConfigFault } from '../document/fault.ts';
-import type { LaunchContract, NetworkProfile, Plan, RunnerGrant } from '../model/plan.ts';
+import type { NetworkProfile, RunnerGrant } from '../model/plan.ts';
 import type { RecipeDocument } from '../recipe/parse.ts';
 import { DOCKERFILE } from '../recipe/schema.ts';
 import { compileNetwork } from './runners.ts';
@@ -21,40 +21,36 @@ const PROXY = /^(?:https?|no)_proxy$/i;
 const DEFAULT_LIMITS = { name: 'preview', connections: 256, maxBytes: 16 * 1_024 ** 3 };
 const NO_LIMITS = { memoryBytes: null, processes: null, cpuMillis: null };
 
-/** The grant as a preview gets it: in a sandbox, and with no network but the egress proxy. */
-export function confinedForPreview(grant: RunnerGrant, { network: tables, compose }: Binding): RunnerGrant {
-  const mirrors = Object.entries(grant.environment)
+/** Whether a variable names a mirror or a proxy. */
+export const isNetworkVariable = (name: string): boolean => MIRROR.test(name) || PROXY.test(name);
+
+/** The network of a preview's build that may reach public hosts, the binding's hosts, and the variables' mirrors. */
+export function openNetwork(variables: RunnerGrant['environment'], { network: tables }: Binding): NetworkProfile {
+  const mirrors = mirrorsIn(variables);
+  const hosts = Object.keys(tables).flatMap((name) => compileNetwork(name, tables).hosts);
+  return { ...DEFAULT_LIMITS, hosts: [...hosts, ...mirrors], preview: { isOpen: true, mirrors } };
+}
+
+const mirrorsIn = (variables: RunnerGrant['environment']): { readonly host: string; readonly port: number }[] =>
+  Object.entries(variables)
     .flatMap(([name, value]) => (MIRROR.test(name) && value.match(/https?:\/\/[^\s,|]+/g)) || [])
     .flatMap((text) => URL.parse(text) ?? [])
     .map(({ hostname, port, protocol }) => ({
       host: hostname,
       port: Number(port || (protocol === 'http:' ? 80 : 443)),
     }));
-  const hosts = Object.keys(tables).flatMap((name) => compileNetwork(name, tables).hosts);
-  const open: NetworkProfile = { ...DEFAULT_LIMITS, hosts: [...hosts, ...mirrors], preview: { isOpen: true, mirrors } };
 
+/** The grant of a recipe's runner as a preview gets it: in a sandbox, and with no network but the egress proxy. */
+export function confinedForPreview(grant: RunnerGrant, binding: Binding): RunnerGrant {
+  const [open, mirrors] = [openNetwork(grant.environment, binding), mirrorsIn(grant.environment)];
   if (grant.kind === 'host-native')
     return { ...grant, kind: 'bubblewrap', mounts: [], limits: NO_LIMITS, network: open };
-  if (grant.kind === 'compose') {
-    const privateImages = compose?.grants.flatMap((one) => /^private-image:(.+)/.exec(one)?.[1] ?? []) ?? [];
-    return { ...grant, preview: { network: open, privateImages } };
-  }
+  if (!('network' in grant)) return grant;
   const { network } = grant;
   return {
     ...grant,
     network: network === 'host' ? open : network && { ...network, preview: { isOpen: false, mirrors } },
   };
-}
-
-/** A project has no `[runner]`, so its own variables name the mirrors and the proxy of its preview's build. */
-export function confinedProject(runners: Plan['runners'], launch: LaunchContract, binding: Binding): Plan['runners'] {
-  const variables = Object.entries(launch.environment).flatMap(([name, value]) =>
-    'literal' in value && (MIRROR.test(name) || PROXY.test(name)) ? [[name, value.literal] as const] : [],
-  );
-  const environment = Object.fromEntries(variables);
-  return Object.fromEntries(
-    Object.entries(runners).map(([name, grant]) => [name, confinedForPreview({ ...grant, environment }, binding)]),
-  );
 }
 
 /** Whether a registry is a domain name without a port. Any other is likely to be on this machine, or in its network. */

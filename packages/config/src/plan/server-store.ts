@@ -54,10 +54,7 @@ export function checkServerStore(
   const notAdmitted = (message: string, grant: Path): ConfigFault =>
     faultAt(recipeDocument.document, at, 'not-admitted', message, document.place(grant));
   const invalid = (path: Path, message: string): ConfigFault => faultAt(document, path, 'invalid-value', message);
-  const faults = NEEDS_KIND.flatMap(([field, kind]) => {
-    const message = `state.${field} needs a [[state.store]] with kind = "${kind}" in the recipe`;
-    return state[field] && store?.kind !== kind ? [faultAt(document, ['state', field], 'not-requested', message)] : [];
-  });
+  const faults = checkUnusedServerSettings({ binding, document }, store?.kind);
 
   if (store === undefined || !isServerKind(store.kind)) return faults;
   const { kind } = store;
@@ -101,6 +98,17 @@ export function checkServerStore(
   }
   return faults;
 }
+
+/** Refuses the settings of `[state]` that are for another store than the one of `storeKind`. */
+export const checkUnusedServerSettings = (
+  { binding, document }: Pick<BindingDocument, 'binding' | 'document'>,
+  storeKind?: string,
+): ConfigFault[] =>
+  NEEDS_KIND.flatMap(([field, kind]) => {
+    const message = `state.${field} needs a [[state.store]] with kind = "${kind}" in the recipe`;
+    const isUnused = binding.state?.[field] && storeKind !== kind;
+    return isUnused ? [faultAt(document, ['state', field], 'not-requested', message)] : [];
+  });
 
 /** Only PostgreSQL can lock out a machine that may still run. Nothing would stop its writes to another store (R2). */
 function checkSilentFailover({ state }: Recipe, bound: Pick<BindingDocument, 'binding' | 'document'>): ConfigFault[] {

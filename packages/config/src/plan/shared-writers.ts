@@ -8,26 +8,26 @@ import { placesOfBinding, placesOfPlan } from '../combinations/places.ts';
 import { faultAt } from '../document/document.ts';
 import type { ConfigFault } from '../document/fault.ts';
 import type { Plan } from '../model/plan.ts';
-import type { RecipeDocument } from '../recipe/parse.ts';
 import type { Recipe } from '../recipe/schema.ts';
 import { isServerKind, serverStoreOf, traitsOf } from '../traits.ts';
 
 const FIELD = ['state', 'shared_writers'] as const;
 
-/** Whether two builds may write to the stores in the state root. A Compose project's plan records that separately. */
-export const sharesWriters = ({ state, rollout, compose }: Binding): boolean =>
-  state?.shared_writers === true && rollout.strategy !== 'stop-then-start' && compose === undefined;
+/** Whether two builds may write to the stores in the state root. */
+export const sharesWriters = ({ state, rollout }: Binding): boolean =>
+  state?.shared_writers === true && rollout.strategy !== 'stop-then-start';
 
-export function checkSharedWriters({ recipe }: RecipeDocument, { binding, document }: BindingDocument): ConfigFault[] {
-  if (binding.state?.shared_writers !== true || recipe.state === undefined) return [];
+/** `recipe` is omitted for a service that has files and no recipe. */
+export function checkSharedWriters({ binding, document }: BindingDocument, recipe?: Recipe): ConfigFault[] {
+  if (binding.state?.shared_writers !== true || (recipe !== undefined && recipe.state === undefined)) return [];
   const cell = refusedCell('shared-writers', placesOfBinding(binding));
   const where = 'state.shared_writers needs a service that stays on one Linux machine';
   if (cell !== null) return cellFaults(cell, document, FIELD, 'feature-not-yet-supported', where);
-  const why = whyNotShared(recipe, binding);
+  const why = whyNotShared(recipe ?? {}, binding);
   return why === null ? [] : [faultAt(document, FIELD, 'invalid-value', `state.shared_writers ${why}`)];
 }
 
-function whyNotShared({ state: asked, health }: Recipe, { state, workload, source }: Binding): string | null {
+function whyNotShared({ state: asked, health }: Partial<Recipe>, { state, workload, source }: Binding): string | null {
   if (source.server) return 'would let two database servers write the same files: take it out';
   if (asked?.store.every(({ kind }) => isServerKind(kind))) {
     return 'needs a SQLite or file store in the recipe: for a database server alone, write overlap = true instead';

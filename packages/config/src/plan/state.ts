@@ -7,7 +7,7 @@ import { sharesWriters } from './shared-writers.ts';
 
 export function compileState(recipe: Recipe, binding: Binding): StateContract | null {
   const { state: requested, health, process = [] } = recipe;
-  const { state: granted, target } = binding;
+  const { state: granted } = binding;
   if (requested === undefined || granted === undefined) return null;
 
   const stores = requested.store.filter(({ kind }) => !isServerKind(kind));
@@ -21,19 +21,27 @@ export function compileState(recipe: Recipe, binding: Binding): StateContract | 
   const isInParts = granted.backup_in_parts ?? recipe.release_command !== undefined;
   const server = compileServerStore(recipe, binding);
   const state: StateContract = {
-    // F20: the identity belongs to the target and outlives every release.
-    stateId: granted.id ?? target,
+    ...compileBoundState(granted, binding),
     schema: requested.schema,
     accepts: [...new Set([requested.schema, ...requested.accepts])],
-    root: granted.root,
     stores: stores.map(({ id, kind, path }) => ({ id, kind, path })),
     ...server,
     ...(sharesWriters(binding) && { sharedWriters: granted.backup_on_deploy ? { backupOnDeploy: true } : {} }),
     ...(isInParts && stores.some(({ kind }) => kind === 'files') && { backupInParts: true }),
-    ...(granted.group === undefined ? {} : { group: granted.group }),
-    ...(binding.preview_of !== undefined && { isolated: true }),
     lease: hasLeaseRows ? 'rows' : 'file',
     fence: fenceOfStores,
   };
   return stores.length === 0 && traitsOf(state).isFencedByLogin ? { ...state, fence: 'sessions-ended' } : state;
 }
+
+/** Where the state lies and whose it is. */
+export const compileBoundState = (
+  granted: NonNullable<Binding['state']>,
+  { target, preview_of: production }: Binding,
+): Pick<StateContract, 'stateId' | 'root' | 'group' | 'isolated'> => ({
+  // F20: the identity belongs to the target and outlives every release.
+  stateId: granted.id ?? target,
+  root: granted.root,
+  ...(granted.group === undefined ? {} : { group: granted.group }),
+  ...(production !== undefined && { isolated: true }),
+});

@@ -13,7 +13,7 @@ import type { SecretGrant } from '../model/plan.ts';
 import { type Plan, programsOf } from '../model/plan.ts';
 import { projectOf } from '../model/project.ts';
 import { type AnyPlan, isStaticPlan, type StaticPlan } from '../model/site.ts';
-import { withdrawnFrom } from '../project/plan.ts';
+import { withdrawnFrom } from '../project/outline.ts';
 import { serverStoreOf } from '../traits.ts';
 import { checkComponent } from './component.ts';
 import { stillGrantsCredential, stillGrantsDependency } from './graph.ts';

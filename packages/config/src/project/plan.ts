@@ -1,73 +1,110 @@
+// Compiles the plan of a Compose project from its binding, and from the outline of what Compose has read.
+import type { Outcome } from '@idunn/kernel';
+import { isClusterBinding } from '../binding/in-cluster.ts';
 import type { BindingDocument } from '../binding/parse.ts';
 import type { Binding } from '../binding/schema.ts';
-import type { Plan, ProjectContract } from '../model/plan.ts';
-import { projectOf } from '../model/project.ts';
+import { type ConfigFault, refusedFaults } from '../document/fault.ts';
+import type { PhaseDeadlines, Plan, StateContract } from '../model/plan.ts';
+import { PROJECT_STORE } from '../model/project.ts';
 import type { ProjectOutline } from '../model/project-outline.ts';
-import type { AnyPlan } from '../model/site.ts';
-import { confinedProject } from '../plan/preview-build.ts';
-import { projectBuild } from '../plan/project-build.ts';
+import { type BoundInputs, compileBound, compileBoundService, compileRehearsal, unaskedIn } from '../plan/bound.ts';
+import { checkHost } from '../plan/check-host.ts';
+import { checkBindingForCluster } from '../plan/cluster.ts';
+import { withGraph } from '../plan/graph.ts';
+import { checkIsolation, checkSourceSecrets } from '../plan/isolation.ts';
+import { withReplicas } from '../plan/replicas.ts';
+import { plannedSecrets, withCommandSecrets } from '../plan/secrets.ts';
+import { checkUnusedServerSettings } from '../plan/server-store.ts';
+import { checkSharedWriters } from '../plan/shared-writers.ts';
+import { compileBoundState } from '../plan/state.ts';
+import { snapshotTransition } from '../plan/transition.ts';
+import { checkServerUse } from '../servers/plan.ts';
+import { projectBuild } from './build.ts';
+import { projectHealth, protocolOf } from './health.ts';
+import { projectLaunch, variablesOf } from './launch.ts';
 
 /** The time that the container engine gets to remove the containers once they have stopped. */
 const REMOVAL_MS = 60_000;
 
-/** Completes the plan of a project's generated recipe with what Compose has read. */
-export function asProjectPlan(plan: Plan, bound: BindingDocument, outline: ProjectOutline | undefined): Plan {
-  if (outline === undefined || plan.state === null) return plan;
-  const [{ deadlines, health }, { document, binding }] = [plan, bound];
-  const writtenDeadlines = Object(document.value['deadlines']);
-  const stopMs = outline.graceMs + REMOVAL_MS;
+/** The faults of a project's binding that show without its compose file. */
+export function checkProjectBinding({
+  fleet,
+  machine,
+  binding: bound,
+  hostFacts,
+}: BoundInputs): readonly ConfigFault[] {
+  const misplaced = isClusterBinding(bound.binding) ? checkBindingForCluster(bound) : [];
+  if (misplaced.length > 0) return misplaced;
+  return [
+    // Docker creates the control groups, even if the daemon could not.
+    ...checkHost(fleet, bound, machine, { ...hostFacts, endsProvable: true }),
+    ...checkIsolation(fleet, { binding: bound }),
+    ...checkServerUse(bound, hostFacts),
+    ...checkUnusedServerSettings(bound),
+    ...checkSharedWriters(bound),
+  ];
+}
+
+/** Compiles a frozen plan. A new field must be absent unless it is used, or an upgrade would change every digest. */
+export function compileProjectPlan(inputs: BoundInputs, outline: ProjectOutline): Outcome<Plan> {
+  const { binding: bound } = inputs;
+  const { binding } = bound;
+  const faults = checkProjectBinding(inputs);
+  if (faults.length > 0) return refusedFaults(faults);
+  const launch = projectLaunch(inputs, outline);
+  const loginFaults = checkSourceSecrets(bound, launch.secrets);
+  if (loginFaults.length > 0) return refusedFaults(loginFaults);
+
+  const common = compileBound(inputs, protocolOf(binding));
+  const state = projectState(binding, outline);
+  const secrets = withCommandSecrets(plannedSecrets({ launch, runners: {} }));
+  const plan: Plan = {
+    schema: 'idunn.plan/v1',
+    ...common,
+    ...compileBoundService(binding),
+    ...projectBuild(launch, binding),
+    launch,
+    health: projectHealth(binding),
+    state,
+    rehearsal: compileRehearsal(binding),
+    transition: snapshotTransition(state.schema, binding),
+    capabilities: [],
+    deadlines: withStopDeadlines(common.deadlines, bound, outline),
+    ...unaskedIn({ variables: variablesOf(binding), processes: [], secrets }, binding),
+  };
+  const replicated = withReplicas(bound, plan);
+  return replicated.ok ? withGraph(replicated.value, inputs) : replicated;
+}
+
+/** One store holds all volumes and mounted paths. Only the end of every container fences it. */
+function projectState(binding: Binding, outline: ProjectOutline): StateContract {
+  const { state: granted, target } = binding;
+  if (granted === undefined) throw new TypeError('an unchecked binding');
   // Drop `sharedWriters`, because the outline may come from an earlier plan. Today's binding decides.
   const { sharedWriters: _, ...project } = outline.state;
-  const build = projectBuild(plan.launch.secrets);
+  const schema = `${target}/1`;
   return {
-    ...plan,
-    ...build,
-    ...(binding.preview_of !== undefined && { runners: confinedProject(build.runners, plan.launch, binding) }),
-    launch: { ...plan.launch, manager: withBoundLimits(outline.contract, binding) },
-    // Unless the binding names a path, any answer shows that the route serves.
-    health: { ...health, path: binding.compose?.health === undefined ? null : health.path },
-    state: {
-      ...plan.state,
-      project: { ...project, ...(binding.state?.shared_writers === true && { sharedWriters: true }) },
-    },
-    deadlines: {
-      ...deadlines,
-      ...(!('stop_ms' in writtenDeadlines) && { stopMs }),
-      ...(!('relinquish_ms' in writtenDeadlines) && { relinquishMs: stopMs }),
-    },
+    ...compileBoundState(granted, binding),
+    schema,
+    accepts: [schema],
+    stores: [PROJECT_STORE],
+    ...(granted.backup_in_parts === true && { backupInParts: true }),
+    lease: 'file',
+    fence: 'tree-empty',
+    project: { ...project, ...(granted.shared_writers === true && { sharedWriters: true }) },
   };
 }
 
-/** Applies the binding's limits. They replace any that the outline has brought from an earlier plan. */
-function withBoundLimits(outline: ProjectContract, { compose }: Binding): ProjectContract {
-  const { limits: _earlier, ...contract } = outline;
-  const limits = Object.entries(compose?.limits ?? {})
-    .filter(([name]) => contract.services.some((service) => service.name === name))
-    .map(
-      ([name, limit]) =>
-        [name, { memoryBytes: limit.memory_bytes ?? null, cpuMillis: limit.cpu_millis ?? null }] as const,
-    );
-  return limits.length === 0 ? contract : { ...contract, limits: Object.fromEntries(limits) };
+/** A stop may take as long as the compose file allows, unless the binding sets the deadline. */
+function withStopDeadlines(
+  deadlines: PhaseDeadlines,
+  { document }: BindingDocument,
+  { graceMs }: ProjectOutline,
+): PhaseDeadlines {
+  const [written, stopMs] = [Object(document.value['deadlines']), graceMs + REMOVAL_MS];
+  return {
+    ...deadlines,
+    ...(!('stop_ms' in written) && { stopMs }),
+    ...(!('relinquish_ms' in written) && { relinquishMs: stopMs }),
+  };
 }
-
-/** A commit may drop a service, so a limit without its service only gets a warning. */
-export const idleLimitWarnings = ({ compose }: Binding, { contract }: ProjectOutline): string[] =>
-  Object.keys(compose?.limits ?? {})
-    .filter((name) => !contract.services.some((service) => service.name === name))
-    .map((name) => `compose.limits names ${name}, but the project has no such service.`);
-
-/** The outline that an earlier plan holds, for a check that cannot ask Compose. */
-export function outlineIn(plan: AnyPlan): ProjectOutline | undefined {
-  const [contract, state] = [projectOf(plan.launch), 'state' in plan ? plan.state?.project : undefined];
-  return contract === null || state === undefined
-    ? undefined
-    : { contract, state, covers: {}, graceMs: 0, warnings: [] };
-}
-
-/** The grants that an earlier plan uses, and that the binding no longer has (I11). */
-export const withdrawnFrom = ({ grants }: ProjectContract, { compose }: Binding): readonly string[] =>
-  grants.filter((grant) => !compose?.grants.includes(grant) && !compose?.grants.includes(widerThan(grant)));
-
-/** The wider grant that includes this one: writing a path includes reading it, and every address includes loopback. */
-const widerThan = (grant: string): string =>
-  grant.replace(/^(host-path:.*):ro$/, '$1').replace(/^port:127\.0\.0\.1:/, 'port:0.0.0.0:');

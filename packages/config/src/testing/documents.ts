@@ -51,7 +51,7 @@ export function fleetOf(...bindings: readonly BindingDocument[]): Fleet {
   };
 }
 
-export function factsFor({ digest }: RecipeDocument): SourceFacts {
+export function factsFor({ digest }: Pick<RecipeDocument, 'digest'>): SourceFacts {
   return {
     origin: 'https://git.example.org/games/ghostlight.git',
     ref: 'refs/heads/main',

@@ -1,15 +1,7 @@
-import {
-  type AnyPlan,
-  type BindingDocument,
-  compileAnyPlan,
-  type Fleet,
-  hostQuestions,
-  outlineIn,
-  recipeFor,
-} from '@idunn/config';
+import { type AnyPlan, type BindingDocument, type Fleet, hostQuestions } from '@idunn/config';
 import { type Refusal, seen } from '@idunn/kernel';
 import type { HostPort } from '../ports/host-port.ts';
-import { assumingTools } from '../service/tools.ts';
+import { plannerOf } from '../service/planner.ts';
 
 /**
  * Why this version would refuse to plan the live commit again, or `null`. It changes nothing, and takes the source, the
@@ -22,24 +14,12 @@ export async function whyNotReplanned(
   host: HostPort | null,
 ): Promise<Refusal | null> {
   const { plan } = live;
-  const recipe = recipeFor(bound.binding, live.recipe, plan.source.recipePath);
-  if (!recipe.ok) return recipe.refusal;
+  const check = plannerOf(bound.binding).checkOf(bound.binding, live.recipe, plan.source.recipePath);
+  if (!check.ok) return check.refusal;
   if (host === null) return null;
-  const dependencies = plan.launch === undefined ? [] : (plan.graph?.dependencies ?? []);
   // In a region, the values of secrets may have come from another machine.
   const carried = bound.binding.region === undefined ? [] : Object.keys(bound.binding.secret);
-  const planned = compileAnyPlan(
-    assumingTools({
-      fleet,
-      machine: plan.machine,
-      binding: bound,
-      recipe: recipe.value,
-      facts: plan.source,
-      package: plan.package,
-      project: outlineIn(plan),
-      providers: Object.fromEntries(dependencies.map(({ capability, provider }) => [capability, provider])),
-      hostFacts: { ...(await host.look(hostQuestions(fleet, bound))), signer: seen(plan.signer), carried },
-    }),
-  );
-  return planned.ok ? null : planned.refusal;
+  const hostFacts = { ...(await host.look(hostQuestions(fleet, bound))), signer: seen(plan.signer), carried };
+  const checked = check.value({ fleet, machine: plan.machine, binding: bound, facts: plan.source, hostFacts }, plan);
+  return checked.ok ? null : checked.refusal;
 }

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { compilePlan, type Plan, parseBinding, recipeFor, startKindOf, withdrawnGrants } from '@idunn/config';
+import { compileProjectPlan, type Plan, parseBinding, startKindOf, withdrawnGrants } from '@idunn/config';
 import { binding, factsFor, faultLines, fleetOf, hostFacts, OUTLINE, valueOf } from '@idunn/config/testing';
-import { seen } from '@idunn/kernel';
+import { digestBytes, seen } from '@idunn/kernel';
 import { sourceRequest } from '../source/selection.ts';
 import { projectOrder } from './order.ts';
 import { whyPortTaken } from './ports.ts';
@@ -21,9 +21,13 @@ ${more}`;
 
 function planOf(text: string): Plan {
   const bound = binding(text);
-  const recipe = valueOf(recipeFor(bound.binding, new Uint8Array(), 'idunn:binding'));
-  const inputs = { fleet: fleetOf(bound), machine: 'local', binding: bound, recipe, facts: factsFor(recipe) };
-  return valueOf(compilePlan({ ...inputs, hostFacts: hostFacts({ uid: 0 }), project: OUTLINE }));
+  const inputs = {
+    fleet: fleetOf(bound),
+    machine: 'local',
+    binding: bound,
+    facts: factsFor({ digest: digestBytes('') }),
+  };
+  return valueOf(compileProjectPlan({ ...inputs, hostFacts: hostFacts({ uid: 0 }) }, OUTLINE));
 }
 
 test('a project is a gated service whose every release takes a snapshot', () => {

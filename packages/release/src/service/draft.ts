@@ -2,25 +2,20 @@ import {
   type BindingDocument,
   bindTogether,
   type ConfigFault,
-  compileAnyPlan,
   type Fleet,
   faultsOf,
   hostQuestions,
   isClusterBinding,
-  isStaticPlan,
   parseBinding,
   parseRecipe,
   placedIn,
-  type RecipeDocument,
-  recipeFor,
   type SourceFacts,
   type StartKind,
-  startKindOf,
   withServerLogins,
 } from '@idunn/config';
-import { seen } from '@idunn/kernel';
+import { type Digest, digestBytes, seen } from '@idunn/kernel';
 import type { HostPort } from '../ports/host-port.ts';
-import { assumingTools } from './tools.ts';
+import { plannerOf } from './planner.ts';
 
 /** The text of a configuration file, and the name that faults show. */
 export interface DraftFile {
@@ -47,10 +42,13 @@ export async function checkDraft(
 ): Promise<DraftAnswer> {
   const binding = parseBinding(drafts.binding.text, drafts.binding.file);
   const { text, file } = drafts.recipe;
-  const recipe = binding.ok ? recipeFor(binding.value.binding, Buffer.from(text), file) : parseRecipe(text, file);
-  if (!recipe.ok || !binding.ok) {
+  if (!binding.ok) {
+    const recipe = parseRecipe(text, file);
     return { faults: [recipe, binding].flatMap((one) => (one.ok ? [] : faultsOf(one.refusal))), start: null };
   }
+  const bytes = Buffer.from(text);
+  const check = plannerOf(binding.value.binding).checkOf(binding.value.binding, bytes, file);
+  if (!check.ok) return { faults: faultsOf(check.refusal), start: null };
   const placed = placedIn(fleet.clusters, binding.value);
   const { target, node } = placed.binding;
   const around: Fleet = { ...fleet, bindings: withServerLogins(new Map([...fleet.bindings, [target, placed]])) };
@@ -58,24 +56,19 @@ export async function checkDraft(
   const others = [...fleet.bindings.values()].filter((other) => other.binding.target !== target);
   const { faults } = bindTogether([...others, bound]);
   if (faults.length > 0) return { faults, start: null };
-  const planned = compileAnyPlan(
-    assumingTools({
-      fleet: around,
-      machine: isClusterBinding(bound.binding) ? node : machine,
-      binding: bound,
-      recipe: recipe.value,
-      facts: grantedFacts(recipe.value, bound),
-      hostFacts: { ...(await host.look(hostQuestions(around, bound))), signer: GRANTED_SIGNER },
-    }),
-  );
-  return planned.ok
-    ? { faults: [], start: isStaticPlan(planned.value) ? null : startKindOf(planned.value) }
-    : { faults: faultsOf(planned.refusal), start: null };
+  const checked = check.value({
+    fleet: around,
+    machine: isClusterBinding(bound.binding) ? node : machine,
+    binding: bound,
+    facts: grantedFacts(digestBytes(bytes), bound),
+    hostFacts: { ...(await host.look(hostQuestions(around, bound))), signer: GRANTED_SIGNER },
+  });
+  return checked.ok ? { faults: [], start: checked.value } : { faults: faultsOf(checked.refusal), start: null };
 }
 
 const GRANTED_SIGNER = seen({ keyId: 'ed25519:draft', publicKey: Buffer.alloc(32).toString('base64') });
 
-function grantedFacts({ digest }: RecipeDocument, { binding: { source } }: BindingDocument): SourceFacts {
+function grantedFacts(digest: Digest, { binding: { source } }: BindingDocument): SourceFacts {
   const { origin, ref, minimum_revision: commit } = source;
   return {
     origin,

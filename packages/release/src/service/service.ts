@@ -2,18 +2,14 @@ import {
   type AnyPlan,
   checkHost,
   checkPlanForAgent,
-  checkPorts,
   checkStages,
   explicitWaits,
-  forTrial,
   hostQuestions,
-  idleLimitWarnings,
   inputWarnings,
   isClusterBinding,
   isFromGit,
   PUSHED_ORIGIN,
   planDigest,
-  recipeFor,
   refusedFaults,
   type SealedRelease,
   servicePlan,
@@ -28,7 +24,7 @@ import type { Planned, PlanOrder, ReleasePort, ReleaseProgress, ReleaseService }
 import type { SourcePort, StageId } from '../ports/source-port.ts';
 import type { ToolProvider } from '../ports/tool-port.ts';
 import { createCommitReader, queuedReader } from '../project/commit-reader.ts';
-import { createProjectReader, notTried } from '../project/reader.ts';
+import { createProjectReader } from '../project/reader.ts';
 import { withCredentials } from '../source/access.ts';
 import { NEEDS_WHOLE_TREE } from '../source/listed-tree.ts';
 import { selectSource, sourceRequest } from '../source/selection.ts';
@@ -37,9 +33,10 @@ import { toolWarnings } from '../tools/grants.ts';
 import { versionWarnings } from '../tools/mismatches.ts';
 import { judgeOwnBuild } from '../trust/judge.ts';
 import { createCollector } from './collect.ts';
-import { chooseProviders, declare, resolveWithoutGit } from './declare.ts';
+import { declare, resolveWithoutGit } from './declare.ts';
 import { judgeFirewall } from './firewall.ts';
 import { accepted, ownTools, placeOfBinding } from './place.ts';
+import { plannerOf } from './planner.ts';
 import type { ReleaseServicePorts } from './ports.ts';
 import { fetchPrebuilt } from './prebuilt.ts';
 import { checkRetained } from './retained.ts';
@@ -47,7 +44,6 @@ import { usePlannedRoots, useSourceRoot } from './roots.ts';
 import { type SealContext, seal } from './seal.ts';
 import { createStageLists } from './stage-lists.ts';
 import { whyOriginStale } from './stale-origin.ts';
-import { compileWithTools } from './tools.ts';
 import { createLanes, orDiskRefusal } from './work.ts';
 
 /** Converts a result of `planAny` into a result of `plan`. */
@@ -107,9 +103,9 @@ export function createReleaseService(ports: ReleaseServicePorts): ReleaseService
     if (!request.ok) return request;
     const observedHost = await host.look(hostQuestions(fleet, bound));
     if (observedHost.ungranted !== undefined) return refused(observedHost.ungranted);
-    // For a take-over, the ports are checked below, once the outline says which of them the old project has.
+    const planner = plannerOf(bound.binding);
     const hostFacts =
-      portsTaken === true || bound.binding.compose?.take_over ? withPortsFreed(observedHost) : observedHost;
+      portsTaken === true || planner.mayFreePorts(bound.binding) ? withPortsFreed(observedHost) : observedHost;
     const faults = checkHost(fleet, bound, machine, hostFacts);
     // A source on this machine costs no download. So planning goes on despite a missing program or secret, and reports
     // those faults together with the recipe's.
@@ -124,63 +120,57 @@ export function createReleaseService(ports: ReleaseServicePorts): ReleaseService
       ? resolveWithoutGit(ports, bound, ref, signal)
       : sourceOf(target).resolve({ ...request.value, ...(trial && { triedRecipe: trial.recipe }) }, signal));
     if (!resolved.ok) return faults.length > 0 ? refusedFaults(faults) : resolved;
-    const { recipe: bytes, fetchMs } = resolved.value;
-    const facts = withCredentials(bound.binding, resolved.value.facts);
-    const recipe = recipeFor(bound.binding, Buffer.from(bytes, 'base64'), facts.recipePath);
-    if (!recipe.ok) return recipe;
-    if (trial && bound.binding.compose) return refused(notTried(target));
-    const outline = bound.binding.compose && (await projects.outline(bound.binding, facts, choices, signal));
-    if (outline?.ok === false) return faults.length > 0 ? refusedFaults(faults) : outline;
-    const portFaults =
-      outline?.value.freedPorts && checkPorts(bound, withPortsFreed(observedHost, outline.value.freedPorts));
-    if (portFaults !== undefined && portFaults.length > 0) return refusedFaults(portFaults);
-
-    const providers = await chooseProviders(ports, fleet, recipe.value.recipe, bound.binding);
-    if (!providers.ok) return providers;
-    const inputs = { fleet, machine, binding: bound, recipe: recipe.value, facts, hostFacts, project: outline?.value };
-    const tried = trial && forTrial(bound, recipe.value, trial);
-    const planInputs = { ...inputs, ...tried, providers: providers.value, package: resolved.value.package };
-    const compiled = await compileWithTools(ports, place.value, planInputs, order, signal);
+    const { fetchMs } = resolved.value;
+    const inputs = {
+      fleet,
+      machine,
+      binding: bound,
+      facts: withCredentials(bound.binding, resolved.value.facts),
+      hostFacts,
+    };
+    const context = { ports, projects, order, place: place.value, observedHost, hostFaults: faults };
+    const compiled = await planner.compile({ ...context, inputs, resolved: resolved.value }, signal);
     if (!compiled.ok) return compiled;
+    const { plan: draft, recipe, takesOver } = compiled.value;
 
-    const agentFaults = other === null ? [] : checkPlanForAgent(compiled.value, recipe.value, bound, other.canGate());
+    const agentFaults = other === null ? [] : checkPlanForAgent(draft, recipe, bound, other.canGate());
     if (agentFaults.length > 0) return refusedFaults(agentFaults);
     const runsHere = other === null && !isClusterBinding(bound.binding);
-    const fits = isPackagePlan(compiled.value) ? await ports.packages.fits(compiled.value, runsHere) : ok(null);
+    const fits = isPackagePlan(draft) ? await ports.packages.fits(draft, runsHere) : ok(null);
     if (!fits.ok) return fits;
-    const stageFaults = checkStages(compiled.value, bound, policy.value);
+    const stageFaults = checkStages(draft, bound, policy.value);
     if (stageFaults.length > 0) return refusedFaults(stageFaults);
 
     const served = (await ports.served(target))?.plan ?? null;
-    const original = compiled.value.previewOf ?? bound.binding.staging_of;
+    const original = draft.previewOf ?? bound.binding.staging_of;
     const production = original === undefined ? null : await ports.served(original);
-    const chosen = withChoices(withPinsOf(compiled.value, production?.plan), bound.binding, choices, served);
+    const chosen = withChoices(withPinsOf(draft, production?.plan), bound.binding, choices, served);
     if (!chosen.ok) return chosen;
     // A package's trust was already checked when it was resolved.
     const needsTrustCheck = policy.value !== null && chosen.value.package === undefined;
     const trusted = needsTrustCheck ? judgeOwnBuild(policy.value.policy, chosen.value) : ok({});
 
-    const { take_over: oldProject, grants = [] } = bound.binding.compose ?? {};
-    const stops = outline?.value.freedPorts?.length ? oldProject : undefined;
-    const firewall = judgeFirewall({ target, stops, grants }, (await ports.firewall?.(chosen.value)) ?? []);
+    const notes = (await ports.firewall?.(chosen.value)) ?? [];
+    const firewall = judgeFirewall({ target, stops: undefined, grants: [], ...takesOver }, notes);
     if (firewall.refusal !== null) return refused(firewall.refusal);
 
     const explicit = explicitWaits(bound);
     const planned = { plan: chosen.value, fetchMs, ...(explicit.length > 0 && { explicitWaits: explicit }) };
     const warnings = [
       ...(resolved.value.warnings ?? []),
-      ...(outline?.value.warnings ?? []),
-      ...(outline ? idleLimitWarnings(bound.binding, outline.value) : []),
+      ...compiled.value.warnings,
       ...firewall.warnings,
       ...inputWarnings(bound.binding, chosen.value),
       ...toolWarnings(chosen.value.tools ?? []),
-      ...versionWarnings({
-        recipe: recipe.value.recipe,
-        binding: bound.binding,
-        installed: chosen.value.tools ?? [],
-        files: resolved.value.versionFiles ?? {},
-        versions: observedHost.versions ?? {},
-      }),
+      ...(recipe === undefined
+        ? []
+        : versionWarnings({
+            recipe: recipe.recipe,
+            binding: bound.binding,
+            installed: chosen.value.tools ?? [],
+            files: resolved.value.versionFiles ?? {},
+            versions: observedHost.versions ?? {},
+          })),
     ];
     return trusted.ok ? accepted(other, { ...planned, ...(warnings.length > 0 && { warnings }) }) : trusted;
   }

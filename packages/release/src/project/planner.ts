@@ -1,0 +1,59 @@
+// Plans a Compose project: Compose reads the commit, and the plan is compiled from the outline and the binding.
+import {
+  checkLinks,
+  checkPorts,
+  checkProjectBinding,
+  compileProjectPlan,
+  declarationOf,
+  idleLimitWarnings,
+  NO_RELATIONS,
+  outlineIn,
+  refusedFaults,
+  withPortsFreed,
+} from '@idunn/config';
+import { ok, refused } from '@idunn/kernel';
+import type { PlanCheck, Planner } from '../service/planner.ts';
+import { notTried } from './reader.ts';
+
+const check: PlanCheck = (inputs, live) => {
+  const outline = live && outlineIn(live);
+  if (outline === undefined) {
+    const faults = [...checkProjectBinding(inputs), ...checkLinks(inputs.fleet, inputs)];
+    return faults.length > 0 ? refusedFaults(faults) : ok('gated');
+  }
+  const compiled = compileProjectPlan(inputs, outline);
+  return compiled.ok ? ok('gated') : compiled;
+};
+
+export const projectPlanner: Planner = {
+  mayFreePorts: ({ compose }) => compose?.take_over !== undefined,
+
+  async compile({ projects, order, inputs, observedHost, hostFaults }, signal) {
+    const { binding } = inputs.binding;
+    if (order.trial) return refused(notTried(binding.target));
+    const read = await projects.outline(binding, inputs.facts, order.choices ?? {}, signal);
+    if (!read.ok) return hostFaults.length > 0 ? refusedFaults(hostFaults) : read;
+    const outline = read.value;
+    const { freedPorts } = outline;
+    const portFaults = freedPorts ? checkPorts(inputs.binding, withPortsFreed(observedHost, freedPorts)) : [];
+    if (portFaults.length > 0) return refusedFaults(portFaults);
+
+    const compiled = compileProjectPlan(inputs, outline);
+    if (!compiled.ok) return compiled;
+    const { take_over: stops, grants = [] } = binding.compose ?? {};
+    return ok({
+      plan: compiled.value,
+      warnings: [...outline.warnings, ...idleLimitWarnings(binding, outline)],
+      ...(stops !== undefined && freedPorts?.length && { takesOver: { stops, grants } }),
+    });
+  },
+
+  async declare(ports, bound) {
+    const fleet = ports.fleet();
+    const faults = checkLinks(fleet, { binding: bound });
+    if (faults.length > 0) return refusedFaults(faults);
+    return ok({ ...declarationOf(fleet, NO_RELATIONS, bound.binding), external: [] });
+  },
+
+  checkOf: () => ok(check),
+};
