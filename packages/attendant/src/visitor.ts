@@ -7,7 +7,7 @@ import type { ProbeResult } from './model/reading.ts';
 import { probeHttp } from './probes/http.ts';
 import { probeTcp } from './probes/tcp.ts';
 import { askPage, type PageRequest } from './replay/ask.ts';
-import { askInRounds } from './replay/rounds.ts';
+import { askInRounds, type ReplayTurn } from './replay/rounds.ts';
 
 interface Order {
   readonly host: string;
@@ -17,7 +17,11 @@ interface Order {
   /** The time in which these processes wait for CPU does not count towards a timeout. */
   readonly pids: readonly number[];
   /** The requests to replay. If this is absent, the visitor sends one probe. */
-  readonly replay?: { readonly requests: readonly PageRequest[]; readonly repeated: 'failing' | 'working' };
+  readonly replay?: {
+    readonly requests: readonly PageRequest[];
+    readonly repeated: 'failing' | 'working';
+    readonly turn: ReplayTurn;
+  };
 }
 
 let watched: readonly number[] = [];
@@ -37,18 +41,22 @@ function probeOnce({ host, port, probe, timeoutMs }: Order): Promise<ProbeResult
     : probeTcp({ host, port }, timeoutMs, machine);
 }
 
-/** `tries` says when each request began, counted from the order, so that its output can be found in a log. */
-async function replay(order: Order, { requests, repeated }: NonNullable<Order['replay']>): Promise<object> {
-  const beganMs = machine.monotonicMs();
+/** `tries` says when each request began, so that its output can be found in a log. */
+async function replay(order: Order, { requests, repeated, turn }: NonNullable<Order['replay']>): Promise<object> {
   const tries: { index: number; atMs: number }[] = [];
-  const pages = await askInRounds(requests, repeated, {
-    ask(request, index) {
-      tries.push({ index, atMs: machine.monotonicMs() - beganMs });
-      return askPage(request, { host: order.host, port: order.port }, machine);
+  const pages = await askInRounds(
+    requests,
+    repeated,
+    {
+      ask(request, index) {
+        tries.push({ index, atMs: realMachine.monotonicMs() });
+        return askPage(request, { host: order.host, port: order.port }, machine);
+      },
+      recover: async () => (await probeOnce(order)).good,
+      pause: (ms) => new Promise((resolve) => void realMachine.after(ms, resolve)),
+      nowMs: () => machine.monotonicMs(),
     },
-    recover: async () => (await probeOnce(order)).good,
-    pause: (ms) => new Promise((resolve) => void realMachine.after(ms, resolve)),
-    nowMs: () => machine.monotonicMs(),
-  });
+    turn,
+  );
   return { pages, tries };
 }

@@ -295,6 +295,7 @@ export {
 } from './project/coolify-variables.ts';
 export { idleLimitWarnings, outlineIn } from './project/outline.ts';
 export { checkProjectBinding, compileProjectPlan } from './project/plan.ts';
+export { healthOfWebsite, type ProjectWebsite, projectWebsites } from './project/probed-websites.ts';
 export { clientCommand, type ProjectServer, passwordVariableOf, serverContainer } from './project/servers.ts';
 export { canServeInternal } from './proxies/check.ts';
 export { parseRecipe, type RecipeDocument } from './recipe/parse.ts';

@@ -1,8 +1,7 @@
 import type { PageRequest, PageResponse } from './ask.ts';
 
 export const ROUND_LIMITS = {
-  /** No page gets its first request after `firstRoundMs`, and no request at all begins after `allRoundsMs`. */
-  firstRoundMs: 30_000,
+  /** No request begins after this time, and no page gets its first request after half of it. */
   allRoundsMs: 60_000,
   /** With ten tries, a page that fails half of the time on both versions is blamed once in a million deployments. */
   tries: 10,
@@ -28,6 +27,14 @@ export interface ReplayedProgram {
   nowMs(): number;
 }
 
+/** Several websites take turns in the time of one replay. */
+export interface ReplayTurn {
+  /** How long the earlier websites took. */
+  readonly spentMs: number;
+  /** How many websites share the remaining time, including this one. */
+  readonly websites: number;
+}
+
 /**
  * Requests each page once, then repeats the pages that keep failing or keep working, as `repeated` says. A page is
  * blamed only if the new version fails it every time and the old version never does. The results are in the order of
@@ -37,14 +44,16 @@ export async function askInRounds(
   requests: readonly PageRequest[],
   repeated: 'failing' | 'working',
   program: ReplayedProgram,
+  { spentMs, websites }: ReplayTurn = { spentMs: 0, websites: 1 },
 ): Promise<readonly PageResult[]> {
   const results: PageResult[] = [];
   const begunMs = program.nowMs();
   const isDue = ({ fault, tries }: PageResult): boolean =>
     (fault === null) === (repeated === 'working') &&
     tries < (fault === 'hang' || fault === 'drop' ? ROUND_LIMITS.slowTries : ROUND_LIMITS.tries);
+  const allRoundsMs = (ROUND_LIMITS.allRoundsMs - spentMs) / websites;
   let due = [...requests.entries()];
-  for (let limitMs: number = ROUND_LIMITS.firstRoundMs; due.length > 0; limitMs = ROUND_LIMITS.allRoundsMs) {
+  for (let limitMs = allRoundsMs / 2; due.length > 0; limitMs = allRoundsMs) {
     for (const [index, request] of due) {
       if (program.nowMs() - begunMs >= limitMs) break;
       const response = await program.ask(request, index);
@@ -54,7 +63,7 @@ export async function askInRounds(
       // The pages that follow must not be blamed for one that blocked or ended the program.
       if (response.fault !== 'error' && !(await program.recover())) return results;
     }
-    if (program.nowMs() - begunMs >= ROUND_LIMITS.allRoundsMs) break;
+    if (program.nowMs() - begunMs >= allRoundsMs) break;
     due = due.filter(([index]) => results[index] && isDue(results[index])).slice(0, ROUND_LIMITS.repeatedPages);
     if (due.length > 0) await program.pause(ROUND_LIMITS.roundMs);
   }

@@ -16,6 +16,8 @@ export const replayOrdersSchema = z.strictObject({
         path: z.string().regex(/^\/[!-~]*$/),
         headers: z.record(z.string(), z.string()),
         timeoutMs: z.int().positive(),
+        /** The further website that gets the request. Absent for the route's first website. */
+        website: z.string().exactOptional(),
       }),
     )
     .max(REPLAY_LIMIT)
@@ -36,6 +38,7 @@ export const replayedPageSchema = z.object({
   location: z.string().nullable(),
   /** During the request, the program tried and failed to open a connection. */
   neededNetwork: z.boolean(),
+  /** 0 for a page that was not requested, although a later one was. */
   tries: z.int(),
   /** What the program printed for a page with a fault, without secrets. */
   output: z.array(z.string()).readonly().default([]),

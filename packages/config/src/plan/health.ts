@@ -55,7 +55,7 @@ function compileProbe(asked: Exclude<AskedHealth, { kind: 'idunn' }>, launch: La
  */
 export function asThroughRoute(
   asked: string | undefined,
-  { route }: Binding,
+  { route }: { readonly route?: Pick<NonNullable<Binding['route']>, 'names' | 'tls'> | undefined },
 ): { readonly headers?: Record<string, string> } {
   const host = asked ?? route?.names[0]?.replace('*', 'idunn');
   const headers = {

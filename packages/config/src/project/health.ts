@@ -8,7 +8,9 @@ const PACE = { freshnessMs: 90_000, timeoutMs: 10_000, intervalMs: 5_000, succes
 /** A container must stay for some seconds before it counts as running. */
 const WITHOUT_WEBSITE = { intervalMs: 2_000, successes: 3 };
 
-const statusesBelow = (end: number): number[] => Array.from({ length: end - 200 }, (_, index) => 200 + index);
+/** The statuses that pass a website's probe. Without a health path, a 4xx passes too: `/` may need a login or not exist. */
+export const passingStatuses = (path: string | undefined): number[] =>
+  Array.from({ length: path === undefined ? 300 : 200 }, (_, index) => 200 + index);
 
 /** Whether the project has a website. A route implies one, because a lone Dockerfile's binding need not name it. */
 export const hasWebsite = ({ compose, route }: Binding): boolean => (compose?.website ?? route) !== undefined;
@@ -17,15 +19,25 @@ export const hasWebsite = ({ compose, route }: Binding): boolean => (compose?.we
 export const protocolOf = (binding: Binding): 'http' | 'tcp' | undefined =>
   hasWebsite(binding) ? (binding.route?.protocol ?? 'http') : undefined;
 
+/** The part of a health contract that makes the probes of further websites look like users' requests. */
+export function websiteHeadersOf({ compose }: Binding): {
+  readonly websiteHeaders?: Record<string, Record<string, string>>;
+} {
+  const entries = Object.entries(compose?.websites ?? {}).flatMap(([name, route]) => {
+    const { headers } = asThroughRoute(undefined, { route });
+    return headers === undefined ? [] : [[name, headers] as const];
+  });
+  return entries.length === 0 ? {} : { websiteHeaders: Object.fromEntries(entries) };
+}
+
 export function projectHealth(binding: Binding): HealthContract {
   const [protocol, path] = [protocolOf(binding), binding.compose?.health];
   // Unless the binding names a path, any answer shows that the route serves.
-  const attended = { kind: 'attended', path: null, ...PACE } as const;
+  const attended = { kind: 'attended', path: null, ...PACE, ...websiteHeadersOf(binding) } as const;
   if (protocol === undefined) return { ...attended, ...WITHOUT_WEBSITE, probe: { kind: 'process' } };
   if (protocol === 'tcp') return { ...attended, probe: { kind: 'tcp' } };
 
-  // Without a health path, a 4xx passes too, because `/` may ask for a password or not exist.
-  const statuses = statusesBelow(path === undefined ? 500 : 400);
+  const statuses = passingStatuses(path);
   const request = { method: 'GET', path: path ?? '/', ...asThroughRoute(undefined, binding) } as const;
   return { ...attended, path: path ?? null, probe: { kind: 'http', ...request, statuses, body: null } };
 }

@@ -1,6 +1,6 @@
 // What the parts of the Compose driver offer each other.
 
-import type { HealthContract, LaunchContract, StateContract } from '@idunn/config';
+import type { HealthContract, LaunchContract, ProjectWebsite, StateContract } from '@idunn/config';
 import type { Digest, Outcome } from '@idunn/kernel';
 import type { MountMode } from '@idunn/kernel/text';
 import type { ReleaseProgress } from '@idunn/release';
@@ -83,16 +83,18 @@ export interface StartOrders {
   /** A deployment must not break a container that worked. A restart or a rollback serves whatever it can. */
   readonly isDeployment?: boolean;
   /**
-   * Called repeatedly once the website listens, until it returns `true`. A string says what is wrong. The start keeps
+   * Called repeatedly once a website listens, until it returns `true`. A string says what is wrong. The start keeps
    * handling crashes meanwhile.
    */
-  readonly isServing?: (address: {
-    readonly host: string;
-    readonly port: number;
-    readonly pid: number;
-  }) => Promise<boolean | string>;
+  readonly isServing?: (
+    address: { readonly host: string; readonly port: number; readonly pid: number },
+    website: ProjectWebsite,
+  ) => Promise<boolean | string>;
   /** Whether the website answers as a proxy does that cannot reach its app. */
-  readonly isBadGateway?: (address: { readonly host: string; readonly port: number }) => Promise<boolean>;
+  readonly isBadGateway?: (
+    address: { readonly host: string; readonly port: number },
+    website: ProjectWebsite,
+  ) => Promise<boolean>;
   /** The services whose failure does not fail the start. */
   readonly tolerated?: readonly string[];
   /** The services that were `steady` in this release's rehearsal. If one keeps crashing, the start fails sooner. */
@@ -151,7 +153,7 @@ export type CopyProjectData = (
 
 /**
  * `trial/start-on-copy.ts`: starts a release on a data directory that it may change, where it reaches nothing (C2). It
- * passes once the health checks and the website do. Nothing of it is left in Docker afterwards.
+ * passes once the health checks and the websites do. Nothing of it is left in Docker afterwards.
  */
 export type StartProjectOnCopy = (
   context: ComposeContext,

@@ -17,7 +17,7 @@ import type { HostRouter } from '../routes/router.ts';
 import type { HostUpkeep } from '../upkeep/port.ts';
 import { createPortRoutes, PORT_MEMBER } from './port-routes.ts';
 import type { Projects } from './projects.ts';
-import { type ContainerMembers, withContainers } from './route.ts';
+import { backendsOf, type ContainerMembers, withContainers } from './route.ts';
 import type { ProjectRuntime } from './runtime.ts';
 
 export interface ProjectDispatch {
@@ -77,7 +77,8 @@ export async function dispatchProjects(
 
   const backendOf: ContainerMembers['backendOf'] = (activation) => {
     const note = noteOf(activation);
-    return note === null ? null : (note.running?.website ?? 'unknown');
+    if (note === null) return null;
+    return (note.running && backendsOf(note.running)) ?? 'unknown';
   };
   const closePorts = async (target: string) => (projects.has(target) ? ports.remove(target) : ok('none'));
 

@@ -5,10 +5,11 @@ import type { RouteContract } from '@idunn/config';
 import { ok } from '@idunn/kernel';
 import { type ContainerMembers, withContainers } from './route.ts';
 
-test('a route that was staged before the start is published with the container’s address', async () => {
+test('a route that was staged before the start is published with the containers’ addresses', async () => {
   const [published, closed]: [string[], string[]] = [[], []];
   const router: Pick<RoutePort, 'stage' | 'publish'> = {
-    stage: async (_target, _contract, [member]) => ok({ stage: member?.backend.host ?? '', generation: 1 }),
+    stage: async (_target, _contract, [member]) =>
+      ok({ stage: `${member?.backend.host} ${member?.websites?.['api']?.host}`, generation: 1 }),
     async publish({ stage }) {
       published.push(stage);
       return ok('published');
@@ -24,9 +25,9 @@ test('a route that was staged before the start is published with the container�
   const staged = await routes.stage('shop', contract, [member]);
   assert.ok(staged.ok);
   assert.equal((await routes.publish(staged.value)).ok, false);
-  backend = { host: '172.27.0.2', port: 80 };
+  backend = { backend: { host: '172.27.0.2', port: 80 }, websites: { api: { host: '172.27.0.3', port: 8000 } } };
   await routes.publish(staged.value);
-  assert.deepEqual([published, closed], [['172.27.0.2'], []]);
+  assert.deepEqual([published, closed], [['172.27.0.2 172.27.0.3'], []]);
   await routes.stage('shop', contract, []);
   assert.deepEqual(closed, ['shop']);
 });

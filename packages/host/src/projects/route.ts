@@ -1,11 +1,28 @@
-// Routes requests to a Compose project's website. Idunn's engine addresses a route member by its activation's endpoint,
-// and this wrapper replaces that endpoint with the container's address.
+// Routes requests to a Compose project's websites. Idunn's engine addresses a route member by its activation's endpoint,
+// and this wrapper replaces that endpoint with the containers' addresses.
 import type { RouteMember, RoutePort } from '@idunn/authority';
+import type { NotedAddress } from '@idunn/drivers/compose';
 import { type Outcome, refusal, refused } from '@idunn/kernel';
 
+type Backends = Pick<RouteMember, 'backend' | 'websites' | 'skipsFirstWebsite'>;
+
+/** The part of a member that leads to these containers, or `null` if they serve no website. */
+export function backendsOf({
+  website,
+  websites,
+}: {
+  readonly website: NotedAddress | null;
+  readonly websites?: Readonly<Record<string, NotedAddress>>;
+}): Backends | null {
+  if (website !== null) return { backend: website, ...(websites && { websites }) };
+  // Every member has a backend, even if the router sends nothing there.
+  const [backend] = Object.values(websites ?? {});
+  return backend === undefined || websites === undefined ? null : { backend, websites, skipsFirstWebsite: true };
+}
+
 export interface ContainerMembers {
-  /** The website's address. `null` if the activation is not a project's, and `unknown` until the website is up. */
-  readonly backendOf: (activation: string) => RouteMember['backend'] | 'unknown' | null;
+  /** The websites' addresses. `null` if the activation is not a project's, and `unknown` until its start has ended. */
+  readonly backendOf: (activation: string) => Backends | 'unknown' | null;
   /** Removes the routes of a project's other ports. */
   readonly closePorts: (target: string) => Promise<Outcome<unknown>>;
 }
@@ -25,8 +42,8 @@ export function withContainers<Port extends RoutePort>(
   const lacksAddress = (members: readonly RouteMember[]): boolean =>
     members.some(({ activation }) => backendOf(activation) === 'unknown');
   const withContainerAddress = (member: RouteMember): RouteMember => {
-    const backend = backendOf(member.activation);
-    return backend === null || backend === 'unknown' ? member : { ...member, backend };
+    const backends = backendOf(member.activation);
+    return backends === null || backends === 'unknown' ? member : { ...member, ...backends };
   };
 
   const stage: RoutePort['stage'] = async (...request) => {

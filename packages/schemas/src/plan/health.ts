@@ -38,6 +38,8 @@ export const health = z.discriminatedUnion('kind', [
       z.object({ kind: z.literal('process') }),
       z.object({ kind: z.literal('command'), argv: z.array(launchValue) }),
     ]),
+    /** By further website of the route: the headers that make its probe look like a routed request. */
+    websiteHeaders: z.exactOptional(z.record(z.string(), z.record(z.string(), z.string()))),
     /** The delay between the end of one probe and the start of the next. */
     intervalMs: z.number(),
     timeoutMs: z.number(),

@@ -1,6 +1,6 @@
 // What the exit of a container means while its project serves. Pure.
 import type { ProjectContainer } from '../run/engine-api.ts';
-import type { ServiceOutline } from '../run/outline.ts';
+import { isFirstWebsite, type ServiceOutline } from '../run/outline.ts';
 import { closureOf, policyRestarts } from '../run/services.ts';
 import type { RunningProject } from './notes.ts';
 
@@ -16,19 +16,20 @@ export interface ObservedExit extends Pick<ProjectContainer, 'exitCode' | 'wasOu
 export type ExitVerdict = 'completed' | 'left' | 'restart';
 
 export function verdictOn(
-  { isOneOff, policy }: Pick<ServiceOutline, 'isOneOff' | 'policy'>,
+  { isOneOff, policy, isFurtherWebsite }: Pick<ServiceOutline, 'isOneOff' | 'policy' | 'isFurtherWebsite'>,
   facts: ObservedExit,
 ): ExitVerdict {
   const { exitCode, wasOutOfMemory, endedByItself, hasCompletedBefore, restarts } = facts;
   if (isOneOff) return exitCode === 0 ? 'completed' : 'left';
-  if (policyRestarts(policy, exitCode, restarts)) return 'restart';
+  // Like the first website, a further one comes back whatever its policy says (I9).
+  if (isFurtherWebsite || policyRestarts(policy, exitCode, restarts)) return 'restart';
   if (exitCode === 0 && (endedByItself || hasCompletedBefore)) return 'completed';
   return !endedByItself || wasOutOfMemory || policy.when === 'unset' ? 'restart' : 'left';
 }
 
-/** The container behind the route, and those whose namespaces it joins. The activation ends with any of them. */
+/** The first website's container, and those whose namespaces it joins. The activation ends with any of them. */
 export function vitalContainers({ services, containers }: RunningProject): RunningProject['containers'] {
-  const website = services.filter(({ isWebsite }) => isWebsite).map(({ name }) => name);
+  const website = services.filter(isFirstWebsite).map(({ name }) => name);
   const vital = closureOf(website, (name) => services.find((one) => one.name === name)?.joins ?? []);
   return [...vital].flatMap((name) => containers.find(({ service }) => service === name) ?? []);
 }

@@ -1,8 +1,9 @@
 // Decides whether a start may go on although the website's `/` fails. Without a declared health path, `/` is only
 // Idunn's guess. Some apps fail there until somebody has set them up, and Compose serves them all the same.
 
-import type { HealthContract } from '@idunn/config';
+import { type HealthContract, healthOfWebsite, type ProjectWebsite } from '@idunn/config';
 import type { Clock } from '@idunn/kernel';
+import type { DataLedger } from '../run/stored.ts';
 import type { ActivationHost } from './context.ts';
 import type { NotedAddress } from './notes.ts';
 
@@ -20,7 +21,7 @@ export interface FrontPageHistory {
   readonly isDeployment: boolean;
 }
 
-/** The website's probe during one start of the live project. */
+/** A website's probe during one start of the live project. */
 export class FrontPage {
   /** What the probe said, if the start went on although `/` fails. */
   failure: string | null = null;
@@ -69,6 +70,55 @@ export class FrontPage {
   }
 }
 
-export const frontPageWarning = (target: string, failure: string): string =>
-  `The website runs, but its page / fails: ${failure}. See idunn logs ${target}. If the app must be set up first, ` +
-  `use idunn exec ${target} -- COMMAND. If / is no page of it, name one with idunn up ${target} --health /PATH`;
+/** The probes of all websites during one start of the live project. */
+export class FrontPages {
+  readonly #pages = new Map<string | undefined, FrontPage>();
+  readonly #create: (website: ProjectWebsite) => FrontPage;
+
+  constructor(
+    host: ConstructorParameters<typeof FrontPage>[0],
+    health: HealthContract,
+    { hasFrontPageFailed, frontPagesFailed }: DataLedger,
+    isDeployment: boolean,
+  ) {
+    this.#create = (website) => {
+      const hasFailed = website.name === undefined ? hasFrontPageFailed : (frontPagesFailed?.[website.name] ?? null);
+      return new FrontPage(host, healthOfWebsite(health, website), { hasFailed, isDeployment });
+    };
+  }
+
+  of(website: ProjectWebsite): FrontPage {
+    const page = this.#pages.get(website.name) ?? this.#create(website);
+    this.#pages.set(website.name, page);
+    return page;
+  }
+
+  /** Notes for the next start whose `/` has failed. `served` are the websites that came up. */
+  noteIn(ledger: DataLedger, served: readonly ProjectWebsite[]): DataLedger {
+    const hasFailed = (name: string | undefined): boolean => (this.#pages.get(name)?.failure ?? null) !== null;
+    const further = served.flatMap(({ name }) => (name === undefined ? [] : [[name, hasFailed(name)] as const]));
+    return {
+      ...ledger,
+      hasFrontPageFailed: hasFailed(undefined),
+      ...(further.length > 0 && { frontPagesFailed: { ...ledger.frontPagesFailed, ...Object.fromEntries(further) } }),
+    };
+  }
+
+  /** Not redacted. */
+  warnings(target: string): readonly string[] {
+    return [...this.#pages].flatMap(([name, { failure }]) =>
+      failure === null ? [] : warningOf(target, name, failure),
+    );
+  }
+}
+
+function warningOf(target: string, name: string | undefined, failure: string): string {
+  const [website, setting] =
+    name === undefined
+      ? ['website', `with idunn up ${target} --health /PATH`]
+      : [`website ${name}`, `as compose.websites.${name}.health with idunn edit ${target}`];
+  return (
+    `The ${website} runs, but its page / fails: ${failure}. See idunn logs ${target}. If the app must be set up first, ` +
+    `use idunn exec ${target} -- COMMAND. If / is no page of it, name one ${setting}`
+  );
+}

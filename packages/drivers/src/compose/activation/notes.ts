@@ -5,7 +5,8 @@ import type { HealthContract } from '@idunn/config';
 import { type Digest, parseJsonOrNull, Turns } from '@idunn/kernel';
 import { placePrivate, readOwnIfThere, unlinkIfThere } from '@idunn/system/files';
 import { activationFiles, filesNamed, keptNames } from '../../runtime/activations/activation-directory.ts';
-import type { ServiceOutline } from '../run/outline.ts';
+import { isFirstWebsite, type ServiceOutline } from '../run/outline.ts';
+import type { StartedProject } from '../run/startup.ts';
 
 /**
  * From `starting` to `stopping`, the activation owns the target's containers. `failed` and `stopping` still count as
@@ -25,10 +26,24 @@ export interface RunningProject {
   readonly services: readonly ServiceOutline[];
   readonly containers: readonly { readonly id: string; readonly service: string }[];
   readonly website: NotedAddress | null;
+  /** The further websites, by name. One is missing if its container never ran during the start. */
+  readonly websites?: Readonly<Record<string, NotedAddress>>;
   /** The address of each service that publishes a port. */
   readonly hosts: Readonly<Record<string, string>>;
   /** Failures that did not stop the start. */
   readonly warnings?: readonly string[];
+}
+
+/** The addresses that a start has found. */
+export function notedAddresses(websites: StartedProject['websites']): Pick<RunningProject, 'website' | 'websites'> {
+  const found = websites.flatMap(({ website: { name }, address }) =>
+    address === null ? [] : [[name, { host: address.host, port: address.port }] as const],
+  );
+  const further = found.filter(([name]) => name !== undefined);
+  return {
+    website: found.find(([name]) => name === undefined)?.[1] ?? null,
+    ...(further.length > 0 && { websites: Object.fromEntries(further) }),
+  };
 }
 
 export interface ContainerEnd {
@@ -62,7 +77,7 @@ export const isAlive = ({ phase }: ActivationNote): boolean => phase !== 'minted
 
 /** The id of the container behind the activation's route, or `undefined` before a start has brought it up. */
 export function websiteContainerOf(note: ActivationNote | null | undefined): string | undefined {
-  const website = note?.running?.services.find(({ isWebsite }) => isWebsite);
+  const website = note?.running?.services.find(isFirstWebsite);
   return note?.running?.containers.find(({ service }) => service === website?.name)?.id;
 }
 

@@ -21,8 +21,9 @@ import { renewLog } from '../watch/log-file.ts';
 import { clearWebsite } from './clear.ts';
 import type { ActivationContext } from './context.ts';
 import { vitalContainers } from './exits.ts';
-import { FrontPage, frontPageWarning } from './front-page.ts';
-import { type ActivationNote, type RunningProject, websiteContainerOf } from './notes.ts';
+import { FrontPages } from './front-page.ts';
+import { attendFurtherWebsites } from './further-websites.ts';
+import { type ActivationNote, notedAddresses, type RunningProject, websiteContainerOf } from './notes.ts';
 import { Restarts } from './restarts.ts';
 
 const UNREACHABLE_MS = 1_000;
@@ -42,6 +43,7 @@ export class ActivationOwner {
   readonly #ended = new AbortController();
   readonly #work: Promise<void>;
   #restarts: Restarts | null = null;
+  #containers: readonly ProjectContainer[] = [];
 
   /** Resumes at the note's phase, because the note may come from an earlier daemon. */
   constructor(context: ActivationContext, note: ActivationNote) {
@@ -83,8 +85,23 @@ export class ActivationOwner {
     if (this.#note.phase === 'leaving') return this.#follow(restarts, async () => LEAVING_LOOK_MS);
     await notes.change(this.#note.activation, ['starting'], { phase: 'running', running: started.value });
     const opening = Promise.all(this.#portsOf(started.value).map((port) => this.#open(port)));
+    const attending = this.#attendWebsites(started.value);
     await this.#follow(restarts, (containers) => restarts.tend(containers));
-    await opening;
+    await Promise.all([opening, attending]);
+  }
+
+  async #attendWebsites(running: RunningProject): Promise<void> {
+    const [{ compose, notes }, note] = [this.#context, this.#note];
+    const end = async (because: string): Promise<void> => {
+      if (this.#ended.signal.aborted) return;
+      this.#ended.abort();
+      await this.#log(because);
+      await notes.change(note.activation, ['running'], { phase: 'ended' });
+    };
+    const live = { note, running, containers: () => this.#containers, log: (text: string) => this.#log(text), end };
+    await attendFurtherWebsites(this.#context, live, this.#ended.signal).catch((fault: unknown) =>
+      compose.warn(messageOf(fault), note.target),
+    );
   }
 
   /** Watches the containers until the activation ends. `tend` returns the time until the next check. */
@@ -93,6 +110,7 @@ export class ActivationOwner {
     await this.#feed.opened;
     while (!signal.aborted) {
       const listed = await this.#feed.containers(0);
+      this.#containers = listed.ok ? listed.value : [];
       if (signal.aborted || (listed.ok && (await this.#endIfGone(restarts, listed.value)))) break;
       await this.#feed.changeWithin(listed.ok ? await tend(listed.value) : UNREACHABLE_MS, signal);
     }
@@ -108,15 +126,15 @@ export class ActivationOwner {
     const outdated = projectOf(launch)?.takeOver ? await whyOutdated(compose, this.#placement) : null;
     if (outdated !== null) return refused(outdated);
 
-    const { hasFrontPageFailed: hasFailed } = await readLedger(this.#placement);
-    const page = new FrontPage({ probe, clock: compose.clock }, health, { hasFailed, isDeployment });
+    const ledger = await readLedger(this.#placement);
+    const pages = new FrontPages({ probe, clock: compose.clock }, health, ledger, isDeployment);
     const orders: StartOrders = {
       runsOneOffs,
       isDeployment,
       // Compare with the rehearsal only in a deployment, because only a deployment has an old version to go back to.
       steadyOnCopy: isDeployment ? await steadyInTrial(compose, target, release) : [],
-      isServing: (address) => page.isServing(address),
-      isBadGateway: (address) => page.isBadGateway(address),
+      isServing: (address, website) => pages.of(website).isServing(address),
+      isBadGateway: (address, website) => pages.of(website).isBadGateway(address),
       progress: ({ text }) => void (this.awaited = text),
     };
     const overlap: WebsiteOverlap = {
@@ -130,9 +148,9 @@ export class ActivationOwner {
     // Ignore a failure to renew the log, because a full disk must not prevent the return to the old version.
     if (overlap.own !== undefined) await renewLog(compose, target, overlap.own).catch(() => null);
 
-    const { services, containers, website, warnings } = started.value;
-    await updateLedger(this.#placement, (ledger) => ({ ...ledger, hasFrontPageFailed: page.failure !== null }));
-    const pageWarnings = page.failure === null ? [] : [frontPageWarning(target, project.value.redact(page.failure))];
+    const { services, containers, websites, warnings } = started.value;
+    const served = websites.flatMap(({ website, isUp }) => (isUp ? website : []));
+    await updateLedger(this.#placement, (known) => pages.noteIn(known, served));
     const hosts = (projectOf(launch)?.ports ?? []).flatMap(({ service }) => {
       const host = hostOf(project.value, containers, service);
       // A container in the machine's network listens on the port itself, so it needs no route.
@@ -142,9 +160,9 @@ export class ActivationOwner {
     const running: RunningProject = {
       services,
       containers: containers.map(({ id, service }) => ({ id, service })),
-      website: website && { host: website.host, port: website.port },
+      ...notedAddresses(websites),
       hosts: Object.fromEntries(hosts),
-      warnings: [...warnings, ...pageWarnings],
+      warnings: [...warnings, ...pages.warnings(target).map(project.value.redact)],
     };
     const routed = await ports.prepare(target, this.#portsOf(running));
     return routed.ok ? ok(running) : refused(routed.refusal);

@@ -14,7 +14,7 @@ import { closeBridge, linkTo } from './network.ts';
 const RETRY_MS = 1_000;
 const NEEDS_ROOT = /permission denied|not permitted|EACCES|EPERM|\b(?:as|be) root\b/i;
 
-/** Returns the orders for the start, which also link the router to the website. */
+/** Returns the orders for the start, which also link the router to each website. */
 export async function preparePreview(
   context: ComposeContext,
   { model, placement, launch }: RunnableProject,
@@ -35,9 +35,9 @@ export async function preparePreview(
   if (placement.isCopy) return ok(orders);
   return ok({
     ...orders,
-    async isServing(address) {
+    async isServing(address, website) {
       const linked = await linkTo(address);
-      if (linked.ok) return (await orders.isServing?.(address)) ?? true;
+      if (linked.ok) return (await orders.isServing?.(address, website)) ?? true;
       await pause(context.timers, RETRY_MS);
       return `cannot be reached. ${linked.refusal.reason}`;
     },

@@ -4,25 +4,25 @@ import { usageOf, wasIdle } from '../trial/usage.ts';
 /** A start that takes less than this is never sampled. */
 const SAMPLE_MS = 2_500;
 
-/** Measures for how long a starting project, and its website alone, have used almost no CPU. */
+/** Measures for how long a starting project, and the website that it waits for, have used almost no CPU. */
 export class Idleness {
   idleMs = 0;
   websiteIdleMs = 0;
   readonly #context: ComposeContext;
   readonly #project: string;
-  readonly #website: string | undefined;
+  #website: string | undefined;
   #sample: Awaited<ReturnType<typeof usageOf>> = [];
   #sampledAtMs: number;
 
-  constructor(context: ComposeContext, project: string, website: string | undefined) {
+  constructor(context: ComposeContext, project: string) {
     this.#context = context;
     this.#project = project;
-    this.#website = website;
     this.#sampledAtMs = context.clock.monotonicMs();
   }
 
-  /** Takes a sample if one is due. */
-  async look(): Promise<void> {
+  /** Takes a sample if one is due. `website` names a service. */
+  async look(website: string | undefined): Promise<void> {
+    if (website !== this.#website) [this.#website, this.websiteIdleMs] = [website, 0];
     const nowMs = this.#context.clock.monotonicMs();
     const elapsedMs = nowMs - this.#sampledAtMs;
     if (elapsedMs < SAMPLE_MS) return;

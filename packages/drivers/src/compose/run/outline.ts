@@ -1,6 +1,6 @@
 // Extracts the facts about each service that are needed to start and watch a project. They contain no secret, so they
 // may be stored. Pure.
-import { projectOf } from '@idunn/config';
+import { projectWebsites } from '@idunn/config';
 import type { RunnableProject } from '../ports.ts';
 import { digestOf } from './digests.ts';
 import { mountsInData } from './mounts.ts';
@@ -23,7 +23,10 @@ export interface ServiceOutline {
   readonly joins: readonly string[];
   /** What it mounts, relative to the data directory. */
   readonly mounts: readonly string[];
+  /** Whether any website leads to it. */
   readonly isWebsite: boolean;
+  /** Only further websites lead to it, so the first website can serve without it. */
+  readonly isFurtherWebsite?: true;
   /** Whether another service waits for this one to complete. */
   readonly isOneOff: boolean;
   /** Whether another service uses this one's mounts by `volumes_from`, and so needs its container. */
@@ -34,9 +37,12 @@ export interface ServiceOutline {
   readonly program: string;
 }
 
+export const isFirstWebsite = ({ isWebsite, isFurtherWebsite }: ServiceOutline): boolean =>
+  isWebsite && isFurtherWebsite !== true;
+
 export function outlineOf(project: RunnableProject): readonly ServiceOutline[] {
   const { model, written, images } = project;
-  const website = projectOf(project.launch)?.website?.service ?? '';
+  const [website = '', ...further] = projectWebsites(project.launch).map(({ service }) => service);
   const services = Object.entries(model.services).filter(([, service]) => countOf(service) > 0);
   return services.map(([name, service]) => {
     const { image, command = null, entrypoint = null } = service;
@@ -51,7 +57,8 @@ export function outlineOf(project: RunnableProject): readonly ServiceOutline[] {
       conditions: Object.fromEntries(conditionsOf(model, name)),
       joins: joinedBy(service),
       mounts: mountsInData(project, [name, ...lendersOf(service)]).map(({ path }) => path),
-      isWebsite: name === website,
+      isWebsite: name === website || further.includes(name),
+      ...(name !== website && further.includes(name) && { isFurtherWebsite: true as const }),
       isOneOff,
       isLender: services.some(([, other]) => lendersOf(other).includes(name)),
       isServer: exposesOwnPort && !isOneOff && (isNeeded || runsImageAsShipped),

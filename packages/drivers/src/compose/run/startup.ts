@@ -1,6 +1,6 @@
 // Starts a project's missing containers in Compose's order, and watches them until the project is up or has failed.
 
-import { projectOf } from '@idunn/config';
+import { type ProjectWebsite, projectWebsites } from '@idunn/config';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { noteKill } from '@idunn/kernel/helper';
 import type { ComposeContext } from '../context.ts';
@@ -9,14 +9,14 @@ import type { RunnableProject, StartOrders, StartReport } from '../ports.ts';
 import { composeUp } from './compose-up.ts';
 import { lastLines, type ProjectContainer } from './engine-api.ts';
 import type { ContainerFeed } from './feed.ts';
-import { needOf, nextWave, type ServiceProgress, START_LIMITS } from './judge.ts';
+import { needOf, nextWave, type ServiceProgress } from './judge.ts';
 import { outlineOf, type ServiceOutline } from './outline.ts';
 import { DEFAULT_GRACE_MS } from './services.ts';
 import { StartingContainer } from './starting.ts';
+import { namingWebsites, StartingWebsite } from './starting-website.ts';
 import { removeContainers, stopContainer } from './stop.ts';
 import { type DataLedger, updateLedger, withOneOffs } from './stored.ts';
 import { type ServiceFinding, WaitingStart } from './waiting.ts';
-import { type ContainerAddress, findAddress } from './website.ts';
 
 /** The bounds of the polling interval. It is a fiftieth of the time since the last container was started. */
 const POLL_MS = { shortest: 15, longest: 250 } as const;
@@ -36,7 +36,8 @@ const skippedWarning = (names: readonly string[]): string =>
 export interface StartedProject extends StartReport {
   readonly services: readonly ServiceOutline[];
   readonly containers: readonly ProjectContainer[];
-  readonly website: ContainerAddress | null;
+  /** The first website comes first. A further one may not be up, if the start went on without it. */
+  readonly websites: readonly Pick<StartingWebsite, 'website' | 'address' | 'isUp'>[];
   /** About the containers that have failed or were left out, although the start went on. */
   readonly warnings: readonly string[];
 }
@@ -62,15 +63,22 @@ export class Startup {
   readonly #starting = new Map<string, StartingContainer>();
   readonly #findings = new Map<string, ServiceFinding>();
   readonly #waiting: WaitingStart;
-  #website: ContainerAddress | null = null;
-  #loopbackSinceMs: number | null = null;
+  readonly #websites: readonly StartingWebsite[];
 
   constructor(context: ComposeContext, given: Beginning) {
     const { project, orders, ledger, kept } = given;
     this.#context = context;
     this.#given = given;
     this.#services = outlineOf(project);
-    const seen = { services: this.#services, findings: this.#findings, starting: this.#starting };
+    this.#websites = projectWebsites(project.launch)
+      .filter(({ service }) => this.#services.some(({ name }) => name === service))
+      .map((website) => new StartingWebsite(context, given, website, this.#isWebsiteRequired(website)));
+    const seen = {
+      services: this.#services,
+      websites: this.#websites,
+      findings: this.#findings,
+      starting: this.#starting,
+    };
     this.#waiting = new WaitingStart(context, { project, orders, ledger, ...seen });
     const isSkipped = ({ name, isOneOff, isLender, policy, program }: ServiceOutline): boolean => {
       const hasCompleted = policy.when !== 'always' && ledger.oneOffs.some((oneOff) => oneOff.program === program);
@@ -108,7 +116,6 @@ export class Startup {
       const outlook = await this.#waiting.outlook({
         waitedMs: clock.monotonicMs() - launchedAtMs,
         awaitsOneOff: this.#services.some((service) => service.isOneOff && this.#isAwaited(service)),
-        isWebsiteUp: this.#website !== null,
       });
       if (outlook === 'hopeless')
         return this.#failure(this.#waiting.lost[0] ?? awaited, 'The website does not come up, and ');
@@ -132,7 +139,7 @@ export class Startup {
 
   /**
    * Starts these services. If that fails during a restart, they are tried one by one. The restart then leaves out each
-   * container that Docker cannot start, as when a device is gone after a reboot (I9). Only the website must start.
+   * container that Docker cannot start, as when a device is gone after a reboot (I9). Only the first website must start.
    */
   async #launch(names: readonly string[], doubled: string | undefined): Promise<Outcome<unknown>> {
     const { project, orders, signal } = this.#given;
@@ -149,7 +156,7 @@ export class Startup {
       const first = await this.#launch([name], doubled);
       return first.ok ? this.#launch(others, doubled) : first;
     }
-    if (name === projectOf(project.launch)?.website?.service) return started;
+    if (this.#requiredWebsites(name).length > 0) return started;
     this.#findings.set(name, { standing: 'failed', text: `did not start. ${started.refusal.reason}` });
     return ok(null);
   }
@@ -168,6 +175,20 @@ export class Startup {
   }
 
   /**
+   * Nothing serves without the first website. A deployment must also not break a further one, unless its container
+   * failed before. A restart lets the other websites serve (I9).
+   */
+  #isWebsiteRequired({ name, service }: ProjectWebsite): boolean {
+    const { orders, project, ledger } = this.#given;
+    const isExcused = orders.tolerated?.includes(service) === true || ledger.failing?.includes(service) === true;
+    return name === undefined || ((orders.isDeployment === true || project.placement.isCopy) && !isExcused);
+  }
+
+  #requiredWebsites(service: string): readonly StartingWebsite[] {
+    return this.#websites.filter(({ website, isRequired }) => isRequired && website.service === service);
+  }
+
+  /**
    * Whether the service's failure fails the start. A deployment must not break a service that worked. A service that
    * failed before, or fails at the first start, is usually tolerated, because plain Compose would serve the site too. A
    * restart serves whatever it can (I9).
@@ -175,17 +196,20 @@ export class Startup {
   #isRequired(service: ServiceOutline): boolean {
     const { orders, project, ledger } = this.#given;
     const { container } = this.#findings.get(service.name) ?? {};
-    if (service.isWebsite && (container?.isRunning !== true || this.#loopbackSinceMs !== null)) return true;
+    const websites = this.#requiredWebsites(service.name);
+    if (websites.some(({ isOnLoopback }) => container?.isRunning !== true || isOnLoopback)) return true;
     if (orders.tolerated?.includes(service.name) || !(orders.isDeployment || project.placement.isCopy)) return false;
     if (service.isOneOff && container?.isRunning === false) return true;
     return this.#waitingFor(service).length > 0 || ledger.failing?.includes(service.name) === false;
   }
 
-  /** Whether to keep waiting for a service. One that failed before is awaited only if required, or the website. */
+  /** Whether to keep waiting for a service. One that failed before is awaited only if required, or a website. */
   #isAwaited(service: ServiceOutline): boolean {
     const { standing, text = null } = this.#findings.get(service.name) ?? {};
-    if (standing === undefined || (standing === 'failed' && !service.isWebsite) || text === null) return false;
-    if (service.isWebsite) return standing !== 'failed' || this.#website === null;
+    if (standing === undefined || text === null) return false;
+    const websites = this.#requiredWebsites(service.name);
+    if (standing === 'failed') return websites.some(({ isUp }) => !isUp);
+    if (websites.length > 0) return true;
     return this.#isRequired(service) || this.#given.ledger.failing?.includes(service.name) !== true;
   }
 
@@ -206,7 +230,6 @@ export class Startup {
   /** Updates the finding of each kept or launched service. A service gets the finding of its worst container. */
   async #look(containers: readonly ProjectContainer[]): Promise<Outcome<readonly ProjectContainer[]>> {
     const { kept, ledger, orders, project, signal } = this.#given;
-    let website: readonly [string, ServiceFinding] | null = null;
     for (const service of this.#services.filter(({ name }) => kept.has(name) || this.#launched.has(name))) {
       const findings: ServiceFinding[] = [];
       for (const container of containers.filter((one) => one.service === service.name)) {
@@ -231,9 +254,8 @@ export class Startup {
         (one, other) => rank(one) - rank(other),
       );
       this.#findings.set(service.name, worst);
-      if (service.isWebsite) website = [service.name, worst];
     }
-    if (website !== null) this.#findings.set(website[0], await this.#lookAtWebsite(website[1], containers));
+    await this.#lookAtWebsites(containers);
     return ok(containers);
   }
 
@@ -276,38 +298,26 @@ export class Startup {
     return this.#services.find(isCause) ?? service;
   }
 
-  async #lookAtWebsite(finding: ServiceFinding, containers: readonly ProjectContainer[]): Promise<ServiceFinding> {
-    const [{ clock }, { project, orders }] = [this.#context, this.#given];
-    const website = projectOf(project.launch)?.website;
-    const failedBefore = this.#waiting.failing;
-    this.#waiting.failing = null;
-    if (!website || finding.container?.isRunning !== true) {
-      [this.#website, this.#loopbackSinceMs] = [null, null];
-      return finding;
+  /** Probes the websites, and adds what the start still waits for to the findings of their services. */
+  async #lookAtWebsites(containers: readonly ProjectContainer[]): Promise<void> {
+    // Probe the websites last. A proxy may hang while its app is down, which would delay that app's start.
+    const isEarly = this.#services.some(
+      (service) => this.#standingOf(service.name) === 'unstarted' || (!service.isWebsite && this.#isAwaited(service)),
+    );
+    // For the same reason, report an exit before a probe, and probe the first website after the others.
+    if (!isEarly) this.#waiting.reportNewExits();
+    for (const starting of this.#websites.toReversed()) {
+      const { website } = starting;
+      const finding = this.#findings.get(website.service);
+      if (finding === undefined) continue;
+      const { container } = finding;
+      const located = await starting.locate(container, containers);
+      if (container?.isRunning !== true || !starting.isAwaited(container)) continue;
+      if (isEarly) starting.failing = null;
+      else await starting.probe();
+      if (starting.fault === null || (isEarly && !starting.isOnLoopback)) continue;
+      this.#findings.set(website.service, { ...finding, ...located, text: namingWebsites(starting.fault, [website]) });
     }
-    if (this.#website?.pid === finding.container.pid) return finding;
-
-    const { kind, address, text } = await findAddress(this.#context, project, containers, website);
-    this.#loopbackSinceMs = kind === 'loopback-only' ? (this.#loopbackSinceMs ?? clock.monotonicMs()) : null;
-    if (this.#loopbackSinceMs !== null) {
-      const isFinal = clock.monotonicMs() - this.#loopbackSinceMs >= START_LIMITS.loopbackMs;
-      return { ...finding, standing: isFinal ? 'failed' : 'started', text: `${text}. It must listen on 0.0.0.0` };
-    }
-
-    // Probe the website last. If it is a proxy, it may hang while its app is down, which would delay that app's start.
-    const isPending = (service: ServiceOutline): boolean =>
-      this.#standingOf(service.name) === 'unstarted' || this.#isAwaited(service);
-    if (this.#services.some((service) => !service.isWebsite && isPending(service))) {
-      this.#website = null;
-      return finding;
-    }
-    // For the same reason, report an exit before the probe.
-    this.#waiting.reportNewExits();
-    const answer = address !== null && kind === 'listening' ? ((await orders.isServing?.(address)) ?? true) : text;
-    this.#website = answer === true ? address : null;
-    if (answer !== true && address !== null && kind === 'listening')
-      this.#waiting.failing = { address, sinceMs: failedBefore?.sinceMs ?? clock.monotonicMs() };
-    return answer === true ? finding : { ...finding, text: answer || 'does not answer yet' };
   }
 
   async #conclude(containers: readonly ProjectContainer[]): Promise<StartedProject> {
@@ -323,6 +333,10 @@ export class Startup {
     const warnings = [...this.#findings].flatMap(([name, { standing, text }]) =>
       standing === 'failed' ? redact(`The container ${name} ${text}. The project runs without it.`) : [],
     );
+    for (const { website, fault, isUp } of this.#websites) {
+      if (isUp || fault === null) continue;
+      warnings.push(redact(`The website ${website.name} is not up yet: its container ${website.service} ${fault}.`));
+    }
     if (orders.isDeployment && this.#skipped.size > 0) warnings.push(skippedWarning([...this.#skipped]));
 
     if (!placement.isCopy) {
@@ -346,7 +360,7 @@ export class Startup {
     const steady = [...this.#launched].filter((name) =>
       containers.every(({ service, id }) => service !== name || this.#starting.get(id)?.isSteady === true),
     );
-    return { services: this.#services, containers, website: this.#website, warnings, steady };
+    return { services: this.#services, containers, websites: this.#websites, warnings, steady };
   }
 
   async #failure({ name, isWebsite }: ServiceOutline, preface = ''): Promise<Outcome<never>> {
@@ -357,7 +371,10 @@ export class Startup {
       lines.length === 0
         ? ''
         : ` Its last lines:\n${lines.slice(-LINES.quoted).join('\n').slice(-LINES.quotedCharacters).toWellFormed()}`;
-    const reason = `${preface}${preface ? 'the' : 'The'} container ${name} ${redact(text ?? 'is not up')}.${quoted}`;
+    // The finding of a running container already names the website that fails.
+    const websites = container?.isRunning ? [] : this.#requiredWebsites(name).map(({ website }) => website);
+    const fault = namingWebsites(text ?? 'is not up', websites);
+    const reason = `${preface}${preface ? 'the' : 'The'} container ${name} ${redact(fault)}.${quoted}`;
     // The reason names a lack of memory only for a container that is still down.
     if (container?.wasOutOfMemory && !container.isRunning) noteKill('explained');
     const detail = {

@@ -55,6 +55,8 @@ const ledgerSchema = z.object({
   failing: z.array(z.string()).nullable().default(null),
   /** Whether the website's `/` failed at the last start. `null` before the first complete start. */
   hasFrontPageFailed: z.boolean().nullable().default(null),
+  /** The same for each further website, by name. */
+  frontPagesFailed: z.record(z.string(), z.boolean()).optional(),
   /** The service whose database is half loaded. Only the upgrade's end or a restore clears it. */
   upgrading: z.string().optional(),
   /** By the directory of a PostgreSQL's files, the id of the image that used them last. */

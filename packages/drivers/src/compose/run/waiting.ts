@@ -9,17 +9,18 @@ import { needOf } from './judge.ts';
 import type { ServiceOutline } from './outline.ts';
 import { OUTLOOK_LIMITS, type Outlook, outlookOf } from './outlook.ts';
 import { type ContainerFinding, describeExit, type StartingContainer } from './starting.ts';
+import type { StartingWebsite } from './starting-website.ts';
 import type { DataLedger } from './stored.ts';
-import type { ContainerAddress } from './website.ts';
 
 export type ServiceFinding = ContainerFinding & { readonly container?: ProjectContainer | undefined };
 
-/** A start, which keeps both maps up to date. */
+/** A start, which keeps the websites and both maps up to date. */
 interface WatchedStart {
   readonly project: RunnableProject;
   readonly orders: StartOrders;
   readonly ledger: DataLedger;
   readonly services: readonly ServiceOutline[];
+  readonly websites: readonly StartingWebsite[];
   /** By service. */
   readonly findings: ReadonlyMap<string, ServiceFinding>;
   /** By container id. */
@@ -29,23 +30,29 @@ interface WatchedStart {
 interface CurrentWait {
   readonly waitedMs: number;
   readonly awaitsOneOff: boolean;
-  readonly isWebsiteUp: boolean;
 }
 
 export class WaitingStart {
-  /** Set while the website listens, and fails its probe. */
-  failing: { readonly address: ContainerAddress; readonly sinceMs: number } | null = null;
   readonly #context: ComposeContext;
   readonly #start: WatchedStart;
-  readonly #website: ServiceOutline | undefined;
   readonly #idleness: Idleness;
   #reported = { text: '', lost: 0 };
 
   constructor(context: ComposeContext, start: WatchedStart) {
     this.#context = context;
     this.#start = start;
-    this.#website = start.services.find(({ isWebsite }) => isWebsite);
-    this.#idleness = new Idleness(context, start.project.placement.name, this.#website?.name);
+    this.#idleness = new Idleness(context, start.project.placement.name);
+  }
+
+  /** The first required website that is not up. */
+  get #awaited(): StartingWebsite | undefined {
+    return this.#start.websites.find(({ isRequired, isUp }) => isRequired && !isUp);
+  }
+
+  /** The service of that website, or of the first one if all are up. */
+  get #website(): ServiceOutline | undefined {
+    const { services, websites } = this.#start;
+    return services.find(({ name }) => name === (this.#awaited ?? websites[0])?.website.service);
   }
 
   /** The services that the website may need, and that have exited for good. The likeliest cause comes first. */
@@ -80,22 +87,23 @@ export class WaitingStart {
     if (this.#website !== undefined && this.lost.length > this.#reported.lost) this.report(this.#website, 'starting');
   }
 
-  async outlook({ waitedMs, awaitsOneOff, isWebsiteUp }: CurrentWait): Promise<Outlook> {
+  async outlook({ waitedMs, awaitsOneOff }: CurrentWait): Promise<Outlook> {
     const { project, orders, services } = this.#start;
     // A rehearsal has its own time limit for an idle copy.
     if (project.placement.isCopy) return 'starting';
-    await this.#idleness.look();
+    await this.#idleness.look(this.#website?.name);
     const { idleMs, websiteIdleMs } = this.#idleness;
-    const { failing } = this;
-    const [lost] = isWebsiteUp ? [] : this.lost;
+    const { failing = null, website } = this.#awaited ?? {};
+    const [lost] = website === undefined ? [] : this.lost;
     const failingMs = failing === null ? 0 : this.#context.clock.monotonicMs() - failing.sinceMs;
-    const probesAgain = failing !== null && lost !== undefined && failingMs >= OUTLOOK_LIMITS.badGatewayMs;
+    const probesAgain =
+      website !== undefined && failing !== null && lost !== undefined && failingMs >= OUTLOOK_LIMITS.badGatewayMs;
     return outlookOf({
       waitedMs,
       idleMs,
       websiteIdleMs,
       failingMs,
-      isBadGateway: probesAgain && (await orders.isBadGateway?.(failing.address)) === true,
+      isBadGateway: probesAgain && (await orders.isBadGateway?.(failing.address, website)) === true,
       lost: lost === undefined ? 'none' : this.#isNeededServer(lost) ? 'server' : 'other',
       isOtherComingUp: services.some((service) => this.#isComingUp(service)),
       awaitsOneOff,
@@ -108,8 +116,9 @@ export class WaitingStart {
     return isSilent && this.#needOfWebsite(service) !== 'no';
   }
 
-  #needOfWebsite({ name, isWebsite }: ServiceOutline): ReturnType<typeof needOf> {
-    return this.#website === undefined || isWebsite ? 'no' : needOf(this.#start.services, this.#website, name);
+  #needOfWebsite({ name }: ServiceOutline): ReturnType<typeof needOf> {
+    const website = this.#website;
+    return website === undefined || name === website.name ? 'no' : needOf(this.#start.services, website, name);
   }
 
   /** A container that has exited with 0 may be a one-off that runs a server's image. */

@@ -59,7 +59,8 @@ export async function afterStart(
   const result = { data, copyMs, startMs, changedMs, replayed, written };
   if (written === null || old === null) return { ...result, old: null };
 
-  const requests = (orders?.requests ?? []).filter((_, at) => replayed?.pages[at]?.fault === null);
+  const hasWorked = (page: ReplayedPage | undefined): boolean => page?.fault === null && page.tries > 0;
+  const requests = (orders?.requests ?? []).filter((_, at) => hasWorked(replayed?.pages[at]));
   const timeoutMs = Math.min(start.timeoutMs, OLD_START.leastMs + OLD_START.timesNew * startMs);
   return { ...result, old: await tryOld(copy, { ...start, ...old, runsOneOffs: false, timeoutMs }, requests, signal) };
 }

@@ -21,7 +21,7 @@ import { hostPathsOf } from './isolate.ts';
 import { readMemo, type TrialMemo, writeMemo } from './memo.ts';
 import { fitting, type LeftOut, type ProjectShape, withoutUnfit } from './selection.ts';
 import { changedServices } from './services.ts';
-import { websiteOf } from './start.ts';
+import { websiteServices } from './start.ts';
 import { freeMemoryBytes, memoryOfServices } from './usage.ts';
 import {
   changedSettings,
@@ -89,7 +89,7 @@ export async function rehearseProject(
     if (dataLoss !== null) return refused(dataLoss);
 
     const { model } = project.value;
-    const shape = { model, website: websiteOf(plan), changed: changedServices(old?.project.model ?? null, model) };
+    const shape = { model, ...websiteServices(plan), changed: changedServices(old?.project.model ?? null, model) };
     const memo = await readMemo(context, target, JSON.stringify([rehearsal.network, rehearsal.timeoutMs]));
     const trial = { copy, change, state, rehearsal, project: project.value, old, shape, memo, upgrade, progress };
     const [tried, writes] = await Promise.all([tryInRounds(trial, signal), projectWrites(context, target)]);

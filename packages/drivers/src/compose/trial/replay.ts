@@ -8,7 +8,7 @@ import { onCopy } from './copy.ts';
 import { readMemo } from './memo.ts';
 import { sendRequests } from './requests.ts';
 import { fitting, withoutUnfit } from './selection.ts';
-import { websiteOf } from './start.ts';
+import { websiteServices } from './start.ts';
 import { freeMemoryBytes, memoryOfServices } from './usage.ts';
 
 const notReplayed = (because: string, lastLines: readonly string[] = []): Outcome<never> =>
@@ -21,15 +21,15 @@ export async function replayProject(
 ): Promise<Outcome<readonly ReplayedPage[]>> {
   const { target, launch, health, state, route } = plan;
   if (state === null) throw new TypeError('a project always has a state');
-  const website = websiteOf(plan);
-  if (website === null) return notReplayed('the project has no website');
+  const websites = websiteServices(plan);
+  if (websites.website === null) return notReplayed('the project has no website');
   if (route?.protocol === 'tcp') return notReplayed('its route is TCP');
   const memo = await readMemo(context, target);
   if (memo.untried?.release === release) return notReplayed('the project did not start on a copy');
   return onCopy(context, { target }, async (copy) => {
     const project = await prepareProject(context, { target, release, launch }, copy.placement, signal);
     if (!project.ok) return project;
-    const shape = { model: project.value.model, website, changed: [] };
+    const shape = { model: project.value.model, ...websites, changed: [] };
     const memory = await memoryOfServices(context, target);
     const leftOut = fitting(shape, withoutUnfit(shape, memo.unfit), memory, freeMemoryBytes());
     if (typeof leftOut === 'string') return notReplayed(leftOut);

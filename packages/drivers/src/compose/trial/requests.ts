@@ -7,6 +7,7 @@ import { withOutput } from '../../runtime/rehearsal/start/replay.ts';
 import type { ComposeContext } from '../context.ts';
 import { containersOf, type ProjectContainer } from '../run/engine-api.ts';
 import type { StartedCopy } from './start.ts';
+import type { ReplayedOnCopy } from './visitor.ts';
 
 /** The most log lines that are read of each container. */
 const LOG_LINES = 5_000;
@@ -28,7 +29,7 @@ export async function sendRequests(
   const roots = containers.map(({ pid }) => pid);
   const pids = withDescendants(roots, new Map());
   const [beganMs, beganAtMs] = [context.clock.monotonicMs(), context.clock.wallMs()];
-  const replayed = await visitor.replay(orders, pids);
+  const replayed = await replayInTurns(context, visitor, orders, pids);
   if (replayed === null) return null;
   const { pages, tries } = replayed;
   const requestsMs = context.clock.monotonicMs() - beganMs;
@@ -41,12 +42,44 @@ export async function sendRequests(
     return texts.map((text, at) => ({ atMs: lines[at]?.atMs ?? beganAtMs, text: prefix + text }));
   });
   const marks = tries.map(({ index, atMs }) => ({
-    atMs: Math.floor(beganAtMs + atMs),
+    atMs: Math.floor(beganAtMs + atMs - beganMs),
     text: `idunn: request ${index}`,
   }));
   const merged: LogLine[] = [...marks, ...(await Promise.all(logs)).flat()];
   const log = merged.toSorted((one, other) => one.atMs - other.atMs).map(({ text }) => `${text}\n`);
   return { pages: withOutput(pages, log.join('')), requestsMs };
+}
+
+const NOT_REQUESTED: ReplayedPage = {
+  status: null,
+  fault: null,
+  location: null,
+  neededNetwork: false,
+  tries: 0,
+  output: [],
+};
+
+/** Replays one website after the other, so that the containers' output can be matched with a request. */
+export async function replayInTurns(
+  { clock }: { readonly clock: Pick<ComposeContext['clock'], 'monotonicMs'> },
+  visitor: Pick<StartedCopy['visitor'], 'replay'>,
+  { requests, repeated }: ReplayOrders,
+  pids: readonly number[],
+): Promise<ReplayedOnCopy | null> {
+  const byWebsite = [...Map.groupBy(requests.entries(), ([, { website }]) => website)];
+  const [pages, tries]: [ReplayedPage[], ReplayedOnCopy['tries']] = [[], []];
+  const beganMs = clock.monotonicMs();
+  let isReached = false;
+  for (const [done, [website, own]] of byWebsite.entries()) {
+    const turn = { spentMs: clock.monotonicMs() - beganMs, websites: byWebsite.length - done };
+    const replayed = await visitor.replay(website, { requests: own.map(([, one]) => one), repeated, turn }, pids);
+    if (replayed === null) continue;
+    isReached = true;
+    const indexOf = (at: number): number => own[at]?.[0] ?? 0;
+    for (const [at, page] of replayed.pages.entries()) pages[indexOf(at)] = page;
+    tries.push(...replayed.tries.map(({ index, atMs }) => ({ index: indexOf(index), atMs })));
+  }
+  return isReached ? { pages: Array.from(pages, (page) => page ?? NOT_REQUESTED), tries } : null;
 }
 
 /** Reads a container's log lines, not yet redacted. Returns none if they cannot be read. */

@@ -14,12 +14,14 @@ export type LeftOut = ReadonlyMap<string, 'memory' | 'unfit'>;
 
 export interface ProjectShape {
   readonly model: ComposeModel;
+  /** The service behind the first website, and those behind the further ones. */
   readonly website: string | null;
+  readonly further?: readonly string[];
   /** The services that the deployment replaces or adds. */
   readonly changed: readonly string[];
 }
 
-/** Whether the service can be left out too. The website must remain or, without a website, at least one service. */
+/** Whether the service can be left out too. The first website must remain or, without a website, at least one service. */
 export function isDispensable({ model, website }: ProjectShape, leftOut: LeftOut, service: string): boolean {
   const rest = withoutServices(model, [...leftOut.keys(), service]).services;
   return (
@@ -49,15 +51,17 @@ export const withoutUnfit = (shape: ProjectShape, unfit: readonly string[], alre
   );
 
 /**
- * Lists ever smaller selections: all services, then the website and the changed services, then the website alone. Each
- * selection keeps the dependencies of its services.
+ * Lists ever smaller selections: all services, the websites and the changed services, the websites alone, and at last
+ * only the first website and the changed ones. Each selection keeps the dependencies of its services.
  */
 export function choicesOf(shape: ProjectShape, leftOut: LeftOut): readonly LeftOut[] {
-  const { model, website, changed } = shape;
+  const { model, website, further = [], changed } = shape;
   const all = Object.keys(model.services);
   const front = website === null ? [] : [website];
-  const smaller = [[...front, ...changed], front].map((wanted) => {
-    const needed = withDependencies(model, wanted);
+  const changedWebsites = further.filter((name) => changed.includes(name));
+  const selections = [[...further, ...changed], further, changedWebsites];
+  const smaller = selections.map((wanted) => {
+    const needed = withDependencies(model, [...front, ...wanted]);
     const others = all.filter((name) => !needed.has(name));
     return leavingOut(shape, leftOut, others, 'memory');
   });

@@ -7,7 +7,7 @@ import { yielding } from './attempt.ts';
 import { clearCopy, onCopy } from './copy.ts';
 import { readMemo } from './memo.ts';
 import { describeLeftOut, fitting, isDispensable, leavingOut, withoutUnfit } from './selection.ts';
-import { isolated, startIsolated, websiteOf } from './start.ts';
+import { isolated, startIsolated, websiteServices } from './start.ts';
 import { freeMemoryBytes, memoryOfServices } from './usage.ts';
 import { hasData } from './written.ts';
 
@@ -26,7 +26,7 @@ export const startOnCopy: StartProjectOnCopy = (context, { health, data, whileRu
     const prepared = await prepareProject(context, release, copy.placement, signal);
     if (!prepared.ok) return prepared;
     const project = prepared.value;
-    const shape = { model: project.model, website: websiteOf(release), changed: [] };
+    const shape = { model: project.model, ...websiteServices(release), changed: [] };
     const [{ unfit }, memory] = await Promise.all([readMemo(context, target), memoryOfServices(context, target)]);
     let leftOut = fitting(shape, withoutUnfit(shape, unfit), memory, freeMemoryBytes());
     // A lack of memory says nothing about the data, so it is not reported as a failed start.

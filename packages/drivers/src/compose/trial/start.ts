@@ -1,4 +1,4 @@
-// One start of a project on its copy: the containers, their health checks, and the website.
+// One start of a project on its copy: the containers, their health checks, and the websites.
 
 import { type HealthContract, projectOf } from '@idunn/config';
 import { backgroundWork, workTimers } from '@idunn/kernel/helper';
@@ -11,7 +11,7 @@ import { startProject } from '../run/start.ts';
 import type { IsolatedCopy } from './copy.ts';
 import { diagnose } from './diagnosis.ts';
 import { hostPathsOf, isolateModel } from './isolate.ts';
-import type { LeftOut } from './selection.ts';
+import type { LeftOut, ProjectShape } from './selection.ts';
 import { withoutServices } from './services.ts';
 import { makeStandIns } from './stand-ins.ts';
 import { untilIdle } from './usage.ts';
@@ -38,7 +38,7 @@ export interface StartedCopy extends StartReport {
   readonly ok: true;
   /** The project, with its isolated model. */
   readonly project: RunnableProject;
-  /** The helper that reaches the copy's website. It ends when the start's signal aborts. */
+  /** The helper that reaches the copy's websites. It ends when the start's signal aborts. */
   readonly visitor: CopyVisitor;
   readonly tookMs: number;
 }
@@ -50,6 +50,14 @@ export interface NotStarted {
 
 export const websiteOf = ({ launch }: Pick<RunnableProject, 'launch'>): string | null =>
   projectOf(launch)?.website?.service ?? null;
+
+/** The services behind the first website and behind the further ones. */
+export const websiteServices = (
+  release: Pick<RunnableProject, 'launch'>,
+): Pick<ProjectShape, 'website' | 'further'> => ({
+  website: websiteOf(release),
+  further: Object.values(projectOf(release.launch)?.websites ?? {}).map(({ service }) => service),
+});
 
 /** The project with a model that reaches nothing real (C2). */
 export async function isolated(
@@ -99,7 +107,7 @@ export async function startIsolated(
   const beganMs = context.clock.monotonicMs();
   const orders: StartOrders = {
     runsOneOffs,
-    isServing: (address) => visitor.isServing(address),
+    isServing: (address, website) => visitor.isServing(address, website),
     progress: (note) => progress?.({ ...note, step: 'health check' }),
   };
   const started = await startProject(context, project, orders, AbortSignal.any([signal, overdue.signal, visitor.lost]));

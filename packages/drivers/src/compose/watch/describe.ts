@@ -9,7 +9,7 @@ import type { ContainerNote } from './notes.ts';
 
 export interface ContainerCircumstances {
   /** `null` until a deployment has succeeded. */
-  readonly outline: Pick<ProjectContract, 'services' | 'website' | 'ports'> | null;
+  readonly outline: Pick<ProjectContract, 'services' | 'website' | 'websites' | 'ports'> | null;
   /** The project is up and nothing is changing it, so every container should run. */
   readonly isSettled: boolean;
   /** When the live version was admitted. Earlier crashes do not count: many apps crash until their database is up. */
@@ -20,6 +20,8 @@ export interface ContainerCircumstances {
 export interface NotedContainer {
   readonly container: InspectedContainer;
   readonly note: Pick<ContainerNote, 'restarts' | 'crashes'>;
+  /** What is wrong with the further websites that it serves. */
+  readonly websiteFaults?: readonly string[];
 }
 
 /** What an operator calls a container: its service, with its number if the service has several. */
@@ -46,6 +48,9 @@ export function describeContainers(
   circumstances: ContainerCircumstances,
 ): ContainerStatus[] {
   const all = (noted ?? []).map(({ container }) => container);
+  // The first website comes first, because commands choose it by default.
+  const rank = ({ isWebsite, service }: ContainerStatus): number =>
+    isWebsite ? 1 + Number(service === circumstances.outline?.website?.service) : 0;
   const withoutContainer = (circumstances.outline?.services ?? []).filter(
     ({ name }) => !all.some((container) => serviceOf(container) === name),
   );
@@ -60,7 +65,7 @@ export function describeContainers(
       const trouble = noted !== null && circumstances.isSettled && !isOneOff ? 'is missing' : null;
       return { ...plannedStatus(name, circumstances), state: noted === null ? 'unknown' : 'absent', trouble };
     }),
-  ].toSorted((a, b) => Number(b.isWebsite) - Number(a.isWebsite) || a.service.localeCompare(b.service));
+  ].toSorted((a, b) => rank(b) - rank(a) || a.service.localeCompare(b.service));
 }
 
 function plannedStatus(
@@ -77,17 +82,14 @@ function plannedStatus(
     service,
     image,
     isOneOff,
-    isWebsite: outline?.website?.service === service,
+    isWebsite: [outline?.website, ...Object.values(outline?.websites ?? {})].some((one) => one?.service === service),
     ports,
     ...unseen,
   };
 }
 
-function describe(
-  name: string,
-  { container, note }: NotedContainer,
-  circumstances: ContainerCircumstances,
-): ContainerStatus {
+function describe(name: string, noted: NotedContainer, circumstances: ContainerCircumstances): ContainerStatus {
+  const { container, note } = noted;
   const { State, Image } = container;
   const state = stateOf(container);
   const hasEnded = state === 'completed' || state === 'exited';
@@ -103,7 +105,7 @@ function describe(
     exitCode: hasEnded ? State.ExitCode : null,
     ports: [...planned.ports, ...dockerPorts(container)],
   };
-  return { ...status, trouble: troubleOf(status, { container, note }, circumstances) };
+  return { ...status, trouble: troubleOf(status, noted, circumstances) };
 }
 
 function stateOf({ State: { Status, ExitCode } }: InspectedContainer): ContainerStatus['state'] {
@@ -120,11 +122,12 @@ function healthOf({ State: { Health } }: InspectedContainer): ContainerStatus['h
 
 /** Says what is wrong with a container. The text has no count, because it becomes an incident's detail. */
 function troubleOf(
-  { state, health, exitCode, isOneOff, isWebsite }: Omit<ContainerStatus, 'trouble'>,
-  { container, note: { crashes } }: NotedContainer,
+  { state, health, exitCode, isOneOff, service }: Omit<ContainerStatus, 'trouble'>,
+  { container, note: { crashes }, websiteFaults = [] }: NotedContainer,
   circumstances: ContainerCircumstances,
 ): string | null {
   const lastCrash = crashes.at(-1);
+  const isWebsite = circumstances.outline?.website?.service === service;
   if (lastCrash !== undefined && state !== 'completed' && isCrashLoop(crashes, isWebsite, circumstances)) {
     return `keeps crashing, and last ${endText(lastCrash.exitCode, lastCrash.isOutOfMemory)}`;
   }
@@ -132,7 +135,8 @@ function troubleOf(
   if (!circumstances.isSettled) return null;
   if (state === 'exited') return endText(exitCode, container.State.OOMKilled);
   if (state === 'created') return isOneOff ? null : 'has not started';
-  return state === 'paused' ? 'is paused' : null;
+  if (state === 'paused') return 'is paused';
+  return websiteFaults.length === 0 ? null : websiteFaults.join(', and ');
 }
 
 function isCrashLoop(

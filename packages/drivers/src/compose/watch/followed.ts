@@ -17,6 +17,8 @@ const LAST_LINES = 1_000;
 
 /** Follows one live container: copies its log from Docker into a file of the target, and counts its restarts. */
 export class FollowedContainer {
+  /** By website, what its probes have found wrong. The activation that owns the container keeps this up to date. */
+  readonly websiteFaults = new Map<string, string>();
   readonly #context: ComposeContext;
   readonly #target: string;
   readonly #id: string;

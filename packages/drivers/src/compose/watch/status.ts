@@ -39,7 +39,10 @@ export async function projectStatus(
   const unprotected = [...(plan?.state?.project?.unprotected ?? [])];
   if (!live.ok) return { containers: describeContainers(null, now), unknownBecause: live.refusal.reason, unprotected };
 
-  const noted = live.value.map((container) => ({ container, note: watcher.follow(target, container.Id).note }));
+  const noted = live.value.map((container) => {
+    const { note, websiteFaults } = watcher.follow(target, container.Id);
+    return { container, note, websiteFaults: [...websiteFaults.values()] };
+  });
   const containers = describeContainers(noted, now);
   for (const one of containers.filter(({ health }) => health === 'unhealthy')) {
     const { Health } = live.value.find((container) => nameAmong(live.value, container) === one.name)?.State ?? {};
