@@ -24,6 +24,8 @@ import { createAdoption } from './adopt/adoption.ts';
 import { openBackground } from './background.ts';
 import { openBackups } from './backups/backups.ts';
 import { createDoctor } from './doctor/checks.ts';
+import { dispatchDrivers, dispatchLinuxDrivers } from './drivers/dispatch.ts';
+import { companionsOf, linuxProgramDriver, programDriver } from './drivers/programs.ts';
 import type { LocalHost, PortableHost } from './host.ts';
 import { createKeys } from './keys/keys.ts';
 import { openMigration } from './migration/migration.ts';
@@ -33,6 +35,7 @@ import { watchProjects } from './projects/containers.ts';
 import { awaitCopies, sweepCopies } from './projects/copies.ts';
 import { openProjectData } from './projects/data.ts';
 import { dispatchProjects } from './projects/dispatch.ts';
+import { projectDriver } from './projects/driver.ts';
 import { tryEngine } from './projects/engine-trial.ts';
 import { createProjectBuilds } from './projects/images.ts';
 import { createProjects } from './projects/projects.ts';
@@ -131,32 +134,44 @@ export async function openHost(options: HostOptions, openRuntime: Open<Runtime>)
   const attending = attendWatched(workload, attendant, (text) => log('attendant', text));
   const plainBackups = openBackups(options, lease, servers, inBackground, importOf);
   const projectData = openProjectData(projects, options, plainBackups, lease);
-  const [{ assemble, driver: backup }, { backups, restore }] = [plainBackups, projectData];
-  const migration =
-    linux && projectData.migration(openMigration(options, linux, { backup, lease, release, servers, inBackground }));
+  const { assemble, driver: backup, backups, restore } = plainBackups;
+  const migrations = linux && openMigration(options, linux, { backup, lease, release, servers, inBackground });
   const watched = watchProjects(projects, options);
   const drivers = { ...runtime, lease, channel, attendant, traffic };
   const programs = programPorts(drivers);
+  const upkeep = createUpkeep(options, { ...drivers, servers });
+  const services = dispatchDrivers(
+    dispatch.choose(
+      programDriver({ ...workload, rehearse }, programs.channel, upkeep),
+      projectDriver({ projects, dispatch, watched, data: projectData, files: upkeep }),
+    ),
+  );
+  const linuxPrograms =
+    migrations &&
+    linuxProgramDriver(migrations, { backups, restore, exec: { start: (orders) => linux.workload.startExec(orders) } });
+  const onLinux =
+    linuxPrograms &&
+    dispatchLinuxDrivers(dispatch.choose(linuxPrograms, { ...projectData.driver(linuxPrograms), exec: watched.exec }));
   return {
     ...programs,
-    channel: dispatch.channel(programs.channel),
-    workload: watched.workload(dispatch.workload({ ...workload, rehearse })),
+    channel: services.channel,
+    workload: { ...services.workload, ...companionsOf(workload), capabilities: workload.capabilities },
     containers: watched.containers,
     release,
     provideTools,
     ...(tools && { contracts: tools.contracts }),
     serverOf: async (state) => serverFor(servers, state)?.productOf(state) ?? ok(null),
-    ...(migration && {
-      backups: { ...backups, tryOut: migration.trials.tryOut },
-      openBackup: migration.trials.open,
-      scrubBackup: migration.scrubBackup,
-      migration,
+    ...(onLinux && {
+      backups: { ...backups, ...onLinux.backups, tryOut: onLinux.trials.tryOut },
+      openBackup: onLinux.trials.open,
+      scrubBackup: onLinux.scrubBackup,
+      migration: { ...onLinux.migration, runningBy: (tasks) => migrations.runningBy(tasks) },
+      restore: onLinux.restore,
+      exec: onLinux.exec,
     }),
     ...(linux && {
-      restore,
       whyNotIsolated: linux.whyNotIsolated,
       tryBuild: buildTrier(options, linux, servers, inBackground),
-      exec: watched.exec({ start: (...asked) => linux.workload.startExec(...asked) }),
       route: dispatch.route(traffic.routes),
       redisWrites: redisWritesReader(options, traffic.routes),
       site: traffic.site,
@@ -166,7 +181,8 @@ export async function openHost(options: HostOptions, openRuntime: Open<Runtime>)
     }),
     logs: logReader(directories.logs, workload, options.whoseLog),
     upkeep: {
-      ...projectData.upkeep(dispatch.upkeep(createUpkeep(options, { ...drivers, servers }))),
+      ...upkeep,
+      ...services.upkeep,
       ...(linux && checks),
       disks: diskMeasurer({ directories, traffic, projects, containers: linux?.containers }),
     },

@@ -1,7 +1,6 @@
 import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
-import type { WorkloadPort } from '@idunn/authority';
-import { projectOf } from '@idunn/config';
+import type { LaunchRequest } from '@idunn/authority';
 import type * as ComposeDriver from '@idunn/drivers/compose';
 import type { ExecPort } from '../exec/port.ts';
 import type { HostOptions } from '../options.ts';
@@ -21,13 +20,13 @@ export interface ProjectContainers {
   readonly newerImages: OfProject<typeof ComposeDriver.newerImages>;
 }
 
-type Logged = Pick<WorkloadPort, 'start' | 'logTail'>;
-
 export interface WatchedProjects {
   readonly containers: ProjectContainers;
-  /** Follows the containers of each launch, and adds their lines to its log's tail. */
-  workload<Port extends Logged>(port: Port): Port;
-  exec(port: ExecPort): ExecPort;
+  /** Follows the containers of a launch that has started. */
+  follow(request: LaunchRequest): Promise<void>;
+  /** Adds the containers' last lines to `own`, the tail of an activation's log. */
+  withContainerLines(target: string, own: readonly string[], lines: number): Promise<readonly string[]>;
+  readonly exec: ExecPort;
   clearExec(run: string): Promise<void>;
   clearExecs(): Promise<void>;
   close(): void;
@@ -51,34 +50,18 @@ export function watchProjects(projects: Projects, { directories }: Pick<HostOpti
       database: (...request) => using((driver, context) => driver.containerDatabase(context, ...request)),
       newerImages: (...asked) => using((driver, context) => driver.newerImages(context, ...asked)),
     },
-    workload: (port) => ({
-      ...port,
-      async start(request: Parameters<Logged['start']>[0]) {
-        const started = await port.start(request);
-        const { target, release, launch } = request;
-        if (!started.ok || projectOf(launch) === null) return started;
-        const { activation } = request.activation;
-        await using((driver, context) => {
-          const noted = { target, release, launch, activation, atMs: context.clock.wallMs() };
-          return driver.watcherOf(context).secretsOf(target).launched(noted);
-        });
-        return started;
-      },
-      async logTail(target: string, activation: string, lines: number, process?: string) {
-        const own = await port.logTail(target, activation, lines, process);
-        if (process !== undefined || !projects.has(target)) return own;
-        const tail = await using((driver, context) => driver.containersTail(context, target, lines));
-        // A failed start has already quoted the container in the activation's log, so those lines are not added again.
-        const news = tail.filter((line) => !own.some((told) => told.endsWith(line.replace(/^\S+ \| /, ''))));
-        return [...news, ...own.filter((line) => line !== '')].slice(-lines);
-      },
-    }),
-    exec: (port) => ({
-      start: (orders) =>
-        projectOf(orders.launch) === null
-          ? port.start(orders)
-          : using((driver, context) => driver.startProjectExec(context, orders)),
-    }),
+    follow: ({ target, release, launch, activation: { activation } }) =>
+      using((driver, context) => {
+        const noted = { target, release, launch, activation, atMs: context.clock.wallMs() };
+        return driver.watcherOf(context).secretsOf(target).launched(noted);
+      }),
+    async withContainerLines(target, own, lines) {
+      const tail = await using((driver, context) => driver.containersTail(context, target, lines));
+      // A failed start has already quoted the container in the activation's log, so those lines are not added again.
+      const news = tail.filter((line) => !own.some((told) => told.endsWith(line.replace(/^\S+ \| /, ''))));
+      return [...news, ...own.filter((line) => line !== '')].slice(-lines);
+    },
+    exec: { start: (orders) => using((driver, context) => driver.startProjectExec(context, orders)) },
     async clearExec(run) {
       if (!existsSync(join(execs, run))) return;
       await using((driver, context) => driver.clearProjectExec(context, run));
