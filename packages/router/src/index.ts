@@ -24,7 +24,7 @@ export {
   type StageRequest,
 } from './model/snapshot.ts';
 export { routerBuild, routerProgram } from './program.ts';
-export type { RouteMetrics } from './proxy/route-counts.ts';
+export type { RouteMetrics, WebsiteMetrics } from './proxy/route-counts.ts';
 export { type DaemonLink, dialDaemon, memberSocket } from './region/daemon-link.ts';
 export type { StampHeard, TrafficProblem } from './region/schema.ts';
 export type { RouterMetrics } from './router.ts';

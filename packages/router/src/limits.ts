@@ -2,6 +2,8 @@
 export const LIMITS = {
   routes: 4_096,
   membersPerRoute: 64,
+  /** The websites of a route beside its first. */
+  websitesPerRoute: 64,
   /** The most that a route contract may ask for. */
   contractHoldMs: 60_000,
   contractHoldRequests: 100_000,
@@ -39,7 +41,8 @@ export const LIMITS = {
   contractIdleMs: 86_400_000,
   /** The interval between checks for the listener of a member that is alive but not listening. */
   absentLookMs: { first: 20, longest: 1_000 },
-  trustedProxies: 256,
+  /** The entries of one list of trusted proxies or allowed clients. */
+  addressRanges: 256,
   /** The idle time after which TCP keep-alive probes a stream's peer. */
   keepAliveProbeMs: 60_000,
   /** The size charged for a held stream. None of its data is read. */

@@ -1,6 +1,7 @@
 import type { Server } from 'node:net';
 import { dirname } from 'node:path';
 import type { RouteEvent, RouteMember, RouteState, Staged } from '@idunn/authority';
+import { FIRST_WEBSITE } from '@idunn/config/model/websites';
 import { type Clock, type Outcome, ok, pause, type Refusal, refusal, refused, type Timers, Turns } from '@idunn/kernel';
 import { AccessLog } from './access/access-log.ts';
 import { LIMITS } from './limits.ts';
@@ -9,6 +10,7 @@ import { placesOf } from './model/place.ts';
 import { routeSettingsDirectory } from './model/route-settings.ts';
 import type { RouterState } from './model/schema.ts';
 import { decidePublish, decideStage, type MemberProcess, type Snapshot, type StageRequest } from './model/snapshot.ts';
+import { furtherWebsitesIn } from './model/websites.ts';
 import { Places } from './places.ts';
 import { type MemberResponse, Observations } from './proxy/observations.ts';
 import { LiveRoute } from './proxy/route.ts';
@@ -203,7 +205,7 @@ export class Router {
     const { listen, protocol, names, prefixes } = contract;
     const certificates = this.#places.certificates.states(contract);
     const state = { route: name, generation, listen, protocol, names, certificates, members: route.members.read() };
-    return ok({ ...state, ...(prefixes === undefined ? {} : { prefixes }), ...(faults === 0 ? {} : { faults }) });
+    return ok({ ...state, ...(prefixes && { prefixes }), ...furtherWebsitesIn(contract), ...(faults > 0 && { faults }) });
   }
 
   /** Activations whose process is unknown, because an older router did not record it. */
@@ -247,8 +249,8 @@ export class Router {
     });
   }
 
-  expectObservation(route: string, nonce: string): Outcome<'registered'> {
-    return this.#observations.register(route, nonce);
+  expectObservation(route: string, nonce: string, website = FIRST_WEBSITE): Outcome<'registered'> {
+    return this.#observations.register({ name: route, website }, nonce);
   }
 
   /** Rereads every certificate file. `read` reports a faulty one, and the previous pair keeps serving. */

@@ -27,7 +27,11 @@ export interface RouteState {
   readonly names: readonly string[];
   /** The path prefixes that select this route under those names. Omitted if there are none. */
   readonly prefixes?: readonly string[];
-  /** The route's TLS certificates. Empty if it does not serve TLS. */
+  /** The further websites. The fields above describe the first. */
+  readonly websites?: readonly ServedWebsite[];
+  /** Set with `websites`: whether the first website has TLS. Otherwise it has TLS if it has certificates. */
+  readonly tls?: boolean;
+  /** The TLS certificates of all websites. Empty if none serves TLS. */
   readonly certificates: readonly CertificateState[];
   readonly members: readonly RouteMember[];
   /** The number of requests and streams that the proxy's own faults ended recently. Omitted if there are none. */
@@ -38,6 +42,11 @@ export interface RouteState {
    * Set if a firewall rule is recorded: `true` while the rule is in the firewall, otherwise the reason why it is not.
    */
   readonly firewall?: true | string;
+}
+
+export interface ServedWebsite extends Pick<RouteState, 'listen' | 'names' | 'prefixes'> {
+  readonly name: string;
+  readonly tls: boolean;
 }
 
 export interface CertificateState {
@@ -93,9 +102,14 @@ export interface HoldOptions {
   readonly requests?: number;
   /** Requests that have been open at a member for this long are closed now, so that they do not delay its exit. */
   readonly cutAfterMs?: number;
+  /**
+   * The websites that keep answering, by name or as `FIRST_WEBSITE`. Their open requests are neither counted nor closed
+   * meanwhile. The host fills this in.
+   */
+  readonly spares?: readonly string[];
 }
 
-export interface QuiesceOptions extends Required<Pick<HoldOptions, 'waitMs' | 'requests'>> {
+export interface QuiesceOptions extends Required<Pick<HoldOptions, 'waitMs' | 'requests'>>, Pick<HoldOptions, 'spares'> {
   /** How long each open request may take. */
   readonly drainMs: number;
 }
@@ -154,9 +168,9 @@ export interface RoutePort extends Partial<SharePort> {
    * Sends a request for `path` through the stable route, and returns the member that the proxy used and the status. For
    * a stream route `path` is `null`: it opens a connection and returns the member that the proxy connected to. `body`
    * is the start of a non-2xx response with secrets removed, and `null` for a 2xx response or a stream. `host` is the
-   * host to request from a route that has no names.
+   * host to request from a route that has no names. `website` names a further website to ask instead of the first.
    */
-  observe(route: string, path: string | null, host?: string): Promise<Evidence<RouteObservation>>;
+  observe(route: string, path: string | null, host?: string, website?: string): Promise<Evidence<RouteObservation>>;
   /** Requests still open towards an incarnation that is no longer a member. */
   open(route: string, incarnation: IncarnationKey): Promise<Evidence<number>>;
   /**

@@ -131,8 +131,12 @@ export const routerErrors = entries({
       'incident closes after ten minutes without an error.',
   }),
   'request-path-ambiguous': userFinal({
-    reason: 'Several routes share this host name by path prefix, and the path can be read in more than one way.',
-    remedy: 'Send the path without dot segments, and write its prefix without doubled slashes or encoded characters.',
+    reason: 'Several websites share this host name by path prefix, and the path can be read in more than one way.',
+    remedy: 'Send the path without dot segments, and write its prefix exactly, without doubled slashes or encoded characters.',
+  }),
+  'request-address-forbidden': userFinal({
+    reason: 'The website accepts only listed client addresses, and this one is not among them.',
+    remedy: 'Add the address to the website’s allow in the binding. Behind a proxy, list it in route.trusted_proxies.',
   }),
   'request-path-unrouted': userFinal({
     reason: 'No route of this host name has a prefix that the path begins with.',

@@ -2,7 +2,8 @@ import { dirname, join } from 'node:path';
 
 /**
  * An access log has one tab-separated line for each request: wall-clock end time in milliseconds, client, method, host,
- * path, status, body bytes, and duration in microseconds. A line with two fields counts dropped lines.
+ * path, status, body bytes, and duration in microseconds. A further website's name follows as a ninth field. A line
+ * with two fields counts dropped lines.
  */
 export type AccessRecord =
   | {
@@ -14,6 +15,8 @@ export type AccessRecord =
       readonly status: number;
       readonly bytes: number;
       readonly durationMs: number;
+      /** Omitted for the route's first website. */
+      readonly website?: string;
     }
   | { readonly atMs: number; readonly dropped: number };
 
@@ -26,7 +29,7 @@ export function accessFiles(directory: string, target: string): readonly [curren
   return [file, `${file}.1`];
 }
 
-const REQUEST = /^(\d{13})\t([^\t]*)\t([^\t]*)\t([^\t]*)\t([^\t]*)\t(\d+)\t(\d+)\t(\d+)$/;
+const REQUEST = /^(\d{13})\t([^\t]*)\t([^\t]*)\t([^\t]*)\t([^\t]*)\t(\d+)\t(\d+)\t(\d+)(?:\t([^\t]+))?$/;
 const DROPPED = /^(\d{13})\tdropped (\d+)$/;
 
 /** Returns `null` for a line that a full disk or a crash has truncated. */
@@ -37,7 +40,7 @@ export function parseAccessLine(line: string): AccessRecord | null {
     return dropped === undefined ? null : { atMs: Number(at), dropped: Number(dropped) };
   }
   // Each deployment parses 50,000 lines, so the match is read by index, which creates no temporary array or object.
-  return {
+  const record = {
     atMs: Number(match[1]),
     client: match[2] ?? '',
     method: match[3] ?? '',
@@ -47,4 +50,5 @@ export function parseAccessLine(line: string): AccessRecord | null {
     bytes: Number(match[7]),
     durationMs: Number(match[8]) / 1_000,
   };
+  return match[9] === undefined ? record : { ...record, website: match[9] };
 }

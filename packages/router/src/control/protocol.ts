@@ -22,6 +22,8 @@ const route = z.string().min(1).max(256);
 const incarnation = z.string().min(1).max(512);
 const nonce = z.string().min(16).max(256);
 
+const spares = z.array(z.string().max(256)).max(LIMITS.websitesPerRoute + 1).readonly().exactOptional();
+
 const text = z.string().min(1).max(4_096);
 
 /** The request schema of each operation. `hello` comes first on every connection. */
@@ -37,12 +39,14 @@ export const asks = {
     waitMs: z.int().min(1).max(LIMITS.longHoldMs).exactOptional(),
     requests: z.int().min(1).max(LIMITS.contractHoldRequests).exactOptional(),
     cutAfterMs: z.int().min(0).exactOptional(),
+    spares,
   }),
   quiesce: z.strictObject({
     route,
     drainMs: z.int().min(1).max(LIMITS.drainMs),
     waitMs: z.int().min(1).max(LIMITS.longHoldMs),
     requests: z.int().min(0).max(LIMITS.contractHoldRequests),
+    spares,
   }),
   release: z.strictObject({ route }),
   'connect-ahead': z.strictObject({ route }),
@@ -54,7 +58,7 @@ export const asks = {
   share: z.strictObject({ route, order: shareSchema.nullable() }),
   tally: z.strictObject({ route }),
   'switch-report': z.strictObject({ route, withinMs: z.number().min(0).exactOptional() }),
-  'expect-observation': z.strictObject({ route, nonce }),
+  'expect-observation': z.strictObject({ route, nonce, website: route.exactOptional() }),
   'take-observation': z.strictObject({ nonce }),
   'observe-stream': z.strictObject({ route }),
   'reload-certificates': z.strictObject({}),

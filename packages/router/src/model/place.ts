@@ -1,12 +1,15 @@
 // Derives the addresses on which a route listens, and decides whether two routes' addresses conflict.
 
 import type { ListenAddress, RouteContract } from '@idunn/config';
+import { FIRST_WEBSITE, websitesOf } from '@idunn/config/model/websites';
 
 /** The protocol on an address. Routes can share an address only if they use the same one. */
 export type PlaceKind = 'http' | 'https' | 'tcp' | 'tls' | 'redirect';
 
 /** One address on which a route is served. */
 export interface RouteAddress {
+  /** The name of the website that is served there, or `FIRST_WEBSITE`. */
+  readonly website: string;
   readonly kind: PlaceKind;
   readonly address: ListenAddress;
   readonly text: string;
@@ -19,16 +22,25 @@ export interface RouteAddress {
 export const addressText = ({ host, port }: ListenAddress): string =>
   host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`;
 
-/** The addresses that a route listens on, including its redirect and internal addresses. */
+/** The addresses on which a route's websites listen, including their redirects and the internal address. */
 export function placesOf(contract: RouteContract | null): readonly RouteAddress[] {
   if (contract === null) return [];
-  const { listen, protocol, tls, names, redirect, internal, prefixes = [] } = contract;
-  const kind = protocol === 'http' ? (tls === null ? 'http' : 'https') : tls === null ? 'tcp' : 'tls';
-  const places: RouteAddress[] = [{ kind, address: listen, text: addressText(listen), names, prefixes }];
-  if (redirect !== null)
-    places.push({ kind: 'redirect', address: redirect, text: addressText(redirect), names, prefixes });
-  if (internal) places.push({ kind: 'http', address: internal, text: addressText(internal), names: [], prefixes });
-  return places;
+  const { protocol, internal } = contract;
+  return websitesOf(contract).flatMap(({ website = FIRST_WEBSITE, listen, tls, names, redirect, prefixes = [] }) => {
+    const placeAt = (address: ListenAddress, kind: PlaceKind): RouteAddress => ({
+      website,
+      kind,
+      address,
+      text: addressText(address),
+      names,
+      prefixes,
+    });
+    const kind = protocol === 'http' ? (tls === null ? 'http' : 'https') : tls === null ? 'tcp' : 'tls';
+    const places = [placeAt(listen, kind)];
+    if (redirect !== null) places.push(placeAt(redirect, 'redirect'));
+    if (internal && website === FIRST_WEBSITE) places.push({ ...placeAt(internal, 'http'), names: [] });
+    return places;
+  });
 }
 
 /** Whether two routes' addresses conflict. Redirects never do, because they lead to whichever name was requested. */

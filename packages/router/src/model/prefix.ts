@@ -44,6 +44,21 @@ export function isAmbiguous(longestFirst: readonly Prefixed[], target: string): 
   });
 }
 
+/**
+ * Whether a service could read the target as being under this prefix. Express and ASP.NET ignore case, and some servers
+ * drop what follows a NUL, or the dots and spaces that end a segment.
+ */
+export function mayBeUnder(prefix: string, target: string): boolean {
+  const [path = ''] = target.split('?', 1);
+  return [path, withoutParameters(path)].some((text) => {
+    const reading = withoutParameters(decoded(text).replaceAll('\\', '/')).replace(/\/+/g, '/');
+    const rest = reading.slice(prefix.length);
+    return reading.slice(0, prefix.length).toLowerCase() === prefix.toLowerCase() && SEGMENT_END.test(rest);
+  });
+}
+
+const SEGMENT_END = /^\.*(?:[^!-~]|[/?#]|$)/;
+
 const withoutParameters = (path: string): string => path.replace(/;[^/]*/g, '');
 
 /** Decodes even if the percent sign itself was encoded many times. */

@@ -17,11 +17,12 @@ const holds = {
   holdBytes: z.int().min(0).max(LIMITS.contractHoldBytes),
 };
 
-export const contractSchema: z.ZodType<RouteContract> = z.strictObject({
-  name,
+const ranges = z.array(z.union([z.ipv4(), z.ipv6(), z.cidrv4(), z.cidrv6()])).max(LIMITS.addressRanges);
+/** It is written to the access log, and a plain object holds it as a key. */
+const websiteName = z.string().regex(/^[a-zA-Z0-9][\w.-]{0,127}$/);
+
+const website = {
   listen: address,
-  internal: address.exactOptional(),
-  protocol: z.enum(['http', 'tcp']),
   names: z.array(name.regex(/^[a-z0-9.*-]+$/)).max(LIMITS.namesPerRoute),
   nameRedirects: z.record(name, name.regex(/^[a-z0-9.-]+$/)).exactOptional(),
   password: z.strictObject({ user: name, hash: name }).exactOptional(),
@@ -34,16 +35,22 @@ export const contractSchema: z.ZodType<RouteContract> = z.strictObject({
     .refine(({ certificates, acme }) => certificates.length > 0 !== (acme === true), 'either certificates or acme')
     .nullable(),
   redirect: address.nullable(),
+  allow: ranges.min(1).exactOptional(),
+  prefixes: z.array(name.regex(PREFIX)).min(1).max(LIMITS.prefixesPerRoute).exactOptional(),
+  stripPrefix: z.literal(true).exactOptional(),
+};
+
+export const contractSchema: z.ZodType<RouteContract> = z.strictObject({
+  name,
+  ...website,
+  websites: z.array(z.strictObject({ name: websiteName, ...website })).max(LIMITS.websitesPerRoute).exactOptional(),
+  internal: address.exactOptional(),
+  protocol: z.enum(['http', 'tcp']),
   proxyProtocol: z.boolean(),
   /** 0 means no limit. Only a route for TCP streams uses it. */
   idleMs: z.int().min(0).max(LIMITS.contractIdleMs),
   ...holds,
-  trustedProxies: z
-    .array(z.union([z.ipv4(), z.ipv6(), z.cidrv4(), z.cidrv6()]))
-    .max(LIMITS.trustedProxies)
-    .exactOptional(),
-  prefixes: z.array(name.regex(PREFIX)).min(1).max(LIMITS.prefixesPerRoute).exactOptional(),
-  stripPrefix: z.literal(true).exactOptional(),
+  trustedProxies: ranges.exactOptional(),
   sticky: name.regex(/^(?:client|cookie:[^\s;=]+)$/).exactOptional(),
   serviceProtocol: z.literal('h2c').exactOptional(),
   limits: z
@@ -82,6 +89,8 @@ const member = z.strictObject({
   incarnation,
   activation: name,
   backend: address,
+  websites: z.record(websiteName, address).exactOptional(),
+  skipsFirstWebsite: z.literal(true).exactOptional(),
   process: processSchema.exactOptional(),
 });
 

@@ -4,6 +4,7 @@ import type { RouteContract } from '@idunn/config';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { LIMITS } from '../limits.ts';
 import { clashes, placesOf } from './place.ts';
+import { whyWebsitesConflict } from './websites.ts';
 
 /** The process that must own a member's listener, and its Unix socket if it uses one instead of a port. */
 export type MemberProcess =
@@ -57,6 +58,8 @@ export function decideStage(routes: Routes, floor: number, request: StageRequest
   if (known === undefined && routes.size >= LIMITS.routes) {
     return refused(refusal('router-limit-reached', `The router has ${routes.size} routes, its limit.`));
   }
+  const conflict = whyWebsitesConflict(contract);
+  if (conflict !== null) return refused(conflict);
   const holder = placeHolder(routes, contract);
   if (holder !== undefined) {
     const { record, address } = holder;

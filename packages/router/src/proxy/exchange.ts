@@ -10,7 +10,7 @@ import { withoutLogin } from './password-gate.ts';
 import type { Placement } from './placement.ts';
 import type { SentRequest } from './quiescence.ts';
 import { reconnects, recourse } from './recourse.ts';
-import type { RouteCounts } from './route-counts.ts';
+import type { WebsiteCounts } from './route-counts.ts';
 import type { ServingRoute } from './serving-route.ts';
 import type { Backend, BackendEvents, BackendFailure, ClientEvents, ClientSide, Detached } from './sides.ts';
 import type { Tunnel } from './tunnel.ts';
@@ -54,8 +54,8 @@ export class Exchange implements Open, ClientEvents, BackendEvents {
     this.#begunMs = route.clock.monotonicMs();
     this.#body = new KeptBody(route.budget);
     if (!head.hasBody) this.#body.trailers = '';
-    this.#nonce = head.nonce !== null && route.observations.begin(route.name, head.nonce) ? head.nonce : null;
-    this.#placement = this.#nonce === null ? route.share.request(head) : null;
+    this.#nonce = head.nonce !== null && route.observations.begin(route, head.nonce) ? head.nonce : null;
+    this.#placement = this.#nonce === null ? route.place(head) : null;
   }
 
   get request(): SentRequest | null {
@@ -213,7 +213,7 @@ export class Exchange implements Open, ClientEvents, BackendEvents {
   }
 
   /** `null` for Idunn's own checks, which do not count as traffic. */
-  get #counts(): RouteCounts | null {
+  get #counts(): WebsiteCounts | null {
     return this.#nonce === null ? this.#route.counts : null;
   }
 

@@ -22,7 +22,7 @@ export interface ListenerSurroundings extends ConnectionSurroundings {
   readonly isCertified?: (tlsName: string, name: string) => boolean;
 }
 
-/** An HTTP server, with TLS if `tls` is given. It dispatches each request to the route for its host and path. */
+/** An HTTP server, with TLS if `tls` is given. It dispatches each request to the website for its host and path. */
 export class HttpListener {
   readonly server: Server;
   readonly #names: Names;
@@ -93,8 +93,8 @@ export class HttpListener {
     };
     return {
       dispatch: (client, head) => this.#dispatch(client, head, named(head.host), tlsName),
-      isProxy: (address, asked, target) => this.#names.pathsOf(named(asked))?.routeOf(target)?.trusts(address) === true,
-      isTransparent: () => this.#names.first?.isTransparent === true,
+      isProxy: (address, asked, target) => this.#names.pathsOf(named(asked))?.websiteOf(target)?.route.trusts(address) === true,
+      isTransparent: () => this.#names.first?.route.isTransparent === true,
       dateLine: () => this.#connections.dateLine(),
       faulted: this.#surroundings.faulted,
     };
@@ -116,12 +116,12 @@ export class HttpListener {
     if (paths === undefined && this.#names.first === undefined) return refuse(client, 'route-without-member');
     if (paths === undefined) return refuse(client, 'request-misdirected');
     if (this.#kind === 'redirect') {
-      const route = paths.routeOf(head.target) ?? paths.main;
-      return redirect(client, head, route.contract?.listen.port ?? 443, route.noindex);
+      const website = paths.websiteOf(head.target) ?? paths.main;
+      return redirect(client, head, website.address?.listen.port ?? 443, website.route.noindex);
     }
     const reachable = tlsName === null ? paths : this.#reachable(paths, name, tlsName);
     if (paths.hasPrefixes) paths.dispatch(client, head, reachable);
-    else if (reachable?.has(paths.main) === true) paths.main.accept(client, head);
+    else if (reachable?.has(paths.main.route) === true) paths.main.accept(client, head);
     else refuse(client, 'request-misdirected');
   }
 
@@ -132,7 +132,7 @@ export class HttpListener {
    */
   #reachable(wanted: Paths, name: string, tlsName: string): Paths | undefined {
     const opened = this.#names.pathsOf(tlsName);
-    const tls = wanted.main.contract?.tls;
+    const tls = wanted.main.address?.tls;
     if (opened === wanted || tls?.acme !== true || tls.http2 === false) return opened;
     return this.#surroundings.isCertified?.(tlsName, name) === true ? wanted : opened;
   }

@@ -25,9 +25,10 @@ export class LeavingMembers {
     return [...this.#members];
   }
 
-  add(member: Member): void {
-    this.#members.add(member);
-    member.leave();
+  /** All are listed before the first leaves, so that an activation counts as drained only with its last website. */
+  add(members: readonly Member[]): void {
+    for (const member of members) this.#members.add(member);
+    for (const member of members) member.leave();
   }
 
   delete(member: Member): void {

@@ -259,9 +259,8 @@ export class Listeners {
 
   /** An unknown name gets the first certificate, and its request then gets 421. */
   #pairFor(names: Names, name: string): Pair | null {
-    const route = names.find(name) ?? names.first;
-    const contract = route?.contract ?? null;
-    return contract === null ? null : this.#certificates.pairFor(contract, name);
+    const address = (names.find(name) ?? names.first)?.address;
+    return address ? this.#certificates.pairFor(address, name) : null;
   }
 }
 
@@ -288,13 +287,13 @@ function withChallenges(tls: TlsOptions, challenges: Challenges): TlsOptions {
   };
 }
 
-/** HTTP/2 where the client offers it and the route of its name allows it (RFC 7301, 3.2). */
+/** HTTP/2 where the client offers it and the website of its name allows it (RFC 7301, 3.2). */
 const chooseProtocol =
   (names: Names): NonNullable<TlsOptions['ALPNCallback']> =>
   ({ servername, protocols }) => {
     // Node passes `false` if the client sends no host name.
-    const route = names.find(nameOf(servername || ''));
-    const spoken = route?.contract?.tls?.http2 === false ? ['http/1.1'] : ['h2', 'http/1.1'];
+    const website = names.find(nameOf(servername || ''));
+    const spoken = website?.address?.tls?.http2 === false ? ['http/1.1'] : ['h2', 'http/1.1'];
     return spoken.find((protocol) => protocols.includes(protocol));
   };
 

@@ -1,12 +1,14 @@
 import type { Socket } from 'node:net';
 import type { RouteMember } from '@idunn/authority';
-import type { Timers } from '@idunn/kernel';
+import { FIRST_WEBSITE } from '@idunn/config/model/websites';
+import type { Clock, Timers } from '@idunn/kernel';
 import type { RequestHead } from '../http/request-head.ts';
 import { Http1Pool } from '../http1/pool.ts';
 import { Http2Pool } from '../http2/pool.ts';
 import { LIMITS } from '../limits.ts';
-import { memberOf } from '../model/snapshot.ts';
-import type { Absence, BackendAddress } from './backend-address.ts';
+import { memberOf, type StagedMember } from '../model/snapshot.ts';
+import { backendsOf } from '../model/websites.ts';
+import { type Absence, BackendAddress } from './backend-address.ts';
 import { faultBarrier } from './fault-barrier.ts';
 import type { Backend, BackendEvents, Pool } from './sides.ts';
 import { ignore } from './socket.ts';
@@ -14,10 +16,11 @@ import type { Open, StreamEnds, Upstream } from './upstream.ts';
 
 /** What a member needs of its route. */
 export interface MemberRoute {
+  readonly clock: Clock;
   readonly timers: Timers;
   readonly speaksHttp2: boolean;
   /** A request or stream to a member has ended. */
-  freed(): void;
+  freed(website: string): void;
   /** The member has left, and its last request or stream has ended. */
   drained(member: Member): void;
   /** The member has become absent, or listens again. */
@@ -25,9 +28,10 @@ export interface MemberRoute {
   faulted(error: unknown): void;
 }
 
-/** One backend of a route, with its own connection pool and its open requests. */
+/** A route member's backend for one website, with its own connection pool and its open requests. */
 export class Member implements Upstream {
   readonly identity: RouteMember;
+  readonly website: string;
   readonly address: BackendAddress;
   /** Why this upstream gets no requests. `null` if it gets them. */
   absence: Absence | null = null;
@@ -41,7 +45,8 @@ export class Member implements Upstream {
   readonly #open: Open[] = [];
   #member = true;
 
-  constructor(address: BackendAddress, route: MemberRoute) {
+  constructor(address: BackendAddress, website: string, route: MemberRoute) {
+    this.website = website;
     this.identity = memberOf(address.member);
     this.address = address;
     this.#route = route;
@@ -117,7 +122,7 @@ export class Member implements Upstream {
     const last = this.#open.pop() ?? open;
     last.index = open.index;
     if (last !== open) this.#open[last.index] = last;
-    if (this.#member) this.#route.freed();
+    if (this.#member) this.#route.freed(this.website);
     else if (this.#open.length === 0) this.#route.drained(this);
   }
 
@@ -140,8 +145,30 @@ export class Member implements Upstream {
   }
 }
 
+/**
+ * One `Member` for each website that `staged` serves. Those among `known` are reused, with their connections. A new one
+ * starts to look for its listener.
+ */
+export function membersOf(staged: StagedMember, known: readonly Member[], route: MemberRoute): readonly Member[] {
+  return backendsOf(staged).map(([website, backend]) => {
+    const wanted = website === FIRST_WEBSITE ? staged : withoutSocket({ ...staged, backend });
+    const same = known.find((member) => member.website === website && sameMember(member.identity, wanted));
+    if (same !== undefined) return same;
+    const address = new BackendAddress(wanted, route.clock.bootId, route.timers);
+    address.prepare();
+    return new Member(address, website, route);
+  });
+}
+
+/** A process's Unix socket replaces only the backend of the first website. */
+function withoutSocket(member: StagedMember): StagedMember {
+  if (typeof member.process !== 'object') return member;
+  const { socket: _, ...process } = member.process;
+  return { ...member, process };
+}
+
 /** Whether both are the same address of the same launch, so that the connections can be reused. */
-export const sameMember = (one: RouteMember, other: RouteMember): boolean =>
+const sameMember = (one: RouteMember, other: RouteMember): boolean =>
   one.incarnation === other.incarnation &&
   one.activation === other.activation &&
   one.backend.host === other.backend.host &&

@@ -1,8 +1,9 @@
 import { placesOf } from '../model/place.ts';
 import { Paths } from './paths.ts';
 import type { LiveRoute } from './route.ts';
+import type { LiveWebsite } from './website.ts';
 
-/** The routes of one address, told apart by the names that they serve there now. */
+/** The routes of one address. Their websites are told apart by the names that they serve there now. */
 export class Names {
   readonly #text: string;
   readonly #routes = new Set<LiveRoute>();
@@ -35,18 +36,18 @@ export class Names {
     this.#index = null;
   }
 
-  /** Any route that serves at this address. */
-  get first(): LiveRoute | undefined {
+  /** Any website that is served at this address. */
+  get first(): LiveWebsite | undefined {
     return (this.#served.get('') ?? this.#served.values().next().value)?.main;
   }
 
-  /** The route that represents this name when the path is not known. */
-  find(name: string): LiveRoute | undefined {
+  /** The website that represents this name when the path is not known. */
+  find(name: string): LiveWebsite | undefined {
     return this.pathsOf(name)?.main;
   }
 
   /**
-   * The routes for this name: an exact match, then a `*.` wildcard for its first label, then the routes without names.
+   * The websites for this name: an exact match, then a `*.` wildcard for its first label, then those without names.
    * Returns `undefined` if none matches.
    */
   pathsOf(name: string): Paths | undefined {
@@ -60,12 +61,14 @@ export class Names {
     if (this.#index !== null) return this.#index;
     const index = new Map<string, Paths>();
     for (const route of this.#routes) {
-      const place = placesOf(route.contract).find(({ text }) => text === this.#text);
-      if (place === undefined) continue;
-      for (const name of place.names.length === 0 ? [''] : place.names) {
-        const paths = index.get(name) ?? new Paths(route);
-        paths.add(route, place.prefixes);
-        index.set(name, paths);
+      for (const place of placesOf(route.contract)) {
+        const website = route.website(place.website);
+        if (place.text !== this.#text || website === undefined) continue;
+        for (const name of place.names.length === 0 ? [''] : place.names) {
+          const paths = index.get(name) ?? new Paths(website);
+          paths.add(website, place.prefixes);
+          index.set(name, paths);
+        }
       }
     }
     this.#index = index;

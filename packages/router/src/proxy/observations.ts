@@ -7,15 +7,20 @@ export interface MemberResponse {
   readonly status: number;
 }
 
-interface Expected {
-  readonly route: string;
+/** One website of the route `name`. */
+interface Observed {
+  readonly name: string;
+  readonly website: string;
+}
+
+interface Expected extends Observed {
   readonly untilMs: number;
   state: 'registered' | 'sent' | MemberResponse;
 }
 
 /**
  * Records which member answered a request that Idunn itself sent through the stable endpoint. A nonce is valid once,
- * and only if it was registered over the control socket for this route. So a client cannot forge one.
+ * and only if it was registered over the control socket for this website. So a client cannot forge one.
  */
 export class Observations {
   readonly #clock: Clock;
@@ -25,7 +30,7 @@ export class Observations {
     this.#clock = clock;
   }
 
-  register(route: string, nonce: string): Outcome<'registered'> {
+  register({ name, website }: Observed, nonce: string): Outcome<'registered'> {
     const now = this.#clock.monotonicMs();
     for (const [known, { untilMs }] of this.#expected) {
       if (untilMs > now) break; // Registered in order, so the rest is younger.
@@ -34,19 +39,19 @@ export class Observations {
     if (this.#expected.size >= LIMITS.observations) {
       return refused(refusal('router-limit-reached', `${this.#expected.size} observations are open, the limit.`));
     }
-    this.#expected.set(nonce, { route, untilMs: now + LIMITS.observationMs, state: 'registered' });
+    this.#expected.set(nonce, { name, website, untilMs: now + LIMITS.observationMs, state: 'registered' });
     return ok('registered');
   }
 
-  expects(route: string, nonce: string): boolean {
+  expects({ name, website }: Observed, nonce: string): boolean {
     const expected = this.#expected.get(nonce);
-    return expected?.route === route && expected.state === 'registered';
+    return expected?.name === name && expected.website === website && expected.state === 'registered';
   }
 
   /** Consumes the nonce of an incoming request. Returns false if it is not valid. */
-  begin(route: string, nonce: string): boolean {
+  begin(observed: Observed, nonce: string): boolean {
     const expected = this.#expected.get(nonce);
-    if (expected?.route !== route || expected.state !== 'registered') return false;
+    if (expected === undefined || !this.expects(observed, nonce)) return false;
     expected.state = 'sent';
     return true;
   }

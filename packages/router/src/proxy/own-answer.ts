@@ -15,6 +15,7 @@ const STATUS = {
   'request-ambiguous': 400,
   'request-path-ambiguous': 400,
   'request-password-needed': 401,
+  'request-address-forbidden': 403,
   'request-path-unrouted': 404,
   'request-late': 408,
   'request-body-too-large': 413,

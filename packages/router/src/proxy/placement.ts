@@ -5,7 +5,8 @@ import type { Upstream } from './upstream.ts';
 import { watchWebSocketEnd } from './websocket-end.ts';
 
 /** What a placement needs of its route's members. */
-interface IncumbentSide {
+export interface IncumbentSide {
+  readonly website: string;
   readonly unserved: boolean;
   readonly vacant: boolean;
   readonly saturated: boolean;
@@ -14,10 +15,10 @@ interface IncumbentSide {
 
 /** What a placement needs of its route's share. */
 export interface Sharer {
-  /** `null` while the candidate gets no traffic. */
-  readonly candidate: Upstream | null;
+  /** `null` while the candidate gets no traffic, or if it lacks this website. */
+  candidateFor(website: string): Upstream | null;
   /** The candidate exists but cannot take another connection now. */
-  readonly isFull: boolean;
+  isFull(website: string): boolean;
   readonly window: string | null;
   gives(client: number): boolean;
   count(side: ShareSide, client: number): Counted | null;
@@ -47,7 +48,7 @@ export class Placement {
 
   /** The candidate, if it was chosen. `null` means that the request goes to a member. */
   get candidate(): Upstream | null {
-    return this.#side === 'candidate' ? this.#share.candidate : null;
+    return this.#side === 'candidate' ? this.#offered : null;
   }
 
   /** Chooses the side, and returns whether that side can take the request now. */
@@ -57,7 +58,7 @@ export class Placement {
     if (this.#isForCandidate && !this.#candidateListens) this.#failAt('candidate');
     else if (!this.#isForCandidate && this.#mayFallBack && route.unserved) this.#failAt('incumbent');
     this.#enter(this.#isForCandidate ? 'candidate' : 'incumbent');
-    return this.#side === 'candidate' ? !share.isFull : !(route.saturated || route.vacant);
+    return this.#side === 'candidate' ? !share.isFull(route.website) : !(route.saturated || route.vacant);
   }
 
   /** Whether the other side may get a request that this member did not answer. */
@@ -96,11 +97,11 @@ export class Placement {
   watchWebSocket(client: Detached, backend: Detached): void {
     const [counted, side, share] = [this.#counted, this.#side, this.#share];
     if (counted === null || side === null) return;
-    const { window, candidate } = share;
+    const [{ window }, candidate] = [share, this.#offered];
     watchWebSocketEnd(client, backend, (ending) => {
       if (share.window === window) counted.revise(ending);
       // The request's own window was already evaluated, so the failure counts in the current one.
-      else if (ending !== 'good' && share.candidate === candidate) share.count(side, this.#client)?.end(ending);
+      else if (ending !== 'good' && this.#offered === candidate) share.count(side, this.#client)?.end(ending);
     });
   }
 
@@ -115,13 +116,17 @@ export class Placement {
     this.#counted?.end('clientLeft', true);
   }
 
+  get #offered(): Upstream | null {
+    return this.#share.candidateFor(this.#route.website);
+  }
+
   get #isForCandidate(): boolean {
-    if (this.#abandonedSide === 'candidate' || this.#share.candidate === null) return false;
+    if (this.#abandonedSide === 'candidate' || this.#offered === null) return false;
     return this.#abandonedSide === 'incumbent' || this.#share.gives(this.#client);
   }
 
   get #candidateListens(): boolean {
-    const absence = this.#share.candidate?.absence;
+    const absence = this.#offered?.absence;
     return absence === null || absence?.kind === 'busy';
   }
 

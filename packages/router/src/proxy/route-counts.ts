@@ -1,4 +1,5 @@
 import type { SwitchCounts } from '@idunn/authority';
+import { FIRST_WEBSITE } from '@idunn/config/model/websites';
 import type { RefusalCode } from './own-answer.ts';
 
 export type SwitchReport = SwitchCounts;
@@ -18,6 +19,11 @@ export interface AnswerCounts {
   readonly serverErrors: number;
 }
 
+/** What one website has counted. `website` is omitted for the first. */
+export interface WebsiteMetrics extends Pick<RouteMetrics, 'requests' | 'failed' | 'held' | 'answers'> {
+  readonly website?: string;
+}
+
 export interface RouteMetrics {
   readonly route: string;
   readonly target: string;
@@ -30,6 +36,8 @@ export interface RouteMetrics {
   readonly answers?: AnswerCounts;
   readonly held: number;
   readonly heldNow: number;
+  /** Set if the route has further websites: the part of each website, including the first, in the counts above. */
+  readonly websites?: readonly WebsiteMetrics[];
   /**
    * How many visitors' requests and streams went to a member. Older routers, which cannot put a service to sleep, omit
    * it.
@@ -42,17 +50,18 @@ export interface RouteMetrics {
   readonly leaving: readonly { readonly incarnation: string; readonly open: number }[];
 }
 
-/** What a route has counted since the router's start, and in its last switch. */
-export class RouteCounts {
-  readonly totals = { requests: 0, failed: 0, held: 0 };
-  #switch = noCounts();
-  /** `null` until the first hold. */
-  switchBeganMs: number | null = null;
-  #switchIsOver = true;
+/** What a website has counted since the router's start. It also counts into its route's switch. */
+export class WebsiteCounts {
+  readonly #route: RouteCounts;
+  readonly #totals = { requests: 0, failed: 0, held: 0 };
   #answers: { boundsMs: number[]; buckets: number[]; sumMs: number; serverErrors: number } | undefined;
 
-  get answers(): AnswerCounts | undefined {
-    return this.#answers;
+  constructor(route: RouteCounts) {
+    this.#route = route;
+  }
+
+  read(): WebsiteMetrics {
+    return { ...this.#totals, ...(this.#answers && { answers: this.#answers }) };
   }
 
   answered(status: number, tookMs: number): void {
@@ -70,19 +79,19 @@ export class RouteCounts {
   }
 
   accepted(): void {
-    this.totals.requests++;
+    this.#totals.requests++;
   }
 
   failed(code?: RefusalCode): void {
-    this.totals.failed++;
-    this.#switch.failed++;
-    if (code === 'request-cut-at-drain' || code === 'backend-answer-lost') this.#switch.cut++;
+    this.#totals.failed++;
+    this.#route.switch.failed++;
+    if (code === 'request-cut-at-drain' || code === 'backend-answer-lost') this.#route.switch.cut++;
   }
 
   /** A response began but did not finish. The totals have already counted it as answered. */
   brokeOff(): void {
-    this.#switch.failed++;
-    this.#switch.cut++;
+    this.#route.switch.failed++;
+    this.#route.switch.cut++;
   }
 
   /**
@@ -90,27 +99,55 @@ export class RouteCounts {
    * count only what the router refused.
    */
   abandoned(): void {
-    this.#switch.failed++;
-    this.#switch.abandoned++;
+    this.#route.switch.failed++;
+    this.#route.switch.abandoned++;
   }
 
   foundNoRoom(): void {
-    this.#switch.full++;
+    this.#route.switch.full++;
   }
 
   held(): void {
-    this.totals.held++;
-    this.#switch.held++;
+    this.#totals.held++;
+    this.#route.switch.held++;
   }
 
   waited(waitedMs: number): void {
-    this.#switch.longestHoldMs = Math.max(this.#switch.longestHoldMs, waitedMs);
+    this.#route.switch.longestHoldMs = Math.max(this.#route.switch.longestHoldMs, waitedMs);
+  }
+}
+
+/** What a route has counted since the router's start, and in its last switch. */
+export class RouteCounts {
+  /** A removed website stays here, so that the route's totals never fall. */
+  readonly #websites = new Map<string, WebsiteCounts>();
+  /** The visitors' requests and streams that went to a member. */
+  sent = 0;
+  switch = noCounts();
+  /** `null` until the first hold. */
+  switchBeganMs: number | null = null;
+  #switchIsOver = true;
+
+  of(website: string): WebsiteCounts {
+    const counts = this.#websites.get(website) ?? new WebsiteCounts(this);
+    this.#websites.set(website, counts);
+    return counts;
+  }
+
+  /** The route's totals, and each one's part if it now has several `websites`. */
+  read(websites: readonly string[]): WebsiteMetrics & Pick<RouteMetrics, 'websites'> {
+    const totals = [...this.#websites.values()].map((counts) => counts.read()).reduce(sumOf);
+    const partOf = (website: string): WebsiteMetrics => ({
+      ...(website !== FIRST_WEBSITE && { website }),
+      ...this.of(website).read(),
+    });
+    return { ...totals, ...(websites.length > 1 && { websites: websites.map(partOf) }) };
   }
 
   /** A failed switch, the holds after it and the rollback count as one switch, as clients see it. */
   beginSwitch(nowMs: number): void {
     if (!this.#switchIsOver) return;
-    this.#switch = noCounts();
+    this.switch = noCounts();
     this.switchBeganMs = nowMs;
     this.#switchIsOver = false;
   }
@@ -122,7 +159,24 @@ export class RouteCounts {
   /** The counts since the first hold of this switch. Calling this marks the switch as over. */
   report(): SwitchReport {
     this.endSwitch();
-    const { cut, full, abandoned, ...counts } = this.#switch;
+    const { cut, full, abandoned, ...counts } = this.switch;
     return { ...counts, ...(cut > 0 && { cut }), ...(full > 0 && { full }), ...(abandoned > 0 && { abandoned }) };
   }
 }
+
+function sumOf(one: WebsiteMetrics, other: WebsiteMetrics): WebsiteMetrics {
+  const answers = one.answers && other.answers ? bothOf(one.answers, other.answers) : (one.answers ?? other.answers);
+  return {
+    requests: one.requests + other.requests,
+    failed: one.failed + other.failed,
+    held: one.held + other.held,
+    ...(answers && { answers }),
+  };
+}
+
+const bothOf = (one: AnswerCounts, other: AnswerCounts): AnswerCounts => ({
+  boundsMs: one.boundsMs,
+  buckets: one.buckets.map((count, bucket) => count + (other.buckets[bucket] ?? 0)),
+  sumMs: one.sumMs + other.sumMs,
+  serverErrors: one.serverErrors + other.serverErrors,
+});

@@ -6,7 +6,9 @@ import { Quiescence } from './quiescence.ts';
 import type { ServingRoute } from './serving-route.ts';
 import type { Open } from './upstream.ts';
 
-type HeldRoute = Pick<ServingRoute, 'name' | 'clock' | 'timers' | 'log' | 'line' | 'vacant'>;
+type HeldRoute = Pick<ServingRoute, 'name' | 'clock' | 'timers' | 'log' | 'line' | 'vacant'> & {
+  readonly members: { readonly heldOpen: readonly Open[] };
+};
 
 /**
  * Tracks whether a route's new requests wait for a switch, for how long, and how many of them. A hold or a quiescence
@@ -19,7 +21,8 @@ export class RouteHold {
   #room = 0;
   #quiescingWaitMs = 0;
   #reconsideredMs = Number.NEGATIVE_INFINITY;
-  /** All new requests wait. */
+  #spared: readonly string[] = [];
+  /** All new requests wait, except those for spared websites. */
   isOn = false;
   /** Set while the route quiesces before a hold. During that time, only some new requests may have to wait. */
   quiescence: Quiescence | null = null;
@@ -27,6 +30,11 @@ export class RouteHold {
   constructor(route: HeldRoute) {
     this.#route = route;
     this.#long = new LongHold(route.timers, () => route.line.letGo('expired'));
+  }
+
+  /** False only for a website that the hold or the quiescence in force spares. */
+  covers(website: string): boolean {
+    return !this.#spared.includes(website);
   }
 
   get isLong(): boolean {
@@ -47,15 +55,16 @@ export class RouteHold {
     return this.#isActive ? Math.min(this.#room, AFFORDABLE_REQUESTS) : 0;
   }
 
-  /** Returns how many of the `open` requests the members should still finish. */
-  quiesce(open: readonly Open[], { drainMs, waitMs, requests }: QuiesceOptions): number {
+  /** Returns how many open requests the members should still finish. */
+  quiesce({ drainMs, waitMs, requests, spares = [] }: QuiesceOptions): number {
     if (this.isOn) return 0;
-    const { clock, line } = this.#route;
+    const { clock, line, members } = this.#route;
+    this.#spared = spares;
     this.quiescence ??= new Quiescence(clock, drainMs);
     this.#quiescingWaitMs = waitMs;
     this.#room = requests;
     this.#beginTerm(LIMITS.quiesceTermMs);
-    const left = this.quiescence.review(open.flatMap(({ request }) => request ?? []));
+    const left = this.quiescence.review(members.heldOpen.flatMap(({ request }) => request ?? []));
     if (this.quiescence.awaitsSlowRequest && clock.monotonicMs() - this.#reconsideredMs >= LIMITS.reconsiderMs) {
       this.#reconsideredMs = clock.monotonicMs();
       line.letGo('released');
@@ -67,7 +76,9 @@ export class RouteHold {
    * Starts to hold all new requests. After `quiesce`, it also takes repeatable requests back from the members and tells
    * streams to end, because they would only delay the members' exit.
    */
-  begin(open: readonly Open[], termMs: number, { waitMs, requests = 0 }: HoldOptions): void {
+  begin(termMs: number, { waitMs, requests = 0, spares = [] }: HoldOptions): void {
+    const sparesMore = (this.isOn || this.quiescence !== null) && spares.some((website) => this.covers(website));
+    this.#spared = spares;
     const wasQuiescing = this.quiescence !== null;
     this.quiescence = null;
     this.isOn = true;
@@ -75,7 +86,8 @@ export class RouteHold {
     this.#beginTerm(termMs);
     if (waitMs === undefined) this.#long.giveUp();
     else this.#long.renew(waitMs);
-    if (wasQuiescing) for (const one of open) one.recall?.();
+    if (wasQuiescing) for (const one of this.#route.members.heldOpen) one.recall?.();
+    if (sparesMore) this.#route.line.letGo('released');
   }
 
   #beginTerm(termMs: number): void {
@@ -94,6 +106,7 @@ export class RouteHold {
     this.#endTerm = null;
     this.isOn = false;
     this.quiescence = null;
+    this.#spared = [];
   }
 
   /** Ends both the hold and the long hold. The caller must release the waiting requests. */

@@ -1,35 +1,26 @@
 import type { RouteMember } from '@idunn/authority';
-import type { RouteContract, RouteLimits } from '@idunn/config';
-import type { Clock } from '@idunn/kernel';
-import type { RequestHead } from '../http/request-head.ts';
 import { LIMITS } from '../limits.ts';
-import type { MemberProcess, Snapshot, StagedMember } from '../model/snapshot.ts';
-import { BackendAddress } from './backend-address.ts';
-import { leastBusy, preferred, stickyMember } from './balance.ts';
-import { bareAddress, clientKey } from './client-key.ts';
+import { type MemberProcess, memberOf, type Snapshot } from '../model/snapshot.ts';
 import type { LeavingMembers } from './leaving-members.ts';
-import { Member, type MemberRoute, sameMember } from './member.ts';
-import type { TrustsPeer } from './trusted-proxies.ts';
-import type { Open, Upstream } from './upstream.ts';
+import { type Member, type MemberRoute, membersOf } from './member.ts';
+import type { Open } from './upstream.ts';
 
 interface OwningRoute extends MemberRoute {
-  readonly clock: Clock;
-  readonly contract: RouteContract | null;
-  readonly limits: RouteLimits;
-  readonly trusts: TrustsPeer;
   readonly share: { readonly members: readonly Member[] };
   readonly leaving: LeavingMembers;
+  /** Whether the hold or the quiescence in force, if any, covers this website. */
+  isHeld(website: string): boolean;
 }
 
-/** A route's members on this machine, and the choice among them for each request. */
+/** A route's members on this machine. */
 export class RouteMembers {
   readonly #route: OwningRoute;
-  /** The members of the served snapshot. */
+  #served: readonly { readonly identity: RouteMember; readonly backends: readonly Member[] }[] = [];
+  /** The backends of the served snapshot, for all websites. */
   current: readonly Member[] = [];
   /** The staged members are prepared in advance, so that a switch does not wait for that. */
   #staged: readonly Member[] = [];
   shunned: readonly string[] = [];
-  #turn = 0;
   /** The activations that sleep. Replicas wake one by one, and those that still sleep get no request meanwhile. */
   sleepers: readonly string[] | undefined;
 
@@ -38,9 +29,10 @@ export class RouteMembers {
   }
 
   stage(snapshot: Snapshot | null): void {
-    const fresh = (snapshot?.members ?? []).filter((identity) => this.#serving(identity) === undefined);
-    this.#staged = fresh.map((identity) => this.#newMember(identity));
-    for (const { address } of this.#staged) address.prepare();
+    const serving = [...this.current, ...this.#route.share.members];
+    this.#staged = (snapshot?.members ?? [])
+      .flatMap((staged) => membersOf(staged, serving, this.#route))
+      .filter((member) => !serving.includes(member));
   }
 
   /**
@@ -53,20 +45,12 @@ export class RouteMembers {
   }
 
   switchTo(snapshot: Snapshot | null): void {
-    this.current = (snapshot?.members ?? []).map(
-      (identity) =>
-        this.#serving(identity) ??
-        this.#staged.find(({ address }) => address.member === identity) ??
-        this.#newMember(identity),
-    );
-  }
-
-  #newMember(identity: StagedMember): Member {
-    return new Member(new BackendAddress(identity, this.#route.clock.bootId, this.#route.timers), this.#route);
-  }
-
-  #serving(identity: StagedMember): Member | undefined {
-    return [...this.current, ...this.#route.share.members].find((member) => sameMember(member.identity, identity));
+    const known = [...this.current, ...this.#route.share.members, ...this.#staged];
+    this.#served = (snapshot?.members ?? []).map((staged) => ({
+      identity: memberOf(staged),
+      backends: membersOf(staged, known, this.#route),
+    }));
+    this.current = this.#served.flatMap(({ backends }) => backends);
   }
 
   identify(processes: Readonly<Record<string, MemberProcess>>): void {
@@ -81,64 +65,46 @@ export class RouteMembers {
    * noticed yet.
    */
   read(): readonly RouteMember[] {
-    return this.current.map(({ address, absence, identity }) => {
-      const absent = address.ended ?? absence;
-      return absent === null || absent.kind === 'busy' ? identity : { ...identity, absent: absent.because };
+    return this.#served.map(({ identity, backends }) => {
+      const absent = backends
+        .map(({ address, absence }) => address.ended ?? absence)
+        .find((absence) => absence !== null && absence.kind !== 'busy');
+      return absent ? { ...identity, absent: absent.because } : identity;
     });
   }
 
-  get areFull(): boolean {
-    return !preferred(this.current, this.shunned).some((member) => this.#hasRoom(member));
-  }
-
-  #hasRoom({ open, absence }: Member): boolean {
-    if (absence !== null && this.current.length > 1) return false;
-    return this.#route.limits.connections === undefined || open < this.#route.limits.connections;
-  }
-
-  pick(from: RequestHead | string | null, avoided: Upstream | null): Member | null {
-    const members = preferred(this.current, this.sleepers ?? this.shunned);
-    if (members.length > 1) {
-      const by = this.#route.contract?.sticky;
-      const sticky = by === undefined || from === null ? null : this.#stuckTo(members, by, from, avoided);
-      if (sticky !== null) return sticky;
-      this.#turn = (this.#turn + 1) % members.length;
-    }
-    return leastBusy(members, this.#turn, avoided);
-  }
-
-  #stuckTo(
-    members: readonly Member[],
-    by: string,
-    from: RequestHead | string,
-    avoided: Upstream | null,
-  ): Member | null {
-    const available = members.filter((member) => member !== avoided && this.#hasRoom(member));
-    return stickyMember(
-      available,
-      typeof from === 'string' ? bareAddress(from) : clientKey(by, from.lines, this.#route.trusts),
-    );
-  }
-
-  hasOther(member: Upstream): boolean {
-    if (this.current.length < 2) return false;
-    return preferred(this.current, this.shunned).some((other) => other !== member && other.absence === null);
-  }
-
-  /** Counts the requests open to the incarnation, whether it is a member, a candidate or draining. */
+  /**
+   * Counts the requests open to the incarnation, whether it is a member, a candidate or draining. A website that the
+   * hold spares keeps getting requests, so nobody can wait for those to end.
+   */
   open(incarnation: string): number {
-    return [...this.current, ...this.#route.share.members, ...this.#route.leaving.all]
+    return [...this.#held, ...this.#route.share.members, ...this.#route.leaving.all]
       .filter((member) => member.identity.incarnation === incarnation)
       .reduce((sum, member) => sum + member.open, 0);
   }
 
-  /** The requests, excluding streams, that have been with the members for at least `ageMs`. */
+  /** The requests, excluding streams and spared websites, that have been with the members for at least `ageMs`. */
   olderThan(ageMs: number): readonly Open[] {
     const untilMs = this.#route.clock.monotonicMs() - ageMs;
-    return this.allOpen.filter(({ request }) => request !== null && request.sentAtMs <= untilMs);
+    return this.heldOpen.filter(({ request }) => request !== null && request.sentAtMs <= untilMs);
   }
 
-  get allOpen(): readonly Open[] {
-    return this.current.flatMap((member) => member.allOpen);
+  /** What is open at the members, except for the websites that the hold spares. */
+  get heldOpen(): readonly Open[] {
+    return this.#held.flatMap((member) => member.allOpen);
   }
+
+  get #held(): readonly Member[] {
+    return this.current.filter(({ website }) => this.#route.isHeld(website));
+  }
+}
+
+/** How much is open at each activation, over all its websites. */
+export function openByActivation(members: readonly Member[]): readonly { incarnation: string; open: number }[] {
+  const counts = new Map<string, { incarnation: string; open: number }>();
+  for (const { identity, open } of members) {
+    const key = `${identity.incarnation} ${identity.activation}`;
+    counts.set(key, { incarnation: identity.incarnation, open: open + (counts.get(key)?.open ?? 0) });
+  }
+  return [...counts.values()];
 }

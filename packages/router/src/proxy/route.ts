@@ -1,40 +1,33 @@
 import type { Socket } from 'node:net';
 import type { HoldOptions, QuiesceOptions } from '@idunn/authority';
 import type { RouteContract, RouteLimits } from '@idunn/config';
+import { FIRST_WEBSITE, websitesOf } from '@idunn/config/model/websites';
 import type { Clock, Timers } from '@idunn/kernel';
-import type { RequestHead } from '../http/request-head.ts';
 import { LIMITS, WAKE_MS } from '../limits.ts';
 import { type Log, whereOf } from '../log.ts';
-import { nameOf } from '../model/place.ts';
 import type { Sleep } from '../model/route-settings.ts';
 import { identified, type MemberProcess, type RouteRecord, type Snapshot } from '../model/snapshot.ts';
 import { Budget } from './budget.ts';
-import { Exchange } from './exchange.ts';
 import { Faults } from './faults.ts';
 import { LeavingMembers } from './leaving-members.ts';
 import type { Member, MemberRoute } from './member.ts';
 import type { Observations } from './observations.ts';
-import { type RefusalCode, redirectToName, refuse } from './own-answer.ts';
-import { PasswordGate } from './password-gate.ts';
 import type { Quiescence } from './quiescence.ts';
 import { RouteCounts, type RouteMetrics } from './route-counts.ts';
-import { moveHoldMs, moveRoom, onwardTo, passedLimits, type RouteEdge } from './route-edge.ts';
+import { moveHoldMs, moveRoom, passedLimits, type RouteEdge } from './route-edge.ts';
 import { RouteHold } from './route-hold.ts';
-import { RouteMembers } from './route-members.ts';
+import { openByActivation, RouteMembers } from './route-members.ts';
 import type { RouteSurroundings } from './route-surroundings.ts';
-import { RoutedClient } from './routed-client.ts';
-import type { ServingRoute } from './serving-route.ts';
 import type { SettingsCache } from './settings-cache.ts';
 import { RouteShare } from './share.ts';
-import type { ClientSide } from './sides.ts';
 import { reset } from './socket.ts';
 import { type PassedStream, Stream, Streams } from './stream.ts';
 import { type TrustsPeer, trustIn } from './trusted-proxies.ts';
-import type { Upstream } from './upstream.ts';
 import { WaitingLine } from './waiting-line.ts';
+import { LiveWebsite } from './website.ts';
 
-/** One live route: its members, the former members that are still draining, and the requests that wait for a switch. */
-export class LiveRoute implements ServingRoute, MemberRoute {
+/** One live route: its websites, its members, the former ones that still drain, and the requests that wait for a switch. */
+export class LiveRoute implements MemberRoute {
   readonly name: string;
   readonly target: string;
   readonly timers: Timers;
@@ -42,12 +35,15 @@ export class LiveRoute implements ServingRoute, MemberRoute {
   readonly observations: Observations;
   readonly budget = new Budget(0);
   readonly line: WaitingLine;
-  readonly streams = new Streams(() => this.counts.accepted());
+  readonly streams = new Streams(() => this.first.counts.accepted());
   readonly faults: Faults;
   readonly counts = new RouteCounts();
   readonly members: RouteMembers = new RouteMembers(this);
   readonly leaving: LeavingMembers;
   readonly share: RouteShare = new RouteShare(this);
+  readonly first: LiveWebsite;
+  /** The websites of the contract in force, by name. */
+  #websites: ReadonlyMap<string, LiveWebsite>;
   readonly #hold: RouteHold;
   readonly #drained: RouteSurroundings['drained'];
   readonly #settings: SettingsCache | undefined;
@@ -58,15 +54,10 @@ export class LiveRoute implements ServingRoute, MemberRoute {
   #home: RouteEdge['home'] = 'here';
   /** The contract in force: that of the snapshot served here, or else the region's. */
   contract: RouteContract | null = null;
-  gate: PasswordGate | null = null;
   trusts: TrustsPeer = () => false;
-  /** A connection has become free, and is reserved for the longest-waiting request. */
-  #reserved = false;
   limits: RouteLimits = {};
   /** The phase of sleep, or `null` unless every member sleeps. */
   sleep: Sleep['phase'] | null = null;
-  /** The visitors' requests and streams that went to a member. */
-  #sent = 0;
   readonly wanted: (() => void) | undefined;
 
   constructor(name: string, target: string, surroundings: RouteSurroundings) {
@@ -83,6 +74,12 @@ export class LiveRoute implements ServingRoute, MemberRoute {
     this.#drained = surroundings.drained;
     this.#settings = surroundings.settings;
     this.wanted = surroundings.wanted;
+    this.first = new LiveWebsite(this, FIRST_WEBSITE);
+    this.#websites = new Map([[FIRST_WEBSITE, this.first]]);
+  }
+
+  website(name: string): LiveWebsite | undefined {
+    return this.#websites.get(name);
   }
 
   get record(): RouteRecord {
@@ -126,11 +123,15 @@ export class LiveRoute implements ServingRoute, MemberRoute {
     if (!this.holding) this.line.letGo('switched');
   }
 
+  get home(): RouteEdge['home'] {
+    return this.#home;
+  }
+
   get #passesOn(): boolean {
     return typeof this.#home !== 'string';
   }
 
-  get #reachesHome(): boolean {
+  get reachesHome(): boolean {
     return typeof this.#home !== 'string' && this.#home[0]?.absence === null;
   }
 
@@ -140,12 +141,16 @@ export class LiveRoute implements ServingRoute, MemberRoute {
     return this.#home === 'nobody' || (this.#home === 'here' && this.members.current.length === 0);
   }
 
+  get settings(): ReturnType<SettingsCache['of']> | undefined {
+    return this.#settings?.of(this.target);
+  }
+
   get isTransparent(): boolean {
-    return this.#settings?.of(this.target).isTransparent === true;
+    return this.settings?.isTransparent === true;
   }
 
   get noindex(): boolean {
-    return this.#settings?.of(this.target).noindex === true;
+    return this.settings?.noindex === true;
   }
 
   /** The router calls this after it has read the settings again. */
@@ -156,7 +161,7 @@ export class LiveRoute implements ServingRoute, MemberRoute {
   }
 
   #readSleep(): void {
-    const { phase = null, activations } = this.#settings?.of(this.target).sleep ?? {};
+    const { phase = null, activations } = this.settings?.sleep ?? {};
     const sleeps = ({ identity }: Member): boolean => activations?.includes(identity.activation) === true;
     this.members.sleepers = activations;
     this.sleep = this.members.current.length > 0 && this.members.current.every(sleeps) ? phase : null;
@@ -166,13 +171,27 @@ export class LiveRoute implements ServingRoute, MemberRoute {
     const own = this.#served?.contract;
     const contract = (this.#home === 'here' ? own : undefined) ?? this.#edge?.contract ?? own ?? null;
     this.contract = contract;
+    this.#applyWebsites();
     if (contract === null) return;
-    const hash = contract.password?.hash;
-    if (hash !== this.gate?.hash) this.gate = hash ? new PasswordGate(hash, (error) => this.faulted(error)) : null;
     this.trusts = trustIn(contract.trustedProxies);
     this.limits = this.#passesOn ? passedLimits(contract) : (contract.limits ?? {});
     this.budget.limit = contract.holdBytes;
     this.line.countLimit = contract.holdRequests;
+  }
+
+  #applyWebsites(): void {
+    const websites = new Map([[FIRST_WEBSITE, this.first]]);
+    // Requests may still wait for a website that the contract no longer has. They find no member.
+    for (const website of this.#websites.values()) website.balancer.members = [];
+    this.first.address = null;
+    for (const address of websitesOf(this.contract)) {
+      const { website: name = FIRST_WEBSITE } = address;
+      const website = this.#websites.get(name) ?? new LiveWebsite(this, name);
+      website.apply(address);
+      website.balancer.members = this.members.current.filter((member) => member.website === name);
+      websites.set(name, website);
+    }
+    this.#websites = websites;
   }
 
   /** Sets the process of each member that has none, looked up by activation. */
@@ -183,13 +202,13 @@ export class LiveRoute implements ServingRoute, MemberRoute {
   }
 
   get vacant(): boolean {
-    if (this.sleep !== null || this.awaitsHome) return true;
-    const { current } = this.members;
-    return this.#home === 'here' && current.length > 0 && current.every(({ absence }) => absence !== null);
+    return this.isVacant(this.members.current);
   }
 
-  get unserved(): boolean {
-    return this.members.current.every(({ absence }) => absence !== null && absence.kind !== 'busy');
+  /** Whether requests for these members must wait for the next one. */
+  isVacant(members: readonly Member[]): boolean {
+    if (this.sleep !== null || this.awaitsHome) return true;
+    return this.#home === 'here' && members.length > 0 && members.every(({ absence }) => absence !== null);
   }
 
   absenceChanged(member: Member): void {
@@ -198,11 +217,15 @@ export class LiveRoute implements ServingRoute, MemberRoute {
     if (absence?.kind === 'busy') return;
     if (absence !== null && this.members.current.includes(member)) this.share.void('the incumbent took no requests');
     if (absence !== null) this.log.write('member-absent', { route: this.name, activation, because: absence.because });
-    else if (!this.holding) this.line.letGo('released');
+    else if (!this.holding || !this.isHeld(member.website)) this.line.letGo('released');
   }
 
   get holding(): boolean {
     return this.#hold.isOn;
+  }
+
+  isHeld(website: string): boolean {
+    return this.#hold.covers(website);
   }
 
   get quiescence(): Quiescence | null {
@@ -235,26 +258,17 @@ export class LiveRoute implements ServingRoute, MemberRoute {
     return this.#served?.contract.serviceProtocol === 'h2c';
   }
 
-  get saturated(): boolean {
-    if (this.limits.connections === undefined || this.members.current.length === 0) return false;
-    return this.#reserved || this.members.areFull;
-  }
-
-  /** Admits waiting requests on the next tick, because the finishing exchange is still on the stack. */
-  freed(): void {
+  freed(website: string): void {
     if (this.limits.connections === undefined) return;
     this.share.admit();
-    if (this.#reserved || !this.line.awaitsConnection) return;
-    this.#reserved = true;
-    process.nextTick(() => {
-      this.#reserved = false;
-      while (!this.holding && !this.saturated && this.line.awaitsConnection) this.line.admitOne();
-    });
+    this.#websites.get(website)?.freed();
   }
 
   drained(member: Member): void {
+    const { activation } = member.identity;
     this.leaving.delete(member);
-    this.#drained(this.name, member.identity);
+    const hasOtherWebsite = this.leaving.all.some(({ identity }) => identity.activation === activation);
+    if (!hasOtherWebsite) this.#drained(this.name, member.identity);
   }
 
   /** No former member has an open request or stream. */
@@ -262,37 +276,19 @@ export class LiveRoute implements ServingRoute, MemberRoute {
     return this.leaving.all.length === 0;
   }
 
-  /** A request of a client, from the listener of the served snapshot. */
-  accept(from: ClientSide, head: RequestHead, asked: string = head.target): void {
-    // Idunn's own check must reach its route during maintenance too, and does not count as a visitor.
-    const isOwn = head.nonce !== null && this.observations.expects(this.name, head.nonce);
-    if (!isOwn) this.counts.accepted();
-    const settings = isOwn ? undefined : this.#settings?.of(this.target);
-    const client = settings === undefined ? from : new RoutedClient(from, head, asked, this, settings);
-    // Only the home has the service's own maintenance page, so another machine answers only if it cannot reach the
-    // home.
-    if (settings?.inMaintenance === true && !this.#reachesHome) return refuse(client, 'route-in-maintenance');
-    if (this.contract === null) {
-      if (!isOwn) this.counts.failed();
-      return refuse(client, 'route-without-member');
-    }
-    const other = isOwn ? undefined : this.contract.nameRedirects?.[nameOf(head.host)];
-    const request = client instanceof RoutedClient ? client.forwarded : head;
-    if (typeof other === 'string') redirectToName(client, other, head.host, asked, this.contract.tls !== null);
-    else if (isOwn || this.gate === null) new Exchange(this, client, request).begin();
-    else this.gate.check(client, head, this.trusts, () => new Exchange(this, client, request).begin());
-  }
-
   /** Accepts a client's connection from the listener of the served snapshot. None of its data has been read. */
   acceptStream(client: Socket, passed?: PassedStream): void {
-    if (this.contract === null) {
-      this.counts.accepted();
-      this.counts.failed();
+    const { first, streams } = this;
+    const isAllowed = first.allows?.(passed?.client.address ?? client.remoteAddress ?? '') !== false;
+    if (this.contract === null || !(isAllowed || streams.isLooking)) {
+      first.counts.accepted();
+      if (isAllowed) first.counts.failed();
       return reset(client);
     }
-    const stream = new Stream(this, client, this.contract.proxyProtocol, this.streams.isLooking, passed);
-    this.streams.enter(stream);
-    stream.begin();
+    const stream = new Stream(first, client, this.contract.proxyProtocol, streams.isLooking, passed);
+    streams.enter(stream);
+    if (isAllowed) stream.begin();
+    else stream.beginIfOwn();
   }
 
   /** Serves this snapshot from now on, and releases the waiting requests to it in order. `null` stops serving. */
@@ -306,7 +302,7 @@ export class LiveRoute implements ServingRoute, MemberRoute {
     this.#hold.end();
     if (this.members.current.length === 0) this.counts.endSwitch();
     this.line.letGo('switched');
-    for (const member of before) if (!this.members.current.includes(member)) this.leaving.add(member);
+    this.leaving.add(before.filter((member) => !this.members.current.includes(member)));
   }
 
   /**
@@ -316,14 +312,14 @@ export class LiveRoute implements ServingRoute, MemberRoute {
   hold(termMs: number, options: HoldOptions = {}): void {
     this.counts.beginSwitch(this.clock.monotonicMs());
     if (this.#passesOn) return;
-    this.#hold.begin(this.members.allOpen, termMs, options);
+    this.#hold.begin(termMs, options);
     if (options.cutAfterMs !== undefined)
       for (const request of this.members.olderThan(options.cutAfterMs)) request.cut();
   }
 
   quiesce(options: QuiesceOptions): number {
     this.counts.beginSwitch(this.clock.monotonicMs());
-    return this.#passesOn ? 0 : this.#hold.quiesce(this.members.allOpen, options);
+    return this.#passesOn ? 0 : this.#hold.quiesce(options);
   }
 
   release(): void {
@@ -331,24 +327,9 @@ export class LiveRoute implements ServingRoute, MemberRoute {
     this.#hold.release();
   }
 
-  pick(passes: number, from: RequestHead | string | null, avoided: Upstream | null = null): Upstream | RefusalCode {
-    if (this.#home !== 'here') return onwardTo(this.#home, passes);
-    if (from !== null) this.#sent++;
-    return this.members.pick(from, avoided) ?? 'route-without-member';
-  }
-
-  hasOther(member: Upstream): boolean {
-    return this.members.hasOther(member);
-  }
-
   shun(activations: readonly string[]): void {
     this.members.shunned = activations;
-    this.freed();
-  }
-
-  has(member: Upstream): boolean {
-    if (this.#home === 'nobody') return false;
-    return (this.#home === 'here' ? this.members.current : this.#home).some((one) => one === member);
+    for (const website of this.#websites.keys()) this.freed(website);
   }
 
   /** Draining a candidate also ends its share. */
@@ -374,20 +355,18 @@ export class LiveRoute implements ServingRoute, MemberRoute {
   }
 
   metrics(): RouteMetrics {
-    const openOf = (member: Member) => ({ incarnation: member.identity.incarnation, open: member.open });
     return {
       route: this.name,
       target: this.target,
       generation: this.#served?.generation ?? 0,
-      ...this.counts.totals,
-      ...(this.counts.answers && { answers: this.counts.answers }),
+      ...this.counts.read([...this.#websites.keys()]),
       faulted: this.faults.total,
       heldNow: this.line.length,
-      sent: this.#sent,
+      sent: this.counts.sent,
       ...(this.sleep !== null && { sleeps: true }),
       keptBytes: this.budget.used,
-      members: this.members.current.map(openOf),
-      leaving: this.leaving.all.map(openOf),
+      members: openByActivation(this.members.current),
+      leaving: openByActivation(this.leaving.all),
     };
   }
 }

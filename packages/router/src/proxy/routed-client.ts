@@ -1,3 +1,4 @@
+import { FIRST_WEBSITE } from '@idunn/config/model/websites';
 import type { Clock } from '@idunn/kernel';
 import type { AccessLog } from '../access/access-log.ts';
 import { Compression } from '../compression/compression.ts';
@@ -23,10 +24,9 @@ const UNPRINTABLE = /[^!-~]/g;
 /** A client that asks for JSON and not for HTML is a program, which can read the router's own answer. */
 const ASKS_FOR_JSON = /^accept:(?![^\r]*html)[^\r]*json/im;
 
-export interface ClientRoute {
-  readonly target: string;
-  readonly clock: Clock;
-  readonly trusts: TrustsPeer;
+export interface ClientWebsite {
+  readonly website: string;
+  readonly route: { readonly target: string; readonly clock: Clock; readonly trusts: TrustsPeer };
 }
 
 /** What a request needs of its route's settings. */
@@ -46,7 +46,8 @@ export class RoutedClient implements ClientSide, ClientEvents {
   readonly #client: ClientSide;
   readonly #head: RequestHead;
   readonly #asked: string;
-  readonly #route: ClientRoute;
+  readonly #website: string;
+  readonly #route: ClientWebsite['route'];
   readonly #settings: ClientSettings;
   readonly #begunMs: number;
   readonly #compression: Compression | undefined;
@@ -56,12 +57,13 @@ export class RoutedClient implements ClientSide, ClientEvents {
   #isOver = false;
 
   /** `asked` is the target as the client sent it, with its prefix. */
-  constructor(client: ClientSide, head: RequestHead, asked: string, route: ClientRoute, settings: ClientSettings) {
+  constructor(client: ClientSide, head: RequestHead, asked: string, { route, website }: ClientWebsite, settings: ClientSettings) {
     this.isCall = client.isCall === true;
     this.passes = client.passes ?? 0;
     this.#client = client;
     this.#head = head;
     this.#asked = asked;
+    this.#website = website;
     this.#route = route;
     this.#settings = settings;
     this.#compression = settings.compression && new Compression(head, settings.compression);
@@ -169,7 +171,8 @@ export class RoutedClient implements ClientSide, ClientEvents {
     const who = `${word(clientAddress(lines, trusts))}\t${method}\t${word(host)}`;
     const tookUs = Math.round((clock.monotonicMs() - this.#begunMs) * 1_000);
     const bytes = method === 'HEAD' ? 0 : this.#bytes;
-    accessLog.add(target, `${Math.trunc(clock.wallMs())}\t${who}\t${path}\t${this.#status}\t${bytes}\t${tookUs}\n`);
+    const result = `${this.#status}\t${bytes}\t${tookUs}${this.#website === FIRST_WEBSITE ? '' : `\t${this.#website}`}`;
+    accessLog.add(target, `${Math.trunc(clock.wallMs())}\t${who}\t${path}\t${result}\n`);
   }
 }
 

@@ -9,22 +9,23 @@ import type { RefusalCode } from './own-answer.ts';
 import type { PasswordGate } from './password-gate.ts';
 import type { Placement } from './placement.ts';
 import type { Quiescence } from './quiescence.ts';
-import type { RouteCounts } from './route-counts.ts';
+import type { WebsiteCounts } from './route-counts.ts';
 import type { Upstream } from './upstream.ts';
 import type { WaitingLine } from './waiting-line.ts';
 
-/** What an exchange or a stream needs of its route. */
+/** A route as an exchange or a stream sees it: from the website that the client asked for. */
 export interface ServingRoute {
   readonly name: string;
+  readonly website: string;
   readonly clock: Clock;
   readonly timers: Timers;
   readonly log: Log;
   readonly observations: Observations;
   readonly budget: Budget;
   readonly line: WaitingLine;
-  readonly counts: RouteCounts;
-  /** Both return `null` if no share applies. */
-  readonly share: { request(head: RequestHead): Placement | null; stream(address: string): Placement | null };
+  readonly counts: WebsiteCounts;
+  /** Takes a request's head or a stream's address. Returns `null` if no share applies. */
+  place(from: RequestHead | string): Placement | null;
   readonly gate: PasswordGate | null;
   readonly holding: boolean;
   readonly quiescence: Quiescence | null;

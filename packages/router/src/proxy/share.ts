@@ -1,11 +1,10 @@
 import type { ShareOrder, Tally } from '@idunn/authority';
 import type { RequestHead } from '../http/request-head.ts';
 import type { Snapshot, StagedMember } from '../model/snapshot.ts';
-import { BackendAddress } from './backend-address.ts';
 import { bareAddress, clientKey, hashOf } from './client-key.ts';
 import type { LeavingMembers } from './leaving-members.ts';
-import { Member, type MemberRoute, sameMember } from './member.ts';
-import { Placement, type Sharer } from './placement.ts';
+import { type Member, type MemberRoute, membersOf } from './member.ts';
+import { type IncumbentSide, Placement, type Sharer } from './placement.ts';
 import type { ServingRoute } from './serving-route.ts';
 import { type Counted, type ShareSide, WindowCounts } from './tally.ts';
 import type { TrustsPeer } from './trusted-proxies.ts';
@@ -13,7 +12,7 @@ import type { TrustsPeer } from './trusted-proxies.ts';
 /** A share order as the router receives it, with the process that must own the candidate's listener. */
 export type ShareRequest = ShareOrder & { readonly candidate: StagedMember };
 
-interface SharingRoute extends ServingRoute, MemberRoute {
+interface SharingRoute extends Pick<ServingRoute, 'name' | 'log' | 'line' | 'limits'>, MemberRoute {
   readonly served: Snapshot | null;
   readonly leaving: LeavingMembers;
   readonly trusts: TrustsPeer;
@@ -21,7 +20,8 @@ interface SharingRoute extends ServingRoute, MemberRoute {
 
 interface Standing {
   readonly order: ShareRequest;
-  readonly member: Member;
+  /** The candidate's backend for each of its websites. */
+  readonly members: readonly Member[];
   readonly counts: WindowCounts;
   readonly withdrawTerm: () => void;
   /** 0 once the share has expired. */
@@ -42,19 +42,20 @@ export class RouteShare implements Sharer {
 
   /** The candidate, even while it gets no new requests. */
   get members(): readonly Member[] {
-    return this.#standing === null ? [] : [this.#standing.member];
+    return this.#standing?.members ?? [];
   }
 
-  get candidate(): Member | null {
-    return this.#standing !== null && this.#standing.percent > 0 ? this.#standing.member : null;
+  candidateFor(website: string): Member | null {
+    if (this.#standing === null || this.#standing.percent === 0) return null;
+    return this.#standing.members.find((member) => member.website === website) ?? null;
   }
 
   get window(): string | null {
     return this.#standing?.order.window ?? null;
   }
 
-  get isFull(): boolean {
-    const { candidate } = this;
+  isFull(website: string): boolean {
+    const candidate = this.candidateFor(website);
     if (candidate === null || candidate.absence !== null) return candidate?.absence?.kind === 'busy';
     return candidate.open >= (this.#route.limits.connections ?? Infinity);
   }
@@ -64,10 +65,12 @@ export class RouteShare implements Sharer {
     // Ignore a renewal that arrives after the candidate was published.
     if (served?.members.some(({ incarnation }) => incarnation === order.candidate.incarnation) === true) return;
     const before = this.#standing;
-    const isSame = before !== null && sameMember(before.member.identity, order.candidate);
+    const members = membersOf(order.candidate, this.members, this.#route);
+    const gone = this.members.filter((member) => !members.includes(member));
+    const isSame = before !== null && gone.length === 0 && members.length === before.members.length;
     if (isSame) before.withdrawTerm();
-    else this.end();
-    const member = isSame ? before.member : this.#memberOf(order.candidate);
+    else this.#forget();
+    this.#route.leaving.add(gone);
     const counts = before?.order.window === order.window ? before.counts : new WindowCounts(clock, timers);
     const isChanged = !isSame || termsOf(before.order) !== termsOf(order);
     if (isChanged && counts === before?.counts) counts.voidBecause ??= 'the share changed';
@@ -75,27 +78,26 @@ export class RouteShare implements Sharer {
     else counts.stop(order.settleMs);
     const withdrawTerm = timers.after(order.termMs, () => this.#lapse());
     const { percent } = order;
-    this.#standing = { order, member, counts, withdrawTerm, percent };
+    this.#standing = { order, members, counts, withdrawTerm, percent };
     if (isChanged || before.percent !== percent) {
-      log.write('shared', { route: name, activation: member.identity.activation, percent });
+      log.write('shared', { route: name, activation: order.candidate.activation, percent });
     }
     this.admit();
   }
 
   /** The candidate gets no more requests, and drains like a member that has left. */
   end(): void {
-    for (const member of this.#forget()) this.#route.leaving.add(member);
+    this.#route.leaving.add(this.#forget());
   }
 
   /** The route now serves these members. If the candidate is among them, it keeps its connections and open requests. */
   switched(members: readonly Member[]): void {
-    const candidate = this.#standing?.member;
+    const candidate = this.#standing?.order.candidate;
     if (candidate === undefined) return;
     // The candidate's incarnation may be served by a new process, because a handover relaunches a candidate that dies.
-    const isRelaunched = members.some(({ identity }) => identity.incarnation === candidate.identity.incarnation);
-    if (members.includes(candidate)) this.#forget();
-    else if (isRelaunched || this.#route.served === null) this.end();
-    else this.void('the route changed');
+    const isPublished = members.some(({ identity }) => identity.incarnation === candidate.incarnation);
+    if (!isPublished && this.#route.served !== null) return this.void('the route changed');
+    this.#route.leaving.add(this.#forget().filter((member) => !members.includes(member)));
   }
 
   void(because: string): void {
@@ -110,20 +112,15 @@ export class RouteShare implements Sharer {
   }
 
   /**
-   * Returns `null` if the share does not apply to this request. An upgrade does not count as a read, because later
-   * traffic may write.
+   * Takes a request's head or a stream's address. Returns `null` if the share does not apply to it, as for a website
+   * that the candidate lacks. An upgrade does not count as a read, because later traffic may write.
    */
-  request(head: RequestHead): Placement | null {
-    if (this.#standing === null) return null;
-    const { method, upgrade, lines } = head;
-    const { by, readsOnly } = this.#standing.order;
-    if (readsOnly && ((method !== 'GET' && method !== 'HEAD') || upgrade !== null)) return null;
-    return this.#place(this.#standing.order, () => clientKey(by, lines, this.#route.trusts));
-  }
-
-  stream(address: string): Placement | null {
-    if (this.#standing === null || this.#standing.order.readsOnly) return null;
-    return this.#place(this.#standing.order, () => bareAddress(address));
+  place(incumbent: IncumbentSide, from: RequestHead | string): Placement | null {
+    if (this.#standing?.members.some(({ website }) => website === incumbent.website) !== true) return null;
+    const { rollout, by, readsOnly } = this.#standing.order;
+    if (readsOnly && !isRead(from)) return null;
+    const key = by === 'request' ? this.#requests++ : this.#clientOf(by, from);
+    return new Placement(incumbent, this, hashOf(`${rollout} ${key}`), readsOnly);
   }
 
   gives(client: number): boolean {
@@ -138,20 +135,16 @@ export class RouteShare implements Sharer {
    * Admits requests that wait for a connection to the candidate. It runs on the next tick, because the finishing
    * exchange is still on the stack.
    */
-  admit(): void {
+  admit(members: readonly Member[] = this.members): void {
     const { line } = this.#route;
-    if (line.awaitsCandidate) process.nextTick(() => line.admitToCandidate(() => !this.isFull));
+    for (const { website } of members) {
+      if (!line.has('candidate', website)) continue;
+      process.nextTick(() => line.admit('candidate', website, () => !this.isFull(website)));
+    }
   }
 
-  #memberOf(candidate: StagedMember): Member {
-    const address = new BackendAddress(candidate, this.#route.clock.bootId, this.#route.timers);
-    address.prepare();
-    return new Member(address, this.#route);
-  }
-
-  #place({ rollout, by, readsOnly }: ShareOrder, client: () => string): Placement {
-    const key = by === 'request' ? this.#requests++ : client();
-    return new Placement(this.#route, this, hashOf(`${rollout} ${key}`), readsOnly);
+  #clientOf(by: string, from: RequestHead | string): string {
+    return typeof from === 'string' ? bareAddress(from) : clientKey(by, from.lines, this.#route.trusts);
   }
 
   #lapse(): void {
@@ -168,9 +161,12 @@ export class RouteShare implements Sharer {
     this.#standing.withdrawTerm();
     this.#standing = null;
     this.#route.log.write('share-ended', { route: this.#route.name });
-    this.admit();
+    this.admit(members);
     return members;
   }
 }
+
+const isRead = (from: RequestHead | string): boolean =>
+  typeof from !== 'string' && (from.method === 'GET' || from.method === 'HEAD') && from.upgrade === null;
 
 const termsOf = ({ rollout, percent, by, readsOnly }: ShareOrder): string => `${rollout} ${percent} ${by} ${readsOnly}`;

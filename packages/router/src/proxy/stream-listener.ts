@@ -14,9 +14,9 @@ export class StreamListener {
   constructor(names: Names, tls: TlsOptions | null) {
     const take = (socket: Socket): void => {
       const { servername } = socket as Partial<TLSSocket>;
-      const route = typeof servername === 'string' ? names.find(nameOf(servername)) : names.find('');
-      if (route === undefined) reset(socket);
-      else route.acceptStream(socket);
+      const website = typeof servername === 'string' ? names.find(nameOf(servername)) : names.find('');
+      if (website === undefined) reset(socket);
+      else website.route.acceptStream(socket);
     };
     this.server =
       tls === null

@@ -36,6 +36,8 @@ export class Stream implements Open {
   readonly #placement: Placement | null;
   /** The client's address, or `null` if this may be Idunn's own observation. */
   readonly #from: string | null;
+  /** Set while a client that is not allowed may still turn out to be Idunn's own observation. */
+  #withdrawRefusal: (() => void) | null = null;
   #over = false;
   index = 0;
   readonly request = null;
@@ -50,7 +52,7 @@ export class Stream implements Open {
       local: passed?.local ?? { address: localAddress ?? '0.0.0.0', port: localPort ?? 0 },
     };
     this.#from = mayBeOwn ? null : this.#ends.client.address;
-    this.#placement = this.#from === null ? null : route.share.stream(this.#from);
+    this.#placement = this.#from === null ? null : route.place(this.#from);
     this.#waiter = new Waiter(route, this.#barrier, this.#placement, route.counts);
     this.#passes = passed?.passes ?? 0;
     this.#proxyProtocol = proxyProtocol;
@@ -73,13 +75,21 @@ export class Stream implements Open {
   onReached(tell: (member: RouteMember | null) => void): void {
     if (this.#tunnel !== null || this.#over) tell(this.#member?.identity ?? null);
     else this.#reached.add(tell);
-    if (this.#waiter.awaits !== 'connection') return;
+    if (this.#waiter.awaits !== 'connection' && this.#withdrawRefusal === null) return;
+    this.#withdrawRefusal?.();
+    this.#withdrawRefusal = null;
     this.#waiter.leave();
     this.begin();
   }
 
   begin(): void {
     this.#barrier(() => this.#dispatch())();
+  }
+
+  /** Begins only if this is Idunn's own observation, which may be recognized a moment after it was accepted. */
+  beginIfOwn(): void {
+    if (this.#reached.size > 0) return this.begin();
+    this.#withdrawRefusal = this.#route.timers.after(LIMITS.observeStreamMs, () => reset(this.#client));
   }
 
   /** Idunn's own observation bypasses the connection limit, because a busy service must be deployable. */
@@ -180,6 +190,8 @@ export class Stream implements Open {
   #end(): void {
     if (this.#tunnel !== null && !(this.#client.destroyed && this.#backend?.destroyed === true)) return;
     this.#over = true;
+    this.#withdrawRefusal?.();
+    this.#withdrawRefusal = null;
     this.#placement?.closed();
     this.#waiter.leave();
     this.#tell(null);

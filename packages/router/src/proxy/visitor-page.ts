@@ -20,6 +20,7 @@ const WORDINGS: Partial<Record<Code, Wording>> = {
   'request-misdirected': ['There is no site at this address', 'Please check its spelling. The site may be gone.'],
   'request-path-unrouted': ['There is no page at this address', 'Please check its spelling.'],
   'request-password-needed': ['This site is private', 'Reload the page to enter the user name and the password.'],
+  'request-address-forbidden': ['This site is private', 'It does not accept visitors from your network.'],
   'request-body-too-large': ['This upload is too large', 'Please go back, and choose a smaller file.'],
 };
 

@@ -2,7 +2,7 @@ import type { RequestHead } from '../http/request-head.ts';
 import { LIMITS } from '../limits.ts';
 import type { FaultBarrier } from './fault-barrier.ts';
 import type { Placement } from './placement.ts';
-import type { RouteCounts } from './route-counts.ts';
+import type { WebsiteCounts } from './route-counts.ts';
 import type { ServingRoute } from './serving-route.ts';
 import type { Waiting } from './waiting-line.ts';
 
@@ -23,14 +23,14 @@ export class Waiter {
   readonly #route: ServingRoute;
   readonly #barrier: FaultBarrier;
   readonly #placement: Placement | null;
-  readonly #counts: RouteCounts | null;
+  readonly #counts: WebsiteCounts | null;
   #waiting: Waiting | null = null;
   #waitedMs = 0;
   #limitMs = 0;
   #countLimit = 0;
   #heldSinceMs: number | null = null;
 
-  constructor(route: ServingRoute, barrier: FaultBarrier, placement: Placement | null, counts: RouteCounts | null) {
+  constructor(route: ServingRoute, barrier: FaultBarrier, placement: Placement | null, counts: WebsiteCounts | null) {
     this.#counts = counts;
     this.#route = route;
     this.#barrier = barrier;
@@ -61,6 +61,7 @@ export class Waiter {
     this.#countLimit = Math.max(this.#countLimit, this.#route.holdRequests);
     const waiting: Waiting = {
       awaits,
+      website: this.#route.website,
       bytes,
       withinMs: Math.min(withinMs, this.leftMs),
       depart: this.#barrier((departure, waitedMs) => {

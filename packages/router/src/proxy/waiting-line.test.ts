@@ -29,6 +29,7 @@ function line(countLimit: number, byteLimit: number) {
     place: (name: string, bytes = 10, withinMs = 100) => ({
       bytes,
       awaits: 'switch' as const,
+      website: '',
       withinMs,
       depart: (departure: Departure, waitedMs: number) => void left.push([name, departure, waitedMs]),
     }),

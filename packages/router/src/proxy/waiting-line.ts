@@ -10,6 +10,7 @@ export interface Waiting {
    * `connection`: a free connection, if the route limits them. `candidate`: a free connection to a share's candidate.
    */
   readonly awaits: 'switch' | 'connection' | 'candidate';
+  readonly website: string;
   readonly bytes: number;
   readonly withinMs: number;
   /** Called once, in the order of arrival for `switched` and `released`. */
@@ -28,8 +29,7 @@ export class WaitingLine {
   readonly #timers: Timers;
   readonly #budget: Budget;
   readonly #places = new Map<Waiting, Place>();
-  readonly #forConnection = new Set<Waiting>();
-  readonly #forCandidate = new Set<Waiting>();
+  readonly #forRoom = { connection: new Set<Waiting>(), candidate: new Set<Waiting>() };
   countLimit: number;
 
   constructor(clock: Clock, timers: Timers, budget: Budget, countLimit: number) {
@@ -48,8 +48,7 @@ export class WaitingLine {
     if (this.#places.size >= countLimit || !this.#budget.take(waiting.bytes)) return 'full';
     const withdrawTimer = this.#timers.after(waiting.withinMs, () => this.#depart(waiting, 'expired'));
     this.#places.set(waiting, { waiting, sinceMs: this.#clock.monotonicMs(), withdrawTimer });
-    if (waiting.awaits === 'connection') this.#forConnection.add(waiting);
-    if (waiting.awaits === 'candidate') this.#forCandidate.add(waiting);
+    if (waiting.awaits !== 'switch') this.#forRoom[waiting.awaits].add(waiting);
     return 'waiting';
   }
 
@@ -58,22 +57,15 @@ export class WaitingLine {
     return this.length < countLimit / 2 && this.#budget.used + bytes <= this.#budget.limit / 2;
   }
 
-  get awaitsConnection(): boolean {
-    return this.#forConnection.size > 0;
+  /** Whether a request for this website waits for a free connection. */
+  has(awaits: 'connection' | 'candidate', website: string): boolean {
+    return this.#forRoom[awaits].values().some((waiting) => waiting.website === website);
   }
 
-  /** Releases the request that has waited longest for a connection. */
-  admitOne(): void {
-    const [first] = this.#forConnection;
-    if (first !== undefined) this.#depart(first, 'released');
-  }
-
-  get awaitsCandidate(): boolean {
-    return this.#forCandidate.size > 0;
-  }
-
-  admitToCandidate(hasRoom: () => boolean): void {
-    for (const waiting of this.#forCandidate) {
+  /** Releases this website's requests that wait for a free connection, in order, for as long as there is room. */
+  admit(awaits: 'connection' | 'candidate', website: string, hasRoom: () => boolean): void {
+    for (const waiting of this.#forRoom[awaits]) {
+      if (waiting.website !== website) continue;
       if (!hasRoom()) return;
       this.#depart(waiting, 'released');
     }
@@ -111,8 +103,7 @@ export class WaitingLine {
     const place = this.#places.get(waiting);
     if (place === undefined) return undefined;
     this.#places.delete(waiting);
-    this.#forConnection.delete(waiting);
-    this.#forCandidate.delete(waiting);
+    if (waiting.awaits !== 'switch') this.#forRoom[waiting.awaits].delete(waiting);
     this.#budget.give(waiting.bytes);
     place.withdrawTimer();
     return place;

@@ -115,7 +115,7 @@ export class RegionPort {
     const host: ConnectionHost = {
       dispatch(client, head) {
         const route = routeOf(service);
-        if (route?.contract?.protocol === 'http') route.accept(client, head);
+        if (route?.contract?.protocol === 'http') route.first.accept(client, head);
         else refuse(client, 'request-without-home');
       },
       isProxy: () => true,

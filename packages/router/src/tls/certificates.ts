@@ -1,7 +1,8 @@
 import { existsSync, type FSWatcher, watch } from 'node:fs';
 import { dirname } from 'node:path';
 import type { CertificateState } from '@idunn/authority';
-import type { RouteContract } from '@idunn/config';
+import type { RouteContract, Website } from '@idunn/config';
+import { websitesOf } from '@idunn/config/model/websites';
 import { type Clock, type Outcome, ok, type Refusal, refused, type Timers } from '@idunn/kernel';
 import { LIMITS } from '../limits.ts';
 import type { Log } from '../log.ts';
@@ -88,20 +89,20 @@ export class Certificates {
   }
 
   /** The certificate for a client that requests `name`: the first that matches, or else the first of all. */
-  pairFor(contract: RouteContract, name: string): Pair | null {
-    if (contract.tls?.acme === true) {
+  pairFor(website: Website, name: string): Pair | null {
+    if (website.tls?.acme === true) {
       const wildcard = this.#wildcards.get(wildcardOver(name));
-      const pair = contract.names.includes(name)
+      const pair = website.names.includes(name)
         ? (this.#held.get(name)?.pair ?? wildcard)
-        : (wildcard ?? this.#held.get(contract.names[0] ?? '')?.pair);
+        : (wildcard ?? this.#held.get(website.names[0] ?? '')?.pair);
       return pair ?? (this.#placeholder ??= placeholderPair());
     }
-    const pairs = this.#heldFor(contract).flatMap(({ pair }) => (pair === null ? [] : [pair]));
+    const pairs = this.#heldFor(this.#sourcesOf(website)).flatMap(({ pair }) => (pair === null ? [] : [pair]));
     return pairs.find((pair) => pair.fits(name)) ?? pairs[0] ?? null;
   }
 
   states(contract: RouteContract): readonly CertificateState[] {
-    return this.#heldFor(contract).map(({ files, pair, problem }) => ({
+    return this.#heldFor(this.#sources(contract)).map(({ files, pair, problem }) => ({
       file: files.certificate,
       names: files.name === undefined ? (pair?.names ?? []) : [files.name],
       validFromMs: pair?.fromMs ?? null,
@@ -132,7 +133,13 @@ export class Certificates {
     this.#wildcards = await readWildcards(this.#state);
   }
 
-  #sources({ tls, names }: RouteContract): readonly Source[] {
+  /** The certificates of all of a route's websites, each once. */
+  #sources(contract: RouteContract): readonly Source[] {
+    const sources = websitesOf(contract).flatMap((website) => this.#sourcesOf(website));
+    return [...new Map(sources.map((files) => [idOf(files), files])).values()];
+  }
+
+  #sourcesOf({ tls, names }: Website): readonly Source[] {
     if (tls?.acme !== true) return tls?.certificates ?? [];
     return names.map((name) => {
       const { certificate } = acmeFiles(this.#state, name);
@@ -140,8 +147,8 @@ export class Certificates {
     });
   }
 
-  #heldFor(contract: RouteContract): readonly Held[] {
-    return this.#sources(contract).flatMap((files) => this.#held.get(idOf(files)) ?? []);
+  #heldFor(sources: readonly Source[]): readonly Held[] {
+    return sources.flatMap((files) => this.#held.get(idOf(files)) ?? []);
   }
 
   #hold(files: Source): Held {

@@ -42,7 +42,7 @@ export async function observeRequest(
   const noted = await note(observed, served.contract.name, 'nonce', nonce);
   if (!noted.ok) return unknown(noted.refusal.reason);
   const { tls, prefixes: [prefix] = [] } = served.contract;
-  const route = { ...served.contract, certificates: tls?.certificates ?? [] };
+  const route = { ...served.contract, tls: tls !== null };
   // The health path is given as the service sees it. So request the prefix, and let the backend replace it with the
   // health path.
   const asked = { path: prefix === undefined ? path : `${prefix}/`, host };

@@ -39,7 +39,7 @@ export async function observeRoute(
     return isReached ? seen({ incarnation, status: null, body: null }) : unknown('nginx connected to no member');
   }
 
-  const route = { ...contract, certificates: contract.tls?.certificates ?? [] };
+  const route = { ...contract, tls: contract.tls !== null };
   const response = await requestThroughRoute(route, { path, host }, `${token} ${contract.name}`, OBSERVE_MS, timers);
   if (response.kind === 'failed') return unknown(response.because);
   const { status, headers, body } = response;

@@ -112,7 +112,7 @@ export async function createRouteDispatch({ router, used, open }: DispatchOption
     read: (route) => driverFor(route).read(route),
     hold: (route, termMs, more) => driverFor(route).hold(route, termMs, more),
     release: (route) => driverFor(route).release(route),
-    observe: (route, path, host) => driverFor(route).observe(route, path, host),
+    observe: (route, ...request) => driverFor(route).observe(route, ...request),
     open: (route, incarnation) => driverFor(route).open(route, incarnation),
     drain: (route, incarnation, withinMs) =>
       driverFor(route).drain?.(route, incarnation, withinMs) ?? driverFor(route).open(route, incarnation),

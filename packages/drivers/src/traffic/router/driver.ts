@@ -247,7 +247,7 @@ export function createRouterDriver(options: RouterDriverOptions): RouterDriver {
       const answer = outcomeOf(await link.call('publish', staged, ANSWER_MS), ROUTER);
       return answer.ok ? ok('published') : answer;
     },
-    async observe(route, path, host) {
+    async observe(route, path, host, website) {
       if (path === null) {
         const reached = evidence(await link.call('observe-stream', { route }, OBSERVE_MS));
         if (reached.kind === 'seen') return seen({ incarnation: reached.value.incarnation, status: null, body: null });
@@ -256,12 +256,14 @@ export function createRouterDriver(options: RouterDriverOptions): RouterDriver {
       const nonce = ids.fresh('observe');
       const [read, registered] = await Promise.all([
         link.call('read', { route }, ANSWER_MS),
-        link.call('expect-observation', { route, nonce }, ANSWER_MS),
+        link.call('expect-observation', { route, nonce, ...(website && { website }) }, ANSWER_MS),
       ]);
       const state = evidence(read);
       if (state.kind !== 'seen') return state;
       if (registered.kind !== 'value') return unknown(because(registered));
-      const glimpse = await requestThroughRoute(state.value, { path, host }, nonce, OBSERVE_MS, timers);
+      const asked = website ? state.value.websites?.find(({ name }) => name === website) : state.value;
+      if (asked === undefined) return unknown(`the route has no website ${website}`);
+      const glimpse = await requestThroughRoute(asked, { path, host }, nonce, OBSERVE_MS, timers);
       const taken = evidence(await link.call('take-observation', { nonce }, ANSWER_MS));
       if (taken.kind === 'unknown') return taken;
       if (taken.kind === 'absent') {

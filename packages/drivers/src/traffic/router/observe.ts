@@ -17,9 +17,12 @@ export type Glimpse =
     }
   | { readonly kind: 'failed'; readonly because: string };
 
+/** Without `tls`, a website has TLS if it has certificates. */
+type Entrance = Pick<RouteState, 'listen' | 'names' | 'tls'> & { readonly certificates?: readonly unknown[] };
+
 /** One real request through the stable endpoint, on a connection of its own. */
 export function requestThroughRoute(
-  { listen, names, certificates }: Pick<RouteState, 'listen' | 'names'> & { readonly certificates: readonly unknown[] },
+  { listen, names, certificates = [], tls = certificates.length > 0 }: Entrance,
   { path, host }: { readonly path: string; readonly host: string | undefined },
   nonce: string,
   withinMs: number,
@@ -31,7 +34,7 @@ export function requestThroughRoute(
     const place = { host: reachable(listen.host), port: listen.port, path, headers, agent: false } as const;
     // The nonce proves who answers, so the certificate is not verified here.
     const attempt =
-      certificates.length === 0
+      !tls
         ? process.getBuiltinModule('node:http').request(place)
         : process
             .getBuiltinModule('node:https')
