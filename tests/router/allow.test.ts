@@ -68,14 +68,16 @@ test('no spelling of a protected prefix reaches the same container through an op
   await router.serve({ ...first, websites }, [{ ...member, websites: backends }], 'app');
   const status = async (path: string, headers = {}) => (await ask(first.listen.port, { path, headers })).status;
 
-  const spellings = '//admin /x/../admin /./admin /%61dmin /%2561dmin /admin%2fx /admin;x /ADMIN /Admin/x /%41dmin /admin. /admin%20 /admin%00 /METRICS?x';
+  const spellings =
+    '//admin /x/../admin /./admin /%61dmin /%2561dmin /admin%2fx /admin;x /ADMIN /Admin/x /%41dmin /admin. /admin%20 /admin%00 /METRICS?x';
   for (const path of spellings.split(' ')) assert.equal(await status(path), 400, path);
   for (const path of ['/admin', '/admin/x', '/admin?x']) assert.equal(await status(path), 401, path);
   assert.equal(await status('/metrics'), 403);
   assert.equal(seen.length, 0);
 
   const login = { authorization: `Basic ${btoa('guest:secret')}` };
-  for (const path of ['/', '/administrator', '/admin.css', '/x/admin']) assert.equal(await status(path, login), 200, path);
+  for (const path of ['/', '/administrator', '/admin.css', '/x/admin'])
+    assert.equal(await status(path, login), 200, path);
   assert.equal(seen.at(-1)?.headers.authorization, login.authorization, 'an open website keeps its own logins');
   assert.equal(await status('/admin', login), 200);
   assert.equal(seen.at(-1)?.headers.authorization, undefined);

@@ -42,7 +42,10 @@ async function onlyApi(name: string): Promise<RouteMember> {
 async function shop(name: string, more: Partial<RouteContract> = {}, api: Partial<RouteWebsite> = {}) {
   const first = await contractOf({ name, holdMs: 30_000, ...more });
   const address = { listen: first.listen, names: first.names, tls: first.tls, redirect: null };
-  const contract = { ...first, websites: [{ name: 'api', ...address, prefixes: ['/api'], stripPrefix: true as const, ...api }] };
+  const contract = {
+    ...first,
+    websites: [{ name: 'api', ...address, prefixes: ['/api'], stripPrefix: true as const, ...api }],
+  };
   return {
     contract,
     port: first.listen.port,
@@ -101,7 +104,9 @@ test('each website has its own address, certificate and redirect', async (t) => 
   assert.equal((await askOn(session, { ':authority': 'a.example.org' })).body, 'api-3 /');
   assert.equal((await askOn(session, { ':authority': 'b.example.org' })).status, 503, 'no member has docs');
   await new Promise<void>((resolve, reject) => {
-    const socket = connect({ ...listen, servername: 'b.example.org', ca: FOR_B.certificate }, () => socket.end(resolve));
+    const socket = connect({ ...listen, servername: 'b.example.org', ca: FOR_B.certificate }, () =>
+      socket.end(resolve),
+    );
     socket.on('error', reject);
   });
   const moved = await ask(redirect.port, { headers: { host: 'b.example.org' } });
@@ -202,7 +207,10 @@ test('the counts and the access log name a further website, and maintenance cove
   mustSee(await driver.observe('counted', '/up', undefined, 'api'));
   const { requests, answers, websites = [] } = await router.counted('counted');
   assert.deepEqual([requests, answers?.buckets.reduce((sum, count) => sum + count)], [3, 3]);
-  assert.deepEqual(websites.map((one) => `${one.website} ${one.requests}`), ['undefined 1', 'api 2']);
+  assert.deepEqual(
+    websites.map((one) => `${one.website} ${one.requests}`),
+    ['undefined 1', 'api 2'],
+  );
 
   const files = routeFiles({ stateFile: router.stateFile, logFile: join(router.directory, 'log', 'router.log') });
   const logged = async () =>

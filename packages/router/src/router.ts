@@ -205,7 +205,12 @@ export class Router {
     const { listen, protocol, names, prefixes } = contract;
     const certificates = this.#places.certificates.states(contract);
     const state = { route: name, generation, listen, protocol, names, certificates, members: route.members.read() };
-    return ok({ ...state, ...(prefixes && { prefixes }), ...furtherWebsitesIn(contract), ...(faults > 0 && { faults }) });
+    return ok({
+      ...state,
+      ...(prefixes && { prefixes }),
+      ...furtherWebsitesIn(contract),
+      ...(faults > 0 && { faults }),
+    });
   }
 
   /** Activations whose process is unknown, because an older router did not record it. */

@@ -109,7 +109,9 @@ export interface HoldOptions {
   readonly spares?: readonly string[];
 }
 
-export interface QuiesceOptions extends Required<Pick<HoldOptions, 'waitMs' | 'requests'>>, Pick<HoldOptions, 'spares'> {
+export interface QuiesceOptions
+  extends Required<Pick<HoldOptions, 'waitMs' | 'requests'>>,
+    Pick<HoldOptions, 'spares'> {
   /** How long each open request may take. */
   readonly drainMs: number;
 }

@@ -132,7 +132,8 @@ export const routerErrors = entries({
   }),
   'request-path-ambiguous': userFinal({
     reason: 'Several websites share this host name by path prefix, and the path can be read in more than one way.',
-    remedy: 'Send the path without dot segments, and write its prefix exactly, without doubled slashes or encoded characters.',
+    remedy:
+      'Send the path without dot segments, and write its prefix exactly, without doubled slashes or encoded characters.',
   }),
   'request-address-forbidden': userFinal({
     reason: 'The website accepts only listed client addresses, and this one is not among them.',

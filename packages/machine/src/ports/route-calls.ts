@@ -12,7 +12,13 @@ const ms = z.number();
 const maybe = z.exactOptional;
 export const incarnation = typed<IncarnationKey>(text.regex(/^[^@]+@sha256:[0-9a-f]{64}$/));
 const address = object({ host: text, port: count });
-const member = object({ incarnation, activation: name, backend: address, websites: maybe(z.record(text, address)), skipsFirstWebsite: maybe(z.literal(true)) });
+const member = object({
+  incarnation,
+  activation: name,
+  backend: address,
+  websites: maybe(z.record(text, address)),
+  skipsFirstWebsite: maybe(z.literal(true)),
+});
 const staged = object({ stage: text, generation: count });
 
 const served = object({
@@ -22,7 +28,9 @@ const served = object({
   protocol: z.enum(['http', 'tcp']),
   names: list(text),
   prefixes: maybe(list(text)),
-  websites: maybe(list(object({ name: text, listen: address, names: list(text), prefixes: maybe(list(text)), tls: z.boolean() }))),
+  websites: maybe(
+    list(object({ name: text, listen: address, names: list(text), prefixes: maybe(list(text)), tls: z.boolean() })),
+  ),
   tls: maybe(z.boolean()),
   certificates: list(
     object({
@@ -79,6 +87,8 @@ const tally = object({
 const holdOptions = object({ waitMs: maybe(ms), requests: maybe(count), cutAfterMs: maybe(ms) });
 const quiesceOptions = object({ drainMs: ms, waitMs: ms, requests: count });
 const lost = { cut: maybe(count), full: maybe(count), abandoned: maybe(count) };
+/** An optional argument that another may follow. */
+const skippable = text.nullable().transform((value) => value ?? undefined);
 const about = () => ({});
 
 /**
@@ -97,7 +107,7 @@ export const route: CallRows<CarriedRoute> = {
   release: { args: z.tuple([text]), answer: done('released'), about },
   publish: { args: z.tuple([staged]), answer: done('published'), about },
   observe: {
-    args: z.tuple([text, text.nullable(), text.optional(), text.optional()]),
+    args: z.tuple([text, text.nullable(), skippable.optional(), text.optional()]),
     answer: evidence(object({ incarnation, status: count.nullable(), body: text.nullable() })),
     about,
   },

@@ -24,7 +24,9 @@ export function stubOf<Port extends keyof CarriedPorts>(
   async function callAgent(method: string, row: CallRow, args: readonly unknown[]): Promise<unknown> {
     const signal = args.find((one) => one instanceof AbortSignal);
     const listener = args.find((one) => typeof one === 'function') as ReleaseProgress | undefined;
-    const sent = args.filter((one) => one !== undefined && one !== signal && one !== listener);
+    const given = args.filter((one) => one === undefined || (one !== signal && one !== listener));
+    // An omitted argument before a given one travels as `null`, so that the later one keeps its position.
+    const sent = given.slice(0, given.findLastIndex((one) => one !== undefined) + 1).map((one) => one ?? null);
 
     const subject = seal === undefined ? {} : row.about(...sent);
     const needed = storedSecretsOf(subject);

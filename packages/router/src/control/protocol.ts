@@ -22,7 +22,11 @@ const route = z.string().min(1).max(256);
 const incarnation = z.string().min(1).max(512);
 const nonce = z.string().min(16).max(256);
 
-const spares = z.array(z.string().max(256)).max(LIMITS.websitesPerRoute + 1).readonly().exactOptional();
+const spares = z
+  .array(z.string().max(256))
+  .max(LIMITS.websitesPerRoute + 1)
+  .readonly()
+  .exactOptional();
 
 const text = z.string().min(1).max(4_096);
 

@@ -43,7 +43,10 @@ const website = {
 export const contractSchema: z.ZodType<RouteContract> = z.strictObject({
   name,
   ...website,
-  websites: z.array(z.strictObject({ name: websiteName, ...website })).max(LIMITS.websitesPerRoute).exactOptional(),
+  websites: z
+    .array(z.strictObject({ name: websiteName, ...website }))
+    .max(LIMITS.websitesPerRoute)
+    .exactOptional(),
   internal: address.exactOptional(),
   protocol: z.enum(['http', 'tcp']),
   proxyProtocol: z.boolean(),

@@ -93,7 +93,8 @@ export class HttpListener {
     };
     return {
       dispatch: (client, head) => this.#dispatch(client, head, named(head.host), tlsName),
-      isProxy: (address, asked, target) => this.#names.pathsOf(named(asked))?.websiteOf(target)?.route.trusts(address) === true,
+      isProxy: (address, asked, target) =>
+        this.#names.pathsOf(named(asked))?.websiteOf(target)?.route.trusts(address) === true,
       isTransparent: () => this.#names.first?.route.isTransparent === true,
       dateLine: () => this.#connections.dateLine(),
       faulted: this.#surroundings.faulted,

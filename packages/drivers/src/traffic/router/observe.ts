@@ -33,12 +33,11 @@ export function requestThroughRoute(
     const headers = { Host: name ?? host ?? addressText(listen), [OBSERVE_HEADER]: nonce };
     const place = { host: reachable(listen.host), port: listen.port, path, headers, agent: false } as const;
     // The nonce proves who answers, so the certificate is not verified here.
-    const attempt =
-      !tls
-        ? process.getBuiltinModule('node:http').request(place)
-        : process
-            .getBuiltinModule('node:https')
-            .request({ ...place, rejectUnauthorized: false, ...(name === undefined ? {} : { servername: name }) });
+    const attempt = !tls
+      ? process.getBuiltinModule('node:http').request(place)
+      : process
+          .getBuiltinModule('node:https')
+          .request({ ...place, rejectUnauthorized: false, ...(name === undefined ? {} : { servername: name }) });
     const withdraw = timers.after(withinMs, () => attempt.destroy(new Error(`no answer within ${withinMs} ms`)));
     const end = (glimpse: Glimpse): void => {
       withdraw();
