@@ -16,6 +16,7 @@ import {
   type SecretGrant,
   type StateContract,
   sitePaths,
+  websitesOf,
   withCommandSecrets,
 } from '@idunn/config';
 import { backupDirectory } from '@idunn/host';
@@ -88,6 +89,7 @@ export function needsOf(call: CallParts): Required<AgentNeeds> {
   const listens = ports.length > 0 || grants.some(isPort);
   // A step's sandbox mounts the installed tools. They count as programs, so no state can lie among them.
   const tools = call.tools?.map(({ directory }) => directory) ?? [];
+  const keyPairs = websitesOf(route).flatMap(({ tls }) => tls?.certificates ?? []);
   const mounts = confined.flatMap((runtime) => runtime.mounts.map(({ source }) => source));
 
   return {
@@ -106,7 +108,7 @@ export function needsOf(call: CallParts): Required<AgentNeeds> {
       ...secrets.flatMap((secret) => ('file' in secret ? secret.file : [])),
       ...mounts.filter((source) => !tools.includes(source)),
       ...confined.flatMap(({ devices = [] }) => devices),
-      ...(route?.tls?.certificates.flatMap(({ certificate, key }) => [certificate, key]) ?? []),
+      ...keyPairs.flatMap(({ certificate, key }) => [certificate, key]),
       ...(site === undefined ? [] : sitePaths(site)),
       ...(call.paths ?? []),
     ],

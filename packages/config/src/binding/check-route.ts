@@ -49,7 +49,6 @@ function checkProtocol(document: Document, route: BoundRoute): ConfigFault[] {
     prefixes: route.prefixes,
     internal: route.internal,
     password: route.password,
-    allow: route.allow,
     name_redirects: route.name_redirects,
     'tls.http2': route.tls?.http2,
   };

@@ -3,6 +3,7 @@ import type { Feature } from '../combinations/features.ts';
 import { placesOfDrivers } from '../combinations/places.ts';
 import type { HealthContract, LaunchContract, Plan } from '../model/plan.ts';
 import type { StaticPlan } from '../model/site.ts';
+import { acmeNamesOf } from '../model/websites.ts';
 import { PUSHED_ORIGIN } from '../names/origin.ts';
 import { plannedSecrets, withCommandSecrets } from './secrets.ts';
 
@@ -42,7 +43,7 @@ export function featuresOfPlan(parts: PlanParts): readonly Feature[] {
     'shared-writers': (state?.project ?? state)?.sharedWriters !== undefined,
     'stored-secret': secrets.some((secret) => 'storedFor' in secret),
     route: Boolean(route),
-    acme: route?.tls?.acme === true,
+    acme: acmeNamesOf(route).length > 0,
     firewall: route?.firewall === true,
     haproxy: places.includes('haproxy'),
     nginx: places.includes('nginx'),

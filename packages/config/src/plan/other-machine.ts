@@ -70,6 +70,7 @@ export const IN_ROUTE: readonly Use[] = [
   ['haproxy', { at: ['route', 'driver'], when: is('haproxy'), feature: 'routes through HAProxy' }],
   ['nginx', { at: ['route', 'driver'], when: isNot('router', 'haproxy'), feature: 'routes through nginx' }],
   ['acme', { at: ['route', 'tls', 'acme'], when: isNot(false), feature: 'certificates by ACME' }],
+  ['acme', { at: ['compose', 'websites', '*', 'tls', 'acme'], when: isNot(false), feature: 'certificates by ACME' }],
   ['sleep', { at: ['route', 'sleep_after'], feature: 'services that sleep' }],
   ['firewall', { at: ['route', 'firewall'], when: isNot(false), feature: 'firewall rules' }],
   ['access-log', { at: ['route', 'access_log'], when: isNot(false), feature: 'access logs' }],

@@ -12,6 +12,7 @@ import {
   plannedSecrets,
   type SecretGrant,
   serverStoreOf,
+  websitesOf,
 } from '@idunn/config';
 import {
   type BootstrapCorrelator,
@@ -220,7 +221,10 @@ export async function createDrivers(context: DaemonContext, agents: Agents, home
       const generated = await generateSecrets(context, plan.target, plannedSecrets({ runners: plan.runners }));
       return generated.ok ? planned : generated;
     }
-    const taken = await whyDashboardName(context.store, plan.route?.names ?? []);
+    const taken = await whyDashboardName(
+      context.store,
+      websitesOf(plan.route).flatMap(({ names }) => names),
+    );
     if (taken !== null) return taken;
     const pinned = clusters.whyPinned(plan.machine);
     if (pinned !== null) return refused(pinned);

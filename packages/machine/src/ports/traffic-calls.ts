@@ -16,7 +16,11 @@ export interface CarriedTraffic extends Omit<TrafficPort, 'accessLog'> {
 const LINE_LIMIT = 1_048_576;
 const ms = z.number();
 const request = { client: text, method: text, host: text, path: text, status: count, bytes: count, durationMs: ms };
-const entry = z.union([z.literal('end'), object({ atMs: ms, ...request }), object({ atMs: ms, dropped: count })]);
+const entry = z.union([
+  z.literal('end'),
+  object({ atMs: ms, ...request, website: text.exactOptional() }),
+  object({ atMs: ms, dropped: count }),
+]);
 
 const address = object({ host: text, port: count });
 const portAccess = object({

@@ -1,6 +1,6 @@
 // What planning, `status` and `doctor` say about public ports that the machine's firewall closes. Docker's published
 // ports bypass the input chain and the router's do not, so a port that worked under Compose may be closed for Idunn.
-import { type AnyPlan, isLoopback, type ListenAddress } from '@idunn/config';
+import { type AnyPlan, isLoopback, type ListenAddress, websitesOf } from '@idunn/config';
 import { projectOf } from '@idunn/config/model/project';
 import { type Refusal, refusal } from '@idunn/kernel';
 
@@ -33,7 +33,11 @@ export interface FirewallNote {
 /** The addresses at which a plan serves other machines. The address for linked services is not meant for visitors. */
 export function publicAddresses({ route, launch }: Pick<AnyPlan, 'route' | 'launch'>): readonly ListenAddress[] {
   const published = (launch && projectOf(launch)?.ports.map(({ listen }) => listen)) ?? [];
-  return [route?.redirect ?? [], route?.listen ?? [], published].flat().filter(({ host }) => !isLoopback(host));
+  const routed = websitesOf(route).flatMap(({ redirect, listen }) =>
+    redirect === null ? [listen] : [redirect, listen],
+  );
+  const open = [...routed, ...published].filter(({ host }) => !isLoopback(host));
+  return [...new Map(open.map((address) => [`${address.host} ${address.port}`, address])).values()];
 }
 
 const distinct = <T>(items: readonly T[]): T[] => [...new Set(items)];

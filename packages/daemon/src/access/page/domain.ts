@@ -3,6 +3,7 @@
 import type { RequestListener } from 'node:http';
 import { askedEntry, type Requester } from '@idunn/authority';
 import type { DashboardDomain, DashboardDomainRequest, DeepReadonly } from '@idunn/client';
+import { boundWebsites, websitesOf } from '@idunn/config';
 import { OWN_ACTIVATION } from '@idunn/host';
 import { digestJson, type Outcome, ok, type Refusal, refusal, refused, StoreFault, Turns } from '@idunn/kernel';
 import type { CertificateService } from '../../apps/certificates/wiring.ts';
@@ -141,14 +142,15 @@ async function chooseDomain(
   const recorded = (await listRecords(store, 'target', null)).map(({ target }) => target);
   for (const target of new Set([...bindings.keys(), ...recorded])) {
     const live = host.routeOfSite(target) ?? (await admittedDossier(store, target))?.plan.route;
-    if (![live, bindings.get(target)?.binding.route].some((route) => route?.names.includes(name.value))) continue;
+    const websites = [...websitesOf(live), ...boundWebsites(bindings.get(target)?.binding ?? {})];
+    if (!websites.some(({ names }) => names.includes(name.value))) continue;
     const remedy = `Choose a name of its own for the dashboard, such as idunn.${name.value}.`;
     return refused(refusal('domain-taken', `The service ${target} has ${name.value}.`, { remedy }));
   }
 
-  const routes = [...bindings.values()].flatMap(({ binding: { node, route } }) =>
-    node === machine.name && route?.tls && (route.tls.acme || route.listen.port === 443) ? [route] : [],
-  );
+  const routes = [...bindings.values()]
+    .flatMap(({ binding }) => (binding.node === machine.name ? boundWebsites(binding) : []))
+    .filter(({ tls, listen }) => tls && (tls.acme || listen.port === 443));
   // The addresses in order of preference: the dashboard's current one, a service's on port 443, a service's on another
   // port, and the default.
   const places = [before ?? [], routes.filter((one) => one.listen.port === 443), routes, PUBLIC].flat();

@@ -1,4 +1,5 @@
 import { recordsOf } from '@idunn/authority';
+import { acmeNamesOf } from '@idunn/config';
 import { isWildcardName } from '@idunn/drivers';
 import type { CertificatePort } from '@idunn/host';
 import { readDomain } from '../../access/page/domain-record.ts';
@@ -15,9 +16,7 @@ export async function removeCertificates(
   if (acme === undefined) return;
   const stored = await acme.names();
   const routes = (await listRecords(store, 'plan', null)).flatMap(({ plan }) =>
-    plan.machine === machine && plan.route?.tls?.acme === true
-      ? [{ isOwn: plan.target === target, names: plan.route.names }]
-      : [],
+    plan.machine === machine ? [{ isOwn: plan.target === target, names: acmeNamesOf(plan.route) }] : [],
   );
   const namesInUse = new Set(routes.flatMap(({ isOwn, names }) => (isOwn ? [] : names)));
   namesInUse.add((await readDomain(store))?.name ?? '');

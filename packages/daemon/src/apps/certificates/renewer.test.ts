@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setImmediate as turn } from 'node:timers/promises';
-import type { RouteContract } from '@idunn/config';
 import type { AcmeDriver, NameRecord } from '@idunn/drivers';
 import { FakeTime } from '@idunn/kernel/testing';
 import { CertificateKeeper } from './renewer.ts';
@@ -47,10 +46,15 @@ function bench(targets: Readonly<Record<string, readonly string[]>>) {
     const keeper = new CertificateKeeper({
       acme,
       authority: () => (world.hasAuthority ? { directory, contact: null, caFile: null } : null),
-      routeOf: async (target) =>
-        routes.has(target)
-          ? ({ names: routes.get(target), tls: { acme: true }, redirect: null } as unknown as RouteContract)
-          : null,
+      // Each name has a website of its own, beside one without ACME.
+      websitesOf: async (target) => [
+        { names: ['plain.example'], tls: null, redirect: null },
+        ...(routes.get(target) ?? []).map((name) => ({
+          names: [name],
+          tls: { certificates: [], acme: true as const },
+          redirect: null,
+        })),
+      ],
       async reload() {
         if (world.routerAnswers) world.reloads += 1;
         return world.routerAnswers;

@@ -1,5 +1,5 @@
 import { MachineSilent } from '@idunn/authority';
-import type { AcmeAuthority, RouteContract } from '@idunn/config';
+import type { AcmeAuthority, Website } from '@idunn/config';
 import {
   type IssuedCertificate,
   type NameRecord,
@@ -16,16 +16,16 @@ import { type OrderSchedule, scheduleOf } from './schedule.ts';
 const LOOK_AGAIN_MS = 600_000;
 const AFTER_FAULT_MS = 10_000;
 
-/** A route that needs certificates. A wildcard is treated as such a route, without an address to listen on. */
-export type CertifiedRoute = Pick<RouteContract, 'names' | 'tls' | 'redirect'> & Partial<Pick<RouteContract, 'listen'>>;
+/** A website that may need certificates. A wildcard is treated as one, without an address to listen on. */
+export type CertifiedRoute = Pick<Website, 'names' | 'tls' | 'redirect'> & Partial<Pick<Website, 'listen'>>;
 
 export interface KeeperDeps {
   /** Each call throws `MachineSilent` while the machine is silent. */
   readonly acme: Pick<CertificatePort, 'read' | 'order' | 'noteFailure'> & { close?(): void };
   /** The certificate authority, from the last reading of `fleet.toml`. */
   readonly authority: () => AcmeAuthority | null;
-  /** The route of a target's admitted release. */
-  readonly routeOf: (target: string) => Promise<CertifiedRoute | null>;
+  /** The websites of a target's admitted release. */
+  readonly websitesOf: (target: string) => Promise<readonly CertifiedRoute[]>;
   /** Makes the router read the files again, and answers whether it did. */
   readonly reload: () => Promise<boolean>;
   /** Reports why a target's certificates cannot be obtained. `null` clears the report. */
@@ -58,7 +58,8 @@ export interface KeptName extends OrderSchedule {
 /** Keeps a certificate for each name that an admitted route of one machine asks for, with one order at a time. */
 export class CertificateKeeper {
   readonly #deps: KeeperDeps;
-  readonly #routes = new Map<string, CertifiedRoute>();
+  /** By target, the websites that use ACME. */
+  readonly #routes = new Map<string, readonly CertifiedRoute[]>();
   /** The targets whose route must be read again. The value is true if an operator has just deployed the target. */
   readonly #changed = new Map<string, boolean>();
   /** The names for which an operator's renewal or deployment has requested an order. */
@@ -110,7 +111,7 @@ export class CertificateKeeper {
   async #look(renew: string | undefined): Promise<readonly KeptName[]> {
     const { clock, report, reload } = this.#deps;
     await this.#readRoutes();
-    const names = new Set([...this.#routes.values()].flatMap((route) => route.names));
+    const names = new Set([...this.#routes.values()].flat().flatMap((route) => route.names));
     if (renew !== undefined && this.#order?.name !== renew) this.#asked.add(renew);
     for (const name of this.#asked) if (!names.has(name)) this.#asked.delete(name);
     this.#loop.runIn(null);
@@ -139,16 +140,17 @@ export class CertificateKeeper {
   async #readRoutes(): Promise<void> {
     for (const [target, isDeployed] of this.#changed) {
       this.#changed.delete(target);
-      const route = await this.#deps.routeOf(target).catch((fault: unknown) => {
+      const websites = await this.#deps.websitesOf(target).catch((fault: unknown) => {
         this.#changed.set(target, isDeployed);
         throw fault;
       });
-      if (route?.tls?.acme !== true) {
+      const certified = websites.filter(({ tls }) => tls?.acme === true);
+      if (certified.length === 0) {
         if (this.#routes.delete(target)) this.#deps.report(target, null);
         continue;
       }
-      this.#routes.set(target, route);
-      for (const name of isDeployed ? route.names : []) {
+      this.#routes.set(target, certified);
+      for (const name of isDeployed ? certified.flatMap(({ names }) => names) : []) {
         if (this.#order?.name !== name && (await this.#read(name)).isIncident) this.#asked.add(name);
       }
     }
@@ -159,8 +161,10 @@ export class CertificateKeeper {
     const { certificate, failure, openOrder } = await acme
       .read(name)
       .catch((fault: unknown) => this.#unreadable(fault));
-    const routes = [...this.#routes].filter(([, route]) => route.names.includes(name));
-    const route = (routes.find(([, { redirect }]) => redirect !== null) ?? routes[0])?.[1];
+    const hasName = ({ names }: CertifiedRoute): boolean => names.includes(name);
+    const routes = [...this.#routes].filter(([, websites]) => websites.some(hasName));
+    const named = routes.flatMap(([, websites]) => websites.filter(hasName));
+    const route = named.find(({ redirect }) => redirect !== null) ?? named[0];
     if (route === undefined) throw new TypeError(`no route has the name ${name}`);
     const facts = {
       certificate,

@@ -1,5 +1,5 @@
 import { type EngineApi, MachineSilent, servedSite, WHOLE_FLEET } from '@idunn/authority';
-import { podContractOf, type RouteContract } from '@idunn/config';
+import { podContractOf, type RouteContract, websitesOf } from '@idunn/config';
 import type { CertificatePort } from '@idunn/host';
 import { DASHBOARD, dashboardRoute, readDomain } from '../../access/page/domain-record.ts';
 import type { DaemonContext } from '../../core/context.ts';
@@ -58,7 +58,7 @@ export function certificateKeepers(context: DaemonContext, hosts: Hosts, engine:
         close: () => hosts.local.certificates.close(),
       },
       authority: () => fleet.last.fleet.acme ?? null,
-      routeOf: (target) => routeOf(target, name),
+      websitesOf: async (target) => websitesOf(await routeOf(target, name)),
       reload: async () => (await port().reload()).ok,
       report,
       wildcards: { look: () => wildcards.look(), copy: (wildcard, host) => wildcards.copy(wildcard, host, name) },

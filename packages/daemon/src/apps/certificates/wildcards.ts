@@ -44,9 +44,9 @@ export class Wildcards {
         close: () => this.#lego.close(),
       },
       authority: () => context.fleet.last.fleet.acme ?? null,
-      routeOf: async () => {
+      websitesOf: async () => {
         const names = await this.#names();
-        return names.length === 0 ? null : { names, tls: { certificates: [], acme: true }, redirect: null };
+        return names.length === 0 ? [] : [{ names, tls: { certificates: [], acme: true }, redirect: null }];
       },
       reload: async () => (await hosts.local.certificates.reload()).ok,
       whereIs: () => '',

@@ -1,7 +1,7 @@
 // `MigrationPort.moveIn`: the steps of a take-over after its rehearsal. Each is safe to repeat.
 import { rename } from 'node:fs/promises';
 import type { MoveInReport, MoveInRequest } from '@idunn/authority';
-import { projectOf, type StateContract } from '@idunn/config';
+import { projectOf, type StateContract, websitesOf } from '@idunn/config';
 import { freeBytesAtSync, messageOf, type Outcome, ok, refusal, refused, syncToDisk, Turns } from '@idunn/kernel';
 import { removeTree } from '@idunn/kernel/ownership';
 import { stateOf } from '@idunn/stores';
@@ -55,7 +55,7 @@ export function moveIn(
 }
 
 async function freePorts(move: Move): Promise<Outcome<MoveInReport>> {
-  const wanted = [move.plan.route?.listen.port, move.plan.route?.redirect?.port];
+  const wanted = websitesOf(move.plan.route).flatMap(({ listen, redirect }) => [listen.port, redirect?.port]);
   const stopped = await stopOld(move, ({ ports }) => ports.some(({ published }) => wanted.includes(published)));
   return stopped.ok ? DONE : stopped;
 }

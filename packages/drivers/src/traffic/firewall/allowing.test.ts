@@ -90,3 +90,14 @@ test('a firewall that fails holds no publication up, is told, and keeps the last
   await keeper.reconcile();
   assert.deepEqual([(await routes.remove('app')).ok, kernel.ports], [true, []]);
 });
+
+test('every website’s addresses are allowed, and a shared one only once', async (t) => {
+  const { kernel, daemon } = await machine(t);
+  const website = { names: [], tls: null, redirect: null };
+  const websites = [
+    { ...website, name: 'api', listen: at(443), redirect: at(80) },
+    { ...website, name: 'admin', listen: at(8443), redirect: at(8080) },
+  ];
+  assert.ok(await serve((await daemon()).routes, [MEMBER], { ...ROUTE, websites }));
+  assert.deepEqual(kernel.ports, ['443', '80', '8443', '8080']);
+});

@@ -1,5 +1,5 @@
 import { isIPv4 } from 'node:net';
-import type { ListenAddress, RouteContract } from '@idunn/config';
+import { type ListenAddress, type RouteContract, websitesOf } from '@idunn/config';
 
 /**
  * An accept in one table does not override a drop in another. So an allow also sets this bit of the packet's mark, and
@@ -16,8 +16,12 @@ export type Allows = Readonly<Record<string, readonly ListenAddress[]>>;
 
 export const tableOf = (fleet: string): string => `idunn-${fleet}`;
 
-export const endpointsOf = ({ firewall, listen, redirect, internal }: RouteContract): readonly ListenAddress[] =>
-  firewall === true ? [listen, redirect ?? [], internal ?? []].flat() : [];
+/** The addresses of all of a route's websites, each once. */
+export function endpointsOf(route: RouteContract): readonly ListenAddress[] {
+  if (route.firewall !== true) return [];
+  const all = [...websitesOf(route).flatMap(({ listen, redirect }) => [listen, redirect ?? []]), route.internal ?? []];
+  return [...new Map(all.flat().map((address) => [`${address.host} ${address.port}`, address])).values()];
+}
 
 /** Commands that replace the table in one transaction. With no allows, they only delete the table. */
 export function replaceTable(fleet: string, allows: Allows): readonly string[] {
