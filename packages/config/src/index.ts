@@ -55,6 +55,7 @@ export {
   withoutPasswordHash,
 } from './document/fault.ts';
 export { HOUR_MS, PULL_REF } from './document/fields.ts';
+export { REPLICA_LIMIT } from './document/limits.ts';
 export { type AgentFile, type AgentPower, parseAgentFile } from './fleet/agent-file.ts';
 export type { BucketAccess } from './fleet/bucket.ts';
 export type { Checkers } from './fleet/checkers.ts';
@@ -245,7 +246,7 @@ export { inLocalContainer, podContractOf } from './plan/managers/kubernetes.ts';
 export { checkBindingForAgent, checkPlanForAgent, featuresOfBinding } from './plan/other-machine.ts';
 export { codeVersionOfPlan, registryPinsOf, withPinsOf } from './plan/pinned-images.ts';
 export { isPublicRegistry } from './plan/preview-build.ts';
-export { REPLICA_LIMIT, whyNotReplicated } from './plan/replicas.ts';
+export { whyNotReplicated } from './plan/replicas.ts';
 export { compileRoute } from './plan/route.ts';
 export { asksForRebuild, differsOnlyInVariables, onlyEntersRegion } from './plan/same-build.ts';
 export {

@@ -35,7 +35,25 @@ const limits = z
 /** With `cron: null`, the service has no schedule of its own. */
 const backups = z.strictObject({ cron: text.nullable(), timeZone: text, keep: z.int() });
 
-const section = z.enum(['repository', 'deployOnPush', 'previews', 'limits', 'healthPath', 'backups', 'compress']);
+/** The stages of a rollout. `shares` are percentages, and `by` and `minRequests` are as in a policy. */
+const canary = z.strictObject({
+  shares: z.array(z.number()).max(16),
+  windowMs: z.int(),
+  by: text,
+  minRequests: z.int(),
+});
+
+const section = z.enum([
+  'repository',
+  'deployOnPush',
+  'previews',
+  'limits',
+  'replicas',
+  'canary',
+  'healthPath',
+  'backups',
+  'compress',
+]);
 export type SettingsSection = z.infer<typeof section>;
 
 export const serviceSettings = z.object({
@@ -52,6 +70,8 @@ export const serviceSettings = z.object({
   previews: previews.nullable(),
   hasAuthority: z.boolean(),
   limits,
+  /** For each service of a Compose project, the binding's number of containers. `null` leaves it to the compose file. */
+  replicas: z.array(z.object({ service: z.string(), isFirstWebsite: z.boolean(), saved: z.int().nullable() })),
   healthPath: z.string().nullable(),
   /** What the live version runs with. */
   live: z.object({ healthPath: z.string().nullable(), limits }).nullable(),
@@ -78,6 +98,10 @@ export const changeSettingsRequest = z.strictObject({
   previews: previews.nullable().optional(),
   agreeToTerms: z.boolean().optional(),
   limits: limits.optional(),
+  /** By service. A service that is omitted keeps its number. */
+  replicas: z.record(text, z.int().nullable()).optional(),
+  /** `null` turns canary rollouts off. */
+  canary: canary.nullable().optional(),
   healthPath: text.nullable().optional(),
   backups: backups.optional(),
   compress: z.boolean().optional(),

@@ -1,7 +1,7 @@
 import { type Command, Option } from 'commander';
 import { isSeveral, more, parallel } from '../batches/program.ts';
 import type { Environment } from '../edge/environment.ts';
-import { backupPath, replicaCount, subjectName, targetName } from '../program/arguments.ts';
+import { backupPath, type ReplicaArgument, replicaCounts, subjectName, targetName } from '../program/arguments.ts';
 import { type Finish, plain, reason, withCommandOptions } from '../program/options.ts';
 
 /** The commands that scale or end a service, or end a fleet. */
@@ -9,14 +9,14 @@ export function downCommands(idunn: Command, environment: Environment, finish: F
   withCommandOptions(
     idunn
       .command('scale')
-      .description('set the number of replicas; they can share PostgreSQL and the files beside it')
+      .description('set the number of replicas of a service, or of a project’s websites and workers')
       .argument('<service>', 'a service', targetName)
       .argument(
-        '<replicas>',
-        'how many; it holds until a deployment finds the binding’s replicas changed',
-        replicaCount,
+        '<replicas...>',
+        'how many; in a Compose project also api=3, or api=default for the number in the compose file',
+        replicaCounts,
       ),
-  ).action(async (target: string, replicas: number, _options, command: Command) => {
+  ).action(async (target: string, replicas: readonly ReplicaArgument[], _options, command: Command) => {
     const { scale } = await import('./scale.ts');
     finish(await scale(environment, target, replicas, command.optsWithGlobals()));
   });

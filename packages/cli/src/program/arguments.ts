@@ -83,6 +83,20 @@ const wholeNumberWithin =
 export const wholeNumber = wholeNumberWithin(Number.POSITIVE_INFINITY, 'Give a whole number above 0.');
 export const wholeNumberTo = (most: number) => wholeNumberWithin(most, `Give a whole number from 1 to ${most}.`);
 export const replicaCount = wholeNumberWithin(1_000, 'Give a number of replicas from 1 on; idunn down stops them all.');
+
+/** A `name` of `null` means the whole service. A `count` of `null` means the number of the compose file. */
+export interface ReplicaArgument {
+  readonly name: string | null;
+  readonly count: number | null;
+}
+
+/** `N`, `NAME=N` or `NAME=default`. */
+export function replicaCounts(text: string, before: readonly ReplicaArgument[] = []): readonly ReplicaArgument[] {
+  const [, name = null, count = ''] = /^(?:([^=]+)=)?(.*)$/s.exec(text) ?? [];
+  if (before.some((earlier) => earlier.name === name)) throw new InvalidArgumentError('Give each number only once.');
+  return [...before, { name, count: count === 'default' ? null : replicaCount(count) }];
+}
+
 export const replicaCountOrNone = (text: string): number =>
   text === '0' ? 0 : wholeNumberWithin(1_000, 'Give a number of replicas from 0 to 1000.')(text);
 export const portNumber = wholeNumberTo(65_535);

@@ -17,7 +17,7 @@ const REMOTE: ReadonlySet<string> = new Set(
     ['ladder add', 'ladder promote', 'ladder copy', 'ladder show', 'ladder graph', 'ladder check'],
     ['scale', 'open', 'session list', 'session end', 'graph'],
     SERVER_STORE_KINDS.map((kind) => `${kind} shell`),
-    ['status', 'pause', 'resume', 'advance', 'abort', 'rollback'].map((verb) => `rollout ${verb}`),
+    ['status', 'enable', 'disable', 'pause', 'resume', 'advance', 'abort', 'rollback'].map((verb) => `rollout ${verb}`),
     ['release show', 'release revoke', 'release retire', 'release admit', 'release push', 'release pull'],
     ['certificate list', 'certificate renew', 'machine add', 'machine list', 'machine remove'],
     ['region init', 'region join', 'region code', 'region policy', 'region ended', 'region leave', 'region dismiss'],

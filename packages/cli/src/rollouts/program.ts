@@ -1,4 +1,4 @@
-import type { Command } from 'commander';
+import { type Command, InvalidArgumentError, Option } from 'commander';
 import type { Environment } from '../edge/environment.ts';
 import { targetName, wholeNumber } from '../program/arguments.ts';
 import {
@@ -19,6 +19,20 @@ const VERBS = [
   ['abort', 'send all traffic back to the old version, and end the new one'],
 ] as const;
 
+const UNIT_MS: Readonly<Record<string, number>> = { s: 1_000, m: 60_000, h: 3_600_000 };
+
+function windowMs(text: string): number {
+  const [, count, unit = ''] = /^([1-9]\d{0,5})([smh])$/.exec(text) ?? [];
+  if (count === undefined) throw new InvalidArgumentError('Give a duration such as 30s, 5m or 1h.');
+  return Number(count) * (UNIT_MS[unit] ?? 0);
+}
+
+function percents(text: string): readonly number[] {
+  const shares = text.split(',').map(Number);
+  if (shares.every((share, at) => share > (shares[at - 1] ?? 0) && share < 100)) return shares;
+  throw new InvalidArgumentError('Give rising percentages below 100, such as 10,50.');
+}
+
 export function rolloutCommands(idunn: Command, environment: Environment, finish: Finish): void {
   const rollout = idunn
     .command('rollout')
@@ -30,6 +44,25 @@ export function rolloutCommands(idunn: Command, environment: Environment, finish
     .action(async (target: string, _options, command: Command) => {
       const { rolloutStatus } = await import('./rollout.ts');
       finish(await rolloutStatus(environment, target, command.optsWithGlobals()));
+    });
+  add('enable', 'give each new version a growing share of the visitors first, and abort it if it is worse')
+    .addOption(new Option('--stages <percents>', 'the shares, in order').argParser(percents).default([10, 50], '10,50'))
+    .addOption(
+      new Option('--window <duration>', 'how long each stage lasts').argParser(windowMs).default(300_000, '5m'),
+    )
+    .option('--by <unit>', 'what stays with one version: client, request or cookie:NAME', 'client')
+    .option('--min-requests <n>', 'the requests that each version needs to pass a stage', wholeNumber, 200)
+    .addOption(reason)
+    .action(async (target: string, _options, command: Command) => {
+      const { setCanary } = await import('./enable.ts');
+      const { stages: shares, window, by, minRequests, ...options } = command.optsWithGlobals();
+      finish(await setCanary(environment, target, { shares, windowMs: window, by, minRequests }, options));
+    });
+  add('disable', 'deploy without stages again')
+    .addOption(reason)
+    .action(async (target: string, _options, command: Command) => {
+      const { setCanary } = await import('./enable.ts');
+      finish(await setCanary(environment, target, null, command.optsWithGlobals()));
     });
   for (const [verb, what] of VERBS) {
     const one = add(verb, what);

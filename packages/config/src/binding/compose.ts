@@ -1,7 +1,7 @@
 import { SERVER_KINDS } from '@idunn/kernel';
 import { z } from 'zod';
 import { environmentName, relativePath, secretName } from '../document/fields.ts';
-import { list, MEBIBYTE } from '../document/limits.ts';
+import { list, MEBIBYTE, REPLICA_LIMIT } from '../document/limits.ts';
 import { dailySchedule } from '../schedule/schedule.ts';
 import { cpuMillis } from './build-tables.ts';
 import { websiteAddress } from './route.ts';
@@ -60,6 +60,7 @@ export const composeTable = z.strictObject({
   health: healthPath.optional(),
   websites: z.record(composeName, furtherWebsite).optional(),
   limits: z.record(composeName, containerLimits).optional(),
+  replicas: z.record(composeName, z.int().min(1).max(REPLICA_LIMIT)).optional(),
   grants: z
     .array(z.string().regex(/^[a-z][a-z-]*(?::\P{Cc}{1,4096})?$/u, 'a grant such as "root" or "port:0.0.0.0:25"'))
     .max(GRANT_LIMIT)

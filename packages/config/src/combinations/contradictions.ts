@@ -37,7 +37,7 @@ const CONTRADICTIONS: Readonly<Partial<Record<TargetPlace, readonly Feature[]>>>
   systemd: [...RUNTIMES, ...OF_IMAGE],
   nomad: [...RUNTIMES, ...OF_IMAGE, 'mounts'],
   container: [...RUNTIMES, 'no-image', 'tools', 'compiled', 'start-script'],
-  compose: [...RUNTIMES, ...OF_RECIPE, ...PROXIES, 'region', 'replicas'],
+  compose: [...RUNTIMES, ...OF_RECIPE, ...PROXIES, 'region'],
   cluster: ['systemd', 'container', 'nomad', 'own-user', 'tools', 'compiled', 'start-script', ...OF_ENGINE],
   region: ['region', ...PROXIES],
   // A proxy has some of the route's options. Its own rules refuse the others one by one.

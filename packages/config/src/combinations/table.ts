@@ -44,7 +44,6 @@ export const REFUSED: Readonly<Record<TargetPlace, Readonly<Partial<Record<Featu
   nomad: { processes: 'Take limits.processes out of the binding, or use another driver.' },
   compose: {
     tenant: `Take tenant out of the binding: a project’s containers may be root. ${OWN_RECIPE}`,
-    rollout: `Name a policy without [rollout]. ${OWN_RECIPE}`,
     links: 'Call the other service by its domain, or make it a service of the compose file.',
     dependencies: 'Take it out of the binding, and use depends_on within the compose file.',
     'loopback-provider': 'Take [[external_capability]] out of the binding, and give the address in a variable.',
@@ -169,7 +168,6 @@ export const REFUSED: Readonly<Record<TargetPlace, Readonly<Partial<Record<Featu
     region: 'Use the built-in router or HAProxy.',
   },
   replicas: {
-    compose: 'Take replicas out of the binding, and set scale for a worker in the compose file.',
     server: OWN_SERVER,
     mysql: `Take replicas out of the binding. ${OWN_DATABASE}`,
   },

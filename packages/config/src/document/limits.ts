@@ -6,3 +6,6 @@ export const MEBIBYTE = 1_048_576;
 export const DAY_MS = 86_400_000;
 
 export const list = <T extends z.ZodType>(item: T) => z.array(item).max(LIST_LIMIT).default([]);
+
+/** The maximum number of replicas of one target. */
+export const REPLICA_LIMIT = 32;

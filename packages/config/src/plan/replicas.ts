@@ -5,14 +5,14 @@ import { FEATURES } from '../combinations/features.ts';
 import { placesOfPlan, type TargetPlace } from '../combinations/places.ts';
 import { faultAt } from '../document/document.ts';
 import { refusedFaults } from '../document/fault.ts';
+import { REPLICA_LIMIT } from '../document/limits.ts';
 import { hasOwnUser } from '../model/own-user.ts';
 import type { Plan } from '../model/plan.ts';
+import { projectOf } from '../model/project.ts';
 import { serverStoreOf, traitsOf } from '../traits.ts';
 import { podContractOf } from './managers/kubernetes.ts';
 import { lacksSharedWriters } from './shared-writers.ts';
 
-/** The maximum number of replicas of one target. */
-export const REPLICA_LIMIT = 32;
 /** The observer accepts 16 connections per user, and a candidate needs one of them. */
 const REPLICAS_OF_ONE_USER = 15;
 
@@ -22,7 +22,8 @@ const reasonAt = (place: TargetPlace): string =>
     : 'only the built-in router spreads requests over replicas';
 
 /** Checks the number of replicas and adds it to the plan. The field is omitted for one replica, to keep the digest. */
-export function withReplicas({ binding: { replicas }, document }: BindingDocument, plan: Plan): Outcome<Plan> {
+export function withReplicas({ binding, document }: BindingDocument, plan: Plan): Outcome<Plan> {
+  const replicas = Math.max(binding.replicas, ...Object.values(projectOf(plan.launch)?.replicas ?? {}));
   const why = whyNotReplicated(plan, replicas);
   if (why === null) return ok(replicas === 1 ? plan : { ...plan, replicas });
   const fault = faultAt(document, ['replicas'], 'replicas-unsupported', `replicas: ${why}`);
@@ -35,6 +36,8 @@ export function whyNotReplicated(plan: Plan, count: number): string | null {
   const { state, launch, rollout } = plan;
   if (count === 1) return null;
   if (count > REPLICA_LIMIT) return `a service has at most ${REPLICA_LIMIT} replicas`;
+  // Each of its processes has its own number, and reading the project has checked each.
+  if (traitsOf(state).keepsUnchanged) return null;
   const server = serverStoreOf(state)?.kind;
   const byStore = server && refusedCell(server, ['replicas']);
   if (byStore) return `only one process may use ${FEATURES[byStore.feature]}`;

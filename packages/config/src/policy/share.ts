@@ -50,7 +50,9 @@ export function shareOf(plan: AnyPlan, incumbent: AnyPlan | null, replicas = 1):
       remedy,
     );
   }
-  const hasOneWriter = state !== null && !traitsOf(state).allowsManyWriters;
+  // With `keepsUnchanged`, the rehearsal of each deployment decides whether two versions may run at once (C1).
+  const { allowsManyWriters, keepsUnchanged } = traitsOf(state);
+  const hasOneWriter = state !== null && !allowsManyWriters && !keepsUnchanged;
   if (hasOneWriter && traitsOf(state).sharesFiles) {
     const why = 'shared_writers allows them only for files beside PostgreSQL, and not for SQLite';
     return refuseStages('rollout-one-writer', why, 'Name a policy without [rollout].');
@@ -107,6 +109,7 @@ export function checkStages(
  */
 function lacksPort(plan: AnyPlan, replicas: number): boolean {
   if (isStaticPlan(plan) || plan.rollout.strategy === 'stop-then-start') return false;
+  if (traitsOf(plan.state).keepsUnchanged) return false;
   const { endpoint } = plan.launch;
   return endpoint !== null && podContractOf(plan.launch) === null && endpoint.toPort - endpoint.fromPort < 2 * replicas;
 }

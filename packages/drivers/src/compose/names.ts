@@ -1,6 +1,7 @@
 // Where a project lies on the disk, and what it is called in Docker.
 import { join, relative } from 'node:path';
 import { PROJECT_STORE, type StateContract } from '@idunn/config';
+import { digestBytes } from '@idunn/kernel';
 import type { ComposeContext } from './context.ts';
 
 /** The labels of everything that Idunn makes in Docker for a project. */
@@ -36,6 +37,32 @@ export const projectName = ({ fleet }: Pick<Machine, 'fleet'>, target: string): 
  * trusted: they come from a Dockerfile, so a preview could imitate production's (I11).
  */
 export const isOfBuild = (containerName: string): boolean => /^\/[a-z]+_[a-z]+\d?$/.test(containerName);
+
+/** Whom a container belongs to: a replica by its number, or the canary of a rollout. */
+export type ContainerOwner = number | 'canary';
+
+/**
+ * The containers of a further replica and of a canary are *extra* containers. Compose knows each as a service of its
+ * own, whose name ends in this suffix. So Compose never counts or removes one while it starts the others. A label would
+ * not do, because an image can set labels.
+ */
+export const extraSuffix = (owner: ContainerOwner, activation: string): string =>
+  `.idunn-${owner}-${digestBytes(activation).slice(7, 15)}`;
+
+/** Reads Compose's label for the service. `suffix` is empty for a container of the first replica. */
+export function serviceIn(labels: Readonly<Record<string, string>> | null | undefined): {
+  readonly service: string;
+  readonly owner: ContainerOwner;
+  readonly suffix: string;
+} {
+  const label = labels?.[LABEL.service] ?? '';
+  const [suffix = '', owner = '1'] = /\.idunn-(\d+|canary)-[0-9a-f]{8}$/.exec(label) ?? [];
+  return {
+    service: label.slice(0, label.length - suffix.length),
+    owner: owner === 'canary' ? owner : Number(owner),
+    suffix,
+  };
+}
 
 /** The driver's own durable files about a target. They are in no backup. The directory exists for every project. */
 export const projectDirectory = ({ directories }: Pick<Machine, 'directories'>, target: string): string =>

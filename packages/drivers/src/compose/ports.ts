@@ -66,6 +66,8 @@ export interface RunnableProject extends ProjectRelease, Omit<LoadedProject, 'mo
   readonly images: Readonly<Record<string, ProjectImage>>;
   /** The model that runs: with images by id, names and paths of the placement, no TCP ports, and no restart policy. */
   readonly model: ComposeModel;
+  /** Set if `model` has only the services of extra containers. It ends the names by which Compose knows them. */
+  readonly suffix?: string;
   /** The model as it was written, for its restart policies. */
   readonly written: ComposeModel;
 }

@@ -29,6 +29,7 @@ export function openProjectChannel(driver: ProjectDriver, host: HostOptions): Si
     const note = notes.of(activation);
     switch (note?.phase) {
       case 'gated':
+        if (note.canary?.failure !== undefined) return { ...bad(note.canary.failure), isVerdict: true, isFinal: true };
         return bad('it waits for its grant');
       case 'starting':
         // This activation ran before, and has got its lease back. Its website is healthy, but it is not active until

@@ -72,6 +72,8 @@ export async function dispatchProjects(
     if (note === null) return null;
     return (note.running && backendsOf(note.running)) ?? 'unknown';
   };
+  const serveCanary: ContainerMembers['serveCanary'] = async (activation) =>
+    runtime && noteOf(activation) ? runtime.driver.serveCanary(activation) : null;
   const closePorts = async (target: string) => (projects.has(target) ? ports.remove(target) : ok('none'));
 
   return {
@@ -81,7 +83,7 @@ export async function dispatchProjects(
       ofPlan: (planned) => (isPlannedProject(planned) ? ofProjects : programs),
       ofRecord: (recorded) => (isRecordedProject(recorded) ? ofProjects : programs),
     }),
-    route: (routes) => withContainers(routes, { backendOf, closePorts }),
+    route: (routes) => withContainers(routes, { backendOf, serveCanary, closePorts }),
     opened: () => runtime,
     open: openOnce,
     listeners,

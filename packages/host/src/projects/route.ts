@@ -2,7 +2,7 @@
 // and this wrapper replaces that endpoint with the containers' addresses.
 import type { RouteMember, RoutePort } from '@idunn/authority';
 import type { NotedAddress } from '@idunn/drivers/compose';
-import { type Outcome, refusal, refused } from '@idunn/kernel';
+import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 
 type Backends = Pick<RouteMember, 'backend' | 'websites' | 'skipsFirstWebsite'>;
 
@@ -23,13 +23,18 @@ export function backendsOf({
 export interface ContainerMembers {
   /** The websites' addresses. `null` if the activation is not a project's, and `unknown` until its start has ended. */
   readonly backendOf: (activation: string) => Backends | 'unknown' | null;
+  /**
+   * Starts the canary of a project's activation, and returns its addresses, or what its start waits for. `null` if the
+   * activation is not a project's.
+   */
+  readonly serveCanary: (activation: string) => Promise<Parameters<typeof backendsOf>[0] | string | null>;
   /** Removes the routes of a project's other ports. */
   readonly closePorts: (target: string) => Promise<Outcome<unknown>>;
 }
 
 export function withContainers<Port extends RoutePort>(
   routes: Port,
-  { backendOf, closePorts }: ContainerMembers,
+  { backendOf, serveCanary, closePorts }: ContainerMembers,
 ): Port {
   /**
    * The stages that lack a container's address, by route name. A restart stages its route before its containers exist,
@@ -67,5 +72,12 @@ export function withContainers<Port extends RoutePort>(
     return restaged.ok ? routes.publish(restaged.value) : restaged;
   };
 
-  return { ...routes, stage, publish };
+  const share: NonNullable<RoutePort['share']> = async (route, order) => {
+    const canary = order && (await serveCanary(order.candidate.activation));
+    if (typeof canary === 'string') return refused(refusal('evidence-unknown', canary));
+    const withCanary = order && canary ? { ...order, candidate: { ...order.candidate, ...backendsOf(canary) } } : order;
+    return (await routes.share?.(route, withCanary)) ?? ok('shared');
+  };
+
+  return { ...routes, stage, publish, ...(routes.share && { share }) };
 }

@@ -33,7 +33,8 @@ export async function openProjectRuntime(loaded: LoadedProjects, parts: RuntimeP
   });
   // Tell the router when an activation ends. It then holds requests for the next one, as when a process exits.
   driver.notes.onChange(({ activation, phase, running }) => {
-    if (phase === 'ended' && running?.website && router().isUsed()) void router().driver.markEnded(activation);
+    if (phase === 'ended' && (running?.website ?? running?.websites) && router().isUsed())
+      void router().driver.markEnded(activation);
   });
   return { driver, channel: openProjectChannel(driver, host) };
 }

@@ -56,6 +56,7 @@ const order = typed<ProjectOrder>(
     closesOtherPorts: z.literal(true).exactOptional(),
     generated: list(text),
     websites: compose.shape.websites,
+    scale: object({ counts: byName(count), sharedWriters: z.boolean() }).exactOptional(),
   } satisfies ShapeOf<ProjectOrder>),
 );
 

@@ -31,6 +31,9 @@ export function projectOrder(binding: Binding, compose: ComposeBinding): Project
     ),
     website: service === undefined ? null : { service, port: port === undefined ? null : Number(port) },
     ...(compose.websites && { websites: furtherWebsites(compose.websites) }),
+    ...(compose.replicas && {
+      scale: { counts: compose.replicas, sharedWriters: binding.state?.shared_writers === true },
+    }),
     routeAddresses: listenAddresses(binding),
     grants,
     ...(compose.other_ports === 'closed' && { closesOtherPorts: true }),

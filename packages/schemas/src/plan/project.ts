@@ -60,6 +60,13 @@ export const compose = z.object({
     z.record(z.string(), z.object({ service: z.string(), port: z.int(), health: z.exactOptional(z.string()) })),
   ),
   services: z.array(projectService),
+  /**
+   * By service: the number of replicas of a website, among which the router balances. Replica N of the target has one
+   * container of each website whose number is at least N. The number replaces that of the compose file.
+   */
+  replicas: z.exactOptional(z.record(z.string(), z.int())),
+  /** By service: the binding's number of containers for any other service. They all belong to the first replica. */
+  scale: z.exactOptional(z.record(z.string(), z.int())),
   /** By service: the binding's limits, which replace those of the compose file. */
   limits: z.exactOptional(
     z.record(z.string(), z.object({ memoryBytes: z.int().nullable(), cpuMillis: z.int().nullable() })),

@@ -20,6 +20,8 @@ interface RolloutHistory {
   readonly endAt: number;
   /** An operator revokes a build of the target with `--replace`, which promotes a candidate at once. */
   readonly isHurried: boolean;
+  /** A project's share goes to its canary, which may write if its websites may overlap (C1). */
+  readonly mayShareAtGate: boolean;
 }
 
 /**
@@ -59,6 +61,7 @@ export function stages({
     );
     const isLost = lostAt >= 0 && (endAt < 0 || lostAt < endAt);
 
+    const mayShareAtGate = shapes[target]?.project?.isShareable === true;
     const isHurried = scenario.lives?.some((life) => life.kind === 'replace' && life.target === target) === true;
     const rollout = {
       world,
@@ -67,6 +70,7 @@ export function stages({
       rules,
       orders,
       isHurried,
+      mayShareAtGate,
       endAt: isLost ? lostAt : endAt < 0 ? Infinity : endAt,
     };
     const findings = [
@@ -198,9 +202,10 @@ function advancesBefore({ world, id, target, isHurried }: RolloutHistory, untilM
     : new Set(advances.map(({ operation }) => operation)).size;
 }
 
-function unsafeShares({ world, id, orders }: RolloutHistory): readonly Finding[] {
+function unsafeShares({ world, id, orders, mayShareAtGate }: RolloutHistory): readonly Finding[] {
   const why = ({ order, atMs }: Ordered): string | null => {
     const { activation } = order.candidate;
+    if (mayShareAtGate) return null;
     if (world.processes.get(activation)?.stateful === true) return order.readsOnly ? null : 'would get writes';
     const isReady = world.ledger.of('ready').some((ready) => ready.activation === activation && ready.atMs <= atMs);
     return isReady ? null : 'got a share before it was Ready';

@@ -9,15 +9,19 @@ export interface SimulatedProject {
   readonly takeOver?: 'works' | 'copy-fails';
   /** The website has no volume, so two of its containers may run at once. */
   readonly isShareable?: true;
+  /** The number of the website's replicas, by ref. */
+  readonly replicas?: Readonly<Record<string, number>>;
 }
 
-export function withProject(plan: Plan, project: SimulatedProject | undefined): Plan {
+export function withProject(plan: Plan, project: SimulatedProject | undefined, ref: string): Plan {
   const { state } = plan;
   if (project === undefined || state === null) return plan;
   const step = { from: [state.schema], to: state.schema, run: null, reversible: true, timeoutMs: 500 };
   const bypasses = project.bypassesRoute && { bypassesRoute: project.bypassesRoute };
+  const replicas = project.replicas?.[ref];
   return {
     ...plan,
+    ...(replicas !== undefined && { replicas }),
     state: { ...state, project: { volumes: [], unprotected: [], ...bypasses } },
     transition: { kind: 'none', migrations: [step], everyRelease: 0, permitsIrreversible: false },
   };

@@ -121,7 +121,11 @@ export function planFor(target: string, ref: string, shape: TargetShape, schema:
   const asked = `${target} ${ref} ${JSON.stringify(shape)} ${schema}`;
   const known = plans.get(asked);
   if (known !== undefined) return known;
-  const migrating = withProject(withMigration(compiled(target, ref, shape, schema), shape.migration), shape.project);
+  const migrating = withProject(
+    withMigration(compiled(target, ref, shape, schema), shape.migration),
+    shape.project,
+    ref,
+  );
   const plan = withSharing(withPostgres(migrating, shape.postgres, !shape.migration?.irreversible), shape.shared);
   if (plans.size === PLANS_LIMIT) plans.clear();
   plans.set(asked, plan);

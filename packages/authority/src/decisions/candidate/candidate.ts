@@ -16,7 +16,7 @@ import { announce } from '../region/announce.ts';
 import { adoptIfMoved, adoptState } from '../region/arrive.ts';
 import { inheritedMigrations } from '../region/home.ts';
 import { setSizeOf } from '../replicas/count.ts';
-import { hasUnrehearsedBuild, pauseReplicas } from '../replicas/pausing.ts';
+import { hasUnrehearsedBuild, pauseReplicas, stopsSharedProcesses } from '../replicas/pausing.ts';
 import { passStages } from '../rollout/stages.ts';
 import { acceptState } from '../state/steps.ts';
 import { deadlineMs, isPast, overdue, overdueIn } from '../steps/deadline.ts';
@@ -90,7 +90,7 @@ export function* launchCandidate(tx: TransactionRecord, e: DeployEvidence, state
       yield* passStages({ ...at, phase: state.phase });
       yield* passPromotionGate(at);
       yield* pauseReplicas(at);
-    }
+    } else if (stopsSharedProcesses(at)) yield* pauseReplicas(at);
   }
 
   if (isPast(e, untilMs)) yield fail(overdueIn(explainTimeout(tx, e, state), plan, state.phase));

@@ -1,5 +1,6 @@
 import { type Plan, traitsOf } from '@idunn/config';
 import { type Refusal, refusal } from '@idunn/kernel';
+import { usedState } from '../../model/replica-plan.ts';
 import type { ObservedLaunch } from '../../records/replica.ts';
 import { type DeployEvidence, slotOf } from '../steps/evidence.ts';
 import { interpreterChanged } from './sealed.ts';
@@ -60,7 +61,7 @@ export function judgePresence(
   }
   if (reports.some(({ state }) => state === 'failed')) {
     // A pod gets its own remedy: it may lack room or its image, which no change to the program would fix.
-    const isPod = direct?.instance !== undefined && !traitsOf(plan.state).keepsUnchanged;
+    const isPod = direct?.instance !== undefined && !traitsOf(usedState(plan)).keepsUnchanged;
     const advice = isPod ? { remedy: 'Fix what the cluster reports, and run idunn up again.' } : {};
     return {
       kind: 'wrong',

@@ -4,6 +4,7 @@
 import type { Plan } from '@idunn/config';
 import { type Refusal, refusal, seen } from '@idunn/kernel';
 import { type WaitCode } from '@idunn/kernel/messages';
+import { isFurther } from '../../model/replica-name.ts';
 import { exited } from '../candidate/launch.ts';
 import { judgePresence } from '../checks/judge-presence.ts';
 import { memberOf, routeNames } from '../checks/member.ts';
@@ -161,9 +162,10 @@ function wasNotPublished({ e, handover }: HandoverContext, publication: EffectOf
 }
 
 /** A request through the proxy must reach the successor, because a proxy may lag behind its configuration. */
-export function* observeRoute({ e, plan, handover, untilMs }: HandoverContext): Steps {
+export function* observeRoute({ tx, e, plan, handover, untilMs }: HandoverContext): Steps {
   const { route, health } = plan;
-  if (route === null) return;
+  // The request goes to the first website, which a further replica may lack. The admission still reads the route.
+  if (route === null || (route.websites !== undefined && isFurther(tx.target))) return;
   // A cluster's API server passes on only HTTP/1.1, so an h2c service there is checked like a TCP stream.
   const isStream = route.protocol === 'tcp' || (can(e).runsPods === true && route.serviceProtocol === 'h2c');
   const path = isStream ? null : (health.path ?? '/');

@@ -8,6 +8,7 @@ import { act, type Decision, selfEndingWait } from '../steps/decision.ts';
 import type { EffectOf } from '../steps/effects.ts';
 import { answerTo, can, type DeployEvidence, isEnded } from '../steps/evidence.ts';
 import { bestEffort, retryAfter, type Steps } from '../steps/steps.ts';
+import { keepsUnchanged } from './kept.ts';
 import type { HandoverContext } from './progress.ts';
 
 /** The time between SIGTERM and SIGKILL during a handover. */
@@ -35,6 +36,8 @@ const isWorthWaiting = ({ tx, kind, state, handover }: HandoverContext): boolean
 function holdEffect(h: HandoverContext): EffectOf<'hold-route'> | null {
   const { tx, e, plan } = h;
   if (plan.route === null || !can(e).holdsRequests || handoverOverlaps(e, h.handover)) return null;
+  // The further replicas serve while the first is restarted. If none does, the router holds requests by itself.
+  if (h.kind === 'restart' && keepsUnchanged(plan) && (plan.replicas ?? 1) > 1) return null;
   const { name, holdMs, holdRequests } = plan.route;
   const hold = { kind: 'hold-route', route: name, termMs: holdMs } as const;
   if (!isWorthWaiting(h)) return hold;

@@ -2,6 +2,7 @@ import { type Plan, whyNotReplicated } from '@idunn/config';
 import type { LaunchRequest } from '../../ports/workload-port.ts';
 import { type ReplicaCount, scaleOf } from '../../records/scale.ts';
 import type { TransactionRecord } from '../../records/transaction.ts';
+import { keepsUnchanged } from '../handover/kept.ts';
 import { type CommonEvidence, can } from '../steps/evidence.ts';
 
 /** The record for `count` replicas. Pods have no records of their own, so a cluster's `highest` stays at one. */
@@ -12,11 +13,12 @@ export function withCount(e: CommonEvidence, count: number): ReplicaCount {
 
 /**
  * The binding's replica count applies when a deployment finds that it has changed. Until then the count from `idunn
- * scale` applies.
+ * scale` applies. With `keepsUnchanged`, the plan says which processes each replica has, so its count always applies.
  */
-export function scaleUnder({ request }: TransactionRecord, e: CommonEvidence, { replicas = 1 }: Plan): ReplicaCount {
-  const scale = scaleOf(e.target);
-  return request.kind !== 'up' || replicas === scale.bound ? scale : { ...withCount(e, replicas), bound: replicas };
+export function scaleUnder({ request }: TransactionRecord, e: CommonEvidence, plan: Plan): ReplicaCount {
+  const [scale, { replicas = 1 }] = [scaleOf(e.target), plan];
+  const isNew = keepsUnchanged(plan) ? replicas !== scale.count : request.kind === 'up' && replicas !== scale.bound;
+  return isNew ? { ...withCount(e, replicas), bound: replicas } : scale;
 }
 
 /**

@@ -8,6 +8,7 @@ import { scaleOf } from '../../records/scale.ts';
 import type { TransactionRecord } from '../../records/transaction.ts';
 import { withCandidate } from '../checks/retention.ts';
 import { sharesFiles } from '../checks/strategy.ts';
+import { keepsUnchanged } from '../handover/kept.ts';
 import { awaitOtherRestart } from '../operator/restarting.ts';
 import { type Decision, enter, type Persist } from '../steps/decision.ts';
 import { type DeployEvidence, planOf } from '../steps/evidence.ts';
@@ -33,7 +34,7 @@ export function throughReplicas(tx: TransactionRecord, e: DeployEvidence, next: 
     state.phase === 'planned' &&
     result?.outcome === 'unchanged' &&
     admitted !== null &&
-    scaleOf(e.target).highest > 1
+    scaleUnder(tx, e, planOf(e, admitted.plan)).highest > 1
   ) {
     return enter({ phase: 'scaling', plan: admitted.plan, outcome: 'unchanged', all: false });
   }
@@ -77,11 +78,13 @@ const protocolOf = ({ route }: Plan): string =>
 export function* beginScale(tx: TransactionRecord, e: DeployEvidence, count: number): Fallible<Persist> {
   const { admitted } = e.target;
   if (admitted === null) return yield fail(refusal('nothing-to-scale', `${tx.target} has no live release.`));
-  const why = whyNotReplicated(planOf(e, admitted.plan), count);
+  const plan = planOf(e, admitted.plan);
+  const isFixedByPlan = keepsUnchanged(plan) && count !== (plan.replicas ?? 1);
+  const why = isFixedByPlan ? 'its binding has a number for each of its processes' : whyNotReplicated(plan, count);
   if (why !== null) yield fail(refusal('replicas-unsupported', `${tx.target} cannot have ${count} replicas: ${why}.`));
   // Wait for a running restart of the only replica. It may have begun without overlap, and would then lock a new
   // replica out of the database.
-  if (sharesFiles(planOf(e, admitted.plan)) && scaleOf(e.target).highest === 1) yield* awaitOtherRestart(tx, e);
+  if (sharesFiles(plan) && scaleOf(e.target).highest === 1) yield* awaitOtherRestart(tx, e);
   return enter({ phase: 'scaling', plan: admitted.plan, outcome: 'unchanged', all: false });
 }
 

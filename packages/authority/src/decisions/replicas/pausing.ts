@@ -1,8 +1,10 @@
 // Removes the further replicas for the duration of an exclusive deployment or a restore, and brings them back.
 
+import { overlapsAfterGrant } from '../../records/migration.ts';
 import { type TransactionRecord } from '../../records/transaction.ts';
 import { awaitLease, awaitObserver, type CandidateContext, isRestarting } from '../candidate/intent.ts';
 import { passPromotionGate } from '../checks/graph.ts';
+import { keepsUnchanged } from '../handover/kept.ts';
 import { passFreeze } from '../operator/freeze.ts';
 import { isPast, outOfTime, sinceMs } from '../steps/deadline.ts';
 import { type Decision, persist } from '../steps/decision.ts';
@@ -52,6 +54,13 @@ export const hasUnrehearsedBuild = ({ tx, e }: CandidateContext): boolean =>
   (e.replicas ?? []).some(
     ({ record, order }) => order !== null || (record?.admitted && record.admitted.build !== e.target.admitted?.build),
   );
+
+/**
+ * Whether the command may stop processes that the further replicas share with the first, such as their database. No
+ * rehearsal has then shown that they may go on (C1).
+ */
+export const stopsSharedProcesses = ({ tx, plan }: Pick<CandidateContext, 'tx' | 'plan'>): boolean =>
+  keepsUnchanged(plan) && mayPauseReplicas(tx) && !overlapsAfterGrant(tx);
 
 /**
  * Brings the further replicas back after a failed deployment or a restore. The command's result is recorded first.

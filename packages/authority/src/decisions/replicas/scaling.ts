@@ -1,3 +1,4 @@
+import type { Plan } from '@idunn/config';
 import { type Refusal, refusal } from '@idunn/kernel';
 import { subcode } from '@idunn/kernel/messages';
 import type { FurtherReplica, ReplicaOrder } from '../../ports/replica-port.ts';
@@ -5,6 +6,7 @@ import { deployableOf } from '../../records/replica.ts';
 import { scaleOf } from '../../records/scale.ts';
 import type { Admitted } from '../../records/target.ts';
 import type { StateOf, TransactionRecord } from '../../records/transaction.ts';
+import { keepsUnchanged } from '../handover/kept.ts';
 import { passFreeze } from '../operator/freeze.ts';
 import { scalePods } from '../pods/scale-pods.ts';
 import { nextLookMs } from '../steps/deadline.ts';
@@ -18,9 +20,9 @@ import {
   type Wait,
   wait,
 } from '../steps/decision.ts';
-import { can, type DeployEvidence } from '../steps/evidence.ts';
+import { can, type DeployEvidence, planOf } from '../steps/evidence.ts';
 import { bestEffort, repeat, retryForever, type Steps } from '../steps/steps.ts';
-import { withCount } from './count.ts';
+import { scaleUnder, withCount } from './count.ts';
 
 type Scaling = StateOf<'scaling'>;
 
@@ -36,6 +38,7 @@ export function* decideScaling(tx: TransactionRecord, e: DeployEvidence, state: 
   if (tx.withdrawal !== null && !isResuming) return yield* cancel(tx, e, state, tx.withdrawal.actor);
 
   yield* recordCount(tx, e, state);
+  yield* followPlan(tx, e, planOf(e, first.plan));
   const late = can(e).runsPods ? yield* scalePods(tx, e, first) : null;
   if (late !== null) return conclude(state, 'aborted', resultAbout(first, late));
 
@@ -78,6 +81,12 @@ function* recordCount(tx: TransactionRecord, e: DeployEvidence, state: Scaling):
   const freeze = yield* passFreeze(tx, e, 'planned');
   const target = { scale: withCount(e, count) };
   yield persist({ ...state, outcome: 'done' }, { freeze, target });
+}
+
+/** A version that a restart has admitted, after its deployment was stranded, has not recorded its count yet. */
+function* followPlan(tx: TransactionRecord, e: DeployEvidence, plan: Plan): Steps {
+  const scale = scaleUnder(tx, e, plan);
+  if (keepsUnchanged(plan) && scale !== scaleOf(e.target)) yield persist(tx.state, { target: { scale } });
 }
 
 function* noteChange({ request }: TransactionRecord, state: Scaling): Steps {

@@ -12,6 +12,7 @@ import { ROLLOUT_LIMIT, type RolloutRecord } from '../../records/rollout.ts';
 import { scaleOf } from '../../records/scale.ts';
 import { isRevoked } from '../checks/permit.ts';
 import { runsBeforeGrant } from '../checks/strategy.ts';
+import { keepsUnchanged } from '../handover/kept.ts';
 import { isPast, overdueIn } from '../steps/deadline.ts';
 import { type Persist, persist } from '../steps/decision.ts';
 import { planOf, type RolloutEvidence } from '../steps/evidence.ts';
@@ -30,6 +31,11 @@ export function* beginRollout(at: RolloutContext, { policy, canShare }: RolloutE
   if (admitted === null || admitted.incarnation === subject.incarnation || awaitedBy === tx.id) return;
   if (stranded !== null || isRevoked(e, admitted.build) || incumbentState(at) === 'waits') {
     const entered = [{ phase: at.phase, note: 'no stages: there is no live version to compare with' }];
+    yield persist(tx.state, { staging: 'skipped', entered });
+  }
+  // A new number of replicas or a new domain must not wait for stages.
+  if (keepsUnchanged(at.plan) && admitted.revision === subject.revision && admitted.build === subject.build) {
+    const entered = [{ phase: at.phase, note: 'no stages: the version is the same, and only its settings change' }];
     yield persist(tx.state, { staging: 'skipped', entered });
   }
   if (onlyAllowsOverlap(at, admitted)) {
@@ -67,7 +73,8 @@ function shareFor(at: RolloutContext, incumbent: Deployable, canShare: boolean):
   const { tx, e, plan } = at;
   const kind = shareOf(plan, planOf(e, incumbent.plan), scaleOf(e.target).highest);
   if (!kind.ok) return kind;
-  if (runsBeforeGrant(plan) && at.phase !== 'warming') return refused(cannotOverlap(at, incumbent));
+  const mustOverlap = runsBeforeGrant(plan) || keepsUnchanged(plan);
+  if (mustOverlap && at.phase !== 'warming') return refused(cannotOverlap(at, incumbent));
   if (!canShare) return refused(refusal('route-cannot-share', `The proxy of ${tx.target} cannot share its traffic.`));
   return at.phase === 'warming' && !leavesDependents(at, planOf(e, incumbent.plan)) ? kind : ok('none');
 }
@@ -81,7 +88,7 @@ function cannotOverlap({ tx, e }: RolloutContext, incumbent: Deployable): Refusa
       : migration?.from !== migration?.to
         ? 'it changes the name of the schema'
         : (migration?.database?.unshared ?? 'the build that serves does not allow overlap');
-  const reason = `${target} has stages, but this deployment must stop the old build first: ${because}.`;
+  const reason = `${target} has stages, but this deployment must stop the old build first: ${because.replace(/\.$/, '')}.`;
   const old = planOf(e, incumbent.plan);
   const { isFencedByLogin, hasFiles } = traitsOf(old.state);
   const setting = hasFiles ? 'shared_writers' : 'overlap';
@@ -89,7 +96,7 @@ function cannotOverlap({ tx, e }: RolloutContext, incumbent: Deployable): Refusa
   const advice = lacksSetting
     ? `First deploy ${setting} = true and no other change, with idunn up ${target} --ref ${incumbent.revision}`
     : 'Make a change that the old build survives';
-  const remedy = `${advice}, or deploy this one under a policy without [rollout].`;
+  const remedy = `${advice}, or deploy this one under a policy without [rollout], as after idunn rollout disable ${target}.`;
   return refusal('rollout-cannot-overlap', reason, { remedy });
 }
 

@@ -4,6 +4,7 @@ import { awaitObserver, type CandidateContext, lookAgain } from '../candidate/in
 import { passPromotionGate } from '../checks/graph.ts';
 import { passPermit } from '../checks/permit.ts';
 import { runsBeforeGrant } from '../checks/strategy.ts';
+import { keepsUnchanged } from '../handover/kept.ts';
 import { passFreeze } from '../operator/freeze.ts';
 import type { Persist } from '../steps/decision.ts';
 import { slotOf } from '../steps/evidence.ts';
@@ -60,8 +61,8 @@ export function readiness({ e, launch, plan }: CandidateContext, shareOf: Rollou
   const { word } = slotOf(e, launch.id);
   if (word.kind !== 'seen' || word.value.activation !== launch.id || word.value.present === null) return 'unknown';
   const { present, ready } = word.value;
-  const isReady =
-    shareOf === 'reads' || runsBeforeGrant(plan) ? present.state === 'warming' : ready?.activation === launch.id;
+  const awaitsGrant = shareOf === 'reads' || runsBeforeGrant(plan) || keepsUnchanged(plan);
+  const isReady = awaitsGrant ? present.state === 'warming' : ready?.activation === launch.id;
   return isReady && present.fresh ? 'ready' : 'lapsed';
 }
 

@@ -3,6 +3,7 @@ import type { RolloutRecord } from '../../records/rollout.ts';
 import { lookAgain } from '../candidate/intent.ts';
 import { isRevoked } from '../checks/permit.ts';
 import { observerAway } from '../checks/receipt.ts';
+import { keepsUnchanged } from '../handover/kept.ts';
 import { abort } from '../recovery/failing.ts';
 import { isPast, nextLookMs, spanEndMs } from '../steps/deadline.ts';
 import { act, type Persist, persist, selfEndingWait, type Wait, wait } from '../steps/decision.ts';
@@ -146,7 +147,9 @@ function* keepShare(at: Stage, verdict: WindowVerdict | null, obstacle: Wait | n
   const dueMs = nextPollMs(record, poll, obstacle === null);
   const isOver = verdict?.verdict === 'void' || isFullInPause(record, poll);
   if (isPast(e, dueMs)) yield act(pollOf(at, record, isOver ? null : poll, obstacle === null));
-  const routerWait = poll.refused === null ? null : lookAgain(at, `the router: ${poll.refused}`);
+  // With `keepsUnchanged`, the first order of a share starts the candidate's routed processes.
+  const awaited = keepsUnchanged(at.plan) ? 'the canary' : 'the router';
+  const routerWait = poll.refused === null ? null : lookAgain(at, `${awaited}: ${poll.refused}`);
   const shown = record.pause?.stalled === true && record.advance === undefined ? null : (routerWait ?? obstacle);
   const waiting = shown ?? stageWait(at);
   yield { ...waiting, wakeAtMs: dueMs };

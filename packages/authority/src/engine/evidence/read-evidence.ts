@@ -9,6 +9,7 @@ import { isFencedByServer, runsBeforeGrant, standsAlone } from '../../decisions/
 import { isForcedStop } from '../../decisions/life/forced-stop.ts';
 import { isRestart } from '../../decisions/operator/freeze.ts';
 import { isRegional } from '../../decisions/region/home.ts';
+import { stopsSharedProcesses } from '../../decisions/replicas/pausing.ts';
 import type { ContinuityEvidence } from '../../decisions/restart/restart-steps.ts';
 import { type ActivationEvidence, type DeployEvidence, NOT_READ, UNREAD_SLOT } from '../../decisions/steps/evidence.ts';
 import { type EvidenceSource, phaseRow } from '../../model/phase-table.ts';
@@ -69,9 +70,10 @@ export function readingsOf(
   if (phase === 'sealed' && traitsOf(plan?.state).mayOverlap && migration?.step === 'planned')
     return { reads: [...row.reads, 'predecessor'], each: true };
 
+  const mayPause = plan !== null && stopsSharedProcesses({ tx, plan });
   const mayStopIncumbent =
     plan !== null &&
-    (standsAlone(plan) || migration !== undefined || tx.stopsFirst === true || runsBeforeGrant(plan)) &&
+    (standsAlone(plan) || migration !== undefined || tx.stopsFirst === true || runsBeforeGrant(plan) || mayPause) &&
     isToStart(tx);
   // Lease rows are taken over only while no process runs, so these transactions also list the running launches.
   const adoptsRows =

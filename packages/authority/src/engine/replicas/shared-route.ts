@@ -38,7 +38,7 @@ export function sharedRoute(port: RoutePort, name: string, sharing: Sharing): Ro
     const served = await port.read(contract.name);
     if (served.kind === 'unknown') return refused(refusal('route-unreadable', served.because));
     const others = served.kind === 'seen' ? await pick(served.value.members, false) : [];
-    const otherMembers = others.map(({ incarnation, activation, backend }) => ({ incarnation, activation, backend }));
+    const otherMembers = others.map(({ socket: _socket, absent: _absent, ...member }) => member);
     const staged = await port.stage(targetOf(name), contract, [...otherMembers, ...ownMembers]);
     // A publication whose reply was lost may have been applied since the read. This stage would then undo it.
     const isStale = staged.ok && served.kind === 'seen' && staged.value.generation !== served.value.generation + 1;

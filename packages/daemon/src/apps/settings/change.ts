@@ -5,8 +5,10 @@ import { type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel'
 import { parseEdited } from '../domains/apply.ts';
 import { readBound, readLive } from '../domains/list.ts';
 import { withStoredSecrets } from '../secrets.ts';
+import { withCanaryPolicy } from './canary.ts';
 import { notesFor } from './notes.ts';
 import { preparePreviews } from './previews.ts';
+import { whyUnknown } from './replicas.ts';
 import { withRepository } from './repository.ts';
 import {
   changedKeys,
@@ -30,7 +32,7 @@ export async function changeSettings(
   request: ChangeSettingsRequest,
   by: Requester,
 ): Promise<Outcome<ReviewedEdit>> {
-  const { fleet, machine, secrets } = deps.context;
+  const { fleet, machine } = deps.context;
   await fleet.read();
   const read = await readBound(deps, target);
   if (!read.ok) return read;
@@ -38,6 +40,22 @@ export async function changeSettings(
   const barred = refusedIfStale(bound, request.digest) ?? refusedSection(bound.binding, request, machine.account.root);
   if (barred !== null) return barred;
 
+  const unknown = request.replicas && whyUnknown(target, request.replicas, (await readLive(deps, target)).plan);
+  if (unknown) return refused(unknown);
+
+  const saved = await withCanaryPolicy(fleet.directory, bound.binding, request, () =>
+    applyForm(deps, bound, request, by),
+  );
+  return saved.ok || request.canary === undefined ? saved : refused(withoutPlaces(saved.refusal));
+}
+
+async function applyForm(
+  deps: SettingsDeps,
+  bound: BindingDocument,
+  request: ChangeSettingsRequest,
+  by: Requester,
+): Promise<Outcome<ReviewedEdit>> {
+  const [{ machine, secrets }, { target }] = [deps.context, bound.binding];
   const written = editedText(bound, request);
   const connected = request.repository && (await withRepository(deps, bound.binding, written, request.repository));
   if (connected?.ok === false) return connected;
@@ -110,15 +128,18 @@ function refusedSection(binding: Binding, request: ChangeSettingsRequest, isRoot
   return null;
 }
 
-/** Whether the request changes limits or the health path. No other form changes the plan or restarts the app. */
-const changesPlan = ({ limits, healthPath }: ChangeSettingsRequest): boolean =>
-  limits !== undefined || healthPath !== undefined;
+/** Whether the request changes limits, replicas or the health path. No other form changes the plan or restarts the app. */
+const changesPlan = ({ limits, replicas, healthPath }: ChangeSettingsRequest): boolean =>
+  limits !== undefined || replicas !== undefined || healthPath !== undefined;
 
 async function planIfNeeded(
   deps: SettingsDeps,
   edited: BindingDocument,
   request: ChangeSettingsRequest,
 ): ReturnType<typeof planEdit> {
+  // Planning says whether the service can have stages. They change nothing that runs.
+  const staged = request.canary ? await planEdit(deps, edited) : null;
+  if (staged?.ok === false) return staged;
   if (!changesPlan(request)) return ok({ notes: [] });
   const { target } = edited.binding;
   return (await readLive(deps, target)).plan ? planEdit(deps, edited) : ok({ notes: [notRunning(target)] });

@@ -4,6 +4,8 @@ import { bytes, dateTimeOf, plural } from '@idunn/client/words';
 import { type Binding, type Fleet, nextTime } from '@idunn/config';
 import { machineReach } from '../../access/page/machine-reach.ts';
 import { backupSettings, scheduledSettings } from '../../data/backups/settings.ts';
+import { canaryNotes } from './canary.ts';
+import { replicaNotes } from './replicas.ts';
 
 export const branchName = (ref: string): string => ref.replace(/^refs\/heads\//, '');
 
@@ -69,7 +71,7 @@ function backupNotes(binding: Binding, fleet: Fleet, nowMs: number): string[] {
 
 /** The notes for each setting that the request changes. `binding` and `fleet` must already include the change. */
 export function notesFor(request: ChangeSettingsRequest, binding: Binding, fleet: Fleet, nowMs: number): string[] {
-  const { repository, deployOnPush, previews, limits, healthPath, backups, compress } = request;
+  const { repository, deployOnPush, previews, limits, replicas, canary, healthPath, backups, compress } = request;
   const compression = compress
     ? 'Browsers get pages, scripts and other text compressed.'
     : 'Browsers get each response as the app sends it.';
@@ -77,6 +79,8 @@ export function notesFor(request: ChangeSettingsRequest, binding: Binding, fleet
     ...(deployOnPush !== undefined || (repository && binding.source.poll) ? pushNotes(binding) : []),
     ...(previews === undefined ? [] : previewNotes(binding)),
     ...(limits === undefined ? [] : limitNotes(binding, limits)),
+    ...replicaNotes(replicas ?? {}),
+    ...(canary === undefined ? [] : canaryNotes(binding.target, canary)),
     ...(healthPath === undefined ? [] : healthNotes(binding)),
     ...(backups === undefined ? [] : backupNotes(binding, fleet, nowMs)),
     ...(compress === undefined ? [] : [compression]),

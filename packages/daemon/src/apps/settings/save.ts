@@ -67,6 +67,7 @@ const PAGE_NAMES: readonly (readonly [keys: RegExp, name: string])[] = [
   [/^source\.(?:deploy_on_push|poll)$/, 'deploy on push'],
   [/^source\./, 'repository'],
   [/^compose\.limits\./, 'limits'],
+  [/^compose\.replicas\./, 'replicas'],
   [/^state\.backup_/, 'backups'],
   [/^route\.compress$/, 'compression'],
 ];

@@ -22,6 +22,8 @@ export function sectionsOf(binding: Binding): SettingsSection[] {
     deployOnPush: hasCommits,
     previews: hasCommits && isWeb && (binding.part_of ?? binding.staging_of) === undefined,
     limits: !isStaticBinding(binding),
+    replicas: binding.compose !== undefined,
+    canary: route !== undefined && !isStaticBinding(binding),
     healthPath: isWeb && !isStaticBinding(binding),
     // A server has no backup settings, because its app's backups contain its data.
     backups: state !== undefined && source.server === undefined,

@@ -1,9 +1,11 @@
 // Writes a form of the dashboard into the binding's text. A key whose value is unchanged is not rewritten. Pure.
 import type { ChangeSettingsRequest } from '@idunn/client';
 import { type Binding, type BindingDocument, parseBinding } from '@idunn/config';
-import { tomlOf, withoutTable, withSetting } from '@idunn/config/toml';
+import { tomlOf, withoutTable, withoutTopLevel, withSetting, withTopLevel } from '@idunn/config/toml';
 import { changedText, HUNG_AFTER_MS } from '../project-binding/text.ts';
 import { settingOf } from '../variables/settings.ts';
+import { canaryPolicyOf } from './canary.ts';
+import { changedReplicas } from './replicas.ts';
 import { changedKeys } from './save.ts';
 
 type Request = Omit<ChangeSettingsRequest, 'digest'>;
@@ -22,7 +24,7 @@ const nonEmpty = <T extends object>(items: T): T | undefined => (Object.keys(ite
 
 export function editedText(bound: BindingDocument, request: Request): string {
   const { binding, document } = bound;
-  const { deployOnPush, previews, limits, healthPath, backups, compress } = request;
+  const { deployOnPush, previews, limits, replicas, canary, healthPath, backups, compress } = request;
   let text = binding.compose && healthPath ? changedText(bound, { health: healthPath }, undefined) : document.text;
   function set(table: string, keys: Keys): void {
     for (const [key, value = null] of Object.entries(keys)) {
@@ -38,6 +40,10 @@ export function editedText(bound: BindingDocument, request: Request): string {
   if (previews) set('previews', previewKeys(bound, previews));
   if (limits && binding.compose) set('compose', { limits: containerLimits(limits) });
   else if (limits) set('limits', { memory_bytes: limits[0]?.memoryBytes, cpu_millis: limits[0]?.cpuMillis });
+  if (replicas) set('compose', { replicas: changedReplicas(binding, replicas) });
+  if (canary === null) text = withoutTopLevel(text, 'policy');
+  if (canary && binding.policy === undefined)
+    text = withTopLevel(text, 'policy', tomlOf(canaryPolicyOf(binding.target)));
   if (healthPath !== undefined && !binding.compose) {
     if (healthPath) set('health', { path: healthPath });
     else text = withoutTable(text, 'health');

@@ -8,6 +8,7 @@ import { isCovered } from '../../data/offsite/settings.ts';
 import { builtLast } from '../../deploy/verify/dossier.ts';
 import { readBound, readLive } from '../domains/list.ts';
 import { branchName } from './notes.ts';
+import { savedReplicas } from './replicas.ts';
 import type { SettingsDeps } from './save.ts';
 import { lockedSections, sectionsOf } from './sections.ts';
 import { plainVariables } from './text.ts';
@@ -42,6 +43,7 @@ export async function readSettings(
     previews: previewFormOf(binding),
     hasAuthority: fleet.acme !== undefined,
     limits,
+    replicas: savedReplicas(binding, lastPlan),
     healthPath: compose?.health ?? binding.health?.path ?? null,
     live: liveSettings(plan, limits),
     backups: { cron: backup.schedule?.cron ?? null, timeZone: backup.schedule?.timeZone ?? 'UTC', keep },

@@ -35,6 +35,11 @@ function usesBy(plan: AnyPlan, modes: Readonly<Record<string, string>>): readonl
       : { what: what(names.join(', ')), remedy: `${remedy(names.join(', '))}. Then run idunn up ${target}.` };
   return [
     use(
+      Object.keys({ ...project.replicas, ...project.scale }),
+      (names) => `${target} has replicas of ${names}`,
+      () => 'Take compose.replicas out of the binding, and the replicas of each website out of the compose file',
+    ),
+    use(
       project.files.filter((path) => stored.includes(path)),
       (names) => `${target} runs the stored compose file ${names}, so it could not be deployed again`,
       (names) => `Commit ${names}`,

@@ -1,5 +1,5 @@
 import { isFurther, replicaIn } from '@idunn/authority';
-import type { Whose } from '@idunn/drivers';
+import { containerOfLaunch, type Whose } from '@idunn/drivers';
 import { type RecordReader, readRecord } from '../../core/records.ts';
 
 /** The replica that wrote a log, by the record of its launch. A target with one replica names none. */
@@ -8,6 +8,9 @@ export const whoseLog =
   async (target, log) => {
     const scale = (await readRecord(store, 'target', target))?.scale;
     if (scale === undefined) return log;
+    // A container outlives its activations, so its log has its number.
+    const container = containerOfLaunch(log.activation);
+    if (container !== null) return scale.highest === 1 ? log : { ...log, replica: container.number };
     const name = (await readRecord(store, 'activation', log.activation))?.target ?? target;
     if (!isFurther(name) && scale.highest === 1) return log;
     const replica = replicaIn(name);

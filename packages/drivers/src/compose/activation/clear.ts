@@ -4,15 +4,15 @@ import { type LaunchContract, projectOf } from '@idunn/config';
 import { type Outcome, ok } from '@idunn/kernel';
 import { removeTree } from '@idunn/kernel/ownership';
 import type { ComposeContext } from '../context.ts';
-import { LABEL, livePlacement, privateDirectory, projectName } from '../names.ts';
+import { extraSuffix, LABEL, livePlacement, privateDirectory, projectName, serviceIn } from '../names.ts';
 import type { RunnableProject } from '../ports.ts';
-import { keptServices } from '../run/digests.ts';
-import { containersOf, containersWith, inspectContainer } from '../run/engine-api.ts';
+import { stayingContainers } from '../run/digests.ts';
+import { containersOf, containersWith, isExtra, type ProjectContainer } from '../run/engine-api.ts';
 import { prepareProject } from '../run/prepare.ts';
 import { removeResources } from '../run/resources.ts';
 import { removeContainers, stopProject } from '../run/stop.ts';
 import type { ActivationContext } from './context.ts';
-import { type ActivationNote, ownsContainers, websiteContainerOf } from './notes.ts';
+import { type ActivationNote, isAlive, ownsContainers, websiteContainersOf } from './notes.ts';
 
 /** The time limit for reading the next version's model. Its rehearsal has usually cached it. */
 const PREPARE_MS = 60_000;
@@ -26,20 +26,44 @@ export async function clearContainers(
   return stopAnswer(await clear(context, request, next));
 }
 
-/** Removes the website's container of an activation that is leaving, unless its successor has it unchanged. */
-export async function clearWebsite(
+/** Removes the websites' containers of an activation that is leaving, except those that its successor has unchanged. */
+export async function clearWebsites(
   { compose, notes }: ActivationContext,
   note: ActivationNote,
   graceMs: number,
 ): Promise<StopAnswer> {
-  const id = websiteContainerOf(note);
-  const isInherited = notes.all().some((other) => ownsContainers(other) && websiteContainerOf(other) === id);
-  const website = id === undefined || isInherited ? ok(null) : await inspectContainer(compose, id);
-  if (!website.ok || website.value === null) return stopAnswer(website);
-  return stopAnswer(await removeContainers(compose, { target: note.target, isCopy: false }, [website.value], graceMs));
+  const inherited = notes.all().flatMap((other) => (ownsContainers(other) ? idsOf(other) : []));
+  const own = websiteContainersOf(note).filter((id) => !inherited.includes(id));
+  const found = await containersOf(compose, projectName(compose, note.target), ({ id }) => own.includes(id));
+  const placement = { target: note.target, isCopy: false };
+  return stopAnswer(found.ok ? await removeContainers(compose, placement, found.value, graceMs) : found);
 }
 
-const stopAnswer = (cleared: Outcome<unknown>): StopAnswer =>
+/** Removes the extra containers that neither a further replica nor a canary needs any more. */
+export async function clearExtra(
+  { compose, notes }: ActivationContext,
+  target: string,
+  graceMs: number,
+  isChosen: (container: ProjectContainer) => boolean = () => true,
+): Promise<Outcome<unknown>> {
+  const found = await containersOf(compose, projectName(compose, target), (one) => isExtra(one) && isChosen(one));
+  if (!found.ok) return found;
+  // Read the notes last. A note exists before its first container, so none is missed.
+  const unneeded = found.value.filter((container) => !notes.all().some((note) => needsExtra(note, container)));
+  return removeContainers(compose, { target, isCopy: false }, unneeded, graceMs);
+}
+
+const idsOf = ({ running }: ActivationNote): readonly string[] => running?.containers.map(({ id }) => id) ?? [];
+
+/** Whether the activation has started this extra container or taken it over, and still uses it. Pure. */
+export function needsExtra(note: ActivationNote, { id, labels }: Pick<ProjectContainer, 'id' | 'labels'>): boolean {
+  const { activation, phase, replica, canary } = note;
+  const owner = replica ?? (canary && canary.failure === undefined ? 'canary' : undefined);
+  if (owner === undefined || !isAlive(note) || phase === 'stopping') return false;
+  return serviceIn(labels).suffix === extraSuffix(owner, activation) || idsOf(note).includes(id);
+}
+
+export const stopAnswer = (cleared: Outcome<unknown>): StopAnswer =>
   cleared.ok
     ? { kind: 'gone', proof: 'tree-empty', forced: false }
     : { kind: 'unknown', because: cleared.refusal.reason };
@@ -60,9 +84,11 @@ async function clear(
   if (!current.ok) return current;
   // If the next version's model cannot be read, remove only the website. That version's start then fails with the
   // reason, and the rollback finds the other containers still running.
-  const isSpared = (service: string): boolean => project === null && service !== projectOf(launch)?.website?.service;
-  const kept = project === null ? new Set<string>() : keptServices(project.model, current.value);
-  const leaving = current.value.filter(({ service }) => !kept.has(service) && !isSpared(service));
+  const staying =
+    project === null
+      ? current.value.filter(({ service }) => service !== projectOf(launch)?.website?.service)
+      : stayingContainers(project.model, current.value);
+  const leaving = current.value.filter((container) => !staying.includes(container));
 
   const published = projectOf(launch ?? next.launch)?.ports ?? [];
   await ports.hold(

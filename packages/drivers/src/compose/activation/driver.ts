@@ -6,7 +6,9 @@ import { ActivationNotes } from './notes.ts';
 import { createProjectSupervisor, type ProjectHandle, type ProjectSupervisor } from './supervisor.ts';
 
 export type ProjectDriver = WorkloadDriver<ProjectHandle> &
-  Pick<ProjectSupervisor, 'grant' | 'stopKept' | 'awaited' | 'isBeingStopped'> & { readonly notes: ActivationNotes };
+  Pick<ProjectSupervisor, 'grant' | 'stopKept' | 'awaited' | 'isBeingStopped' | 'serveCanary'> & {
+    readonly notes: ActivationNotes;
+  };
 
 /** The workload driver of Compose projects. Its activations have their directories beside those of programs. */
 export async function openProjectDriver(
@@ -25,6 +27,7 @@ export async function openProjectDriver(
     notes,
     grant: supervisor.grant,
     stopKept: supervisor.stopKept,
+    serveCanary: supervisor.serveCanary,
     awaited: supervisor.awaited,
     isBeingStopped: supervisor.isBeingStopped,
     stop: (...request) => supervisor.stop(...request),
@@ -45,6 +48,7 @@ export async function openProjectDriver(
         executable: runtime.executable,
         bootId: compose.clock.bootId,
         phase: 'minted',
+        ...(expected.replica !== undefined && { replica: expected.replica }),
       });
       return minted;
     },

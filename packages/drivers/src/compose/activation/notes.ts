@@ -10,9 +10,9 @@ import type { StartedProject } from '../run/startup.ts';
 
 /**
  * From `starting` to `stopping`, the activation owns the target's containers. `failed` and `stopping` still count as
- * alive, so that Idunn's engine stops the activation. A `leaving` activation owns only its website's container, while
+ * alive, so that Idunn's engine stops the activation. A `leaving` activation owns only its websites' containers, while
  * its successor has the lease and the other containers. After `ended`, containers that still run belong to no
- * activation.
+ * activation. A further replica owns only its own containers, and is never `gated` or `leaving`.
  */
 export type ProjectPhase = 'minted' | 'gated' | 'starting' | 'running' | 'failed' | 'stopping' | 'leaving' | 'ended';
 
@@ -61,6 +61,10 @@ export interface ActivationNote extends Pick<LaunchRequest, 'target' | 'release'
   readonly executable: Digest;
   readonly bootId: string;
   readonly phase: ProjectPhase;
+  /** The number of a further replica. */
+  readonly replica?: number;
+  /** Set once the activation has been given a share of the requests, before its grant. */
+  readonly canary?: { readonly running?: RunningProject; readonly failure?: string };
   readonly runsOneOffs?: boolean;
   readonly isBehindData?: boolean;
   readonly epoch?: number;
@@ -71,14 +75,21 @@ export interface ActivationNote extends Pick<LaunchRequest, 'target' | 'release'
   readonly end?: ContainerEnd;
 }
 
-export const ownsContainers = ({ phase }: ActivationNote): boolean =>
-  !['minted', 'gated', 'leaving', 'ended'].includes(phase);
+/** Whether the activation owns the containers that the replicas share. */
+export const ownsContainers = ({ phase, replica }: ActivationNote): boolean =>
+  replica === undefined && !['minted', 'gated', 'leaving', 'ended'].includes(phase);
 export const isAlive = ({ phase }: ActivationNote): boolean => phase !== 'minted' && phase !== 'ended';
 
 /** The id of the container behind the activation's route, or `undefined` before a start has brought it up. */
 export function websiteContainerOf(note: ActivationNote | null | undefined): string | undefined {
   const website = note?.running?.services.find(isFirstWebsite);
   return note?.running?.containers.find(({ service }) => service === website?.name)?.id;
+}
+
+/** The ids of the containers of all the activation's websites. */
+export function websiteContainersOf({ running }: ActivationNote): readonly string[] {
+  const isWebsite = (name: string) => running?.services.some((one) => one.name === name && one.isWebsite) === true;
+  return running?.containers.flatMap(({ id, service }) => (isWebsite(service) ? id : [])) ?? [];
 }
 
 const FILE = 'project.json';

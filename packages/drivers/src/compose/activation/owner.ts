@@ -1,9 +1,7 @@
 // Starts a Compose project once its activation has the lease, and then keeps it running.
-import { appendFile } from 'node:fs/promises';
 import { projectOf } from '@idunn/config';
 import { messageOf, type Outcome, ok, pause, type Refusal, refusal, refused } from '@idunn/kernel';
 import { z } from 'zod';
-import { logPathIn } from '../../runtime/activations/log-names.ts';
 import { whyOutdated } from '../move/way-back.ts';
 import { livePlacement, type ProjectPlacement } from '../names.ts';
 import type { WebsiteOverlap } from '../overlap/generations.ts';
@@ -18,12 +16,13 @@ import { readLedger, updateLedger } from '../run/stored.ts';
 import { hostOf } from '../run/website.ts';
 import { steadyInTrial } from '../trial/memo.ts';
 import { renewLog } from '../watch/log-file.ts';
-import { clearWebsite } from './clear.ts';
+import { clearExtra, clearWebsites } from './clear.ts';
 import type { ActivationContext } from './context.ts';
 import { vitalContainers } from './exits.ts';
 import { FrontPages } from './front-page.ts';
 import { attendFurtherWebsites } from './further-websites.ts';
-import { type ActivationNote, notedAddresses, type RunningProject, websiteContainerOf } from './notes.ts';
+import { logOf } from './log.ts';
+import { type ActivationNote, notedAddresses, type RunningProject, websiteContainersOf } from './notes.ts';
 import { Restarts } from './restarts.ts';
 
 const UNREACHABLE_MS = 1_000;
@@ -126,6 +125,10 @@ export class ActivationOwner {
     const outdated = projectOf(launch)?.takeOver ? await whyOutdated(compose, this.#placement) : null;
     if (outdated !== null) return refused(outdated);
 
+    // A reboot leaves the containers of a canary behind, and those of replicas that may not come back.
+    const cleared = await clearExtra(this.#context, target, 0, ({ isRunning }) => !isRunning);
+    if (!cleared.ok) return cleared;
+
     const ledger = await readLedger(this.#placement);
     const pages = new FrontPages({ probe, clock: compose.clock }, health, ledger, isDeployment);
     const orders: StartOrders = {
@@ -138,15 +141,17 @@ export class ActivationOwner {
       progress: ({ text }) => void (this.awaited = text),
     };
     const overlap: WebsiteOverlap = {
-      own: websiteContainerOf(this.#note),
-      other: websiteContainerOf(notes.all().find((note) => note.target === target && note.phase === 'leaving')),
+      own: websiteContainersOf(this.#note),
+      other: notes
+        .all()
+        .flatMap((note) => (note.target === target && note.phase === 'leaving' ? websiteContainersOf(note) : [])),
       isShared: this.#note.state.project?.sharedWriters === true,
     };
 
     const started = await startFollowing(compose, { project: project.value, orders, feed, signal, overlap });
     if (!started.ok) return started;
     // Ignore a failure to renew the log, because a full disk must not prevent the return to the old version.
-    if (overlap.own !== undefined) await renewLog(compose, target, overlap.own).catch(() => null);
+    for (const id of overlap.own) await renewLog(compose, target, id).catch(() => null);
 
     const { services, containers, websites, warnings } = started.value;
     const served = websites.flatMap(({ website, isUp }) => (isUp ? website : []));
@@ -193,14 +198,17 @@ export class ActivationOwner {
   }
 
   async #endIfGone(restarts: Restarts, containers: readonly ProjectContainer[]): Promise<boolean> {
+    // While one of its websites runs, a leaving activation needs its stop, which waits for the open requests.
+    const serving = this.#note.phase === 'leaving' ? websiteContainersOf(this.#note) : [];
+    if (containers.some(({ id, isRunning }) => isRunning && serving.includes(id))) return false;
     const ending = await restarts.judge(containers);
     if (ending === null || this.#ended.signal.aborted) return false;
     this.#ended.abort();
     const { service, container } = ending;
     const end = { exitCode: container?.exitCode ?? null, wasOutOfMemory: container?.wasOutOfMemory === true };
     await this.#log(`The container ${service} ${container === undefined ? 'was removed' : describeExit(container)}.`);
-    // Remove the container now. The successor's start has spared it, and an ended activation gets no later stop.
-    if (this.#note.phase === 'leaving') await clearWebsite(this.#context, this.#note, 0);
+    // Remove the containers now. The successor's start has spared them, and an ended activation gets no later stop.
+    if (this.#note.phase === 'leaving') await clearWebsites(this.#context, this.#note, 0);
     await this.#context.notes.change(this.#note.activation, ['running', 'leaving'], { phase: 'ended', end });
     return true;
   }
@@ -208,14 +216,12 @@ export class ActivationOwner {
   async #fail({ code, reason, remedy, detail }: Refusal): Promise<void> {
     const end = endSchema.safeParse(detail).data;
     const failure = code === 'compose-container-failed' ? reason : `${reason} ${remedy}`;
-    // Leave out the quoted output, because the containers' own lines are already in the log.
-    await this.#log(failure.replace(/ Its last lines:\n.*/s, ''));
+    await this.#log(failure);
     const changes = { phase: 'failed', failure, ...(end && { end }) } as const;
     await this.#context.notes.change(this.#note.activation, ['starting', 'running'], changes);
   }
 
-  async #log(text: string): Promise<void> {
-    const file = logPathIn(this.#context.compose.directories.logs, this.#note.target, this.#note.activation);
-    await appendFile(file, `idunn: ${text}\n`, { mode: 0o600 }).catch(() => null);
+  #log(text: string): Promise<void> {
+    return logOf(this.#context.compose, this.#note)(text);
   }
 }

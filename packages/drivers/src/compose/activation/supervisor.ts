@@ -15,10 +15,13 @@ import {
 import type { OpaqueIdentity } from '@idunn/readiness';
 import { exitOf } from '../../runtime/containers/manager.ts';
 import type { Supervisor } from '../../runtime/supervisor/port.ts';
-import { clearContainers, clearWebsite } from './clear.ts';
+import { Canaries } from './canaries.ts';
+import { clearContainers, clearExtra, clearWebsites, stopAnswer } from './clear.ts';
 import type { ActivationContext } from './context.ts';
+import { ExtraOwner } from './extra-owner.ts';
 import { type ActivationNote, isAlive, ownsContainers } from './notes.ts';
 import { ActivationOwner } from './owner.ts';
+import { replicaRole } from './replica.ts';
 
 export type ProjectHandle = DriverHandle<'opaque', OpaqueIdentity>;
 
@@ -26,6 +29,7 @@ export interface ProjectSupervisor extends Supervisor<ProjectHandle> {
   /** Opens the gate, and returns at once. The start goes on in the background, also under the next daemon. */
   readonly grant: (activation: string, epoch: number, overlaps: boolean) => Promise<Outcome<'open'>>;
   readonly stopKept: (target: string, graceMs: number, next?: NextLaunch) => Promise<StopAnswer>;
+  readonly serveCanary: Canaries['serve'];
   /** What an activation's start waits for. */
   readonly awaited: (activation: string) => string | null;
   /** Whether this daemon is stopping the activation right now. */
@@ -45,10 +49,11 @@ function handleOf(note: ActivationNote): ProjectHandle {
   return { version: 1, driver: 'opaque', target, activation, identity, argv: launchDigest(note) };
 }
 
-/** Runs each activation as one model of a Compose project. No container starts before the grant (I1). */
+/** Runs each activation as one model of a Compose project. No shared container starts before the grant (I1). */
 export function createProjectSupervisor(context: ActivationContext): ProjectSupervisor {
   const { notes, compose } = context;
-  const owners = new Map<string, ActivationOwner>();
+  const owners = new Map<string, ActivationOwner | ExtraOwner>();
+  const canaries = new Canaries(context);
   const [watched, beingStopped] = [new Set<string>(), new Set<string>()];
   const listeners: ((event: WorkloadEvent) => void)[] = [];
   /** One queue for each target, so that only one grant or stop changes its containers at a time. */
@@ -62,10 +67,14 @@ export function createProjectSupervisor(context: ActivationContext): ProjectSupe
   notes.onChange(notifyIfEnded);
 
   /** Returns an activation's owner, and creates it if needed. That also resumes the work of an earlier daemon. */
-  function ownerOf(note: ActivationNote | null): ActivationOwner | undefined {
+  function ownerOf(note: ActivationNote | null): ActivationOwner | ExtraOwner | undefined {
     if (isClosed || note === null || !['starting', 'running', 'leaving'].includes(note.phase)) return undefined;
-    if (!owners.has(note.activation)) owners.set(note.activation, new ActivationOwner(context, note));
-    return owners.get(note.activation);
+    const { activation, replica } = note;
+    if (!owners.has(activation)) {
+      const role = replica === undefined ? undefined : replicaRole(context, note, replica);
+      owners.set(activation, role ? new ExtraOwner(context, note, role) : new ActivationOwner(context, note));
+    }
+    return owners.get(activation);
   }
 
   /** Finds out whether an activation is alive. If it has no note, a reboot or its retirement has ended it. */
@@ -81,15 +90,31 @@ export function createProjectSupervisor(context: ActivationContext): ProjectSupe
     await notes.change(activation, OWNING_PHASES, { phase: 'stopping' });
     await owners.get(activation)?.letGo();
     const note = notes.of(activation);
-    let answer = GONE;
-    if (note?.phase === 'stopping') answer = await clearContainers(context, { ...note, graceMs }, next);
-    if (note?.phase === 'leaving') answer = await clearWebsite(context, note, graceMs);
+    if (note === null) return GONE;
+    let answer = stopAnswer(await canaries.end(activation, graceMs));
+    if (answer.kind !== 'gone') return answer;
+    if (note.replica !== undefined) answer = stopAnswer(await clearExtra(context, note.target, graceMs));
+    else if (note.phase === 'stopping') answer = await clearShared({ ...note, graceMs }, next);
+    else if (note.phase === 'leaving') answer = await clearWebsites(context, note, graceMs);
     if (answer.kind === 'gone')
       await notes.change(activation, ['minted', 'gated', 'stopping', 'leaving'], { phase: 'ended' });
     return answer;
   }
 
   const notesOfTarget = (target: string) => notes.all().filter((note) => note.target === target);
+
+  const notesOfFirst = (target: string) => notesOfTarget(target).filter(({ replica }) => replica === undefined);
+
+  /** Without `next`, every container goes. The further replicas and a canary then end first, so that they start none. */
+  async function clearShared(request: Parameters<typeof clearContainers>[1], next?: NextLaunch): Promise<StopAnswer> {
+    for (const { activation, replica } of next === undefined ? notesOfTarget(request.target) : []) {
+      await canaries.end(activation, request.graceMs);
+      if (replica === undefined) continue;
+      await notes.change(activation, OWNING_PHASES, { phase: 'ended' });
+      await owners.get(activation)?.letGo();
+    }
+    return clearContainers(context, request, next);
+  }
 
   /** Moves an activation to another phase: stops its owner, changes its note, and creates a new owner. */
   async function changePhase(note: ActivationNote, next: Partial<ActivationNote>): Promise<void> {
@@ -120,7 +145,8 @@ export function createProjectSupervisor(context: ActivationContext): ProjectSupe
       return refused(refusal('gate-opened-otherwise', `The gate of ${activation} was opened for lease ${note.epoch}.`));
     }
 
-    for (const other of notesOfTarget(note.target)) if (other !== note) await displace(other, overlaps);
+    for (const other of notesOfFirst(note.target)) if (other !== note) await displace(other, overlaps);
+    await canaries.letGo(activation);
     if (note.phase === 'gated') await changePhase(note, { phase: 'starting', epoch });
     else if (note.phase === 'leaving') await changePhase(note, { ...RESUMED, epoch });
     else if (!isRepeated) await notes.change(activation, OWNING_PHASES, { epoch });
@@ -136,27 +162,30 @@ export function createProjectSupervisor(context: ActivationContext): ProjectSupe
       if (noted !== undefined && !isDeepStrictEqual(noted.secrets, launch.secrets))
         await notes.change(activation, ['minted', 'leaving'], { launch: { ...noted, secrets: launch.secrets } });
       await notes.change(activation, ['minted'], {
-        phase: 'gated',
+        // A further replica has no lease, and so no gate.
+        phase: notes.of(activation)?.replica === undefined ? 'gated' : 'starting',
         runsOneOffs,
         isBehindData,
         bootId: compose.clock.bootId,
       });
       const note = notes.of(activation);
+      ownerOf(note);
       if (note !== null && isAlive(note)) return ok(handleOf(note));
       return refused(refusal('activation-spent', `Activation ${activation} has ended.`));
     },
     grant: (activation, epoch, overlaps) =>
       turns.take(notes.of(activation)?.target ?? '', () => grant(activation, epoch, overlaps)),
     stop: ({ target, activation }, graceMs, next) =>
-      turns.take(target, () => {
+      // A further replica changes only its own containers, so the first need not wait for its stop.
+      turns.take(notes.of(activation)?.replica === undefined ? target : activation, () => {
         beingStopped.add(activation);
         return stop(activation, graceMs, next).finally(() => beingStopped.delete(activation));
       }),
     stopKept: (target, graceMs, next) =>
       turns.take(target, async () => {
         if (notesOfTarget(target).some(ownsContainers)) return GONE;
-        for (const { activation } of notesOfTarget(target)) await owners.get(activation)?.letGo();
-        return clearContainers(context, { target, graceMs }, next);
+        for (const { activation } of notesOfFirst(target)) await owners.get(activation)?.letGo();
+        return clearShared({ target, graceMs }, next);
       }),
     async find(target, activation) {
       const note = await findAlive(target, activation);
@@ -187,6 +216,7 @@ export function createProjectSupervisor(context: ActivationContext): ProjectSupe
     },
     async forget(activation) {
       await owners.get(activation)?.letGo();
+      await canaries.letGo(activation);
       owners.delete(activation);
       await notes.forget(activation);
     },
@@ -196,11 +226,13 @@ export function createProjectSupervisor(context: ActivationContext): ProjectSupe
       queueMicrotask(() => notifyIfEnded(notes.of(activation) ?? { target, activation, phase: 'ended' }));
     },
     subscribe: (listener) => void listeners.push(listener),
+    serveCanary: (activation) => canaries.serve(activation),
     awaited: (activation) => owners.get(activation)?.awaited ?? null,
     isBeingStopped: (activation) => beingStopped.has(activation),
     close() {
       isClosed = true;
       watched.clear();
+      canaries.close();
       for (const owner of owners.values()) void owner.letGo();
     },
   };

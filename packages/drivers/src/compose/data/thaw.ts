@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { type Outcome, ok, parseJsonOrNull } from '@idunn/kernel';
 import { makeDirectory, namesIn, placePrivate, readIfThere, unlinkIfThere } from '@idunn/system/files';
 import type { ComposeContext } from '../context.ts';
-import { LABEL, projectName } from '../names.ts';
+import { LABEL, projectName, serviceIn } from '../names.ts';
 import { controlOf, type Freezable, thawAll } from './freezer.ts';
 
 type Machine = Pick<ComposeContext, 'fleet' | 'directories' | 'engine'>;
@@ -28,7 +28,7 @@ export async function runningContainers(
     if (!found.ok) return found;
     if (found.value === null || found.value.State.Pid === 0) continue;
     const { Id: id, State, Config } = found.value;
-    const service = Config.Labels?.[LABEL.service] ?? id;
+    const service = serviceIn(Config.Labels).service || id;
     containers.push({ id, service, pid: State.Pid, control: controlOf(State.Pid, id) });
   }
   return ok(containers);

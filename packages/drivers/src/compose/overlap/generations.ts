@@ -1,15 +1,15 @@
-// Decides which containers a start keeps, removes or spares while two versions of the website overlap. Pure.
+// Decides which containers a start keeps, removes or spares while two versions of the websites overlap. Pure.
 import type { ComposeModel } from '../model.ts';
-import { keptServices } from '../run/digests.ts';
+import { stayingContainers } from '../run/digests.ts';
 import type { ProjectContainer } from '../run/engine-api.ts';
-import { RUN_LABEL } from '../run/services.ts';
+import { countOf, mapValues, RUN_LABEL } from '../run/services.ts';
 
-/** The ids of the website's containers that may be serving requests. */
+/** The ids of the websites' containers that may be serving requests. */
 export interface WebsiteOverlap {
-  /** The starting activation's container, if that activation got its lease back. It stays even if a secret changed. */
-  readonly own: string | undefined;
-  /** The container of the activation that is leaving. */
-  readonly other: string | undefined;
+  /** The starting activation's containers, if that activation got its lease back. They stay even if a secret changed. */
+  readonly own: readonly string[];
+  /** The containers of the activation that is leaving. */
+  readonly other: readonly string[];
   /** The binding has `shared_writers`. */
   readonly isShared: boolean;
 }
@@ -19,8 +19,8 @@ export interface Generations<Container> {
   readonly kept: ReadonlySet<string>;
   /** The containers to remove before the start. */
   readonly leaving: readonly Container[];
-  /** The leaving activation's container, which keeps serving. It is `undefined` if it also fits the new model. */
-  readonly spared: Container | undefined;
+  /** The leaving activation's containers that keep serving, without those that also fit the new model. */
+  readonly spared: readonly Container[];
 }
 
 export function sortGenerations<Container extends Pick<ProjectContainer, 'id' | 'service' | 'isRunning' | 'labels'>>(
@@ -28,25 +28,27 @@ export function sortGenerations<Container extends Pick<ProjectContainer, 'id' | 
   containers: readonly Container[],
   overlap: Pick<WebsiteOverlap, 'own' | 'other'> | undefined,
 ): Generations<Container> {
-  const [ownContainer, otherContainer] = [overlap?.own, overlap?.other].map((id) =>
-    containers.find((container) => container.id === id && container.isRunning),
+  const runningAmong = (ids: readonly string[] = []): readonly Container[] =>
+    containers.filter(({ id, isRunning }) => isRunning && ids.includes(id));
+  const [own, other] = [runningAmong(overlap?.own), runningAmong(overlap?.other)];
+  // A service has the containers that the activation already has. Otherwise those that serve come first.
+  const isOpen = ({ service }: Container): boolean => !own.some((one) => one.service === service);
+  const staying = [...own, ...stayingContainers(model, [...new Set([...other, ...containers])]).filter(isOpen)];
+
+  const spared = other.filter((container) => !staying.includes(container));
+  const leaving = containers.filter((container) => !staying.includes(container) && !spared.includes(container));
+  const kept = Object.entries(model.services).flatMap(([name, service]) =>
+    staying.filter((container) => container.service === name).length >= countOf(service) ? name : [],
   );
-  const isCurrent = (container: Container): boolean =>
-    ownContainer ? container === ownContainer : keptServices(model, [container]).has(container.service);
-  const spared = otherContainer === undefined || isCurrent(otherContainer) ? undefined : otherContainer;
-  const unspared = containers.filter((container) => container !== spared);
-  const kept = new Set([...keptServices(model, unspared), ...(ownContainer ? [ownContainer.service] : [])]);
-  // If the activation already has a website container, its siblings go. Other containers go unless they are kept.
-  const leaving = unspared.filter((container) =>
-    container.service === ownContainer?.service ? container !== ownContainer : !kept.has(container.service),
-  );
-  return { kept, leaving, spared };
+  return { kept: new Set(kept), leaving, spared };
 }
 
-/** Marks the container that starts beside `spared`, for `status` and `logs`. */
-export function withSuccessorLabel(model: ComposeModel, spared: ProjectContainer | undefined): ComposeModel {
-  const service = spared && model.services[spared.service];
-  if (spared === undefined || service === undefined) return model;
-  const labels = { ...service.labels, [RUN_LABEL.successor]: 'true' };
-  return { ...model, services: { ...model.services, [spared.service]: { ...service, labels } } };
-}
+/** Marks the containers that start beside the `spared` ones, for `status` and `logs`. */
+export const withSuccessorLabels = (model: ComposeModel, spared: readonly ProjectContainer[]): ComposeModel => ({
+  ...model,
+  services: mapValues(model.services, (service, name) =>
+    spared.some((container) => container.service === name)
+      ? { ...service, labels: { ...service.labels, [RUN_LABEL.successor]: 'true' } }
+      : service,
+  ),
+});

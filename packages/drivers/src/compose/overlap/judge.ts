@@ -1,6 +1,6 @@
-// After a rehearsal, checks whether the deployment must pause the live website, or the two versions can overlap.
+// After a rehearsal, checks whether the deployment must pause the live websites, or the two versions can overlap.
 import type { DatabaseFindings, MigrationRehearsal, StateChange } from '@idunn/authority';
-import { PROJECT_ARTIFACTS, projectOf } from '@idunn/config';
+import { PROJECT_ARTIFACTS, projectOf, projectWebsites } from '@idunn/config';
 import { digestJson, type Refusal } from '@idunn/kernel';
 import { bounded, stateOf } from '@idunn/stores';
 import { kernelFile } from '@idunn/system';
@@ -9,7 +9,7 @@ import { controlOf, processesOf } from '../data/freezer.ts';
 import type { ComposeModel } from '../model.ts';
 import { livePlacement } from '../names.ts';
 import type { RunnableProject } from '../ports.ts';
-import { keptServices } from '../run/digests.ts';
+import { stayingContainers } from '../run/digests.ts';
 import { containersOf, type ProjectContainer } from '../run/engine-api.ts';
 import { listensOutward } from '../run/listeners.ts';
 import { mountsInData } from '../run/mounts.ts';
@@ -17,6 +17,7 @@ import { prepareProject } from '../run/prepare.ts';
 import { RUN_LABEL } from '../run/services.ts';
 import { below } from '../run/storage.ts';
 import { providedAt } from '../run/writable-uploads.ts';
+import { sortGenerations } from './generations.ts';
 import { whyDatabase, whyInUse, whyUnseen, whyWritable } from './mounts.ts';
 import { describeCauses, type Neighbour, type PauseCause, whyNotSideBySide, whyUnproven } from './obstacles.ts';
 
@@ -29,7 +30,7 @@ interface FinishedTrial {
 
 type Incumbent = NonNullable<StateChange['incumbent']>;
 
-/** Records in `unshared` why visitors must wait. Leaves it unset if the old website can serve during the start. */
+/** Records in `unshared` why visitors must wait. Leaves it unset if the old websites can serve during the start. */
 export async function withPauseCause(
   context: ComposeContext,
   trial: FinishedTrial,
@@ -80,31 +81,64 @@ async function whyNotLive(
   if (!next.ok) return [unread(next.refusal)];
   if (!old.ok) return [unread(old.refusal)];
   if (!found.ok) return [unread(found.refusal)];
-  const [{ model }, website] = [next.value, projectOf(launch)?.website?.service ?? ''];
+  const { model } = next.value;
   const running = found.value.filter(({ isRunning }) => isRunning);
-  const serving = running.findLast(({ service }) => service === website);
-  if (serving === undefined) return [{ because: `${website} does not run now` }];
-  // Ignore an earlier website container that may still be finishing its requests.
-  const isEarlier = (one: ProjectContainer): boolean =>
-    one.service === website && one !== serving && serving.labels[RUN_LABEL.successor] !== undefined;
-  const kept = keptServices(
-    model,
-    found.value.filter((one) => !isEarlier(one)),
+  const [after, before] = [launch, incumbent.plan.launch].map((one) =>
+    projectWebsites(one).map(({ service }) => service),
   );
-  const starting = Object.keys(model.services).filter((name) => !kept.has(name));
-  const others = running.filter(({ service }) => service !== website);
-  // Newcomers are the containers that do not already run beside the website: a second website or a one-off container. A
+  const serving = [...new Set(after)].flatMap((name) =>
+    before?.includes(name) ? (running.findLast(({ service }) => service === name) ?? []) : [],
+  );
+  const first = projectOf(launch)?.website?.service;
+  if (!serving.some(({ service }) => service === first)) return [{ because: `${first} does not run now` }];
+  // Ignore an earlier container of a website, which may still be finishing its requests.
+  const isEarlier = (one: ProjectContainer): boolean =>
+    serving.some(
+      ({ id, service, labels }) => service === one.service && id !== one.id && RUN_LABEL.successor in labels,
+    );
+  const current = running.filter((one) => !isEarlier(one));
+  const { kept } = sortGenerations(model, current, undefined);
+  const staying = [...stayingContainers(model, current), ...serving].map(({ service }) => service);
+  const live: LiveProject = {
+    projects: [old.value, next.value],
+    onCopy,
+    starting: Object.keys(model.services).filter((name) => !kept.has(name)),
+    running: await Promise.all(running.map((one) => neighbourOf(one, staying))),
+    isShared: state.project?.sharedWriters === true,
+  };
+  const causes = (await Promise.all(serving.map((website) => whyNotBeside(context, live, website)))).flat();
+  return causes.filter(({ because }, at) => causes.findIndex((cause) => cause.because === because) === at);
+}
+
+interface LiveProject {
+  readonly projects: readonly [old: RunnableProject, next: RunnableProject];
+  readonly onCopy: ComposeModel;
+  /** The services that get a new container. */
+  readonly starting: readonly string[];
+  readonly running: readonly Neighbour[];
+  readonly isShared: boolean;
+}
+
+/** The reasons why the new version cannot start while this container of a website serves. */
+async function whyNotBeside(
+  context: ComposeContext,
+  { projects, onCopy, starting, running, isShared }: LiveProject,
+  serving: ProjectContainer,
+): Promise<readonly PauseCause[]> {
+  const [[old, { model }], website] = [projects, serving.service];
+  const neighbours = running.filter(({ service }) => service !== website);
+  // Newcomers are the containers that do not already run beside the website: its successor or a one-off container. A
   // replaced worker is no newcomer, because it already writes beside the website.
-  const newcomers = starting.filter((name) => !others.some(({ service }) => service === name));
-  const ports = [launch, incumbent.plan.launch].flatMap((one) => projectOf(one)?.ports ?? []);
+  const newcomers = starting.filter((name) => !neighbours.some(({ service }) => service === name));
+  const ports = projects.flatMap(({ launch }) => projectOf(launch)?.ports ?? []);
   const ofModel = whyNotSideBySide({
     website,
-    before: old.value.model,
+    before: old.model,
     after: model,
-    isReplaced: !kept.has(website),
+    isReplaced: starting.includes(website),
     hasOtherPort: ports.some(({ service }) => service === website),
     programs: programsOf(serving),
-    neighbours: await Promise.all(others.map((one) => neighbourOf(one, kept))),
+    neighbours,
   });
   // These checks look for the same database in different ways, so the first finding is enough.
   const database =
@@ -113,10 +147,10 @@ async function whyNotLive(
     (await whyInUse(model, website, newcomers, pidsOf(serving)));
   return [
     ...ofModel,
-    await whyFilesChange(context, website, [old.value, next.value]),
+    await whyFilesChange(context, website, projects),
     database,
     whyUnseen(model, website, newcomers),
-    whyWritable(model, website, newcomers, state.project?.sharedWriters === true),
+    whyWritable(model, website, newcomers, isShared),
   ].filter((cause) => cause !== null);
 }
 
@@ -126,15 +160,20 @@ const pidsOf = ({ id, service, pid }: ProjectContainer): readonly number[] =>
 const programsOf = (container: ProjectContainer): readonly string[] =>
   pidsOf(container).map((pid) => kernelFile(`/proc/${pid}/comm`).trim());
 
-async function neighbourOf(container: ProjectContainer, kept: ReadonlySet<string>): Promise<Neighbour> {
+async function neighbourOf(container: ProjectContainer, staying: readonly string[]): Promise<Neighbour> {
   const { service, pid } = container;
-  return { service, isKept: kept.has(service), listens: await listensOutward(pid), programs: programsOf(container) };
+  return {
+    service,
+    isKept: staying.includes(service),
+    listens: await listensOutward(pid),
+    programs: programsOf(container),
+  };
 }
 
 /**
  * Finds a change of mounted files. Both containers mount the same directory, so the old one would run on the new files.
  */
-async function whyFilesChange(
+export async function whyFilesChange(
   context: ComposeContext,
   website: string,
   projects: readonly [old: RunnableProject, next: RunnableProject],

@@ -18,8 +18,11 @@ const OTHER_DATABASES = [
 ];
 const TO_A_SERVER = 'keep that data in a database with a container of its own';
 
-const writableMounts = (model: ComposeModel, name: string): readonly ModelMount[] =>
-  (model.services[name]?.volumes ?? []).filter(({ type, read_only: isReadOnly }) => type !== 'tmpfs' && !isReadOnly);
+/** The mounts that a service can write, and that a second container would share. An anonymous volume has no source. */
+export const writableMounts = (model: ComposeModel, name: string): readonly ModelMount[] =>
+  (model.services[name]?.volumes ?? []).filter(
+    ({ type, source, read_only: isReadOnly }) => type !== 'tmpfs' && Boolean(source) && !isReadOnly,
+  );
 
 /** The mounts of the website that one of these services can write. */
 function contestedMounts(model: ComposeModel, website: string, writers: readonly string[]): readonly MountedPath[] {

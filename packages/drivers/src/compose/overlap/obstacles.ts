@@ -47,6 +47,7 @@ export function whyUnproven({ untried, breaksOld, changesState, containers }: Da
 /** A running container of another service than the website. */
 export interface Neighbour {
   readonly service: string;
+  /** It keeps running until the route has moved, because it is unchanged or a website too. */
   readonly isKept: boolean;
   /** Whether other containers can connect to this one. */
   readonly listens: boolean;
@@ -87,6 +88,7 @@ export function whyNotSideBySide(change: WebsiteChange): readonly PauseCause[] {
 
   const features = new Set([
     ...(hasOtherPort ? ['a second published port'] : []),
+    ...(countOf(after.services[website] ?? {}) > 1 ? ['replicas that Idunn cannot balance'] : []),
     ...[after, before].flatMap((model) => exclusiveFeaturesIn(model, website)),
   ]);
   if (features.size > 0) {
@@ -119,16 +121,15 @@ function mayRememberAddress({ website, after }: WebsiteChange, { service, listen
 }
 
 /** Names the features of the service that rule out a second container. */
-function exclusiveFeaturesIn(model: ComposeModel, name: string): readonly string[] {
+export function exclusiveFeaturesIn(model: ComposeModel, name: string): readonly string[] {
   const service = model.services[name] ?? {};
   const isFixed = (options: Readonly<Record<string, unknown>> | null): boolean =>
     ['ipv4_address', 'ipv6_address', 'mac_address'].some((key) => options?.[key] !== undefined);
   const others = Object.values(model.services);
   const features: Readonly<Record<string, boolean>> = {
-    replicas: countOf(service) !== 1,
     // Compose skips these hooks while another container of the service runs.
     'a pre_start hook': service['pre_start'] !== undefined,
-    'a UDP port': (service.ports ?? []).length > 0,
+    'a UDP port': (service.ports ?? []).some(({ protocol = 'tcp' }) => protocol !== 'tcp'),
     'a network_mode': service.network_mode !== undefined,
     'a fixed address': [service, ...Object.values(service.networks ?? {})].some(isFixed),
     'access to devices': hasDevices(service),

@@ -14,7 +14,6 @@ interface Facts {
   readonly written: ComposeModel;
   readonly judged: GrantJudgement;
   /** The service behind the route. */
-  readonly website: string | undefined;
   /** The published ports that the route replaces. */
   readonly replaced: readonly Publication[];
   readonly mounted: readonly MountedDataPath[];
@@ -38,15 +37,7 @@ export const pathName = ({ inTree, inData }: MountedDataPath): string =>
 
 const portName = ({ service, published, port }: Publication): string => `${published ?? port} of ${service}`;
 
-export function changesOf({
-  written,
-  judged,
-  website,
-  replaced,
-  mounted,
-  writable,
-  inspection,
-}: Facts): readonly string[] {
+export function changesOf({ written, judged, replaced, mounted, writable, inspection }: Facts): readonly string[] {
   const servicesWith = (has: (service: ModelService) => unknown): readonly string[] =>
     Object.entries(written.services).flatMap(([name, service]) => (has(service) ? name : []));
   const isFromGit = ({ tracked }: MountedDataPath): boolean => tracked !== 'untracked';
@@ -60,7 +51,7 @@ export function changesOf({
       publication.published === null && !replaced.some((other) => portName(other) === portName(publication)),
   );
   const scaled = servicesWith((definition) => countOf(definition) > 1);
-  const routed = [website, ...judged.opened.filter(({ protocol }) => protocol === 'tcp').map(({ service }) => service)];
+  const published = judged.opened.filter(({ protocol }) => protocol === 'tcp').map(({ service }) => service);
 
   return [
     'Images are pinned by id, and every name in the engine is unique to this service.',
@@ -97,7 +88,7 @@ export function changesOf({
       (names) => `Idunn does not publish port ${names}, for which the file names no port of the machine.`,
     ),
     ...about(
-      scaled.filter((name) => routed.includes(name)),
+      scaled.filter((name) => published.includes(name)),
       (names) => `The router sends all traffic for ${names} to the first container, and none to the others.`,
     ),
     ...about(

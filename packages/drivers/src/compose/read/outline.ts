@@ -15,6 +15,7 @@ import { openedBy, type Publication, publicationsOf } from './grants/ports.ts';
 import type { Inspection } from './inspect.ts';
 import { dataPaths, mountedPaths, stateVolumes, untrackedSecretFiles, writableUploadPaths } from './paths.ts';
 import { proxyGuardWarnings } from './proxy-guards.ts';
+import { countsOf } from './replicas.ts';
 import { warningsOf } from './warnings.ts';
 
 /** The most TCP ports that a project may publish. Each takes a listener in the router. */
@@ -63,11 +64,14 @@ export function outlineOf(order: ProjectOrder, inspection: Inspection, trackedAt
 
   const ports = routedPorts(judged);
   if (!ports.ok) return ports;
+  const counts = countsOf(order, model, { ...order, services, website: website.value, ports: ports.value });
+  if (!counts.ok) return counts;
+  const { warnings: countWarnings, ...numbers } = counts.value;
   const mounted = mountedPaths(model, trackedAt);
   const covers = stateVolumes(model, dataPaths(mounted, uploaded));
   const replaced = publicationsOf(written).filter(isReplacedFor(order, written, website.value));
   const writable = writableUploadPaths(model, reading.project, trackedAt);
-  const facts = { written, judged, website: website.value?.service, replaced, mounted, writable, inspection };
+  const facts = { written, judged, replaced, mounted, writable, inspection };
   const closed = closedPorts(order, written, website.value, trackedAt);
   return ok({
     contract: {
@@ -77,6 +81,7 @@ export function outlineOf(order: ProjectOrder, inspection: Inspection, trackedAt
       website: website.value,
       ...(order.websites && { websites: order.websites }),
       services,
+      ...numbers,
       ports: ports.value,
       changes: [
         ...changesOf(facts),
@@ -96,6 +101,7 @@ export function outlineOf(order: ProjectOrder, inspection: Inspection, trackedAt
     warnings: [
       ...proxyGuardWarnings(target, model, routed?.service),
       ...warningsOf(target, inspection, mounted),
+      ...countWarnings,
       ...(template ? unroutedWarnings(template, routed) : []),
     ],
   });

@@ -1,7 +1,7 @@
 // Lets Compose create and start some services of a project.
 import { join } from 'node:path';
 import { type Outcome, ok, pause, refusal, refused } from '@idunn/kernel';
-import { makeDirectory, placePrivate } from '@idunn/system/files';
+import { makeDirectory, placePrivate, unlinkIfThere } from '@idunn/system/files';
 import { z } from 'zod';
 import type { ComposeContext } from '../context.ts';
 import { type ComposeModel, fileVariablesOf, type ModelFile, type ModelService } from '../model.ts';
@@ -19,8 +19,8 @@ const HOOK_LINES = 20;
 const KEPT_HOOK = / \(hook container ([0-9a-f]+) retained for inspection\)/;
 /** How long Compose may go on after its start has been given up. */
 const FINISH_MS = 10_000;
-/** Compose's lines about its progress. */
-const PROGRESS = /^\s*(?:Container|Network|Volume) \S+\s+\w+\s*$|^\s*$/;
+/** Compose's lines about its progress, and about the extra containers, which its model lacks. */
+const PROGRESS = /^\s*(?:Container|Network|Volume) \S+\s+\w+\s*$|^\s*$|Found orphan containers/;
 /**
  * Compose reads a secret's or config's value from its own environment. This prefix keeps a name such as LD_PRELOAD from
  * affecting Compose (I11).
@@ -67,7 +67,10 @@ export function modelForCompose(
 const withPrefixedVariable = (file: ModelFile): ModelFile =>
   file.environment ? { ...file, environment: FILE_VARIABLE_PREFIX + file.environment } : file;
 
-const modelFile = ({ placement }: RunnableProject): string => join(placement.privateDirectory, 'model.json');
+const modelFile = ({ placement, suffix = '' }: RunnableProject): string =>
+  join(placement.privateDirectory, `model${suffix}.json`);
+
+export const removeModel = (project: RunnableProject): Promise<unknown> => unlinkIfThere(modelFile(project));
 
 export async function writeModel(
   context: ComposeContext,
@@ -86,15 +89,15 @@ export async function writeModel(
 }
 
 /**
- * Starts the containers of `services`. Their other dependencies must already be there. `doubled` names a service whose
- * old container keeps running, so that Compose must add a second one.
+ * Starts the containers of `services`. Their other dependencies must already be there. The `spared` containers of
+ * another version keep running, so Compose must add to them.
  */
 export async function composeUp(
   context: ComposeContext,
   project: RunnableProject,
   services: readonly string[],
   signal: AbortSignal,
-  doubled?: string,
+  spared: readonly { readonly service: string }[] = [],
 ): Promise<Outcome<'started'>> {
   const { placement, model, redact } = project;
   const safe = await checkMounts(
@@ -108,7 +111,10 @@ export async function composeUp(
   const variables = Object.fromEntries(fileVariables.map(([name, value]) => [FILE_VARIABLE_PREFIX + name, value]));
   // With `--compatibility`, `_` separates the parts of a container's name. With `-`, two targets could clash.
   const projectOptions = ['--compatibility', '--project-name', placement.name, '--file', modelFile(project)];
-  const scale = services.flatMap((name) => (name === doubled ? ['--scale', `${name}=2`] : []));
+  const scale = services.flatMap((name) => {
+    const old = spared.filter(({ service }) => service === name).length;
+    return old === 0 ? [] : ['--scale', `${name}=${old + countOf(project.model.services[name] ?? {})}`];
+  });
   const args = [
     ...projectOptions,
     'up',
@@ -118,7 +124,7 @@ export async function composeUp(
     '--no-build',
     ...scale,
     '--',
-    ...services,
+    ...services.map((name) => name + (project.suffix ?? '')),
   ];
 
   // After an abort, let Compose finish first. If it were killed at once, Docker might still create a container after

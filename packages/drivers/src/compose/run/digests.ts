@@ -16,9 +16,12 @@ export interface DigestInputs {
 /** The digest of a value. The round trip through JSON drops the fields that are `undefined`. */
 export const digestOf = (value: unknown): Digest => digestJson(JSON.parse(JSON.stringify(value)));
 
-/** Labels each service with a digest of all that its containers are made from. */
-export function withDigests(model: ComposeModel, inputs: DigestInputs): ComposeModel {
-  const ownDigests = mapValues(model.services, (service) => ownDigest(model, withoutImplicit(service), inputs));
+/**
+ * Labels each service with a digest of all that its containers are made from. `unscaled` is the model without the
+ * binding's numbers of containers, so that a new number replaces none.
+ */
+export function withDigests(model: ComposeModel, inputs: DigestInputs, unscaled = model): ComposeModel {
+  const ownDigests = mapValues(unscaled.services, (service) => ownDigest(model, withoutImplicit(service), inputs));
   const services = mapValues(model.services, (service, name) => {
     const followed = closureOf([name], (one) => replacedWith(model, one));
     const digest = digestOf([...followed].map((one) => ownDigests[one] ?? null));
@@ -62,15 +65,22 @@ function replacedWith(model: ComposeModel, name: string): readonly string[] {
 
 type Existing = Pick<ProjectContainer, 'service' | 'isRunning' | 'labels'>;
 
-/** The services that need no new container. They match the model, as do the services whose namespaces they join. */
-export function keptServices(model: ComposeModel, containers: readonly Existing[]): ReadonlySet<string> {
-  const isCurrent = (name: string): boolean => {
+/**
+ * The containers that a model keeps. They run and match it, as do those whose namespaces they join. Of too many, the
+ * first stay.
+ */
+export function stayingContainers<Container extends Existing>(
+  model: ComposeModel,
+  containers: readonly Container[],
+): readonly Container[] {
+  const matching = (name: string): readonly Container[] => {
     const service = model.services[name];
-    const existing = containers.filter((one) => one.service === name);
-    const digest = service?.labels?.[RUN_LABEL.digest];
-    const isSame = ({ isRunning, labels }: Existing): boolean => isRunning && labels[RUN_LABEL.digest] === digest;
-    return service !== undefined && existing.length === countOf(service) && existing.every(isSame);
+    const isSame = (one: Existing): boolean =>
+      one.service === name && one.isRunning && one.labels[RUN_LABEL.digest] === service?.labels?.[RUN_LABEL.digest];
+    return service === undefined ? [] : containers.filter(isSame).slice(0, countOf(service));
   };
   const withJoined = (name: string) => [...closureOf([name], (one) => joinedBy(model.services[one] ?? {}))];
-  return new Set(Object.keys(model.services).filter((name) => withJoined(name).every(isCurrent)));
+  return Object.keys(model.services)
+    .filter((name) => withJoined(name).every((one) => matching(one).length > 0))
+    .flatMap(matching);
 }

@@ -3,7 +3,7 @@ import { type Outcome, ok, parseJsonOrNull } from '@idunn/kernel';
 import { z } from 'zod';
 import { type Call, call, readFrames, textOf } from '../../runtime/containers/http.ts';
 import type { ComposeContext } from '../context.ts';
-import { isOfBuild, LABEL } from '../names.ts';
+import { isOfBuild, LABEL, serviceIn } from '../names.ts';
 
 export type WithEngine = Pick<ComposeContext, 'engine'>;
 
@@ -83,9 +83,21 @@ export function inspectContainer({ engine }: WithEngine, id: string): Promise<Ou
   });
 }
 
-/** The containers of a placement, running or not. Those of one service are in the order of their numbers. */
-export const containersOf = (context: WithEngine, placement: string): Promise<Outcome<readonly ProjectContainer[]>> =>
-  containersWith(context, { [LABEL.project]: placement });
+/** Whether the container belongs to a further replica or a canary. */
+export const isExtra = ({ labels }: Pick<ProjectContainer, 'labels'>): boolean => serviceIn(labels).suffix !== '';
+
+/**
+ * The chosen containers of a placement, running or not. By default those are all but the extra ones. Those of one
+ * service are in the order of their numbers.
+ */
+export async function containersOf(
+  context: WithEngine,
+  placement: string,
+  isChosen = (container: ProjectContainer): boolean => !isExtra(container),
+): Promise<Outcome<readonly ProjectContainer[]>> {
+  const listed = await containersWith(context, { [LABEL.project]: placement });
+  return listed.ok ? ok(listed.value.filter(isChosen)) : listed;
+}
 
 export async function containersWith(
   context: WithEngine,
@@ -116,7 +128,7 @@ function containerOf(inspected: z.infer<typeof inspectedSchema>): ProjectContain
   const status = isUnchecked ? 'starting' : (State.Health?.Status ?? '');
   return {
     id: Id,
-    service: Config.Labels[LABEL.service] ?? '',
+    service: serviceIn(Config.Labels).service,
     image: Image,
     labels: Config.Labels,
     isRunning: State.Running,

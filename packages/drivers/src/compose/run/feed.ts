@@ -18,6 +18,7 @@ export class ContainerFeed implements Disposable {
   readonly opened: Promise<void>;
   readonly #context: FeedContext;
   readonly #placement: string;
+  readonly #isChosen: Parameters<typeof containersOf>[2];
   readonly #closed = new AbortController();
   /** The containers whose latest run has been followed without a gap, each with whether it was sent a signal. */
   readonly #signalled = new Map<string, boolean>();
@@ -25,7 +26,8 @@ export class ContainerFeed implements Disposable {
   #isConnected = false;
   #read: { readonly containers: Outcome<readonly ProjectContainer[]>; readonly atMs: number } | null = null;
 
-  constructor(context: FeedContext, placement: string) {
+  constructor(context: FeedContext, placement: string, isChosen?: (container: ProjectContainer) => boolean) {
+    this.#isChosen = isChosen;
     this.#context = context;
     this.#placement = placement;
     const opened = Promise.withResolvers<void>();
@@ -39,7 +41,7 @@ export class ContainerFeed implements Disposable {
     const isFresh = this.#read !== null && atMs - this.#read.atMs < ageMs && !this.#changed.signal.aborted;
     if (isFresh && this.#read?.containers.ok) return this.#read.containers;
     if (this.#changed.signal.aborted) this.#changed = new AbortController();
-    const containers = await containersOf(this.#context, this.#placement);
+    const containers = await containersOf(this.#context, this.#placement, this.#isChosen);
     this.#read = { containers, atMs };
     for (const { id, isRunning } of containers.ok && this.#isConnected ? containers.value : []) {
       if (isRunning && !this.#signalled.has(id)) this.#signalled.set(id, false);

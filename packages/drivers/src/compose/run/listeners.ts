@@ -1,6 +1,7 @@
 // Finds the TCP ports on which the programs in a container's network listen.
-import { open } from 'node:fs/promises';
+import { open, readFile } from 'node:fs/promises';
 
+const ESTABLISHED_STATE = '01';
 const LISTEN_STATE = '0A';
 /** Docker's resolver, 127.0.0.11, as the kernel writes it. */
 const RESOLVER = '0B00007F';
@@ -38,3 +39,15 @@ export async function listenersOf(pid: number): Promise<readonly ListeningPort[]
 
 export const listensOutward = async (pid: number): Promise<boolean> =>
   (await listenersOf(pid)).some(({ isLoopback }) => !isLoopback);
+
+/** Whether a client is connected to one of these ports in a process's network. */
+export async function hasConnections(pid: number, ports: readonly number[]): Promise<boolean> {
+  const tables = ['tcp', 'tcp6'].map((table) => readFile(`/proc/${pid}/net/${table}`, 'utf8').catch(() => ''));
+  return (await Promise.all(tables))
+    .join('')
+    .split('\n')
+    .some((row) => {
+      const [, local = '', , state] = row.trim().split(/\s+/);
+      return state === ESTABLISHED_STATE && ports.includes(Number.parseInt(local.split(':')[1] ?? '', 16));
+    });
+}

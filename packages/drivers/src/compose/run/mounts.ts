@@ -103,7 +103,7 @@ export async function prepareMounts(context: ComposeContext, project: RunnablePr
     if (isProvided || kind === 'file') continue;
     await using _ = await walk(placement.data, path, makeOpenDirectory);
   }
-  await placeUploads(project, mounts);
+  for (const unused of await placeUploads(project, mounts)) await unlinkIfThere(unused);
 
   const stillPresent = [...presence.value].flatMap(([path, isPresent]) => (isPresent ? [path] : []));
   await updateLedger(placement, (ledger) => ({ ...ledger, volumes: [...new Set([...stillPresent, ...holdingData])] }));
@@ -133,9 +133,12 @@ async function isDirectoryAt({ data }: ProjectPlacement, path: string): Promise<
 
 /**
  * Writes the uploaded files. Any user of a container may read an upload, unless it has a mode of its own. On the
- * machine, its directory keeps everybody but root away.
+ * machine, its directory keeps everybody but root away. Returns the files of other versions.
  */
-async function placeUploads(project: RunnableProject, mounts: readonly MountedPath[]): Promise<void> {
+export async function placeUploads(
+  project: RunnableProject,
+  mounts: readonly MountedPath[],
+): Promise<ReadonlySet<string>> {
   const { placement, uploads, modes = {} } = project;
   const directory = join(placement.privateDirectory, 'uploads');
   await makeDirectory(directory);
@@ -156,7 +159,7 @@ async function placeUploads(project: RunnableProject, mounts: readonly MountedPa
     if (!parent.isWhole || !parent.found?.status.isDirectory()) continue;
     await using _ = await open(`${parent.found.path}/${basename(inData)}`, 'wx').catch(() => null);
   }
-  for (const file of existing) await unlinkIfThere(file);
+  return existing;
 }
 
 async function placeReadable(file: string, content: Buffer): Promise<void> {

@@ -6,6 +6,7 @@ import { ensureImages } from '../images/sealed.ts';
 import type { PrepareProject } from '../ports.ts';
 import { confinePreview } from '../preview/confine.ts';
 import { loadProject } from '../read/load.ts';
+import { asFirstReplica, withScale } from './counts.ts';
 import { withDigests } from './digests.ts';
 import { withLimits } from './limits.ts';
 import { mountsInData } from './mounts.ts';
@@ -51,7 +52,10 @@ export const prepareProject: PrepareProject = async (context, release, placement
   const limited = withLimits(rewritten, projectOf(launch)?.limits, availableParallelism());
   const confined = launch.isolated ? await confinePreview(context, launch, limited) : ok(limited);
   if (!confined.ok) return confined;
-  const model = withDigests(confined.value, { variables, contentAt });
+  const { replicas, scale } = projectOf(launch) ?? {};
+  const single = asFirstReplica(confined.value, replicas);
+  // A copy needs no more containers to show whether the project works.
+  const model = withDigests(placement.isCopy ? single : withScale(single, scale), { variables, contentAt }, single);
   const { release: digest } = release;
   return ok({
     target,

@@ -117,7 +117,7 @@ export async function ensureResources(
   context: ComposeContext,
   model: ComposeModel,
   placement: ProjectPlacement,
-  staying: StayingContainers = { kept: [], spared: undefined },
+  staying: StayingContainers = { kept: [], spared: [] },
 ): Promise<Outcome<Addresses>> {
   const remaining = await removeResources(context, { [LABEL.project]: placement.name }, model);
   if (!remaining.ok) return remaining;

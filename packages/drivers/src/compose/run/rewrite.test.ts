@@ -4,7 +4,7 @@ import { digestBytes } from '@idunn/kernel';
 import type { ComposeModel, ModelService } from '../model.ts';
 import { type ProjectPlacement, TREE_PATH } from '../names.ts';
 import { modelForCompose } from './compose-up.ts';
-import { keptServices, withDigests } from './digests.ts';
+import { stayingContainers, withDigests } from './digests.ts';
 import { implicitVolumes } from './mounts.ts';
 import { withSubpaths } from './nested-mounts.ts';
 import { rewriteModel } from './rewrite.ts';
@@ -143,7 +143,9 @@ test('only a changed service is replaced, with those that join it or would lose 
     labels: sealed({}).services[service]?.labels ?? {},
   }));
   const replaced = (model: ComposeModel, containers = running) =>
-    Object.keys(services).filter((name) => !keptServices(model, containers).has(name));
+    Object.keys(services).filter(
+      (name) => !stayingContainers(model, containers).some(({ service }) => service === name),
+    );
   assert.deepEqual(replaced(sealed({})), []);
   assert.deepEqual(replaced(sealed({}, 'b')), ['app', 'tap']);
   assert.deepEqual(replaced(sealed({}, 'a', '2')), ['app', 'tap']);

@@ -1,8 +1,9 @@
 import { messageOf, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { ComposeContext } from '../context.ts';
-import { sortGenerations, type WebsiteOverlap, withSuccessorLabel } from '../overlap/generations.ts';
+import { sortGenerations, type WebsiteOverlap, withSuccessorLabels } from '../overlap/generations.ts';
 import { whyMountsUnshared } from '../overlap/mounts.ts';
 import { lateObstacle } from '../overlap/obstacles.ts';
+import { whyNotScaled } from '../overlap/scaled.ts';
 import type { RunnableProject, StartOrders, StartProject } from '../ports.ts';
 import { checkNoFilesMissed, recordImages } from '../postgres/locate.ts';
 import { preparePreview, withRootAdvice } from '../preview/start.ts';
@@ -54,9 +55,13 @@ async function start(context: ComposeContext, request: StartRequest): Promise<Ou
   const found = await feed.containers(0);
   if (!found.ok) return found;
   const { kept, leaving, spared } = sortGenerations(model, found.value, overlap);
-  if (spared !== undefined && !kept.has(spared.service)) {
+  const isShared = overlap?.isShared === true;
+  // A first deployment has no rehearsal that could have checked the binding's numbers.
+  const unscalable = request.orders.runsOneOffs && !placement.isCopy ? await whyNotScaled(project, isShared) : null;
+  if (unscalable !== null) return refused(unscalable);
+  for (const { service } of spared.filter((container) => !kept.has(container.service))) {
     // Check again, because a secret or the data may have changed since the rehearsal found no obstacle (C1).
-    const obstacle = await whyMountsUnshared(model, spared.service, [spared.service], overlap?.isShared === true);
+    const obstacle = await whyMountsUnshared(model, service, [service], isShared);
     if (obstacle !== null) return refused(refusal('compose-container-failed', lateObstacle(obstacle)));
   }
   // C1: the other old containers are gone before a file changes or a new container starts.
@@ -73,19 +78,19 @@ async function start(context: ComposeContext, request: StartRequest): Promise<Ou
   if (!recorded.ok) return recorded;
   const guarded = await guardNestedMounts(context, model, placement);
   const addresses = await ensureResources(context, guarded, placement, {
-    kept: found.value.filter((one) => one !== spared && !leaving.includes(one)),
+    kept: found.value.filter((one) => !spared.includes(one) && !leaving.includes(one)),
     spared,
   });
   if (!addresses.ok) return addresses;
   const orders = project.launch.isolated ? await preparePreview(context, project, request.orders) : ok(request.orders);
   if (!orders.ok) return orders;
-  await writeModel(context, { ...project, model: withSuccessorLabel(guarded, spared) }, addresses.value);
+  await writeModel(context, { ...project, model: withSuccessorLabels(guarded, spared) }, addresses.value);
   await savePreStopHooks(project, found.value);
   return new Startup(context, {
     ...request,
     orders: orders.value,
     kept,
-    spared: spared?.id,
+    spared: spared.map(({ id }) => id),
     ledger: await readLedger(placement),
   }).run();
 }

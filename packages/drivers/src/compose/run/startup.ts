@@ -49,8 +49,8 @@ export interface Beginning {
   readonly ledger: DataLedger;
   /** The services whose containers run already. */
   readonly kept: ReadonlySet<string>;
-  /** The id of another version's container, which serves meanwhile and is no part of this start. */
-  readonly spared: string | undefined;
+  /** The ids of another version's containers, which serve meanwhile and are no part of this start. */
+  readonly spared: readonly string[];
   readonly signal: AbortSignal;
 }
 
@@ -94,8 +94,8 @@ export class Startup {
     for (let ageMs = 0; !signal.aborted && clock.monotonicMs() < untilMs; ) {
       const containers = await feed.containers(ageMs);
       if (!containers.ok) return containers;
-      const spared = containers.value.find(({ id }) => id === this.#given.spared);
-      const looked = await this.#look(containers.value.filter((container) => container !== spared));
+      const spared = containers.value.filter(({ id }) => this.#given.spared.includes(id));
+      const looked = await this.#look(containers.value.filter((container) => !spared.includes(container)));
       if (!looked.ok) return looked;
       const failed = this.#services.find(
         (service) => this.#standingOf(service.name) === 'failed' && this.#isRequired(service),
@@ -128,23 +128,21 @@ export class Startup {
     return refused(refusal('compose-container-failed', 'The start was interrupted.'));
   }
 
-  /**
-   * Starts services beside the other version's container. If that has died, removes it so Compose cannot restart it.
-   */
-  async #launchBeside(spared: ProjectContainer | undefined, names: readonly string[]): Promise<Outcome<unknown>> {
-    if (spared?.isRunning !== false) return this.#launch(names, spared?.service);
-    const removed = await removeContainers(this.#context, this.#given.project.placement, [spared], 0);
-    return removed.ok ? this.#launch(names, undefined) : removed;
+  /** Starts services beside the other version's containers. Removes those that have died, or Compose restarts them. */
+  async #launchBeside(spared: readonly ProjectContainer[], names: readonly string[]): Promise<Outcome<unknown>> {
+    const [serving, dead] = [spared.filter(({ isRunning }) => isRunning), spared.filter(({ isRunning }) => !isRunning)];
+    const removed = await removeContainers(this.#context, this.#given.project.placement, dead, 0);
+    return removed.ok ? this.#launch(names, serving) : removed;
   }
 
   /**
    * Starts these services. If that fails during a restart, they are tried one by one. The restart then leaves out each
    * container that Docker cannot start, as when a device is gone after a reboot (I9). Only the first website must start.
    */
-  async #launch(names: readonly string[], doubled: string | undefined): Promise<Outcome<unknown>> {
+  async #launch(names: readonly string[], spared: readonly ProjectContainer[]): Promise<Outcome<unknown>> {
     const { project, orders, signal } = this.#given;
     const started = await recordingFirstStart(this.#context, project.placement, signal, () =>
-      composeUp(this.#context, project, names, signal, doubled),
+      composeUp(this.#context, project, names, signal, spared),
     );
     if (started.ok) for (const name of names) this.#launched.add(name);
     const isRestart = !orders.isDeployment && !project.placement.isCopy;
@@ -153,8 +151,8 @@ export class Startup {
 
     const [name = '', ...others] = names;
     if (others.length > 0) {
-      const first = await this.#launch([name], doubled);
-      return first.ok ? this.#launch(others, doubled) : first;
+      const first = await this.#launch([name], spared);
+      return first.ok ? this.#launch(others, spared) : first;
     }
     if (this.#requiredWebsites(name).length > 0) return started;
     this.#findings.set(name, { standing: 'failed', text: `did not start. ${started.refusal.reason}` });
@@ -339,7 +337,8 @@ export class Startup {
     }
     if (orders.isDeployment && this.#skipped.size > 0) warnings.push(skippedWarning([...this.#skipped]));
 
-    if (!placement.isCopy) {
+    // The ledger describes the first replica's containers.
+    if (!placement.isCopy && project.suffix === undefined) {
       for (const warning of warnings) this.#context.warn(warning, target);
       // A service that still runs is not a one-off, even if it once exited by itself.
       const running = this.#services.filter(

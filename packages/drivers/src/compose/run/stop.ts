@@ -6,8 +6,8 @@ import type { ComposeContext } from '../context.ts';
 import { LABEL, type ProjectPlacement, privateDirectory } from '../names.ts';
 import type { StopProject } from '../ports.ts';
 import { beforeRemoval } from '../watch/removal.ts';
-import { keptServices } from './digests.ts';
-import { containersOf, type ProjectContainer, send } from './engine-api.ts';
+import { stayingContainers } from './digests.ts';
+import { containersWith, type ProjectContainer, send } from './engine-api.ts';
 import { removePreStartContainers, runPreStopHooks } from './hooks.ts';
 import { listensOutward } from './listeners.ts';
 import { removeResources } from './resources.ts';
@@ -20,10 +20,10 @@ const LOOK_MS = 250;
 const KILL_MS = 60_000;
 
 export const stopProject: StopProject = async (context, placement, { graceMs, keptFor }) => {
-  const current = await containersOf(context, placement.name);
+  const current = await containersWith(context, { [LABEL.project]: placement.name });
   if (!current.ok) return current;
-  const kept = keptFor === undefined ? new Set() : keptServices(keptFor.model, current.value);
-  const leaving = current.value.filter(({ service }) => !kept.has(service));
+  const staying = keptFor === undefined ? [] : stayingContainers(keptFor.model, current.value);
+  const leaving = current.value.filter((container) => !staying.includes(container));
   const removed = await removeContainers(context, placement, leaving, graceMs);
   if (!removed.ok || keptFor !== undefined) return removed;
   const cleared = await removeResources(context, { [LABEL.project]: placement.name });

@@ -133,13 +133,13 @@ type Addressed = Pick<ProjectContainer, 'service' | 'addresses'>;
 
 export interface StayingContainers {
   readonly kept: readonly Addressed[];
-  /** A container of another version that keeps running while its service gets a new one. */
-  readonly spared: Addressed | undefined;
+  /** The containers of another version that keep running while their services get new ones. */
+  readonly spared: readonly Addressed[];
 }
 
 /**
  * Adjusts the assigned numbers to the containers that stay. A kept container's service gets that container's number.
- * The spared container's number is still in use, so a service that has it gets a free number instead.
+ * A spared container's number is still in use, so a service that has it gets a free number instead.
  */
 export function numbersBeside(
   assigned: Readonly<Record<string, number>>,
@@ -152,12 +152,12 @@ export function numbersBeside(
     );
   const numbers = new Map<string, number | undefined>(Object.entries(assigned));
   for (const container of kept) numbers.set(container.service, numberOf(container) ?? assigned[container.service]);
-  const taken = spared && numberOf(spared);
-  const free = FIXED_NUMBERS.findLast((number) => ![...numbers.values()].includes(number));
+  const taken = spared.map(numberOf);
+  const free = FIXED_NUMBERS.filter((number) => ![...numbers.values(), ...taken].includes(number));
   return Object.fromEntries(
     [...numbers].flatMap(([service, number]) => {
-      const chosen = number === taken ? free : number;
-      return number === undefined || chosen === undefined ? [] : [[service, chosen]];
+      const chosen = number !== undefined && taken.includes(number) ? free.pop() : number;
+      return chosen === undefined ? [] : [[service, chosen]];
     }),
   );
 }

@@ -34,6 +34,16 @@ export function untried(changed: readonly string[], because: string, advice?: st
   return { expectedGapMs: 0, programMs: 0, database, ...(advice !== undefined && { warnings }) };
 }
 
+/** The findings of a deployment that starts no container which does not run already. */
+export function nothingToTry(note: string): MigrationRehearsal {
+  const containers = { replaced: [], notes: [note], hasOldSurvived: false };
+  return {
+    expectedGapMs: SWITCH_MS,
+    programMs: 0,
+    database: { ...EMPTY_FINDINGS, changesState: false, changes: [], containers },
+  };
+}
+
 function describeWritten(path: string): string {
   const [, place, name = ''] = /^([^/]*)\/?(.*)$/.exec(path) ?? [];
   if (place === 'volumes') return `writes to the volume ${name}`;

@@ -19,6 +19,7 @@ import { type IsolatedCopy, onCopy } from './copy.ts';
 import { passed, untried, withWritesLeftBehind } from './findings.ts';
 import { hostPathsOf } from './isolate.ts';
 import { readMemo, type TrialMemo, writeMemo } from './memo.ts';
+import { rehearseScaling } from './scaling.ts';
 import { fitting, type LeftOut, type ProjectShape, withoutUnfit } from './selection.ts';
 import { changedServices } from './services.ts';
 import { websiteServices } from './start.ts';
@@ -68,6 +69,9 @@ export async function rehearseProject(
     for (const text of [MARKS.noData, MARKS.notTried]) progress({ step: 'trial', text });
     return ok(untried(projectOf(launch)?.services.map(({ name }) => name) ?? [], MARKS.noData));
   }
+  const scaled = await rehearseScaling(context, change, signal);
+  if (!scaled.ok) return scaled;
+  if (scaled.value !== null) return ok(scaled.value);
   progress({ step: 'trial', text: 'copying the data' });
   return onCopy(context, { target }, async (copy) => {
     const { placement } = copy;

@@ -4,7 +4,7 @@ import { CRASH_LOOP, calmNeededMs, pausesBetween } from '@idunn/authority';
 import type { ProjectContract } from '@idunn/config';
 import type { ContainerStatus } from '@idunn/release';
 import { RUN_LABEL } from '../run/services.ts';
-import { type InspectedContainer, numberOf, serviceOf } from './engine.ts';
+import { type InspectedContainer, numberOf, ownerOf, serviceOf } from './engine.ts';
 import type { ContainerNote } from './notes.ts';
 
 export interface ContainerCircumstances {
@@ -24,20 +24,27 @@ export interface NotedContainer {
   readonly websiteFaults?: readonly string[];
 }
 
-/** What an operator calls a container: its service, with its number if the service has several. */
-export const nameAmong = (all: readonly InspectedContainer[], container: InspectedContainer): string =>
-  all.filter((other) => serviceOf(other) === serviceOf(container)).length > 1
-    ? `${serviceOf(container)}-${numberOf(container)}`
-    : serviceOf(container);
+/**
+ * What an operator calls a container: its service, with its number if the service has several. The number of a
+ * website's replica stays the same, so the container that a replica is replacing ends in `-old`.
+ */
+export function nameAmong(all: readonly InspectedContainer[], container: InspectedContainer): string {
+  const service = serviceOf(container);
+  const siblings = all.filter((other) => serviceOf(other) === service);
+  if (siblings.every((other) => ownerOf(other) === 1))
+    return siblings.length > 1 ? `${service}-${numberOf(container)}` : service;
+  return `${service}-${ownerOf(container)}${hasSuccessor(all, container) ? '-old' : ''}`;
+}
 
 /** Whether a newer container has replaced this one, which then only finishes its requests and is meant to end. */
 const hasSuccessor = (all: readonly InspectedContainer[], container: InspectedContainer): boolean =>
-  all.some(
-    (other) =>
-      serviceOf(other) === serviceOf(container) &&
-      numberOf(other) > numberOf(container) &&
-      other.Config.Labels?.[RUN_LABEL.successor] !== undefined,
-  );
+  all
+    .filter((other) => serviceOf(other) === serviceOf(container) && ownerOf(other) === ownerOf(container))
+    .some((other) =>
+      ownerOf(other) === 1
+        ? numberOf(other) > numberOf(container) && other.Config.Labels?.[RUN_LABEL.successor] !== undefined
+        : Date.parse(other.Created) > Date.parse(container.Created),
+    );
 
 /**
  * Returns a status for each container, and for each service that has no container. `noted` is `null` if Docker did not

@@ -4,7 +4,7 @@ import { type Outcome, ok } from '@idunn/kernel';
 import { z } from 'zod';
 import { type Call, call, textOf } from '../../runtime/containers/http.ts';
 import type { ComposeContext } from '../context.ts';
-import { isOfBuild, LABEL, projectName } from '../names.ts';
+import { type ContainerOwner, isOfBuild, LABEL, projectName, serviceIn } from '../names.ts';
 
 export type Engine = Pick<ComposeContext, 'engine' | 'fleet'>;
 
@@ -39,7 +39,9 @@ const inspectedSchema = z.object({
 });
 export type InspectedContainer = z.infer<typeof inspectedSchema>;
 
-export const serviceOf = ({ Config }: InspectedContainer): string => Config.Labels?.[LABEL.service] ?? '';
+export const serviceOf = ({ Config }: InspectedContainer): string => serviceIn(Config.Labels).service;
+
+export const ownerOf = ({ Config }: InspectedContainer): ContainerOwner => serviceIn(Config.Labels).owner;
 
 /** The container's number within its service. The containers of a scaled service are numbered from 1. */
 export const numberOf = ({ Config }: InspectedContainer): number =>
@@ -66,5 +68,7 @@ export async function liveContainers(context: Engine, target: string): Promise<O
     if (!result.ok) return result;
     if (result.value !== null && !isOfBuild(result.value.Name)) containers.push(result.value);
   }
-  return ok(containers.toSorted((a, b) => serviceOf(a).localeCompare(serviceOf(b)) || numberOf(a) - numberOf(b)));
+  const keyOf = (one: InspectedContainer): string => `${ownerOf(one)} ${numberOf(one)}`;
+  const byNumber = new Intl.Collator('en', { numeric: true }).compare;
+  return ok(containers.toSorted((a, b) => serviceOf(a).localeCompare(serviceOf(b)) || byNumber(keyOf(a), keyOf(b))));
 }

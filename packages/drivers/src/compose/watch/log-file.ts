@@ -5,14 +5,15 @@ import { containerLaunch } from '../../runtime/activations/log-names.ts';
 import { appendSpans, type LogSpan, notedSpans, writeSpans } from '../../runtime/activations/log-times.ts';
 import type { ComposeContext } from '../context.ts';
 import { RUN_LABEL } from '../run/services.ts';
-import { type InspectedContainer, inspect, numberOf, serviceOf } from './engine.ts';
+import { type InspectedContainer, inspect, numberOf, ownerOf, serviceOf } from './engine.ts';
 import { type ContainerLine, millisecondsOf } from './log-lines.ts';
 
 /** The path of a container's log, among the target's other logs. The service's name serves as the process name. */
 export function logFileOf(logs: string, target: string, container: InspectedContainer): string {
-  const service = serviceOf(container).replaceAll(/[^\w.-]/g, '_') || '_';
+  const owner = ownerOf(container);
+  const service = (serviceOf(container).replaceAll(/[^\w.-]/g, '_') || '_') + (owner === 'canary' ? '-canary' : '');
   const number = container.Config.Labels?.[RUN_LABEL.successor] === undefined ? numberOf(container) : 1;
-  const launch = containerLaunch(number, container.Id);
+  const launch = containerLaunch(owner === 1 || owner === 'canary' ? number : owner, container.Id);
   return join(logs, target, service === 'main' ? `${launch}.log` : `${launch}@${service}.log`);
 }
 

@@ -53,7 +53,7 @@ export function launchDocument(minted: Minted): JsonObject {
     expected: request.expected as unknown as JsonObject,
     // A further replica uses the database, but never holds the lease.
     state:
-      state === null || (traitsOf(state).isFencedByLogin && request.expected.state === null)
+      state === null || isWithoutLease(state, request)
         ? null
         : {
             stateId: state.stateId,
@@ -66,6 +66,10 @@ export function launchDocument(minted: Minted): JsonObject {
     ...attended(request, probe),
   };
 }
+
+/** Whether the activation uses a state without its lease, as a further replica does. */
+const isWithoutLease = (state: MintRequest['state'], { expected }: MintRequest): boolean =>
+  expected.state === null && (traitsOf(state).isFencedByLogin || traitsOf(state).keepsUnchanged);
 
 /** The attendant's section of the launch document. It is empty for a program that uses the SDK. */
 function attended({ health, launch, state }: MintRequest, probe: ProbeWords | null): JsonObject {

@@ -45,6 +45,11 @@ export class SimulatedContainers {
     return this.#living().map(({ service }) => service);
   }
 
+  /** The further replicas that run. Each has a container of the website, and no lease. */
+  get further(): readonly Process[] {
+    return [...this.#world.processes.values()].filter(({ alive, stateful }) => alive && !stateful);
+  }
+
   isOwner(activation: string): boolean {
     return this.#owner?.id === activation && this.#owner.alive;
   }
@@ -71,7 +76,9 @@ export class SimulatedContainers {
     this.#opened.add(process.id);
     this.#owner = process;
     if (launch.runsOneOffs) this.starts.push(`migrate ${process.ref}`);
-    const websites = [...this.#world.processes.values()].filter(({ running }) => running).length;
+    const websites = [...this.#world.processes.values()].filter(({ running, stateful }) => running && stateful).length;
+    if (!this.#mayOverlap && this.further.some(({ ref }) => ref !== process.ref))
+      this.violations.push(`C1: ${process.ref} started beside a replica of another version`);
     if (websites > (this.#mayOverlap ? 2 : 1)) this.violations.push(`C1: ${websites} websites ran at once`);
     this.#startMissing(process);
   }
@@ -91,6 +98,8 @@ export class SimulatedContainers {
 
   /** Stops every container, except those that `next` has unchanged. */
   stop(next?: Digest): void {
+    if (next === undefined && this.running.length > 0 && this.further.length > 0)
+      this.violations.push('the database was stopped under a further replica');
     this.#containers = this.#living().filter(
       ({ service, configuration }) => next !== undefined && configurationOf(service, next) === configuration,
     );
@@ -98,6 +107,7 @@ export class SimulatedContainers {
 
   /** The engine restarts, which ends every container. */
   endAll(): void {
+    for (const process of this.further) this.#world.end(process, false);
     this.stop();
     if (this.#owner?.alive === true) this.#world.end(this.#owner, false);
   }
@@ -111,6 +121,7 @@ export class SimulatedContainers {
   restore(file: string): void {
     this.restores += 1;
     if (this.running.length > 0) this.violations.push(`I1: the data was replaced under ${this.running.join()}`);
+    if (this.further.length > 0) this.violations.push('I1: the data was replaced under a further replica');
     const writers = this.#ranAfter.get(file) ?? [];
     if (writers.length > 0) this.violations.push(`P6: a restore dropped what ${writers.join()} wrote`);
   }

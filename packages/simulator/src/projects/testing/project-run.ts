@@ -41,7 +41,7 @@ export function projectRun(
     running(): string {
       const websites = [...world.processes.values()].filter(({ alive, gate }) => alive && gate === 'passed');
       return [
-        ...websites.map(({ ref }) => ref),
+        ...[...websites, ...containers.further].map(({ ref }) => ref),
         ...containers.running.toSorted(),
         ...(old?.isRunning ? ['old'] : []),
       ].join(' ');

@@ -13,6 +13,7 @@ import { Limits } from './limits.tsx';
 import { OffsiteBackups } from './offsite.tsx';
 import { PreviewSettings } from './previews.tsx';
 import { DeployOnPush } from './push.tsx';
+import { Replicas } from './replicas.tsx';
 import { Repository } from './repository.tsx';
 import { Compression, HealthCheck } from './requests.tsx';
 import { UndoNotice } from './undo.tsx';
@@ -79,6 +80,7 @@ export default function Settings({ status, version }: TabProps) {
           {has('healthPath') && <HealthCheck {...card} />}
         </div>
       )}
+      {has('replicas') && <Replicas {...card} />}
       <div className="columns">
         {has('backups') && <BackupSchedule {...card} />}
         <OffsiteBackups {...card} />

@@ -1,0 +1,73 @@
+// Turns canary rollouts on and off, with a policy that Idunn writes for the one service.
+import { join } from 'node:path';
+import type { ChangeSettingsRequest } from '@idunn/client';
+import { type Binding, parsePolicy } from '@idunn/config';
+import { quoted } from '@idunn/config/toml';
+import { type Outcome, refusal, refused, replaceFile } from '@idunn/kernel';
+import { makeDirectory, readIfThere, unlinkIfThere } from '@idunn/system/files';
+
+type Canary = NonNullable<ChangeSettingsRequest['canary']>;
+
+export const canaryPolicyOf = (target: string): string => `${target}-canary`;
+
+const policyText = (target: string, { shares, windowMs, by, minRequests }: Canary): string =>
+  `# idunn rollout enable ${target} wrote this file, and replaces it.
+schema = "idunn.policy/v1"
+
+[rollout]
+by = ${quoted(by)}
+min_requests = ${minRequests}
+stages = [${shares.map((share) => `{ share = ${share}, window_ms = ${windowMs} }`).join(', ')}]
+
+[rollout.pass]
+success_drop = 0.01
+client_errors_rise = 0.05
+p95_ratio = 2
+`;
+
+export function canaryNotes(target: string, canary: Canary | null): string[] {
+  if (canary === null) return [`Each new version of ${target} gets all visitors at once.`];
+  const { shares, windowMs, by, minRequests } = canary;
+  const whole = by === 'request' ? 'requests' : 'visitors';
+  const clients = by === 'request' ? '' : ' from 20 visitors';
+  return [
+    `Each new version of ${target} first gets ${shares.join(' %, then ')} % of the ${whole}, for ${windowMs / 1_000} s each.`,
+    'Idunn aborts it if it fails more often than the old version, or is twice as slow.',
+    `A stage needs ${minRequests} requests${clients} for each version. With fewer, it waits for idunn rollout advance.`,
+    'A deployment for which the old version must stop first is refused.',
+  ];
+}
+
+/**
+ * Writes the policy, and then runs `save`, which names it in the binding or takes it out. So the binding never names a
+ * missing file. Unless the change is saved, the file is put back as it was.
+ */
+export async function withCanaryPolicy<T>(
+  fleetDirectory: string,
+  { target, policy }: Binding,
+  { canary, dryRun }: ChangeSettingsRequest,
+  save: () => Promise<Outcome<T>>,
+): Promise<Outcome<T>> {
+  if (canary === undefined) return save();
+  const name = canaryPolicyOf(target);
+  if (policy !== undefined && policy !== name) {
+    const remedy = `Change [rollout] in policies/${policy}.toml of the fleet’s directory.`;
+    return refused(refusal('request-invalid', `${target} has the policy ${policy}, which you wrote.`, { remedy }));
+  }
+  const file = join(fleetDirectory, 'policies', `${name}.toml`);
+  const [before, text] = [await readIfThere(file), canary && policyText(target, canary)];
+  const parsed = text === null ? null : parsePolicy(text, file);
+  if (parsed?.ok === false) return parsed;
+  // A running rollout follows its policy, so a dry run must not change one that is in use.
+  if (text !== null && !(dryRun && before !== null)) await write(file, text);
+  const saved = await save();
+  const kept = saved.ok && dryRun !== true ? text : before;
+  await (kept === null ? unlinkIfThere(file) : write(file, kept));
+  return saved;
+}
+
+async function write(file: string, text: string): Promise<void> {
+  await makeDirectory(join(file, '..'));
+  const written = await replaceFile(file, text, 'power-loss');
+  if (written.kind === 'failed') throw new Error(written.because);
+}

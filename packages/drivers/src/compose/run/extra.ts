@@ -1,0 +1,88 @@
+// Starts the extra containers of a further replica or a canary, beside the containers of the first replica.
+import { type LaunchContract, projectOf } from '@idunn/config';
+import type { Outcome } from '@idunn/kernel';
+import type { ComposeContext } from '../context.ts';
+import type { ComposeModel, ModelService } from '../model.ts';
+import type { RunnableProject, StartOrders } from '../ports.ts';
+import { removeModel, writeModel } from './compose-up.ts';
+import type { ContainerFeed } from './feed.ts';
+import { mountsInData, placeUploads } from './mounts.ts';
+import { guardNestedMounts } from './nested-mounts.ts';
+import { DEFAULT_GRACE_MS, mapValues, without } from './services.ts';
+import { type StartedProject, Startup } from './startup.ts';
+import { removeContainers } from './stop.ts';
+import { readLedger } from './stored.ts';
+
+export interface ExtraStart {
+  readonly project: RunnableProject;
+  readonly services: readonly string[];
+  /** Ends the names by which Compose knows these services. */
+  readonly suffix: string;
+  /** Whether other containers find these by their services' names. */
+  readonly isNamed: boolean;
+  readonly orders: StartOrders;
+  /** Follows only the containers that are, or will be, part of this start. */
+  readonly feed: ContainerFeed;
+  readonly signal: AbortSignal;
+}
+
+/** Changes no network, volume or mounted file, because those belong to the first replica. Safe to repeat. */
+export async function startExtra(context: ComposeContext, request: ExtraStart): Promise<Outcome<StartedProject>> {
+  const { project, services, suffix, orders, feed, signal } = request;
+  const { placement } = project;
+  await feed.opened;
+  const found = await feed.containers(0);
+  if (!found.ok) return found;
+  const exited = found.value.filter(({ isRunning }) => !isRunning);
+  const removed = await removeContainers(context, placement, exited, DEFAULT_GRACE_MS);
+  if (!removed.ok) return removed;
+  await placeUploads(project, mountsInData(project, services));
+
+  const own: RunnableProject = {
+    ...project,
+    suffix,
+    model: { ...project.model, services: picked(project.model.services, services) },
+    launch: withWebsitesOf(project.launch, services),
+  };
+  const guarded = await guardNestedMounts(context, project.model, placement);
+  // Without numbers, Docker chooses each address. The fixed ones are those of the first replica.
+  await writeModel(context, { ...own, model: withExtraServices(guarded, request) }, { subnets: {}, numbers: {} });
+  try {
+    const kept = new Set(found.value.flatMap(({ service, isRunning }) => (isRunning ? service : [])));
+    const ledger = await readLedger(placement);
+    return await new Startup(context, { project: own, orders, feed, signal, ledger, kept, spared: [] }).run();
+  } finally {
+    await removeModel(own);
+  }
+}
+
+const picked = <T>(record: Readonly<Record<string, T>>, keys: readonly string[]): Record<string, T> =>
+  Object.fromEntries(Object.entries(record).filter(([key]) => keys.includes(key)));
+
+/** The launch with only those websites that lead to these services. Pure. */
+export function withWebsitesOf(launch: LaunchContract, services: readonly string[]): LaunchContract {
+  const project = projectOf(launch);
+  if (project === null) return launch;
+  const website = project.website && services.includes(project.website.service) ? project.website : null;
+  const websites = Object.entries(project.websites ?? {}).filter(([, { service }]) => services.includes(service));
+  return { ...launch, manager: { ...project, website, websites: Object.fromEntries(websites) } };
+}
+
+/** Adds a twin of each service. The others stay in the model, so that Compose can resolve what a twin refers to. Pure. */
+export function withExtraServices(
+  model: ComposeModel,
+  { services, suffix, isNamed }: Pick<ExtraStart, 'services' | 'suffix' | 'isNamed'>,
+): ComposeModel {
+  const twinOf = (service: ModelService, name: string): ModelService => ({
+    ...without(service, 'depends_on', 'hostname'),
+    ...(service.networks && {
+      networks: mapValues(service.networks, (options) => ({
+        ...options,
+        aliases: isNamed ? [name, ...(options?.aliases ?? [])] : [],
+      })),
+    }),
+  });
+  const twins = Object.entries(mapValues(picked(model.services, services), twinOf));
+  const renamed = Object.fromEntries(twins.map(([name, twin]) => [name + suffix, twin]));
+  return { ...model, services: { ...model.services, ...renamed } };
+}

@@ -1,0 +1,228 @@
+import assert from 'node:assert/strict';
+import { appendFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { type TestContext, test } from 'node:test';
+import { ALL_ON_AGENT, engineNameOf } from './lib/compose-agent.ts';
+import { docker, enterComposeHost, rebootHost } from './lib/compose-host.ts';
+import { addProject, composeFleet, type Files, type Project } from './lib/compose-project.ts';
+import { until } from './lib/until.ts';
+
+const skip = await enterComposeHost();
+
+const NO_PAUSE = /pause +none/;
+
+/** Answers with its version and its container. The version `bad` passes its probe, and fails for visitors. */
+const app = (version: string): Files => ({
+  Dockerfile: `FROM busybox\nCOPY start /\nCOPY page /www/cgi-bin/\nENV VERSION=${version}\nCMD ["/start"]\n`,
+  page: `#!/bin/sh
+[ $VERSION = bad ] && [ "$HTTP_USER_AGENT" = visitor ] && [ $REQUEST_METHOD = POST ] && printf 'Status: 500\\r\\n'
+printf "\\r\\n$VERSION $(hostname)"
+`,
+  start: '#!/bin/sh\necho starting $VERSION\necho $VERSION > /www/index.html\nexec httpd -f -h /www\n',
+});
+
+async function live(t: TestContext, compose: string) {
+  const fleet = await composeFleet(t);
+  const daemon = await fleet.daemon();
+  const project = await addProject(fleet, 'shop', { ...app('one'), 'compose.yaml': compose });
+  const first = await project.must('up', 'shop', '--yes', '--allow-root', '--website', 'web:80');
+  return { fleet, daemon, project, first, url: await project.url() };
+}
+
+/** A POST, because the router would send a GET that failed to another replica. */
+async function visit(url: string): Promise<string> {
+  const answer = await fetch(`${url}/cgi-bin/page`, { method: 'POST', headers: { 'user-agent': 'visitor' } });
+  return answer.ok ? answer.text() : `failed ${answer.status} ${await answer.text()}`;
+}
+
+/** Returns every answer that visitors got during the work, in order. */
+async function visitedDuring(urls: readonly string[], work: () => Promise<unknown>): Promise<readonly string[]> {
+  const answers: string[] = [];
+  let isWorking = true;
+  const visitors = urls.map(async (url) => {
+    while (isWorking) {
+      answers.push(await visit(url).catch((error: unknown) => `failed ${error}`));
+      // This paces the visitors, who share the machine with the deployment.
+      await new Promise((resolve) => setTimeout(resolve, 30));
+    }
+  });
+  await work().finally(() => (isWorking = false));
+  await Promise.all(visitors);
+  return answers;
+}
+
+async function assertNoneFails(urls: readonly string[], work: () => Promise<unknown>): Promise<void> {
+  const failed = (await visitedDuring(urls, work)).filter((answer) => answer.startsWith('failed'));
+  assert.deepEqual(failed, []);
+}
+
+/** Waits until exactly `count` containers answer, all with this version. Returns their short ids. */
+async function whenServedBy(url: string, version: string, count: number): Promise<readonly string[]> {
+  const answers = await until(
+    async () => [...new Set(await Promise.all(Array.from({ length: 12 }, () => visit(url).catch(() => 'failed'))))],
+    (found) => found.length === count && found.every((answer) => answer.startsWith(`${version} `)),
+    { againMs: 250, limitMs: 90_000 },
+  );
+  return answers.map((answer) => answer.split(' ')[1] ?? '').toSorted();
+}
+
+/** The short ids of the running containers whose service begins like this. */
+async function running({ fleet }: Project, service = ''): Promise<readonly string[]> {
+  const filter = `--filter=label=com.docker.compose.project=idunn_${engineNameOf(fleet)}_shop`;
+  const lines = (await docker('ps', filter, '--format={{.Label "com.docker.compose.service"}} {{.ID}}')).split('\n');
+  return lines
+    .flatMap((line) => (line !== '' && line.startsWith(service) ? (line.split(' ')[1] ?? []) : []))
+    .toSorted();
+}
+
+const whenRunning = (project: Project, service: string, count: number): Promise<readonly string[]> =>
+  until(
+    () => running(project, service),
+    (ids) => ids.length === count,
+    { againMs: 500, limitMs: 60_000 },
+  );
+
+const SHOP = `services:
+  web: { build: ., deploy: { replicas: 2 }, depends_on: [db] }
+  worker: { build: ., command: sleep 1d }
+  db: { image: busybox, command: sleep 1d, volumes: ["data:/data"] }
+volumes: { data: {} }
+`;
+
+test('replicas share the visitors, and are scaled, replaced and brought back one at a time', { skip }, async (t) => {
+  const { project, url } = await live(t, SHOP);
+  await whenServedBy(url, 'one', 2);
+
+  const before = await running(project);
+  await assertNoneFails([url], () => project.must('scale', 'shop', '3', 'worker=2'));
+  await whenServedBy(url, 'one', 3);
+  const scaled = await whenRunning(project, '', 6);
+  assert.deepEqual(
+    before.filter((id) => !scaled.includes(id)),
+    [],
+  );
+  assert.match(await project.must('status', 'shop'), /web-1 +running.*web-2 +running.*web-3 +running.*worker-2/s);
+  assert.match(await project.must('logs', 'shop', 'web', '--replica', '3'), /starting one/);
+  const refused = await project.idunn('scale', 'shop', 'db=2');
+  assert.match(refused.err, /db of shop cannot have 2 replicas, because its containers would all write to \/data/);
+
+  await project.commit(app('two'));
+  await assertNoneFails([url], async () => assert.match(await project.must('up', 'shop'), NO_PAUSE));
+  const two = await whenServedBy(url, 'two', 3);
+  assert.deepEqual(await running(project, 'web'), two);
+
+  const database = await running(project, 'db');
+  for (const name of ['web-1', 'web-3']) {
+    const id = (await project.idunn('exec', 'shop', name, '--', 'hostname')).out.trim();
+    await docker('kill', id);
+    await assertNoneFails([url], async () => assert.ok(!(await whenServedBy(url, 'two', 3)).includes(id)));
+  }
+  const kept = await running(project, 'web');
+  assert.equal(kept.filter((id) => two.includes(id)).length, 1);
+  assert.deepEqual(await running(project, 'db'), database);
+
+  await assertNoneFails([url], () => project.must('scale', 'shop', 'web=default', 'worker=1'));
+  assert.ok((await whenServedBy(url, 'two', 2)).every((id) => kept.includes(id)));
+  await whenRunning(project, '', 4);
+});
+
+test('replicas follow a pause, a restart, a restore, a reboot and a stop', { skip }, async (t) => {
+  const { fleet, project, url } = await live(t, SHOP);
+  await project.must('backup', 'shop');
+  // A new mount rules an overlap out.
+  await project.commit({ ...app('two'), 'compose.yaml': SHOP.replace('depends_on', 'volumes: ["./start:/s:ro"], $&') });
+  const answers = await visitedDuring([url], async () =>
+    assert.match(await project.must('up', 'shop'), /pause +about/),
+  );
+  // Nothing overlaps in a pause, so no old replica answers after a new one.
+  assert.match(answers.map((answer) => answer.split(' ')[0]).join(' '), /^(one )+(two ?)+$/);
+  const two = await whenServedBy(url, 'two', 2);
+
+  await assertNoneFails([url], () => project.must('restart', 'shop'));
+  assert.ok((await whenServedBy(url, 'two', 2)).every((id) => !two.includes(id)));
+
+  await project.must('restore', 'shop', '--latest');
+  await whenRunning(project, 'web', 2);
+
+  if (!ALL_ON_AGENT) {
+    await rebootHost([fleet.runtime]);
+    await fleet.daemon();
+    await whenRunning(project, 'web', 2);
+  }
+  await project.must('down', 'shop');
+  assert.deepEqual(await project.containers(), {});
+});
+
+const TWO_WEBSITES = `services:
+  web: { build: . }
+  api: { build: ., deploy: { replicas: 2 }, depends_on: { migrate: { condition: service_completed_successfully } } }
+  migrate: { build: ., command: "true" }
+  worker: { build: ., command: sleep 1d }
+`;
+
+async function liveWithApi(t: TestContext) {
+  const { fleet, project, url, daemon } = await live(t, TWO_WEBSITES);
+  const { port } = new URL(url);
+  const website = `to = "api:80"\nlisten = { host = "127.0.0.1", port = ${port} }\nprefixes = ["/api"]\nstrip_prefix = true`;
+  await appendFile(join(fleet.directory, 'bindings/shop.toml'), `\n[compose.websites.api]\n${website}\n`);
+  await project.must('up', 'shop');
+  return { fleet, project, daemon, url, api: `${url}/api` };
+}
+
+test('websites have their own numbers, a bad canary is aborted, and a good one is promoted', { skip }, async (t) => {
+  const { fleet, project, daemon, url, api } = await liveWithApi(t);
+  await whenServedBy(api, 'one', 2);
+  for (const name of ['api-1', 'api-2']) {
+    await docker('kill', (await project.idunn('exec', 'shop', name, '--', 'hostname')).out.trim());
+    await assertNoneFails([url, api], () => whenServedBy(api, 'one', 2));
+  }
+  const old = [...(await whenServedBy(url, 'one', 1)), ...(await whenServedBy(api, 'one', 2))];
+  await project.must('rollout', 'enable', 'shop', '--stages=50', '--window=4s', '--by=request', '--min-requests=20');
+
+  const all = await running(project);
+  await project.commit(app('bad'));
+  const seen = await visitedDuring([url, api], async () => {
+    const { code, out, err } = await project.idunn('up', 'shop');
+    assert.notEqual(code, 0);
+    assert.match(err + out, /rollout-broken/);
+  });
+  assert.ok(seen.every((answer) => old.includes(answer.split(' ')[1] ?? '') || answer.startsWith('failed 500 bad')));
+  assert.deepEqual(await running(project), all);
+
+  await project.commit(app('two'));
+  await project.must('rollout', 'enable', 'shop', '--stages=50', '--window=1h', '--by=request');
+  await assertNoneFails([url, api], async () => {
+    const up = project.idunn('up', 'shop');
+    await until(
+      () => visit(api),
+      (answer) => answer.startsWith('two'),
+      { againMs: 250, limitMs: 120_000 },
+    );
+    assert.match((await project.idunn('status', 'shop')).out, /api-canary +running/);
+    const calls = await project.idunn(
+      'exec',
+      'shop',
+      'worker',
+      '--',
+      'sh',
+      '-c',
+      'for _ in $(seq 9); do wget -qO- api; done',
+    );
+    assert.equal(calls.out, 'one\n'.repeat(9));
+    const canaries = await running(project);
+    process.kill(daemon, 'SIGKILL');
+    await fleet.daemon();
+    await until(
+      () => project.idunn('rollout', 'status', 'shop'),
+      ({ out }) => out.includes('stage 1 of 1'),
+    );
+    assert.deepEqual(await running(project), canaries);
+    await project.must('rollout', 'advance', 'shop');
+    await up;
+    await whenServedBy(api, 'two', 2);
+    await whenServedBy(url, 'two', 1);
+    await whenRunning(project, '', 4);
+  });
+  assert.doesNotMatch(await project.must('scale', 'shop', 'api=1'), /stage 1/);
+  await whenServedBy(api, 'two', 1);
+});
