@@ -163,21 +163,27 @@ test('a share covers only the websites that its candidate has', async () => {
   assert.equal(await finish(), 'late');
 });
 
-test('a hold spares the websites that it names, and waits for none of their requests', async () => {
+test('a spared website answers during a hold and after its activation has ended, until it is spared no more', async () => {
   const { serve, body, held } = await shop('spared');
   const one = await version('s');
   await serve(one);
+  value(await driver.hold('spared', 30_000));
+  const [front, api] = [body('/'), body('/api')];
+  await held(2);
+  value(await driver.spare('spared', [FIRST_WEBSITE]));
+  assert.equal(await front, 'front-s /');
+
   const finish = await slowRequest(() => body('/slow'));
-  const spares = [FIRST_WEBSITE];
-  assert.equal(mustSee(await driver.quiesce('spared', { drainMs: 30_000, waitMs: 30_000, requests: 10, spares })), 0);
-  value(await driver.hold('spared', 30_000, { spares, cutAfterMs: 0 }));
-  const waiting = body('/api');
-  await held(1);
-  assert.equal(await body('/'), 'front-s /');
-  assert.equal(mustSee(await driver.open('spared', one.incarnation)), 0);
-  assert.equal(await finish(), 'late');
-  await serve({ ...one, websites: { api: (await backend('api-t')).backend } });
-  assert.equal(await waiting, 'api-t /');
+  await driver.markEnded(one.activation);
+  value(await driver.hold('spared', 30_000, { cutAfterMs: 0 }));
+  assert.equal(mustSee(await driver.open('spared', one.incarnation)), 0, 'nobody waits for its requests');
+  assert.deepEqual([await body('/'), await finish()], ['front-s /', 'late']);
+
+  value(await driver.spare('spared', []));
+  const later = body('/');
+  await held(2);
+  await serve(await version('t'));
+  assert.deepEqual([await later, await api], ['front-t /', 'api-t /']);
 });
 
 test('an upgraded connection belongs to its website’s backend until the drain ends', async (t) => {

@@ -27,6 +27,11 @@ export class TrafficControl {
     return this.#routes.get(name)?.quiesce(options) ?? null;
   }
 
+  spare(name: string, websites: readonly string[]): Outcome<'spared'> {
+    this.#routes.get(name)?.spare(websites);
+    return ok('spared');
+  }
+
   release(name: string): Outcome<'released'> {
     this.#routes.get(name)?.release();
     return ok('released');

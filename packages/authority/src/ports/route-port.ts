@@ -102,16 +102,9 @@ export interface HoldOptions {
   readonly requests?: number;
   /** Requests that have been open at a member for this long are closed now, so that they do not delay its exit. */
   readonly cutAfterMs?: number;
-  /**
-   * The websites that keep answering, by name or as `FIRST_WEBSITE`. Their open requests are neither counted nor closed
-   * meanwhile. The host fills this in.
-   */
-  readonly spares?: readonly string[];
 }
 
-export interface QuiesceOptions
-  extends Required<Pick<HoldOptions, 'waitMs' | 'requests'>>,
-    Pick<HoldOptions, 'spares'> {
+export interface QuiesceOptions extends Required<Pick<HoldOptions, 'waitMs' | 'requests'>> {
   /** How long each open request may take. */
   readonly drainMs: number;
 }

@@ -40,7 +40,7 @@ export async function dispatchProjects(
   options: WorkloadDriverOptions,
   router: () => HostRouter,
 ): Promise<ProjectDispatch> {
-  const ports = createPortRoutes(router);
+  const ports = createPortRoutes(router, (text) => host.warn('compose', text));
   const listeners: ProjectDispatch['listeners'] = { workload: [], channel: [] };
   let runtime: ProjectRuntime | undefined;
   let opening: Promise<ProjectRuntime> | undefined;
@@ -83,7 +83,8 @@ export async function dispatchProjects(
       ofPlan: (planned) => (isPlannedProject(planned) ? ofProjects : programs),
       ofRecord: (recorded) => (isRecordedProject(recorded) ? ofProjects : programs),
     }),
-    route: (routes) => withContainers(routes, { backendOf, serveCanary, closePorts }),
+    route: (routes) =>
+      withContainers(routes, { backendOf, serveCanary, closePorts, openWaitingPorts: () => ports.openWaiting() }),
     opened: () => runtime,
     open: openOnce,
     listeners,

@@ -1,8 +1,9 @@
 // Serves the published TCP ports of Compose projects, each as a route of the built-in router.
+import { isDeepStrictEqual } from 'node:util';
 import type { RouteMember } from '@idunn/authority';
 import type { PublishedPort, RouteContract } from '@idunn/config';
 import type { PortRoutes } from '@idunn/drivers/compose';
-import { digestJson, type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { digestJson, type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
 import type { HostRouter } from '../routes/router.ts';
 
 /**
@@ -33,11 +34,23 @@ const memberOf = (target: string, { host, port }: ServedPort): RouteMember => ({
   backend: { host, port },
 });
 
+/**
+ * Whether the router refuses an address only because another route of the same target has it. A published port is then
+ * becoming a website, or the reverse.
+ */
+export const isOwnAddress = (target: string, { code, detail }: Refusal): boolean =>
+  code === 'route-listener-unavailable' && isDeepStrictEqual(detail, { holder: target });
+
 export interface HostPortRoutes extends PortRoutes {
+  /** Opens the ports that have waited for a website to leave their address. Call it after each publication. */
+  openWaiting(): Promise<void>;
   remove(target: string): Promise<Outcome<unknown>>;
 }
 
-export function createPortRoutes(routerOf: () => HostRouter): HostPortRoutes {
+export function createPortRoutes(routerOf: () => HostRouter, warn: (text: string) => void): HostPortRoutes {
+  /** By route name. A later daemon needs no record of them, because it opens every port again. */
+  const waiting = new Map<string, { readonly target: string; readonly port: ServedPort }>();
+
   /** The names of all routes of a target. The router is the only record of them. */
   async function routesOf(target: string): Promise<Outcome<readonly string[]>> {
     const router = routerOf();
@@ -50,6 +63,7 @@ export function createPortRoutes(routerOf: () => HostRouter): HostPortRoutes {
   }
 
   async function removeExcept(target: string, kept: readonly string[]): Promise<Outcome<readonly string[]>> {
+    for (const [name, one] of waiting) if (one.target === target) waiting.delete(name);
     const routes = await routesOf(target);
     for (const name of routes.ok ? routes.value : []) {
       if (!name.startsWith(prefixOf(target)) || kept.includes(name)) continue;
@@ -64,7 +78,11 @@ export function createPortRoutes(routerOf: () => HostRouter): HostPortRoutes {
     const served = await routes.read(name);
     if (served.kind === 'seen' && served.value.members[0]?.incarnation === member.incarnation)
       return routes.release(name);
+    // Enter first, so that a publication during the attempt tries again.
+    waiting.set(name, { target, port });
     const staged = await routes.stage(target, contractOf(target, port), [member]);
+    if (!staged.ok && isOwnAddress(target, staged.refusal)) return ok('waiting');
+    waiting.delete(name);
     return staged.ok ? routes.publish(staged.value) : staged;
   }
 
@@ -73,6 +91,18 @@ export function createPortRoutes(routerOf: () => HostRouter): HostPortRoutes {
 
   return {
     open,
+    async openWaiting() {
+      for (const { target, port } of Array.from(waiting.values())) {
+        const opened = await open(target, port);
+        if (!opened.ok) warn(`Port ${port.listen.port} of ${target} is not served: ${opened.refusal.reason}`);
+      }
+    },
+    async spare(target, websites) {
+      const routes = await routesOf(target);
+      const route = routes.ok ? routes.value.find((name) => !name.startsWith(prefixOf(target))) : undefined;
+      // If this fails, every website waits, as it does behind an older router.
+      if (route !== undefined) await routerOf().driver.spare(route, websites);
+    },
     remove: (target) => removeExcept(target, []),
     hold: (target, ports) => hold(ports.map((port) => nameOf(target, port))),
     async prepare(target, ports) {

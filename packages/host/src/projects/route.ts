@@ -2,7 +2,8 @@
 // and this wrapper replaces that endpoint with the containers' addresses.
 import type { RouteMember, RoutePort } from '@idunn/authority';
 import type { NotedAddress } from '@idunn/drivers/compose';
-import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { digestJson, type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { isOwnAddress } from './port-routes.ts';
 
 type Backends = Pick<RouteMember, 'backend' | 'websites' | 'skipsFirstWebsite'>;
 
@@ -30,11 +31,13 @@ export interface ContainerMembers {
   readonly serveCanary: (activation: string) => Promise<Parameters<typeof backendsOf>[0] | string | null>;
   /** Removes the routes of a project's other ports. */
   readonly closePorts: (target: string) => Promise<Outcome<unknown>>;
+  /** Opens the ports whose address a website has just left. */
+  readonly openWaitingPorts: () => Promise<void>;
 }
 
 export function withContainers<Port extends RoutePort>(
   routes: Port,
-  { backendOf, serveCanary, closePorts }: ContainerMembers,
+  { backendOf, serveCanary, closePorts, openWaitingPorts }: ContainerMembers,
 ): Port {
   /**
    * The stages that lack a container's address, by route name. A restart stages its route before its containers exist,
@@ -57,12 +60,18 @@ export function withContainers<Port extends RoutePort>(
     const closed = members.length === 0 ? await closePorts(target) : null;
     if (closed?.ok === false) return closed;
     const isIncomplete = lacksAddress(members);
-    const staged = await routes.stage(target, contract, members.map(withContainerAddress));
+    let staged = await routes.stage(target, contract, members.map(withContainerAddress));
+    // A published port becomes a website. It keeps its address until the end of the start, which removes its route.
+    if (!staged.ok && isIncomplete && isOwnAddress(target, staged.refusal))
+      staged = ok({
+        stage: `postponed-${digestJson([target, members.map(({ activation }) => activation)])}`,
+        generation: 1,
+      });
     if (staged.ok && isIncomplete) incompleteStages.set(contract.name, { stage: staged.value.stage, request });
     return staged;
   };
 
-  const publish: RoutePort['publish'] = async (staged) => {
+  const publishComplete: RoutePort['publish'] = async (staged) => {
     const incomplete = [...incompleteStages.values()].find((entry) => entry.stage === staged.stage);
     if (incomplete === undefined) return routes.publish(staged);
     const [target, , members] = incomplete.request;
@@ -70,6 +79,12 @@ export function withContainers<Port extends RoutePort>(
       return refused(refusal('route-stage-unknown', `The website of ${target} is not up yet.`));
     const restaged = await stage(...incomplete.request);
     return restaged.ok ? routes.publish(restaged.value) : restaged;
+  };
+
+  const publish: RoutePort['publish'] = async (staged) => {
+    const published = await publishComplete(staged);
+    if (published.ok) await openWaitingPorts();
+    return published;
   };
 
   const share: NonNullable<RoutePort['share']> = async (route, order) => {

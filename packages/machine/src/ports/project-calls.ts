@@ -57,6 +57,9 @@ const order = typed<ProjectOrder>(
     generated: list(text),
     websites: compose.shape.websites,
     scale: object({ counts: byName(count), sharedWriters: z.boolean() }).exactOptional(),
+    entrances: byName(
+      object({ ownPort: publishedPort.shape.listen.exactOptional(), isProtected: z.boolean() }),
+    ).exactOptional(),
   } satisfies ShapeOf<ProjectOrder>),
 );
 

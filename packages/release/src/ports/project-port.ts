@@ -22,6 +22,8 @@ export interface ProjectOrder extends ProjectFiles {
   readonly website: ProjectContract['website'];
   /** The binding's further websites. */
   readonly websites?: NonNullable<ProjectContract['websites']>;
+  /** How visitors enter each further website. `ownPort` is set if no name or path tells it from others there. */
+  readonly entrances?: Readonly<Record<string, { readonly ownPort?: ListenAddress; readonly isProtected: boolean }>>;
   /** The binding's number of containers for each service, and whether several may write to one volume. */
   readonly scale?: { readonly counts: Readonly<Record<string, number>>; readonly sharedWriters: boolean };
   /** Where the route listens and redirects. Empty without a route. */

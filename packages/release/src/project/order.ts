@@ -30,7 +30,7 @@ export function projectOrder(binding: Binding, compose: ComposeBinding): Project
       Object.entries(untracked).map(([path, file]) => [path, 'secret' in file ? file : { variables: file }]),
     ),
     website: service === undefined ? null : { service, port: port === undefined ? null : Number(port) },
-    ...(compose.websites && { websites: furtherWebsites(compose.websites) }),
+    ...(compose.websites && { websites: furtherWebsites(compose.websites), entrances: entrancesOf(compose.websites) }),
     ...(compose.replicas && {
       scale: { counts: compose.replicas, sharedWriters: binding.state?.shared_writers === true },
     }),
@@ -60,6 +60,15 @@ function furtherWebsites(websites: NonNullable<ComposeBinding['websites']>): Non
     Object.entries(websites).map(([name, { to, health }]) => {
       const [service = '', port] = to.split(':');
       return [name, { service, port: Number(port), ...(health !== undefined && { health }) }];
+    }),
+  );
+}
+
+function entrancesOf(websites: NonNullable<ComposeBinding['websites']>): NonNullable<ProjectOrder['entrances']> {
+  return Object.fromEntries(
+    Object.entries(websites).map(([name, { listen, names, prefixes, password, allow }]) => {
+      const hasOwnPort = names.length === 0 && prefixes === undefined;
+      return [name, { ...(hasOwnPort && { ownPort: listen }), isProtected: (password ?? allow) !== undefined }];
     }),
   );
 }

@@ -30,6 +30,7 @@ const handlers: Handlers = {
   publish: ({ router }, ask) => router.publish(ask),
   hold: ({ router }, ask) => router.traffic.hold(ask.route, ask.termMs, ask),
   quiesce: ({ router }, ask) => ok(router.traffic.quiesce(ask.route, ask)),
+  spare: ({ router }, ask) => router.traffic.spare(ask.route, ask.websites),
   release: ({ router }, ask) => router.traffic.release(ask.route),
   'connect-ahead': ({ router }, ask) => router.traffic.connectAhead(ask.route),
   remove: ({ router }, ask) => router.remove(ask.route),

@@ -22,12 +22,6 @@ const route = z.string().min(1).max(256);
 const incarnation = z.string().min(1).max(512);
 const nonce = z.string().min(16).max(256);
 
-const spares = z
-  .array(z.string().max(256))
-  .max(LIMITS.websitesPerRoute + 1)
-  .readonly()
-  .exactOptional();
-
 const text = z.string().min(1).max(4_096);
 
 /** The request schema of each operation. `hello` comes first on every connection. */
@@ -43,15 +37,14 @@ export const asks = {
     waitMs: z.int().min(1).max(LIMITS.longHoldMs).exactOptional(),
     requests: z.int().min(1).max(LIMITS.contractHoldRequests).exactOptional(),
     cutAfterMs: z.int().min(0).exactOptional(),
-    spares,
   }),
   quiesce: z.strictObject({
     route,
     drainMs: z.int().min(1).max(LIMITS.drainMs),
     waitMs: z.int().min(1).max(LIMITS.longHoldMs),
     requests: z.int().min(0).max(LIMITS.contractHoldRequests),
-    spares,
   }),
+  spare: z.strictObject({ route, websites: z.array(z.string().max(256)).max(LIMITS.websitesPerRoute + 1) }),
   release: z.strictObject({ route }),
   'connect-ahead': z.strictObject({ route }),
   remove: z.strictObject({ route }),
@@ -108,6 +101,7 @@ export interface Answers {
   readonly identify: 'identified';
   readonly publish: Published;
   readonly hold: 'held';
+  readonly spare: 'spared';
   readonly release: 'released';
   readonly 'connect-ahead': 'connecting';
   readonly remove: 'removed';

@@ -65,7 +65,7 @@ export function decideStage(routes: Routes, floor: number, request: StageRequest
     const { record, address } = holder;
     const holds = `route ${record.route} (target ${record.target})`;
     const reason = `${address} of route ${contract.name} is that of ${holds}, by name and path prefix, or by protocol.`;
-    return refused(refusal('route-listener-unavailable', reason));
+    return refused(refusal('route-listener-unavailable', reason, { detail: { holder: record.target } }));
   }
   const generation = (known?.served?.generation ?? floor) + 1;
   return ok({ stage: stageId(target, generation, contract, members), generation, contract, members });

@@ -63,8 +63,10 @@ export class Listeners {
 
   async #bindOne(place: RouteAddress, route: LiveRoute): Promise<Outcome<'bound'>> {
     const { text, kind } = place;
-    const unavailable = (because: string): Outcome<never> =>
-      refused(refusal('route-listener-unavailable', `Route ${route.name} cannot listen on ${text}: ${because}.`));
+    const unavailable = (because: string, holder?: string): Outcome<never> => {
+      const reason = `Route ${route.name} cannot listen on ${text}: ${because}.`;
+      return refused(refusal('route-listener-unavailable', reason, holder === undefined ? {} : { detail: { holder } }));
+    };
     const changing = [...this.#waiting.values()].find(
       (one) => one.route !== route && (one.place.text === text || excludes(one.place.address, place.address)),
     );
@@ -73,7 +75,8 @@ export class Listeners {
     const rivals = this.#rivalsOf(place);
     if (rivals.length > 0 && !this.#bound.has(text)) {
       const shared = rivals.find(({ names }) => names.size > 1 || !names.has(route));
-      if (shared !== undefined) return unavailable(`another route listens on ${shared.place.text}`);
+      if (shared !== undefined)
+        return unavailable(`another route listens on ${shared.place.text}`, shared.names.onlyTarget);
       this.#waiting.set(text, { place, route });
       const own = [...this.#bound.values()].filter((one) => one.place.address.port === place.address.port);
       const fault = await faultBeside(own.length, place.address);

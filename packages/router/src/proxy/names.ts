@@ -17,6 +17,12 @@ export class Names {
     return this.#routes.size;
   }
 
+  /** The target that all routes here belong to, if there is one. */
+  get onlyTarget(): string | undefined {
+    const [target, ...others] = new Set(this.#routes.values().map((route) => route.target));
+    return others.length === 0 ? target : undefined;
+  }
+
   has(route: LiveRoute): boolean {
     return this.#routes.has(route);
   }

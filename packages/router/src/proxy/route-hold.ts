@@ -21,7 +21,6 @@ export class RouteHold {
   #room = 0;
   #quiescingWaitMs = 0;
   #reconsideredMs = Number.NEGATIVE_INFINITY;
-  #spared: readonly string[] = [];
   /** All new requests wait, except those for spared websites. */
   isOn = false;
   /** Set while the route quiesces before a hold. During that time, only some new requests may have to wait. */
@@ -30,11 +29,6 @@ export class RouteHold {
   constructor(route: HeldRoute) {
     this.#route = route;
     this.#long = new LongHold(route.timers, () => route.line.letGo('expired'));
-  }
-
-  /** False only for a website that the hold or the quiescence in force spares. */
-  covers(website: string): boolean {
-    return !this.#spared.includes(website);
   }
 
   get isLong(): boolean {
@@ -56,10 +50,9 @@ export class RouteHold {
   }
 
   /** Returns how many open requests the members should still finish. */
-  quiesce({ drainMs, waitMs, requests, spares = [] }: QuiesceOptions): number {
+  quiesce({ drainMs, waitMs, requests }: QuiesceOptions): number {
     if (this.isOn) return 0;
     const { clock, line, members } = this.#route;
-    this.#spared = spares;
     this.quiescence ??= new Quiescence(clock, drainMs);
     this.#quiescingWaitMs = waitMs;
     this.#room = requests;
@@ -76,9 +69,7 @@ export class RouteHold {
    * Starts to hold all new requests. After `quiesce`, it also takes repeatable requests back from the members and tells
    * streams to end, because they would only delay the members' exit.
    */
-  begin(termMs: number, { waitMs, requests = 0, spares = [] }: HoldOptions): void {
-    const sparesMore = (this.isOn || this.quiescence !== null) && spares.some((website) => this.covers(website));
-    this.#spared = spares;
+  begin(termMs: number, { waitMs, requests = 0 }: HoldOptions): void {
     const wasQuiescing = this.quiescence !== null;
     this.quiescence = null;
     this.isOn = true;
@@ -87,7 +78,6 @@ export class RouteHold {
     if (waitMs === undefined) this.#long.giveUp();
     else this.#long.renew(waitMs);
     if (wasQuiescing) for (const one of this.#route.members.heldOpen) one.recall?.();
-    if (sparesMore) this.#route.line.letGo('released');
   }
 
   #beginTerm(termMs: number): void {
@@ -106,7 +96,6 @@ export class RouteHold {
     this.#endTerm = null;
     this.isOn = false;
     this.quiescence = null;
-    this.#spared = [];
   }
 
   /** Ends both the hold and the long hold. The caller must release the waiting requests. */

@@ -8,7 +8,7 @@ import type { Open } from './upstream.ts';
 interface OwningRoute extends MemberRoute {
   readonly share: { readonly members: readonly Member[] };
   readonly leaving: LeavingMembers;
-  /** Whether the hold or the quiescence in force, if any, covers this website. */
+  /** False for a website that is spared. */
   isHeld(website: string): boolean;
 }
 
@@ -54,7 +54,7 @@ export class RouteMembers {
   }
 
   identify(processes: Readonly<Record<string, MemberProcess>>): void {
-    for (const { address, identity } of this.current) {
+    for (const { address, identity } of this.#held) {
       const process = processes[identity.activation];
       if (process !== undefined) address.identify(process);
     }

@@ -50,6 +50,7 @@ export class LiveRoute implements MemberRoute {
   readonly clock: Clock;
   #served: Snapshot | null = null;
   #staged: Snapshot | null = null;
+  #spared: readonly string[] = [];
   #edge: RouteEdge | null = null;
   #home: RouteEdge['home'] = 'here';
   /** The contract in force: that of the snapshot served here, or else the region's. */
@@ -225,7 +226,7 @@ export class LiveRoute implements MemberRoute {
   }
 
   isHeld(website: string): boolean {
-    return this.#hold.covers(website);
+    return !this.#spared.includes(website);
   }
 
   get quiescence(): Quiescence | null {
@@ -296,6 +297,7 @@ export class LiveRoute implements MemberRoute {
     const before = this.members.current;
     this.#served = snapshot;
     this.members.switchTo(snapshot);
+    this.#setSpared([]);
     this.share.switched(this.members.current);
     this.#readSleep();
     this.#applyContract();
@@ -324,7 +326,24 @@ export class LiveRoute implements MemberRoute {
 
   release(): void {
     this.counts.endSwitch();
+    this.#setSpared([]);
     this.#hold.release();
+  }
+
+  /**
+   * Until the next publication or release, no hold covers these websites. Their backends also outlive the end of their
+   * activation. A later call replaces the list.
+   */
+  spare(websites: readonly string[]): void {
+    this.#setSpared(websites);
+    if (websites.length > 0) this.line.letGo('released');
+  }
+
+  #setSpared(websites: readonly string[]): void {
+    if (websites.length + this.#spared.length === 0) return;
+    this.#spared = websites;
+    const ended = (this.#served?.members ?? []).filter(({ process }) => process === 'gone');
+    this.members.identify(Object.fromEntries(ended.map(({ activation }) => [activation, 'gone'])));
   }
 
   shun(activations: readonly string[]): void {

@@ -155,8 +155,7 @@ export class LiveWebsite implements ServingRoute {
   }
 
   get quiescence(): Quiescence | null {
-    const { quiescence } = this.route;
-    return quiescence !== null && this.route.isHeld(this.website) ? quiescence : null;
+    return this.route.isHeld(this.website) ? this.route.quiescence : null;
   }
 
   get sleep(): Sleep['phase'] | null {

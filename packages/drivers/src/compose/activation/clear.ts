@@ -13,6 +13,7 @@ import { removeResources } from '../run/resources.ts';
 import { removeContainers, stopProject } from '../run/stop.ts';
 import type { ActivationContext } from './context.ts';
 import { type ActivationNote, isAlive, ownsContainers, websiteContainersOf } from './notes.ts';
+import { sparedWebsites } from './spared.ts';
 
 /** The time limit for reading the next version's model. Its rehearsal has usually cached it. */
 const PREPARE_MS = 60_000;
@@ -75,6 +76,7 @@ async function clear(
 ): Promise<Outcome<unknown>> {
   const placement = { target, name: projectName(compose, target), isCopy: false };
   if (next === undefined || projectOf(next.launch) === null) {
+    await ports.spare(target, []);
     const suspended = await ports.suspend(target);
     const stopped = await stopProject(compose, placement, { graceMs });
     return stopped.ok ? suspended : stopped;
@@ -89,6 +91,11 @@ async function clear(
       ? current.value.filter(({ service }) => service !== projectOf(launch)?.website?.service)
       : stayingContainers(project.model, current.value);
   const leaving = current.value.filter((container) => !staying.includes(container));
+
+  // The stop of an activation knows what serves. A later sweep only ends the sparing if it finds something running.
+  if (launch !== undefined && projectOf(launch)?.websites !== undefined)
+    await ports.spare(target, project ? await sparedWebsites(launch, { model: project.model, staying, leaving }) : []);
+  else if (launch === undefined && leaving.some(({ isRunning }) => isRunning)) await ports.spare(target, []);
 
   const published = projectOf(launch ?? next.launch)?.ports ?? [];
   await ports.hold(

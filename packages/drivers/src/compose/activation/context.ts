@@ -3,7 +3,7 @@ import type { Outcome } from '@idunn/kernel';
 import type { ComposeContext } from '../context.ts';
 import type { ActivationNotes, NotedAddress } from './notes.ts';
 
-/** The router's routes for a project's published TCP ports. */
+/** The router's routes for a project's published TCP ports, and its hold of the websites. */
 export interface PortRoutes {
   /** Makes these the target's only port routes. A route that holds connections keeps holding them until `open`. */
   prepare(target: string, ports: readonly (PublishedPort & { readonly host: string })[]): Promise<Outcome<unknown>>;
@@ -11,6 +11,8 @@ export interface PortRoutes {
   open(target: string, port: PublishedPort & { readonly host: string }): Promise<Outcome<unknown>>;
   /** Makes new connections to these ports wait. */
   hold(target: string, ports: readonly PublishedPort[]): Promise<void>;
+  /** Lets exactly these websites answer while the others wait for the next publication. */
+  spare(target: string, websites: readonly string[]): Promise<void>;
   /** For a project that stops altogether: holds its routes if it is expected back, and otherwise removes them. */
   suspend(target: string): Promise<Outcome<unknown>>;
 }

@@ -51,6 +51,49 @@ const withVolume = (service: string, name: string) => ({
   volumes: { [name]: {} },
 });
 
+const published = (port: number, target: number) => ({ target, published: String(port) });
+const WITH_VPN = {
+  services: {
+    web: { image: 'web' },
+    vpn: { image: 'vpn', ports: [published(8080, 80)] },
+    admin: { image: 'admin', network_mode: 'service:vpn' },
+  },
+};
+/** A binding in which `admin` is a further website at this address. */
+const withAdmin = (host: string, port: number, grants: readonly string[] = []): Partial<ProjectOrder> => ({
+  website: { service: 'web', port: 80 },
+  websites: { admin: { service: 'admin', port: 80 } },
+  entrances: { admin: { ownPort: { host, port }, isProtected: true } },
+  routeAddresses: [
+    { host: '127.0.0.1', port: 3000 },
+    { host, port },
+  ],
+  grants: ['root', ...grants],
+});
+
+test('a published port that is a website is no TCP port, and needs its grant only if it is public', () => {
+  const local = outline(WITH_VPN, withAdmin('127.0.0.1', 8080));
+  assert.deepEqual([local.contract.ports, local.state.bypassesRoute, local.warnings], [[], undefined, []]);
+  for (const grants of [[], ['port:127.0.0.1:8080']])
+    assert.throws(() => outline(WITH_VPN, withAdmin('0.0.0.0', 8080, grants)), /vpn publishes port 8080 to every/);
+  const { contract, state } = outline(WITH_VPN, withAdmin('0.0.0.0', 8080, ['port:0.0.0.0:8080']));
+  assert.deepEqual([contract.ports, contract.grants], [[], ['port:0.0.0.0:8080', 'root']]);
+  assert.equal(state.bypassesRoute, undefined);
+});
+
+test('a further website’s port stays published only with a grant, which is said if the website is protected', () => {
+  const replaced = outline(WITH_VPN, withAdmin('127.0.0.1', 9000));
+  assert.deepEqual([replaced.contract.ports, replaced.warnings], [[], []]);
+  const both = outline(WITH_VPN, withAdmin('127.0.0.1', 9000, ['port:0.0.0.0:8080']));
+  assert.deepEqual([both.contract.ports.length, both.state.bypassesRoute], [1, true]);
+  assert.match(both.warnings.join(), /of the website admin do not apply at 0\.0\.0\.0:8080/);
+});
+
+test('a website that leads to an unknown service is refused', () => {
+  const order = { ...withAdmin('127.0.0.1', 9000), websites: { admin: { service: 'adminer', port: 80 } } };
+  assert.throws(() => outline(WITH_VPN, order), /admin leads to adminer, and the project’s services are web, vpn/);
+});
+
 test('the route replaces the website’s port and any at its own address, and the router gets the others', () => {
   const ports = [80, 443, 22].map((target) => ({ target, published: String(target) }));
   const model = { services: { proxy: { image: 'caddy', ports }, db: { image: 'db' } } };

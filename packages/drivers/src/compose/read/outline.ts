@@ -1,7 +1,7 @@
 // Extracts from a Compose model the facts that go into a plan. Pure.
 
 import type { ProjectContract, ProjectOutline, PublishedPort } from '@idunn/config';
-import { type Outcome, ok, refused } from '@idunn/kernel';
+import { type Outcome, ok, type Refusal, refused } from '@idunn/kernel';
 import { hostsOverlap, type ProjectOrder } from '@idunn/release';
 import { type ComposeModel, type ModelService, unescaped } from '../model.ts';
 import { DEFAULT_GRACE_MS } from '../run/services.ts';
@@ -17,6 +17,7 @@ import { dataPaths, mountedPaths, stateVolumes, untrackedSecretFiles, writableUp
 import { proxyGuardWarnings } from './proxy-guards.ts';
 import { countsOf } from './replicas.ts';
 import { warningsOf } from './warnings.ts';
+import { bypassWarnings, isReplacedFor, websitePortGrants } from './website-ports.ts';
 
 /** The most TCP ports that a project may publish. Each takes a listener in the router. */
 const TCP_PORT_LIMIT = 256;
@@ -44,6 +45,8 @@ export function outlineOf(order: ProjectOrder, inspection: Inspection, trackedAt
 
   const website = websiteOf(order, written);
   if (!website.ok) return website;
+  const unknownService = whyUnknownService(order, services);
+  if (unknownService !== null) return refused(unknownService);
   const judged = judgeFor(order, written, website.value, trackedAt);
   const why = whyRefused(target, judged);
   if (why !== null) return refused(why);
@@ -100,6 +103,7 @@ export function outlineOf(order: ProjectOrder, inspection: Inspection, trackedAt
     ),
     warnings: [
       ...proxyGuardWarnings(target, model, routed?.service),
+      ...bypassWarnings(order, model, judged),
       ...warningsOf(target, inspection, mounted),
       ...countWarnings,
       ...(template ? unroutedWarnings(template, routed) : []),
@@ -118,7 +122,12 @@ export function judgeFor(
   const isReplaced = (port: Publication): boolean => isRouted(port) || (closesOtherPorts && !openedBy(port, grants));
   const judged = judgeModel(model, { grants, trackedAt, isReplaced });
   const outside = isStaging ? outsideServerNeeds(model).filter(({ grant }) => !grants.includes(grant)) : [];
-  return { ...judged, missing: [...judged.missing, ...outside] };
+  const ofWebsites = websitePortGrants(order, model);
+  return {
+    ...judged,
+    used: [...new Set([...judged.used, ...ofWebsites.used])].toSorted(),
+    missing: [...judged.missing, ...outside, ...ofWebsites.missing],
+  };
 }
 
 /** The grants that would publish the ports which the binding leaves closed. */
@@ -130,20 +139,6 @@ export function closedPorts(
 ): GrantJudgement['missing'] {
   if (closesOtherPorts !== true) return [];
   return judgeFor(order, model, website, trackedAt).missing.filter(({ grant }) => grant.startsWith('port:'));
-}
-
-/**
- * Returns a test for the ports that the route replaces: the website's own port, and any port at the route's address.
- */
-function isReplacedFor({ routeAddresses }: ProjectOrder, model: ComposeModel, website: Website) {
-  const networkOwner = /^service:(.+)/.exec(model.services[website?.service ?? '']?.network_mode ?? '')?.[1];
-  return ({ service, port, protocol, host, published }: Publication): boolean =>
-    protocol === 'tcp' &&
-    routeAddresses.some(
-      (route) =>
-        (service === (networkOwner ?? website?.service) && port === website?.port) ||
-        (route.port === published && hostsOverlap(route.host, host)),
-    );
 }
 
 /** The services that get a container. */
@@ -179,6 +174,19 @@ export function websiteOf({ website, routeAddresses }: ProjectOrder, model: Comp
   // If the binding names no port, use the container's published TCP port, provided that it has only one.
   const [only = null, ...others] = new Set(websitePorts.map(({ port }) => port));
   return ok({ service, port: website?.port ?? (others.length === 0 ? only : null) });
+}
+
+function whyUnknownService(
+  { target, websites = {} }: ProjectOrder,
+  services: ProjectContract['services'],
+): Refusal | null {
+  const names = services.map(({ name }) => name);
+  const [name, website] = Object.entries(websites).find(([, { service }]) => !names.includes(service)) ?? [];
+  if (website === undefined) return null;
+  return invalid(
+    `The website ${name} leads to ${website.service}, and the project’s services are ${names.join(', ')}.`,
+    `Correct to in [compose.websites.${name}] of the binding, or run idunn domain remove ${target} ${name}`,
+  );
 }
 
 function routedPorts({ opened }: GrantJudgement): Outcome<readonly PublishedPort[]> {

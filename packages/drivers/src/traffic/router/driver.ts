@@ -94,6 +94,11 @@ export interface RouterDriver extends Omit<RoutePort, Offered>, Required<Pick<Ro
    * next connection.
    */
   markEnded(activation: string): Promise<void>;
+  /**
+   * Lets these websites of a route keep answering during a hold, and after `markEnded`. It lasts until the next call,
+   * publication or release.
+   */
+  spare(route: string, websites: readonly string[]): Promise<Outcome<'spared'>>;
   /** Reads every certificate file of every route again. */
   reloadCertificates(): Promise<Outcome<'reloaded'>>;
   /** Reloads the route settings file of one target, or of every target if `target` is `null`. */
@@ -305,6 +310,9 @@ export function createRouterDriver(options: RouterDriverOptions): RouterDriver {
     },
     async markEnded(activation) {
       await link.call('identify', { processes: { [activation]: 'gone' } }, DURABLE_ANSWER_MS);
+    },
+    async spare(route, websites) {
+      return outcomeOf(await link.call('spare', { route, websites: [...websites] }, ANSWER_MS), ROUTER);
     },
     async reloadCertificates() {
       return outcomeOf(await link.call('reload-certificates', {}, DURABLE_ANSWER_MS), ROUTER);

@@ -1,0 +1,75 @@
+// Decides what becomes of the published ports that lead to a project's websites. Pure.
+import { isLoopback, type ProjectContract } from '@idunn/config';
+import { hostsOverlap, type ProjectOrder } from '@idunn/release';
+import type { ComposeModel } from '../model.ts';
+import { networkOwnerOf } from '../run/services.ts';
+import type { GrantJudgement } from './grants/judge.ts';
+import { EVERY_ADDRESS, openedBy, type Publication, portNeeds, publicationsOf } from './grants/ports.ts';
+
+type Website = ProjectContract['website'];
+
+/** A container that shares another's network cannot publish ports, so that other one publishes them. */
+const leadsTo = (
+  model: ComposeModel,
+  { service, port, protocol }: Publication,
+  website: Website | undefined,
+): boolean => protocol === 'tcp' && port === website?.port && service === networkOwnerOf(model, website.service);
+
+/**
+ * Returns a test for the ports that the route replaces: the first website's own port, and any port at one of the
+ * route's addresses. A further website's port stays published if it has a grant, because clients may already use it.
+ */
+export function isReplacedFor(order: ProjectOrder, model: ComposeModel, first: Website) {
+  const { routeAddresses, websites = {}, grants } = order;
+  return (publication: Publication): boolean => {
+    const { protocol, host, published } = publication;
+    if (protocol !== 'tcp' || routeAddresses.length === 0) return false;
+    if (routeAddresses.some((route) => route.port === published && hostsOverlap(route.host, host))) return true;
+    if (leadsTo(model, publication, first)) return true;
+    const isFurther = Object.values(websites).some((website) => leadsTo(model, publication, website));
+    return isFurther && openedBy(publication, grants) === null;
+  };
+}
+
+/** A published port that a further website serves to other machines needs the same grant as any other port (I11). */
+export function websitePortGrants(order: ProjectOrder, model: ComposeModel): Pick<GrantJudgement, 'used' | 'missing'> {
+  const ports = Object.entries(order.entrances ?? {}).flatMap(([name, { ownPort }]) => {
+    if (ownPort === undefined || isLoopback(ownPort.host)) return [];
+    const host = ownPort.host === '::' ? EVERY_ADDRESS : ownPort.host;
+    return publicationsOf(model)
+      .filter((one) => one.published === ownPort.port && leadsTo(model, one, order.websites?.[name]))
+      .map((publication) => ({ ...publication, host }));
+  });
+  // A grant for loopback narrows an ordinary port, but it cannot move a website.
+  const grantOf = (port: Publication): string | undefined => {
+    const opened = openedBy(port, order.grants);
+    return opened?.host === port.host ? opened.grant : undefined;
+  };
+  const lacking = portNeeds(ports.filter((port) => grantOf(port) === undefined));
+  return {
+    used: ports.flatMap((port) => grantOf(port) ?? []),
+    missing: lacking.map(({ grant, because }) => ({ grant, because })),
+  };
+}
+
+/** Names each way on which clients reach a protected further website's container past its protection. */
+export function bypassWarnings(
+  order: ProjectOrder,
+  model: ComposeModel,
+  { opened }: GrantJudgement,
+): readonly string[] {
+  return Object.entries(order.websites ?? {}).flatMap(([name, website]) => {
+    if (order.entrances?.[name]?.isProtected !== true) return [];
+    const { service } = website;
+    const protection = `The password or the allowed addresses of the website ${name} do not apply`;
+    if (model.services[networkOwnerOf(model, service)]?.network_mode === 'host')
+      return `${protection} at port ${website.port}, where ${service} listens in the machine’s own network.`;
+    return opened
+      .filter((publication) => leadsTo(model, publication, website))
+      .map(
+        ({ host, published }) =>
+          `${protection} at ${host}:${published}, where the compose file publishes the same port of ${service}. ` +
+          'To close that port, take its grant out of compose.grants in the binding.',
+      );
+  });
+}
