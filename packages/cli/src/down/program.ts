@@ -1,7 +1,14 @@
 import { type Command, Option } from 'commander';
 import { isSeveral, more, parallel } from '../batches/program.ts';
 import type { Environment } from '../edge/environment.ts';
-import { backupPath, type ReplicaArgument, replicaCounts, subjectName, targetName } from '../program/arguments.ts';
+import {
+  backupPath,
+  type ReplicaArgument,
+  replicaArgument,
+  replicaArguments,
+  subjectName,
+  targetName,
+} from '../program/arguments.ts';
 import { type Finish, plain, reason, withCommandOptions } from '../program/options.ts';
 
 /** The commands that scale or end a service, or end a fleet. */
@@ -12,13 +19,14 @@ export function downCommands(idunn: Command, environment: Environment, finish: F
       .description('set the number of replicas of a service, or of a project’s websites and workers')
       .argument('<service>', 'a service', targetName)
       .argument(
-        '<replicas...>',
+        '<replicas>',
         'how many; in a Compose project also api=3, or api=default for the number in the compose file',
-        replicaCounts,
-      ),
-  ).action(async (target: string, replicas: readonly ReplicaArgument[], _options, command: Command) => {
+        replicaArgument,
+      )
+      .argument('[more...]', 'further numbers of a project, such as worker=2', replicaArguments),
+  ).action(async (target: string, first: ReplicaArgument, others: ReplicaArgument[], _options, command: Command) => {
     const { scale } = await import('./scale.ts');
-    finish(await scale(environment, target, replicas, command.optsWithGlobals()));
+    finish(await scale(environment, target, [first, ...others], command.optsWithGlobals()));
   });
   withCommandOptions(
     idunn

@@ -44,7 +44,11 @@ function countsByName({ target, replicas }: ServiceSettings, wanted: readonly Re
     const remedy = `Name the service, as in: idunn scale ${target} ${replicas[0]?.service ?? 'worker'}=2`;
     return refused(refusal('request-invalid', `${target} runs no website that the number could mean.`, { remedy }));
   }
-  return ok(Object.fromEntries(wanted.map(({ name, count }) => [name ?? main, count])));
+  const counts = Object.fromEntries(wanted.map(({ name, count }) => [name ?? main, count]));
+  if (Object.keys(counts).length === wanted.length) return ok(counts);
+  return refused(
+    refusal('request-invalid', 'One service has two numbers.', { remedy: 'Give each service one number.' }),
+  );
 }
 
 async function scaleContainers(

@@ -91,11 +91,15 @@ export interface ReplicaArgument {
 }
 
 /** `N`, `NAME=N` or `NAME=default`. */
-export function replicaCounts(text: string, before: readonly ReplicaArgument[] = []): readonly ReplicaArgument[] {
+export function replicaArgument(text: string): ReplicaArgument {
   const [, name = null, count = ''] = /^(?:([^=]+)=)?(.*)$/s.exec(text) ?? [];
-  if (before.some((earlier) => earlier.name === name)) throw new InvalidArgumentError('Give each number only once.');
-  return [...before, { name, count: count === 'default' ? null : replicaCount(count) }];
+  return { name, count: count === 'default' ? null : replicaCount(count) };
 }
+
+export const replicaArguments = (text: string, before: readonly ReplicaArgument[] = []): readonly ReplicaArgument[] => [
+  ...before,
+  replicaArgument(text),
+];
 
 export const replicaCountOrNone = (text: string): number =>
   text === '0' ? 0 : wholeNumberWithin(1_000, 'Give a number of replicas from 0 to 1000.')(text);

@@ -23,7 +23,8 @@ const reasonAt = (place: TargetPlace): string =>
 
 /** Checks the number of replicas and adds it to the plan. The field is omitted for one replica, to keep the digest. */
 export function withReplicas({ binding, document }: BindingDocument, plan: Plan): Outcome<Plan> {
-  const replicas = Math.max(binding.replicas, ...Object.values(projectOf(plan.launch)?.replicas ?? {}));
+  const project = projectOf(plan.launch);
+  const replicas = project === null ? binding.replicas : Math.max(1, ...Object.values(project.replicas ?? {}));
   const why = whyNotReplicated(plan, replicas);
   if (why === null) return ok(replicas === 1 ? plan : { ...plan, replicas });
   const fault = faultAt(document, ['replicas'], 'replicas-unsupported', `replicas: ${why}`);

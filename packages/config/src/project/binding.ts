@@ -66,7 +66,7 @@ export function checkCompose(document: Document, binding: Sections<BindingShape>
   if (compose === undefined) return [];
   const fault = (path: Path, message: string, code: ConfigFault['code'] = 'invalid-value'): ConfigFault =>
     faultAt(document, path, code, `${path.join('.')}: ${message}`);
-  const places = placesOfBinding({ ...binding, workload: { driver: 'process' }, replicas: 1 });
+  const places = placesOfBinding({ ...binding, workload: { driver: 'process' }, replicas });
   const misplaced = 'a Compose project runs on one machine, behind the built-in router';
   const isJudged = (path: Path): boolean => binding.preview_of === undefined || !OF_PREVIEW.includes(path.join('.'));
   const faults = [
@@ -80,7 +80,6 @@ export function checkCompose(document: Document, binding: Sections<BindingShape>
       .map(([name]) => fault(['environment', name], 'a project has no slots; to keep the braces, use { text = "…" }')),
   ];
   if (isWritten(document, ['health'])) faults.push(fault(['health'], 'a project has its path in compose.health'));
-  if (replicas > 1) faults.push(fault(['replicas'], 'a project has a number for each service in compose.replicas'));
   if (!isWritten(document, ['state']))
     faults.push(fault(['state'], 'a project needs a root for its volumes', 'missing-field'));
   if (compose.dockerfile !== undefined && (compose.files !== undefined || compose.profiles.length > 0))

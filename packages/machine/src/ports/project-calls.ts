@@ -56,7 +56,7 @@ const order = typed<ProjectOrder>(
     closesOtherPorts: z.literal(true).exactOptional(),
     generated: list(text),
     websites: compose.shape.websites,
-    scale: object({ counts: byName(count), sharedWriters: z.boolean() }).exactOptional(),
+    scale: object({ counts: byName(count), main: count, sharedWriters: z.boolean() }).exactOptional(),
     entrances: byName(
       object({ ownPort: publishedPort.shape.listen.exactOptional(), isProtected: z.boolean() }),
     ).exactOptional(),

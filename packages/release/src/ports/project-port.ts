@@ -24,8 +24,14 @@ export interface ProjectOrder extends ProjectFiles {
   readonly websites?: NonNullable<ProjectContract['websites']>;
   /** How visitors enter each further website. `ownPort` is set if no name or path tells it from others there. */
   readonly entrances?: Readonly<Record<string, { readonly ownPort?: ListenAddress; readonly isProtected: boolean }>>;
-  /** The binding's number of containers for each service, and whether several may write to one volume. */
-  readonly scale?: { readonly counts: Readonly<Record<string, number>>; readonly sharedWriters: boolean };
+  /** Set if the binding has a number of containers. */
+  readonly scale?: {
+    readonly counts: Readonly<Record<string, number>>;
+    /** The binding's `replicas`. It is for the first website, or the only service, unless `counts` names that. */
+    readonly main: number;
+    /** Several containers may write to one volume. */
+    readonly sharedWriters: boolean;
+  };
   /** Where the route listens and redirects. Empty without a route. */
   readonly routeAddresses: readonly ListenAddress[];
   readonly grants: readonly string[];

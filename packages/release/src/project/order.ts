@@ -31,8 +31,12 @@ export function projectOrder(binding: Binding, compose: ComposeBinding): Project
     ),
     website: service === undefined ? null : { service, port: port === undefined ? null : Number(port) },
     ...(compose.websites && { websites: furtherWebsites(compose.websites), entrances: entrancesOf(compose.websites) }),
-    ...(compose.replicas && {
-      scale: { counts: compose.replicas, sharedWriters: binding.state?.shared_writers === true },
+    ...((compose.replicas !== undefined || binding.replicas > 1) && {
+      scale: {
+        counts: compose.replicas ?? {},
+        main: binding.replicas,
+        sharedWriters: binding.state?.shared_writers === true,
+      },
     }),
     routeAddresses: listenAddresses(binding),
     grants,

@@ -151,9 +151,11 @@ test('mounted sources and a development server are named', () => {
 test('the plan names what does not run as it is written', () => {
   const web = { image: 'a', scale: 2, pre_stop: [{ command: ['drain'] }] };
   const services = { web, pool: { image: 'a', deploy: { replicas: 3 } }, ai: { provider: { type: 'model' } } };
-  const more = { website: { service: 'web', port: 80 }, grants: ['root', 'provider:model'] };
+  const routeAddresses = [{ host: '127.0.0.1', port: 80 }];
+  const more = { website: { service: 'web', port: 80 }, routeAddresses, grants: ['root', 'provider:model'] };
   const { contract, warnings } = outline({ services }, more);
-  assert.match(contract.changes.join('\n'), /traffic for web to the first .*\n.*hooks of web\.\n.*provider of ai,/);
+  assert.match(contract.changes.join('\n'), /hooks of web\.\n.*provider of ai,/);
+  assert.deepEqual(contract.replicas, { web: 2 });
   assert.match(warnings.join(), /scaled web, pool is in no backup/);
 });
 

@@ -14,7 +14,7 @@ const TWICE = { deploy: { replicas: 2 } };
 
 function counted(services: ComposeModel['services'], counts?: Record<string, number>, sharedWriters = false) {
   const routeAddresses = [{ host: '127.0.0.1', port: 80 }];
-  const order = { target: 'shop', routeAddresses, ...(counts && { scale: { counts, sharedWriters } }) };
+  const order = { target: 'shop', routeAddresses, ...(counts && { scale: { counts, main: 1, sharedWriters } }) };
   const project = { services: servicesOf({ services }), website: { service: 'web', port: 80 }, ports: [] };
   const read = countsOf(order as unknown as ProjectOrder, { services }, project);
   return read.ok ? read.value : `${read.refusal.reason} ${read.refusal.remedy}`;
@@ -29,7 +29,7 @@ test('a website gets replicas from the file or the binding, and a worker keeps t
     warnings: [],
   });
   assert.deepEqual(counted({ web: {} }, { gone: 2 }), {
-    warnings: ['compose.replicas names gone, but the project has no such service.'],
+    warnings: ['The binding has replicas of gone, but the project has no such service.'],
   });
 });
 

@@ -21,15 +21,17 @@ export function countsOf(order: ProjectOrder, model: ComposeModel, project: Outl
   const { target, scale: bound } = order;
   if (order.isPreview) return ok({ warnings: [] });
   const names = project.services.map(({ name }) => name);
+  const main = project.website?.service ?? (names.length === 1 ? names[0] : undefined);
+  const counts = { ...(bound && bound.main > 1 && { [main ?? 'a website']: bound.main }), ...bound?.counts };
   const routed = order.routeAddresses.length > 0 ? [project.website, ...Object.values(project.websites ?? {})] : [];
   const [replicas, scale]: [Record<string, number>, Record<string, number>] = [{}, {}];
   // A commit may drop a service, so a number without its service only gets a warning.
-  const warnings = Object.keys(bound?.counts ?? {})
+  const warnings = Object.keys(counts)
     .filter((name) => !names.includes(name))
-    .map((name) => `compose.replicas names ${name}, but the project has no such service.`);
+    .map((name) => `The binding has replicas of ${name}, but the project has no such service.`);
 
   for (const name of names) {
-    const [written, wanted] = [countOf(model.services[name] ?? {}), bound?.counts[name]];
+    const [written, wanted] = [countOf(model.services[name] ?? {}), counts[name]];
     const count = wanted ?? written;
     const isWebsite = routed.some((website) => website?.service === name);
     if ((count === 1 && written === 1) || (!isWebsite && count === written)) continue;
