@@ -172,6 +172,8 @@ function methodsOver(socket: DaemonAddress, choice: MemberChoice) {
     replaceBinding: call('replaceBinding'),
     domains: call('listDomains'),
     changeDomains: call('changeDomains'),
+    listLinks: call('listLinks'),
+    changeLinks: call('changeLinks'),
     setPassword: call('setPassword'),
     /** With the `version` of an earlier answer, waits up to 20 seconds for a change. */
     previews: (target: string, after?: string, signal?: AbortSignal) =>

@@ -109,6 +109,7 @@ export {
 } from './model/graph.ts';
 export { loginVariables } from './model/login.ts';
 export { migrationRuns, type PlannedMigration, type TransitionContract } from './model/migration.ts';
+export { privateNetworkGrant, publishedPortsIn, sharedNetworkGrant, sharedNetworksIn } from './model/openings.ts';
 export { hasDynamicUser, hasOwnUser } from './model/own-user.ts';
 export { type PackageContract, pinnedRef } from './model/package.ts';
 export {
@@ -241,7 +242,7 @@ export {
 } from './plan/host-facts.ts';
 export { checkIdentity, compileIdentity } from './plan/identity.ts';
 export { launchValue } from './plan/launch.ts';
-export { checkLinks } from './plan/links.ts';
+export { checkLinks, commonNetworks } from './plan/links.ts';
 export { inLocalContainer, podContractOf } from './plan/managers/kubernetes.ts';
 export { checkBindingForAgent, checkPlanForAgent, featuresOfBinding } from './plan/other-machine.ts';
 export { codeVersionOfPlan, registryPinsOf, withPinsOf } from './plan/pinned-images.ts';
@@ -294,6 +295,8 @@ export {
   type TemplateRequest,
   templateRequestIn,
 } from './project/coolify-variables.ts';
+export { hasWebsite } from './project/health.ts';
+export { withCurrentNetworks } from './project/links.ts';
 export { idleLimitWarnings, outlineIn } from './project/outline.ts';
 export { checkProjectBinding, compileProjectPlan } from './project/plan.ts';
 export { healthOfWebsite, type ProjectWebsite, projectWebsites } from './project/probed-websites.ts';

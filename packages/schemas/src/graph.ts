@@ -14,8 +14,8 @@ const probe = z.union([
   z.object({ kind: z.literal('tcp'), ...probed }),
   z.object({ kind: z.literal('http'), path: z.string(), statuses: z.array(z.number()), ...probed }),
 ]);
-const link = z.object({ port: z.number() });
 const names = z.array(z.string());
+const link = z.object({ port: z.exactOptional(z.number()), through: z.exactOptional(names) });
 
 /** The field `graph` of a plan. */
 export const graphContract = z.object({
@@ -33,7 +33,12 @@ export const graphContract = z.object({
 });
 
 const capabilities = z.array(z.object({ name: z.string(), schema: z.string(), compatible: names }));
-const node = graphContract.extend({ target: z.string(), capabilities, address: address.nullable() });
+const node = graphContract.extend({
+  target: z.string(),
+  capabilities,
+  address: address.nullable(),
+  openings: z.exactOptional(names),
+});
 
 /** What the machine that runs a service tells the others about it. */
 export const relations = z.object({
@@ -49,6 +54,8 @@ export const relations = z.object({
 export const dependencyStatus = z.object({
   ...need,
   address: address.nullable(),
+  /** What a link uses in the place of the provider's route, such as `network backend` or `port 5432`. */
+  through: z.exactOptional(names),
   /** As reported by the observer or by a probe. */
   ready: z.boolean(),
   /** Why the dependency is not ready. */

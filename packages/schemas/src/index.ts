@@ -18,6 +18,7 @@ export * from './history.ts';
 export * from './incidents.ts';
 export * from './job.ts';
 export * from './ladder.ts';
+export * from './links.ts';
 export * from './live.ts';
 export * from './machine.ts';
 export * from './machine-usage.ts';

@@ -25,6 +25,16 @@ export const surveyedService = z.object({
   hasVolume: z.exactOptional(z.boolean()),
 });
 
+/** A network or a volume that a project shares, or that other projects on its machine name too. */
+export const commonName = z.object({
+  kind: z.enum(['network', 'volume']),
+  name: z.string(),
+  /** Whether the file has `external: true`, and so expects another project to create it. */
+  isExternal: z.boolean(),
+  others: z.array(z.object({ target: z.string(), isExternal: z.boolean() })),
+});
+export type CommonName = z.infer<typeof commonName>;
+
 /** What Compose read in a commit, before anything is granted. Only `oldProject` holds values of variables. */
 export const projectSurvey = z.object({
   schema: z.literal('idunn.project-survey/v1'),
@@ -64,6 +74,8 @@ export const projectSurvey = z.object({
   volumes: z.array(z.string()),
   /** What the binding does not grant yet. */
   neededGrants: z.array(projectGrant),
+  /** Omitted if there is none. */
+  commonNames: z.exactOptional(z.array(commonName)),
   /** The grants that would publish the ports which `compose.other_ports` leaves closed. */
   closedPorts: z.exactOptional(z.array(projectGrant)),
   /**

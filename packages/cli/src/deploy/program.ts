@@ -4,6 +4,7 @@ import { type Command, Option } from 'commander';
 import { isBatchId, isSeveral, more, onlyForOne, parallel } from '../batches/program.ts';
 import type { Environment } from '../edge/environment.ts';
 import { firstUpOptions, imageOptions } from '../init/image-options.ts';
+import { linkOptions } from '../links/options.ts';
 import { retainedName, standingName, subjectName, targetName } from '../program/arguments.ts';
 import { orHere } from '../program/here.ts';
 import { allowBreakingOption, type Finish, verbose, withCommandOptions } from '../program/options.ts';
@@ -58,6 +59,8 @@ export function upCommand(idunn: Command, environment: Environment, finish: Fini
         'updateTools',
         'image',
         'allowRoot',
+        'link',
+        'unlink',
         ...SETTINGS,
       );
       const { batchCommand } = await import('../batches/batch.ts');
@@ -66,7 +69,7 @@ export function upCommand(idunn: Command, environment: Environment, finish: Fini
     const { up } = await import('./up.ts');
     finish(await up(environment, first, command.optsWithGlobals()));
   });
-  for (const option of [...projectOptions(), ...firstUpOptions()]) declared.addOption(option);
+  for (const option of [...linkOptions(), ...projectOptions(), ...firstUpOptions()]) declared.addOption(option);
   imageOptions(declared, ['ref', 'from', 'artifact']);
 }
 

@@ -16,6 +16,7 @@ import { EXIT } from '../exit.ts';
 import { offerDaemon } from '../fleet/offer-daemon.ts';
 import type { FollowOptions } from '../follow/follow.ts';
 import { reject, rejectTried, run } from '../follow/submit.ts';
+import type { LinkOptions } from '../links/options.ts';
 import { grantForDeployment } from '../machines/grant.ts';
 import { type EnteredProject, enterProject, LACKS_ANSWERS } from '../project/enter.ts';
 import type { NameMeaning } from '../project/name-meaning.ts';
@@ -30,7 +31,7 @@ import { suggestSharing } from './suggest-sharing.ts';
 /** The refusal codes that blame the deployed program. After such a first deployment, a trial may find a correction. */
 const PROGRAM_FAILURE = /^(?:candidate-|rehearsal-failed|migration-(?:rehearsal-)?failed|process-exited)/;
 
-export interface UpOptions extends CommonOptions, FollowOptions, ProjectOptions {
+export interface UpOptions extends CommonOptions, FollowOptions, LinkOptions, ProjectOptions {
   readonly operationId?: string;
   /** `false` with `--no-cache`. */
   readonly cache?: boolean;
@@ -106,6 +107,11 @@ export async function up(environment: Environment, target: string, options: UpOp
 
   const ref = await refFromHere(context, target, options, { meaning, ...(commit !== undefined && { commit }) });
   if (!ref.ok) return reject(context, target, ref.refusal);
+  if (options.grant || options.link || options.unlink) {
+    const { applyLinks } = await import('../links/apply.ts');
+    const linked = await applyLinks(context, { target, ref: ref.value }, options);
+    if (!linked.ok) return reject(context, target, linked.refusal);
+  }
   // Loaded on use, so that a plain `up` does not wait for the tar and zlib modules.
   const brought =
     artifact === undefined ? null : await (await import('./artifacts.ts')).broughtArtifacts(context, artifact, target);

@@ -11,6 +11,10 @@ const needText = ({ capability, schema }: Need): string =>
 const addressText = ({ address }: Need): string | null => (address ? `${address.host}:${address.port}` : null);
 
 function edgeText(need: Need, arrow: string): string {
+  if (need.schema === 'link' && !need.address) {
+    const through = 'through' in need ? need.through : 'link' in need ? need.link?.through : undefined;
+    return `${need.provider}${through ? `, over the ${through.join(' and the ')}` : ''}`;
+  }
   const providerText = [need.provider, addressText(need)].filter((part) => part !== null).join(' at ');
   return `${needText(need)}, ${need.kind} ${arrow} ${providerText || 'nobody'}`;
 }

@@ -14,6 +14,7 @@ import {
 } from '@idunn/init';
 import { giveValues } from '../deploy/image.ts';
 import type { ProjectClone } from '../edge/project-clone.ts';
+import { offerNetworks, shareAgreed } from '../links/apply.ts';
 import { grantForDeployment } from '../machines/grant.ts';
 import { remember } from '../server/remember.ts';
 import { chooseFiles, namedFiles, namesOf } from './files.ts';
@@ -174,6 +175,8 @@ async function complete(interview: FirstInterview, draft: Draft, options: Projec
   const needs = await client.surveyProject(target, { ref: commit });
   if (!needs.ok) return needs;
   const neededGrants = needs.value.neededGrants.filter((one) => domain.length === 0 || !isRoutersPort(one));
+  const networks = await offerNetworks(dialogue, needs.value, options.grant ?? []);
+  if (!networks.ok) return networks;
   const grants = await askGrants(
     dialogue,
     { ...needs.value, neededGrants },
@@ -181,7 +184,9 @@ async function complete(interview: FirstInterview, draft: Draft, options: Projec
   );
   if (!grants.ok) return grants;
   const added = await addDomains(context, target, options, []);
-  return added.ok ? client.changeProject(target, { grants: [...grants.value], completes: true }) : added;
+  const agreed = [...grants.value, ...networks.value];
+  const written = added.ok ? await client.changeProject(target, { grants: agreed, completes: true }) : added;
+  return written.ok ? shareAgreed(context, { target, ref: commit }, options, agreed) : written;
 }
 
 /**

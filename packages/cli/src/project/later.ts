@@ -1,5 +1,6 @@
 import { type Answer, answered } from '@idunn/client';
 import type { Context } from '../context.ts';
+import { shareAgreed } from '../links/apply.ts';
 import { grantForDeployment } from '../machines/grant.ts';
 import { askGrants } from './grants.ts';
 import type { NameMeaning } from './name-meaning.ts';
@@ -38,7 +39,9 @@ export async function askForMore(
   if (!survey.ok || survey.value.neededGrants.length === 0) return survey.ok ? answered(true) : survey;
 
   const grants = await askGrants(dialogue, survey.value, { question: 'Allow that, and deploy?', isFirst: false });
-  const changed = grants.ok ? await context.client.changeProject(target, { grants: [...grants.value] }) : grants;
-  const granted = changed.ok ? await grantForDeployment(context, [target], options) : changed;
+  if (!grants.ok) return grants;
+  const changed = await context.client.changeProject(target, { grants: [...grants.value] });
+  const linked = changed.ok ? await shareAgreed(context, { target, ref }, options, grants.value) : changed;
+  const granted = linked.ok ? await grantForDeployment(context, [target], options) : linked;
   return granted.ok ? answered(true) : granted;
 }

@@ -39,8 +39,16 @@ const linkName = z
   .string()
   .regex(/^[A-Za-z0-9][\w.-]{0,62}$/, 'a host name of up to 63 letters, digits, dots, dashes and underscores')
   .refine((name) => !/^(?:localhost|[\d.]+)$/i.test(name), 'a name, and neither "localhost" nor an address');
+const linked = z
+  .strictObject({
+    service: target,
+    port: port.optional(),
+    published_port: port.optional(),
+    wait: z.boolean().optional(),
+  })
+  .refine((one) => one.published_port === undefined || one.port !== undefined, 'a port beside published_port');
 const link = z
-  .record(linkName, z.strictObject({ service: target, port, wait: z.boolean().optional() }))
+  .record(linkName, linked)
   .refine((links) => Object.keys(links).length <= LINK_LIMIT, `at most ${LINK_LIMIT} links`)
   .refine(
     (links) => new Set(Object.keys(links).map((name) => name.toLowerCase())).size === Object.keys(links).length,

@@ -1,3 +1,5 @@
+import { openingsOf } from './openings.ts';
+
 export const DEPENDENCY_KINDS = [
   'bootstrap',
   'required',
@@ -45,7 +47,14 @@ export interface PlannedDependency {
   /** Set only for a provider outside the fleet. */
   readonly probe?: ExternalProbe;
   /** Set for a `[link.NAME]` of the binding. `capability` is then its name. */
-  readonly link?: { readonly port: number };
+  readonly link?: PlannedLink;
+}
+
+export interface PlannedLink {
+  /** The port at which the dependent calls the link's name. A link without one has no address. */
+  readonly port?: number;
+  /** The provider's openings that the link needs in the place of its route, such as `network backend`. */
+  readonly through?: readonly string[];
 }
 
 export type ExternalProbe = { readonly address: Address; readonly timeoutMs: number } & (
@@ -61,6 +70,7 @@ export interface OpenDependency extends Pick<PlannedDependency, 'kind' | 'capabi
 /** What a recipe declares about its target's relations to other targets, given its binding. */
 export interface Declaration extends Omit<GraphContract, 'dependencies'>, Offering {
   readonly address: Address | null;
+  readonly openings?: readonly string[];
   readonly dependencies: readonly OpenDependency[];
   /** The dependencies that the binding satisfies from outside the fleet. They do not affect ordering. */
   readonly external?: readonly PlannedDependency[];
@@ -115,10 +125,14 @@ export const nodeOf = ({
   readonly route: Routed;
   readonly graph?: GraphContract;
   readonly machine?: string;
-  readonly launch?: { readonly endpoint: PortsAsked | null };
+  readonly launch?: {
+    readonly endpoint: PortsAsked | null;
+    readonly manager?: { readonly driver: string; readonly grants?: readonly string[] };
+  };
 }) => ({
   target,
   capabilities,
   address: reachedAt(route) ?? fixedAt(machine, launch?.endpoint),
+  ...openingsOf(launch?.manager?.grants),
   ...(graph ?? UNRELATED),
 });

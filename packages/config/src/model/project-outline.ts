@@ -1,3 +1,4 @@
+import type { CommonName } from '@idunn/schemas';
 import type { ProjectContract, StateContract } from './plan.ts';
 
 /** What a plan holds of a project. */
@@ -10,5 +11,7 @@ export interface ProjectOutline {
   readonly graceMs: number;
   /** The TCP ports that a project which is still to be taken over has now. */
   readonly freedPorts?: readonly number[];
+  /** The networks and volumes that it shares, or that other projects name too. They enter no plan. */
+  readonly commonNames?: readonly CommonName[];
   readonly warnings: readonly string[];
 }

@@ -6,6 +6,7 @@ import type { ConfigFault } from '../document/fault.ts';
 import type { Path } from '../document/path.ts';
 import type { Fleet } from '../fleet/fleet.ts';
 import { type Declaration, fixedAt, reachedAt } from '../model/graph.ts';
+import { openingsOf } from '../model/openings.ts';
 import type { RecipeDocument } from '../recipe/parse.ts';
 import type { Recipe } from '../recipe/schema.ts';
 import { linksOf } from './links.ts';
@@ -109,6 +110,7 @@ export function declarationOf(fleet: Fleet, recipe: Relations, binding: Binding)
     target,
     capabilities: recipe.capability,
     address: addressOfBinding(binding),
+    ...openingsOf(binding.compose?.grants),
     dependencies: [
       ...fleetDependencies.map(({ kind, capability, schema, provider }) => {
         const providers = providersOf(fleet, capability).filter(

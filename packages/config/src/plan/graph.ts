@@ -9,9 +9,10 @@ import { refusedFaults } from '../document/fault.ts';
 import type { Fleet } from '../fleet/fleet.ts';
 import { isLoopback, OWN_NODE, type PlannedDependency } from '../model/graph.ts';
 import type { Plan, SecretGrant } from '../model/plan.ts';
+import { projectOf } from '../model/project.ts';
 import { addressOfBinding, declarationOf, externalOf, isRelated, isSameScope, NO_RELATIONS } from './declaration.ts';
 import { type Documents, fillDependencies } from './dependency-slots.ts';
-import { admitsLink, checkLinks, linksOf, withLinks } from './links.ts';
+import { admitsLink, checkLinks, linksOf, publishedAddress, withLinks, withOpenings } from './links.ts';
 import { compileSecrets } from './secrets.ts';
 
 export interface GraphInputs extends Documents {
@@ -59,13 +60,19 @@ export function withGraph(plan: Plan, inputs: GraphInputs): Outcome<Plan> {
 
   for (const { candidates, ...need } of linksOf(binding)) {
     const provider = candidates[0] ?? '';
-    const bound = bindDependency(fleet, binding, { ...need, provider });
-    if (bound.address === undefined) {
-      const needed = whyOutOfReach(binding, fleet.bindings.get(provider)?.binding, 'address');
+    const theirs = fleet.bindings.get(provider)?.binding;
+    const opened = withOpenings({ ...need, provider }, { binding, provider: theirs }, projectOf(plan.launch)?.grants);
+    const bound = bindDependency(fleet, binding, opened);
+    if (bound.address === undefined && need.link?.port !== undefined) {
+      const needed = whyOutOfReach(binding, theirs, 'address');
       const remedy = `It needs ${needed ?? `a [route] in the binding of ${provider}`}.`;
       return refused(
         refusal('provider-missing', `${plan.target} cannot reach ${provider}, to which it links.`, { remedy }),
       );
+    }
+    if (bound.address && projectOf(plan.launch)?.services.some(({ name }) => name === need.capability)) {
+      const reason = `${plan.target} has a container ${need.capability}, and a link of that name.`;
+      return refused(refusal('compose-invalid', reason, { remedy: 'Give the link another name.' }));
     }
     dependencies.push(bound);
   }
@@ -97,10 +104,12 @@ function whyOutOfReach(own: Binding, provider: Binding | undefined, what: 'addre
 export function bindDependency(fleet: Fleet, binding: Binding, dependency: PlannedDependency): PlannedDependency {
   const { kind, capability, schema, provider, link } = dependency;
   const need = { kind, capability, schema, provider, ...(link && { link }) };
+  if (link !== undefined && link.port === undefined) return need;
   const { endpoint, health } = (link ? undefined : externalOf(binding, capability)) ?? {};
   if (endpoint === undefined || health === undefined) {
     const theirs = provider === null ? undefined : fleet.bindings.get(provider)?.binding;
-    const address = theirs === undefined ? null : addressOfBinding(theirs);
+    const published = link && binding.link?.[capability]?.published_port;
+    const address = (theirs && (published ? publishedAddress(theirs, published) : addressOfBinding(theirs))) ?? null;
     const inCluster = theirs !== undefined && isClusterBinding(theirs);
     // An address inside a cluster or on loopback can be reached only from the same node.
     const isReached = address !== null && (theirs?.node === binding.node || !(inCluster || isLoopback(address.host)));

@@ -9,8 +9,17 @@ import { faultAt } from '../document/document.ts';
 import type { ConfigFault } from '../document/fault.ts';
 import type { Fleet } from '../fleet/fleet.ts';
 import { containerOf } from '../model/drivers.ts';
-import { hasOwnNetwork, isLoopback, linkNameOf, type OpenDependency, type PlannedDependency } from '../model/graph.ts';
+import {
+  hasOwnNetwork,
+  isLoopback,
+  linkNameOf,
+  type OpenDependency,
+  type PlannedDependency,
+  reachedAt,
+} from '../model/graph.ts';
+import { networkOpening, portOpening, publishedPortsIn, sharedNetworksIn } from '../model/openings.ts';
 import type { Plan, ProgramLink, SecretGrant } from '../model/plan.ts';
+import { withProviders } from '../project/links.ts';
 import { traitsOf } from '../traits.ts';
 import { type Documents, hasSlot } from './dependency-slots.ts';
 
@@ -24,8 +33,33 @@ export const linksOf = ({ link = {}, target }: Binding): readonly OpenDependency
     capability: name,
     schema: 'link',
     candidates: [service],
-    link: { port },
+    link: port === undefined ? {} : { port },
   }));
+
+/** The networks that the grants of both bindings share. */
+export const commonNetworks = (one: Binding, other: Binding | undefined): readonly string[] =>
+  sharedNetworksIn(one.compose?.grants).filter((name) => sharedNetworksIn(other?.compose?.grants).includes(name));
+
+/** Adds to a link the provider's openings that it needs. `used` are the grants that the dependent's release uses. */
+export function withOpenings(
+  need: PlannedDependency,
+  { binding, provider }: { readonly binding: Binding; readonly provider: Binding | undefined },
+  used: readonly string[] | undefined,
+): PlannedDependency {
+  const { port, published_port: published } = binding.link?.[need.capability] ?? {};
+  const networks = port === undefined ? commonNetworks(binding, provider) : [];
+  const through = [
+    ...networks.filter((name) => sharedNetworksIn(used).includes(name)).map(networkOpening),
+    ...(published === undefined ? [] : [portOpening(published)]),
+  ];
+  return through.length === 0 ? need : { ...need, link: { ...need.link, through } };
+}
+
+/** Where a program on the provider's machine reaches one of its published ports. */
+export function publishedAddress({ compose }: Binding, port: number): PlannedDependency['address'] | null {
+  const listen = publishedPortsIn(compose?.grants).find((one) => one.port === port);
+  return listen === undefined ? null : reachedAt({ listen });
+}
 
 /**
  * Whether a provider accepts a link. A service of another tenant needs a credential in the provider's binding (I11).
@@ -36,7 +70,7 @@ export const admitsLink = ({ tenant, credential = [] }: Binding, from: Binding, 
 /** Checks the links against the other bindings. Whether their services have ever run does not matter. */
 export function checkLinks(fleet: Fleet, { recipe: asked, binding: bound }: Documents): readonly ConfigFault[] {
   const { binding, document } = bound;
-  return Object.entries(binding.link ?? {}).flatMap(([name, { service, port }]) => {
+  return Object.entries(binding.link ?? {}).flatMap(([name, { service, port, published_port: published }]) => {
     const at = ['link', name];
     const not = (field: string, code: ConfigFault['code'], why: string, remedy: string): ConfigFault[] => [
       { ...faultAt(document, [...at, field], code, `link.${name}: ${why}`), remedy },
@@ -67,12 +101,25 @@ export function checkLinks(fleet: Fleet, { recipe: asked, binding: bound }: Docu
       const remedy = `Give both the same tenant, or add a [[credential]] for "${binding.target}" to ${service}.`;
       return not('service', 'not-admitted', `${service} has another tenant`, remedy);
     }
+    if (published !== undefined && publishedAddress(theirs, published) === null) {
+      const remedy = `Add it to ports in the compose file of ${service}, and run idunn up ${service}.`;
+      return not('published_port', 'invalid-value', `${service} does not publish port ${published}`, remedy);
+    }
+    const [network] = port === undefined && theirs.node !== binding.node ? commonNetworks(binding, theirs) : [];
+    if (network !== undefined) {
+      const why = `${service} runs on another machine, and the network ${network} does not reach there`;
+      const remedy = `Run both on one machine, with idunn move. Or publish a port of ${service}, and link to that.`;
+      return not('service', 'invalid-value', why, remedy);
+    }
+    if (port === undefined && theirs === binding) {
+      return not('service', 'invalid-value', 'a service cannot wait for itself', 'Give it a port, or take it out.');
+    }
     if (asked?.recipe.dependency.some(({ capability }) => capability === name)) {
       return not('service', 'invalid-value', 'the recipe has a [[dependency]] of that name', 'Keep one of the two.');
     }
     // Inside a container, a link cannot use the program's own port, because the program may listen on all addresses.
-    if (binding.workload.driver !== 'container' || port !== asked?.recipe.service?.port || theirs === binding)
-      return [];
+    if (port === undefined || port !== asked?.recipe.service?.port) return [];
+    if (binding.workload.driver !== 'container' || theirs === binding) return [];
     const other = port < 55_000 ? port + 10_000 : port - 10_000;
     const remedy = `Set port = ${other} in the link, and let the app call ${name}:${other}. Leave ${service} as is.`;
     return not('port', 'invalid-value', `${binding.target} itself listens on port ${port} in its container`, remedy);
@@ -102,24 +149,25 @@ export function withLinks(
   credentialOf: (one: PlannedDependency) => SecretGrant | null,
 ): Plan {
   const secrets = new Map(plan.launch.secrets.map((one) => [one.name, one]));
+  const logsIn = hasOwnNetwork(plan.launch) || plan.launch.manager?.driver === 'compose';
   const links = (plan.graph?.dependencies ?? []).flatMap((dependency): ProgramLink[] => {
     const [{ capability, provider, address }, port] = [dependency, linkPort(dependency, plan)];
     if (port === undefined || address === undefined) return [];
     const { route, source } = fleet.bindings.get(provider ?? '')?.binding ?? {};
-    const [server, http] = [
-      source?.server,
-      route && httpOf(route.internal ? { ...route, names: [], tls: undefined } : route),
-    ];
+    const server = source?.server;
+    const isRouted = route !== undefined && dependency.link?.through === undefined;
+    const http = isRouted && httpOf(route.internal ? { ...route, names: [], tls: undefined } : route);
 
     const kind = parseServer(server)?.kind;
     const grant = kind !== undefined && SERVERS[kind].store === null ? credentialOf(dependency) : null;
-    if (grant !== null && hasOwnNetwork(plan.launch) && !secrets.has(grant.name)) secrets.set(grant.name, grant);
+    if (grant !== null && logsIn && !secrets.has(grant.name)) secrets.set(grant.name, grant);
     const name = linkNameOf(capability);
     return [
       { name, port, address, ...(http && { http }), ...(server && { server }), ...(grant && { secret: grant.name }) },
     ];
   });
-  return links.length === 0 ? plan : { ...plan, launch: { ...plan.launch, links, secrets: [...secrets.values()] } };
+  const launch = { ...plan.launch, links, secrets: [...secrets.values()] };
+  return withProviders(links.length === 0 ? plan : { ...plan, launch });
 }
 
 function httpOf({

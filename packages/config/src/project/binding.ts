@@ -10,6 +10,7 @@ import type { ConfigFault } from '../document/fault.ts';
 import { unsupportedFaults } from '../document/features.ts';
 import type { Path } from '../document/path.ts';
 import type { Sections } from '../document/sections.ts';
+import { sharedNetworksIn } from '../model/openings.ts';
 import { passwordVariableOf } from './servers.ts';
 
 /**
@@ -26,7 +27,6 @@ const COPY_LIMIT_BYTES = 256 * 1_024 ** 3;
 /** For each feature in the table of combinations, the key by which a binding uses it. */
 const USES: readonly (readonly [Feature, Path])[] = [
   ['tenant', ['tenant']],
-  ['links', ['link']],
   ['dependencies', ['uses', 0]],
   ['dependencies', ['capabilities', 0]],
   ['dependencies', ['peers', 0]],
@@ -90,6 +90,8 @@ export function checkCompose(document: Document, binding: Sections<BindingShape>
     if (!Object.hasOwn(environment, passwordVariableOf(kind)))
       faults.push(fault(['compose', 'servers'], `${kind} needs the variable ${passwordVariableOf(kind)}`));
   }
+  if ((binding.staging_of ?? binding.preview_of) !== undefined && sharedNetworksIn(compose.grants).length > 0)
+    faults.push(fault(['compose', 'grants'], 'a staging or a preview shares no network; use private-network:NAME'));
   if (binding.state?.backup_on_deploy === false)
     faults.push(fault(['state', 'backup_on_deploy'], 'each deployment of a project takes the snapshot that undoes it'));
   return faults;

@@ -7,6 +7,7 @@ export { checkPromotedImages } from './images/promoted.ts';
 export { ensureImages } from './images/sealed.ts';
 export { sharedBuilder } from './images/single.ts';
 export { runProjectStep } from './images/step.ts';
+export { commonNamesOf } from './links/common-names.ts';
 export { moveIn } from './move/move-in.ts';
 export { rehearseMoveIn } from './move/rehearse.ts';
 export { surveyEngine, withTakeOver } from './move/survey.ts';

@@ -5,6 +5,7 @@ import type { Digest, Outcome } from '@idunn/kernel';
 import type { MountMode } from '@idunn/kernel/text';
 import type { ReleaseProgress } from '@idunn/release';
 import type { ComposeContext, ProjectRelease } from './context.ts';
+import type { NamedResource } from './links/named.ts';
 import type { ComposeModel } from './model.ts';
 import type { ProjectPlacement } from './names.ts';
 
@@ -19,6 +20,8 @@ export interface LoadedProject {
   readonly writable?: readonly string[];
   /** The owners and modes that mounted paths have in the operator's folder, by their path in the tree. */
   readonly modes?: Readonly<Record<string, string>>;
+  /** The networks and volumes as the files name them. */
+  readonly named?: readonly NamedResource[];
   /** Takes the project's secrets out of a text (F30). */
   readonly redact: (text: string) => string;
 }
@@ -70,6 +73,8 @@ export interface RunnableProject extends ProjectRelease, Omit<LoadedProject, 'mo
   readonly suffix?: string;
   /** The model as it was written, for its restart policies. */
   readonly written: ComposeModel;
+  /** Only on a copy that has company: the copy that owns the stand-ins for the shared networks. */
+  readonly sharesOn?: ProjectPlacement;
 }
 
 /** `run/prepare.ts`: makes the model for a placement. It changes neither the data nor a container. */

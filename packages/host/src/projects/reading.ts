@@ -20,14 +20,16 @@ export function projectReading(projects: Projects, cache: string): ProjectPort {
         treeOf(stage),
         signal,
         unenforced.ok ? unenforced.value : [],
+        ({ model }) => driver.commonNamesOf(context, order, model, signal),
       );
       return outline.ok ? ok(await driver.withTakeOver(context, order, outline.value)) : outline;
     },
     async survey(order, stage, signal) {
       const { driver, context } = await projects.load();
-      return driver.surveyProject(context, order, treeOf(stage), signal, (...read) =>
-        driver.surveyEngine(context, order, ...read),
-      );
+      return driver.surveyProject(context, order, treeOf(stage), signal, async (survey, inspection) => ({
+        ...(await driver.surveyEngine(context, order, survey, inspection)),
+        ...(await driver.commonNamesOf(context, order, inspection.model, signal)),
+      }));
     },
     async abandoned({ root, release, outline }, next) {
       const { driver, context } = await projects.load();

@@ -70,6 +70,7 @@ const outline = typed<ProjectOutline>(
     covers: byName(list(text)),
     graceMs: z.number(),
     freedPorts: list(count).exactOptional(),
+    commonNames: projectSurvey.shape.commonNames,
     warnings: list(text),
   } satisfies ShapeOf<ProjectOutline>),
 );

@@ -10,8 +10,8 @@ export interface Need {
   readonly kind: DependencyKind;
   readonly capability: string;
   readonly schema: string;
-  /** Set if the need comes from a link in the binding. Every release of the provider meets such a need. */
-  readonly link?: object;
+  /** Set if the need comes from a link in the binding. It asks for no schema, and at most for openings. */
+  readonly link?: { readonly port?: number; readonly through?: readonly string[] };
 }
 
 /** A need that is bound. Without a provider it is external, or optional and unmet. */
@@ -36,13 +36,15 @@ export interface GraphNode<D extends Need = Dependency> {
   }[];
   /** Where the target's stable route is reached from this machine. */
   readonly address: Address | null;
+  /** The ways to the target beside its route, such as `network backend` or `port 5432`. */
+  readonly openings?: readonly string[];
   readonly dependencies: readonly D[];
   readonly after: readonly string[];
   readonly before: readonly string[];
   readonly conflicts: readonly string[];
 }
 
-type Offering = Pick<GraphNode, 'target' | 'capabilities' | 'address'>;
+type Offering = Pick<GraphNode, 'target' | 'capabilities' | 'address' | 'openings'>;
 
 const schemasOf = ({ capabilities }: Offering, capability: string): readonly string[] =>
   capabilities.filter(({ name }) => name === capability).flatMap(({ schema, compatible }) => [schema, ...compatible]);
@@ -59,7 +61,11 @@ export function shortfall(node: Offering, need: Need & Pick<Dependency, 'address
   const schemas = need.link ? [need.schema] : schemasOf(node, need.capability);
   if (schemas.length === 0) return `does not provide ${need.capability}`;
   if (!schemas.includes(need.schema)) return `serves only ${schemas.join(', ')}`;
-  const { address } = need;
+  const { address, link: { through } = {} } = need;
+  if (through !== undefined) {
+    const closed = through.find((opening) => !node.openings?.includes(opening));
+    return closed === undefined ? null : `does not share the ${closed}`;
+  }
   if (address === undefined || (address.host === node.address?.host && address.port === node.address.port)) return null;
   return `is not routed at ${address.host}:${address.port}`;
 }

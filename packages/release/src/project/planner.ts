@@ -13,6 +13,7 @@ import {
 } from '@idunn/config';
 import { ok, refused } from '@idunn/kernel';
 import type { PlanCheck, Planner } from '../service/planner.ts';
+import { commonNameWarnings, whyNoSharedNetwork } from './common-names.ts';
 import { notTried } from './reader.ts';
 
 const check: PlanCheck = (inputs, live) => {
@@ -40,10 +41,16 @@ export const projectPlanner: Planner = {
 
     const compiled = compileProjectPlan(inputs, outline);
     if (!compiled.ok) return compiled;
+    const unshared = whyNoSharedNetwork(inputs.fleet, binding, outline);
+    if (unshared !== null) return refused(unshared);
     const { take_over: stops, grants = [] } = binding.compose ?? {};
     return ok({
       plan: compiled.value,
-      warnings: [...outline.warnings, ...idleLimitWarnings(binding, outline)],
+      warnings: [
+        ...outline.warnings,
+        ...idleLimitWarnings(binding, outline),
+        ...commonNameWarnings(inputs.fleet, binding, outline),
+      ],
       ...(stops !== undefined && freedPorts?.length && { takesOver: { stops, grants } }),
     });
   },

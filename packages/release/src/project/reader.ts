@@ -15,6 +15,7 @@ import type { PlanOrder } from '../ports/release-port.ts';
 import type { ReleaseServicePorts } from '../service/ports.ts';
 import { withCredentials } from '../source/access.ts';
 import { selectSource } from '../source/selection.ts';
+import { withSharingOffers } from './common-names.ts';
 import { projectOrder } from './order.ts';
 import { usedAddresses, whyPortTaken } from './ports.ts';
 
@@ -102,7 +103,9 @@ export function createProjectReader(ports: ReleaseServicePorts, localReader: Com
       const facts = withCredentials(binding, resolved.value.facts);
       const reading = readingOf(binding);
       const read = reading.ok ? await reading.value.reader.survey(reading.value.order, facts, signal) : reading;
-      return read.ok ? ok({ schema: 'idunn.project-survey/v1', commit: facts.commit, ...read.value }) : read;
+      if (!read.ok) return read;
+      const survey = withSharingOffers(fleet, binding, read.value);
+      return ok({ schema: 'idunn.project-survey/v1', commit: facts.commit, ...survey });
     },
   };
 }

@@ -8,6 +8,7 @@ import {
   PUSHED_ORIGIN,
   pinnedRef,
   withCurrentDomains,
+  withCurrentNetworks,
   withdrawnGrants,
 } from '@idunn/config';
 import { projectOf } from '@idunn/config/model/project';
@@ -54,7 +55,7 @@ export async function checkRetained(
   // No edit of the binding can restore a signer, so this is reported first.
   const rotated = plan.launch === undefined ? null : otherSigner(plan, host);
   if (rotated !== null) return resealing(rotated);
-  const current = withCurrentDomains(plan, release, bound);
+  const current = withCurrentNetworks(withCurrentDomains(plan, release, bound), release, bound.binding);
   const faults = withdrawnGrants(current, fleet, provided.value, host);
   if (faults.length > 0) {
     const remedy = `Grant it again in the binding, or build the commit under today’s binding: ${rebuild}`;

@@ -100,6 +100,13 @@ const deployments = {
   listDomains: get('/v1/targets/:target/domains', 'The domains, with DNS records and certificates', 'domainList'),
   changeDomains: post('/v1/targets/:target/domains', 'Add or remove domains', 'changeDomainsRequest', 'routeChange'),
   setPassword: post('/v1/targets/:target/password', 'Set the visitors’ password', 'setPasswordRequest', 'routeChange'),
+  listLinks: get('/v1/targets/:target/links', 'The links to other services, and the shared networks', 'linkList'),
+  changeLinks: post(
+    '/v1/targets/:target/links',
+    'Change links, or share a network',
+    'changeLinksRequest',
+    'linkChange',
+  ),
   listPreviews: get('/v1/targets/:target/previews', 'The previews; with after, once they change', 'previewList', {
     query: 'previewsQuery',
   }),

@@ -87,6 +87,8 @@ export const compose = z.object({
   ports: z.array(publishedPort),
   /** One sentence for each way in which Idunn departs from the compose file. */
   changes: z.array(z.string()),
+  /** The projects that this one needs, and reaches over a shared network. A copy gets copies of them (C2). */
+  providers: z.exactOptional(z.array(z.string())),
   /** An existing Compose project, run without Idunn, whose data and ports the first deployment takes over. */
   takeOver: z.exactOptional(z.string()),
   /** The grants that a preview's compose file asks for, but that the preview does not get. */

@@ -34,9 +34,11 @@ export function machineReach(facts: AppFacts): readonly string[] {
   return [...new Set([...reachOfBinding(facts), ...reachOfLaunch(facts)])];
 }
 
-/** Leaves out the grants that the dashboard may give a project anyway: root inside its containers, and a port. */
+/** The grants that the dashboard may give a project anyway: root inside its containers, a port, and a network. */
+const WITHIN_PROJECT = /^(?:root$|port:|(?:shared|private)-network:)/;
+
 const beyondProject = (grants: readonly string[]): string[] =>
-  grants.filter((grant) => grant !== 'root' && grant !== CLOSED_PORTS_GRANT && !grant.startsWith('port:'));
+  grants.filter((grant) => grant !== CLOSED_PORTS_GRANT && !WITHIN_PROJECT.test(grant));
 
 function reachOfBinding({ binding, isRoot = false, withNewCode = false }: AppFacts): string[] {
   if (binding === undefined) return [];

@@ -161,6 +161,9 @@ export const ROUTES: Readonly<Record<string, PageRole | ((request: Routed) => Re
     // These two calls decide who reaches a service. Their strict schemas allow only names, flags and a login.
     'POST /v1/targets/:target/domains': 'operate',
     'POST /v1/targets/:target/password': 'operate',
+    // A link names other services, and lets one reach another. So a steward of one service gets neither call.
+    'GET /v1/targets/:target/links': 'operate',
+    'POST /v1/targets/:target/links': only('add remove share reason'),
     // No session gets or sends the text of a binding. `apps/settings/sections.ts` locks what would reach the machine.
     'GET /v1/targets/:target/settings': 'operate',
     'POST /v1/targets/:target/settings': only(

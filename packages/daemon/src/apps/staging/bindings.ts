@@ -1,7 +1,14 @@
 // Generates a staging's bindings. They are like a preview's, but without the confinement, because a staging runs
 // reviewed code and its build goes live. Pure.
 
-import { type Binding, type BindingDocument, isStaticBinding, serverStoreOf } from '@idunn/config';
+import {
+  type Binding,
+  type BindingDocument,
+  isStaticBinding,
+  privateNetworkGrant,
+  serverStoreOf,
+  sharedNetworksIn,
+} from '@idunn/config';
 import { digestJson } from '@idunn/kernel';
 import { type BindingCopy, mapValues, type PreviewOrder, pick, unlessEmpty } from '../previews/bindings.ts';
 import type { PreviewMember } from '../previews/record.ts';
@@ -11,7 +18,7 @@ import { withoutProduction } from './variables.ts';
 
 /** Grants by which a project reaches no port, data or network of production. */
 const HARMLESS_GRANT =
-  /^(?:root$|(?:cap|build|remote-context|security-opt|logging|key):|host-path:\/etc\/(?:localtime|timezone)\b)/;
+  /^(?:root$|(?:cap|build|remote-context|security-opt|logging|key|private-network):|host-path:\/etc\/(?:localtime|timezone)\b)/;
 
 export interface StagingPlace {
   /** An agent, or `undefined` for the daemon's own machine. */
@@ -84,7 +91,11 @@ function adapted(
     source: extended('source', 'push push_max_bytes poll deploy_on_push'),
     runner,
     compose: extended('compose', '', {
-      grants: binding.compose?.grants.filter((one) => HARMLESS_GRANT.test(one)),
+      grants: binding.compose && [
+        ...binding.compose.grants.filter((one) => HARMLESS_GRANT.test(one)),
+        // The file may call such a network external, and would not start without one.
+        ...sharedNetworksIn(binding.compose.grants).map(privateNetworkGrant),
+      ],
     }),
     route: extended('route', '', { internal: undefined }),
     ...(!isStaticBinding(binding) && ofProcess),

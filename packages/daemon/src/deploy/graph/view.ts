@@ -60,7 +60,8 @@ export function graphViews(
   async function statusOf(need: PlannedDependency): Promise<DependencyStatus> {
     const { kind, capability, schema, provider, address = null } = need;
     const because = await (engine.whyNotReady?.(need) ?? 'it cannot be looked at');
-    return { kind, capability, schema, provider, address, ready: because === null, because };
+    const through = need.link?.through && { through: [...need.link.through] };
+    return { kind, capability, schema, provider, address, ...through, ready: because === null, because };
   }
 
   /** The release that a transaction is deploying, which may be waiting for its dependencies. */

@@ -4,6 +4,7 @@ import { type LaunchContract, projectOf } from '@idunn/config';
 import { type Outcome, ok } from '@idunn/kernel';
 import { removeTree } from '@idunn/kernel/ownership';
 import type { ComposeContext } from '../context.ts';
+import { disconnectProject } from '../links/connect.ts';
 import { extraSuffix, LABEL, livePlacement, privateDirectory, projectName, serviceIn } from '../names.ts';
 import type { RunnableProject } from '../ports.ts';
 import { stayingContainers } from '../run/digests.ts';
@@ -118,6 +119,8 @@ export async function removeFromEngine(context: ComposeContext, target: string):
   const listed = await containersWith(context, labels);
   const removed = listed.ok ? await removeContainers(context, { target, isCopy: true }, listed.value, 0) : listed;
   if (!removed.ok) return removed;
+  const left = await disconnectProject(context, target);
+  if (!left.ok) return left;
   await removeTree(privateDirectory(context, projectName(context, target)));
   return removeResources(context, labels);
 }

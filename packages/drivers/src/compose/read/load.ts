@@ -2,6 +2,7 @@
 import { projectOf } from '@idunn/config';
 import { type Outcome, ok, refused } from '@idunn/kernel';
 import { MOUNT_MODES_FILE, readMountModes } from '@idunn/kernel/text';
+import { namedIn } from '../links/named.ts';
 import type { ComposeModel } from '../model.ts';
 import type { LoadProject } from '../ports.ts';
 import { PREVIEW_GRANTS, withoutGrants } from '../preview/model.ts';
@@ -46,6 +47,7 @@ export const loadProject: LoadProject = async (context, { target, launch, tree }
     uploads: new Map(uploads),
     writable: writableUploadPaths(judged.model, project, (path) => trackedAt(tree, path)),
     modes: launch.isolated ? {} : readMountModes(String(contents.get(MOUNT_MODES_FILE) ?? '')),
+    named: namedIn(model.value),
     redact: values.value.redact,
   });
 };

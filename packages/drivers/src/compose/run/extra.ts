@@ -2,6 +2,8 @@
 import { type LaunchContract, projectOf } from '@idunn/config';
 import type { Outcome } from '@idunn/kernel';
 import type { ComposeContext } from '../context.ts';
+import { withAttachments } from '../links/attachments.ts';
+import { joinAsExtra } from '../links/networks.ts';
 import type { ComposeModel, ModelService } from '../model.ts';
 import type { RunnableProject, StartOrders } from '../ports.ts';
 import { removeModel, writeModel } from './compose-up.ts';
@@ -44,7 +46,9 @@ export async function startExtra(context: ComposeContext, request: ExtraStart): 
     model: { ...project.model, services: picked(project.model.services, services) },
     launch: withWebsitesOf(project.launch, services),
   };
-  const guarded = await guardNestedMounts(context, project.model, placement);
+  const attached = await joinAsExtra(context, own, { containers: found.value, isNamed: request.isNamed });
+  if (!attached.ok) return attached;
+  const guarded = withAttachments(await guardNestedMounts(context, project.model, placement), attached.value);
   // Without numbers, Docker chooses each address. The fixed ones are those of the first replica.
   await writeModel(context, { ...own, model: withExtraServices(guarded, request) }, { subnets: {}, numbers: {} });
   try {
@@ -78,7 +82,7 @@ export function withExtraServices(
     ...(service.networks && {
       networks: mapValues(service.networks, (options) => ({
         ...options,
-        aliases: isNamed ? [name, ...(options?.aliases ?? [])] : [],
+        aliases: isNamed ? [...new Set([name, ...(options?.aliases ?? [])])] : [],
       })),
     }),
   });

@@ -24,7 +24,7 @@ export const prepareProject: PrepareProject = async (context, release, placement
   ]);
   if (!loaded.ok) return loaded;
   if (!images.ok) return images;
-  const { model: written, variables, modes = {}, redact } = loaded.value;
+  const { model: written, variables, modes = {}, named = [], redact } = loaded.value;
   const { uploads, writableUploads } = splitUploads(tree, loaded.value);
   const unsealed = Object.keys(written.services).find((name) => images.value[name] === undefined);
   if (unsealed !== undefined) {
@@ -69,6 +69,7 @@ export const prepareProject: PrepareProject = async (context, release, placement
     uploads,
     writableUploads,
     modes,
+    named,
     redact,
   });
 };

@@ -51,10 +51,18 @@ const addressesSchema = z.object({
 export type Addresses = z.infer<typeof addressesSchema>;
 type Network = z.infer<typeof networksSchema>[number];
 
-const creations = new Turns();
+const turns = new Turns();
+/** Runs one change of the networks at a time, because each must see the subnets and members that the last one left. */
+export const networkChanges = <T>(change: () => Promise<T>): Promise<T> => turns.take('networks', change);
+
 const subnetsOf = ({ IPAM }: Network): readonly string[] => (IPAM.Config ?? []).map(({ Subnet }) => Subnet);
 const unescapedValues = (record: Readonly<Record<string, string>> | undefined) => mapValues(record, unescaped);
-const labelsFor = (resource: Resource, placement: ProjectPlacement, kind: 'network' | 'volume', key: string) => ({
+const labelsFor = (
+  resource: Resource,
+  placement: Pick<ProjectPlacement, 'name'>,
+  kind: 'network' | 'volume',
+  key: string,
+) => ({
   ...unescapedValues(resource.labels),
   [LABEL.project]: placement.name,
   [`com.docker.compose.${kind}`]: key,
@@ -85,7 +93,7 @@ export async function removeResources(
 ): Promise<Outcome<{ readonly networks: readonly Network[]; readonly volumes: readonly string[] }>> {
   const query = labelFilter(labels);
   const [networks, volumes] = await Promise.all([
-    readJson(context, { method: 'GET', path: '/networks', query }, networksSchema),
+    networksWith(context, labels),
     readJson(context, { method: 'GET', path: '/volumes', query }, volumesSchema),
   ]);
   if (!networks.ok) return networks;
@@ -108,8 +116,11 @@ export async function removeResources(
   return failed?.ok === false ? failed : ok({ networks: keptNetworks, volumes: keptVolumes.map(({ Name }) => Name) });
 }
 
+export const networksWith = (context: WithEngine, labels: Readonly<Record<string, string>>) =>
+  readJson(context, { method: 'GET', path: '/networks', query: labelFilter(labels) }, networksSchema);
+
 /** As with `docker compose down`, a network stays while a container of somebody else is attached to it. */
-const removeNetwork = (context: WithEngine, id: string): Promise<Outcome<unknown>> =>
+export const removeNetwork = (context: WithEngine, id: string): Promise<Outcome<unknown>> =>
   send(context, { method: 'DELETE', path: `/networks/${id}`, allow: [403, 404, 409] });
 
 /** Makes Docker have exactly the model's networks and volumes. The containers that differ must be gone. */
@@ -129,7 +140,7 @@ export async function ensureResources(
   const directory = placement.isCopy ? placement.privateDirectory : projectDirectory(context, placement.target);
   const file = join(directory, ADDRESSES_FILE);
   await makeDirectory(directory);
-  return creations.take('networks', async () => {
+  return networkChanges(async () => {
     const earlier = await readStored(file, addressesSchema);
     const subnets: Record<string, string> = {};
     for (const [key, network] of ownResources(model, 'networks')) {
@@ -165,10 +176,25 @@ async function createVolume(context: WithEngine, placement: ProjectPlacement, ke
   return refused(refusal('container-engine-refused', `Another volume is named ${volume.name}.`, { remedy }));
 }
 
+/** Creates a network that is in no model, unless `owner` has it. Returns its subnet. Call it in `networkChanges`. */
+export async function ensureNetwork(
+  context: ComposeContext,
+  owner: string,
+  network: Resource,
+): Promise<Outcome<string>> {
+  const found = await networksWith(context, { [LABEL.project]: owner });
+  if (!found.ok) return found;
+  const existing = found.value.find(({ Name }) => Name === network.name);
+  const subnets = existing
+    ? ok(subnetsOf(existing))
+    : await createNetwork(context, { name: owner }, 'shared', network, { subnets: {}, numbers: {} });
+  return subnets.ok ? ok(subnets.value[0] ?? '') : subnets;
+}
+
 /** Creates a network, and returns its subnets. */
 async function createNetwork(
   context: ComposeContext,
-  placement: ProjectPlacement,
+  placement: Pick<ProjectPlacement, 'name'>,
   key: string,
   network: Resource,
   earlier: Addresses,

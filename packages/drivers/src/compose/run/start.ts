@@ -1,5 +1,8 @@
 import { messageOf, type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { ComposeContext } from '../context.ts';
+import { withAttachments } from '../links/attachments.ts';
+import { connectProject } from '../links/connect.ts';
+import { removeRelays } from '../links/relays.ts';
 import { sortGenerations, type WebsiteOverlap, withSuccessorLabels } from '../overlap/generations.ts';
 import { whyMountsUnshared } from '../overlap/mounts.ts';
 import { lateObstacle } from '../overlap/obstacles.ts';
@@ -77,14 +80,21 @@ async function start(context: ComposeContext, request: StartRequest): Promise<Ou
   const recorded = await recordImages(context, project, starting);
   if (!recorded.ok) return recorded;
   const guarded = await guardNestedMounts(context, model, placement);
+  // A relay that is out of date may keep a network from being replaced.
+  const unrelayed = placement.isCopy ? ok('none') : await removeRelays(context, project.target, project);
+  if (!unrelayed.ok) return unrelayed;
   const addresses = await ensureResources(context, guarded, placement, {
     kept: found.value.filter((one) => !spared.includes(one) && !leaving.includes(one)),
     spared,
   });
   if (!addresses.ok) return addresses;
+  const staying = { containers: found.value.filter((one) => !leaving.includes(one)), kept };
+  const attached = await connectProject(context, project, staying, request.signal);
+  if (!attached.ok) return attached;
   const orders = project.launch.isolated ? await preparePreview(context, project, request.orders) : ok(request.orders);
   if (!orders.ok) return orders;
-  await writeModel(context, { ...project, model: withSuccessorLabels(guarded, spared) }, addresses.value);
+  const connected = withAttachments(guarded, attached.value);
+  await writeModel(context, { ...project, model: withSuccessorLabels(connected, spared) }, addresses.value);
   await savePreStopHooks(project, found.value);
   return new Startup(context, {
     ...request,

@@ -3,6 +3,7 @@
 import { type Outcome, ok, within } from '@idunn/kernel';
 import { removeTree } from '@idunn/kernel/ownership';
 import type { ComposeContext } from '../context.ts';
+import { disconnectProject } from '../links/connect.ts';
 import { LABEL, type ProjectPlacement, privateDirectory } from '../names.ts';
 import type { StopProject } from '../ports.ts';
 import { beforeRemoval } from '../watch/removal.ts';
@@ -26,6 +27,8 @@ export const stopProject: StopProject = async (context, placement, { graceMs, ke
   const leaving = current.value.filter((container) => !staying.includes(container));
   const removed = await removeContainers(context, placement, leaving, graceMs);
   if (!removed.ok || keptFor !== undefined) return removed;
+  const left = placement.isCopy ? removed : await disconnectProject(context, placement.target);
+  if (!left.ok) return left;
   const cleared = await removeResources(context, { [LABEL.project]: placement.name });
   if (!cleared.ok) return cleared;
   await removeTree(privateDirectory(context, placement.name));

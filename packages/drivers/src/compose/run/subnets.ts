@@ -117,14 +117,16 @@ export function hasFixedAddress(model: ComposeModel, name: string): boolean {
 
 /**
  * Assigns the last octet of each service's addresses. A service keeps its number. A new one gets none if all are taken.
+ * `taken` are the numbers of other projects in the same network.
  */
 export function assignNumbers(
   services: readonly string[],
   earlier: Readonly<Record<string, number>>,
+  taken: readonly number[] = [],
 ): Readonly<Record<string, number>> {
   const kept = Object.entries(earlier).filter(([service]) => services.includes(service));
   // A number that has just been given up stays unused, because a program may still remember it.
-  const free = FIXED_NUMBERS.filter((number) => !Object.values(earlier).includes(number));
+  const free = FIXED_NUMBERS.filter((number) => ![...Object.values(earlier), ...taken].includes(number));
   const added = services.filter((service) => !Object.hasOwn(earlier, service)).slice(0, free.length);
   return Object.fromEntries([...kept, ...added.map((service, at) => [service, free[at]])]);
 }

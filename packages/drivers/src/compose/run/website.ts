@@ -86,6 +86,8 @@ export function hostOf(
   if (owner?.networkMode === 'host') return '127.0.0.1';
   const rank = (name: string): number => {
     const network = Object.values(model.networks ?? {}).find((one) => one.name === name);
+    // The model lacks the shared networks, which come and go while a container runs.
+    if (network === undefined) return 8;
     const isBridge = (network?.driver ?? 'bridge') === 'bridge';
     return 4 * Number(!isBridge) + 2 * Number(Boolean(network?.external)) + Number(network?.['internal'] === true);
   };

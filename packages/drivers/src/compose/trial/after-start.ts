@@ -52,7 +52,9 @@ export async function afterStart(
   const replayed = orders ? await sendRequests(context, started, orders) : null;
   started.visitor.close();
 
-  const paths = writtenPaths(started.fingerprints, await fingerprintsOf(project));
+  // Only the old version can show whether it still works with what the new one has left in a provider.
+  const elsewhere = (copy.providers ?? []).map(({ placement }) => `providers/${placement.target}`);
+  const paths = [...writtenPaths(started.fingerprints, await fingerprintsOf(project)), ...elsewhere];
   // Unchanged files prove nothing if a container keeps running, because it may have the new version's writes in memory.
   const keepsAny = names.some((name) => !isDeclaredOneOff(project.model, name) && !start.changed.includes(name));
   const written = paths.length === 0 && (!keepsAny || starts.length === 0) ? null : paths;

@@ -3,6 +3,7 @@
 import type { StateContract } from '@idunn/config';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { copyProjectData } from '../data/copy.ts';
+import { startProviders } from '../links/provider-copies.ts';
 import type { DataCopy } from '../ports.ts';
 import { clearCopy, type IsolatedCopy } from './copy.ts';
 import { type CopyStart, isolated, type NotStarted, type StartedCopy, startIsolated, yieldCopy } from './start.ts';
@@ -72,7 +73,7 @@ export function attempt<T>(
     const fingerprints = await fingerprintsOf(await isolated(copy, start));
     const upgraded = await start.upgrade?.run(signal);
     if (upgraded?.ok === false) return upgraded;
-    const started = await startIsolated(copy, start, signal);
+    const started = (await startProviders(copy, start, signal)) ?? (await startIsolated(copy, start, signal));
     if (!started.ok) return ok(started);
     return ok({ ok: true, value: await then({ ...started, data: data.value, copyMs, fingerprints }, signal) });
   });

@@ -24,6 +24,10 @@ export interface IsolatedCopy {
   readonly standIns: string;
   /** The size of the data, once it is copied. */
   bytes: number;
+  /** The copies of the projects that this one needs, once they are made. */
+  providers?: readonly IsolatedCopy[];
+  /** For such a provider's copy: the copy that it serves. */
+  readonly sharesOn?: ProjectPlacement;
 }
 
 /**
@@ -105,7 +109,14 @@ async function vacate(context: ComposeContext, directory: string): Promise<void>
 }
 
 /** Removes the containers and the stand-ins, so that the next start finds neither. */
-export async function clearCopy({ context, placement, standIns }: IsolatedCopy): Promise<Outcome<'cleared'>> {
+export async function clearCopy(copy: IsolatedCopy): Promise<Outcome<'cleared'>> {
+  const { context, placement, standIns } = copy;
+  // The providers go first, because they are in a network of this copy.
+  for (const provider of copy.providers ?? []) {
+    const cleared = await clearCopy(provider);
+    if (!cleared.ok) return cleared;
+  }
+  copy.providers = [];
   const removed = await removeFromDocker(context, placement.name);
   if (!removed.ok) return removed;
   await vacate(context, standIns);
@@ -113,11 +124,12 @@ export async function clearCopy({ context, placement, standIns }: IsolatedCopy):
 }
 
 async function removeCopy(copy: IsolatedCopy, directory: string): Promise<void> {
+  const bytes = (copy.providers ?? []).reduce((sum, provider) => sum + provider.bytes, copy.bytes);
   const cleared = await clearCopy(copy);
   await removeTree(copy.placement.privateDirectory);
   if (!cleared.ok) throw new Error(`${cleared.refusal.reason} The next rehearsal removes it.`);
   const isKept =
-    copy.bytes >= KEEP_THRESHOLD.leastBytes && (await freeBytesAt(directory)) >= KEEP_THRESHOLD.freeTimes * copy.bytes;
+    bytes >= KEEP_THRESHOLD.leastBytes && (await freeBytesAt(directory)) >= KEEP_THRESHOLD.freeTimes * bytes;
   if (!isKept) await vacate(copy.context, directory);
 }
 

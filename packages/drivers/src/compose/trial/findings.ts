@@ -46,6 +46,7 @@ export function nothingToTry(note: string): MigrationRehearsal {
 
 function describeWritten(path: string): string {
   const [, place, name = ''] = /^([^/]*)\/?(.*)$/.exec(path) ?? [];
+  if (place === 'providers') return `may write to the data of ${name}`;
   if (place === 'volumes') return `writes to the volume ${name}`;
   return place === '' ? 'may write outside the volumes' : `writes to ${place === 'files' ? './' : ''}${name}`;
 }
@@ -67,7 +68,9 @@ export function passed(trial: PassedTrial, { plan, changed, leftOut, hostPaths }
     ...(written?.length === 0 ? ['may change what a container holds in memory'] : []),
     ...(missed.length > 0 ? ['may write from a container that was left out'] : []),
   ];
+  const { providers = [] } = projectOf(plan.launch) ?? {};
   const notes = [
+    ...providers.map((name) => `it had a copy of ${name}`),
     ...(plan.route?.protocol === 'tcp' ? ['no request was replayed, because the route is TCP'] : []),
     ...(hostPaths.length > 0 ? [`it had stand-ins for ${hostPaths.join(', ')}`] : []),
     ...data.notes,
@@ -95,6 +98,12 @@ export function passed(trial: PassedTrial, { plan, changed, leftOut, hostPaths }
     },
   };
   const warnings = missed.length === 0 ? [] : [`These changed, and were not rehearsed: ${missed.join(', ')}.`];
+  if (breaksOld.length > 0 && providers.length > 0) {
+    const names = providers.join(', ');
+    warnings.push(
+      `The snapshot of this deployment lacks the data of ${names}. Only its own backups can undo a migration there.`,
+    );
+  }
   return {
     // If the old version breaks, every container stops, so the pause includes the start of the whole project.
     expectedGapMs: Math.ceil(SWITCH_MS + data.frozenMs + (breaksOld.length > 0 ? startMs : Math.max(0, changedMs))),

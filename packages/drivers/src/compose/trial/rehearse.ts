@@ -5,6 +5,7 @@ import { type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel'
 import { MARKS } from '@idunn/kernel/messages';
 import type { ReleaseProgress } from '@idunn/release';
 import type { ComposeContext } from '../context.ts';
+import { hasNewLink, whatCopyLacks } from '../links/on-copy.ts';
 import { dataDirectory, livePlacement } from '../names.ts';
 import { withPauseCause } from '../overlap/judge.ts';
 import type { RunnableProject } from '../ports.ts';
@@ -172,6 +173,7 @@ async function tryInRounds(trial: Trial, signal: AbortSignal): Promise<Outcome<M
     }
 
     const { failure } = tried.value;
+    if (failure.provider !== undefined) return giveUp(trial, failure, 'A copy never reaches the live one.');
     if (isKnown(failure, memo.untried)) return giveUp(trial, failure);
     // This service failed in both versions before. It was retried because it changed, so leave it out again.
     const moreLeftOut = withoutUnfit(
@@ -201,6 +203,9 @@ async function tryInRounds(trial: Trial, signal: AbortSignal): Promise<Outcome<M
     const liveResult = live === null ? 'none' : live.value.ok ? 'passed' : live.value.failure;
     const round = { failure, live: liveResult, shape, leftOut, hasStandIns: hostPaths.length > 0 } as const;
     const next = change.movesFrom ? nextStepOfMove(round, projectOf(plan.launch)?.grants ?? []) : nextStep(round);
+    // A new link may be all that the new version lacks, because a copy reaches no linked service (C2).
+    if (next === 'refuse' && hasNewLink(change.incumbent?.plan.launch, plan.launch))
+      return giveUp({ ...trial, old: null }, failure);
     if (next === 'refuse') {
       const working = liveResult === 'passed' ? change.incumbent?.plan.launch : undefined;
       return refused(refusalOf(plan.target, failure, hasNetwork, working && changedSettings(working, plan.launch)));
@@ -213,12 +218,14 @@ async function tryInRounds(trial: Trial, signal: AbortSignal): Promise<Outcome<M
 async function giveUp(trial: Trial, failure: StartFailure, advice?: string): Promise<Outcome<MigrationRehearsal>> {
   const { copy, change, rehearsal, old, shape, memo, progress } = trial;
   const { kind, service, lastLines } = failure;
-  const isCompared = kind !== 'room' && (old !== null || isKnown(failure, memo.untried));
+  const isCompared =
+    kind !== 'room' && failure.provider === undefined && (old !== null || isKnown(failure, memo.untried));
   const because = isCompared ? `${failure.because}, and the live version fails on a copy too` : failure.because;
   // The next rehearsal waits less only if both versions have timed out.
   const learned = { release: change.release, service, kind: isCompared ? kind : 'other' };
   await writeMemo(copy.context, change.plan.target, { ...memo, untried: learned, passed: undefined });
   progress({ step: 'trial', text: MARKS.notTried });
   const output = lastLines.length === 0 ? '' : `Its last line there: ${lastLines.at(-1)}\n`;
-  return ok(untried(shape.changed, because, advice ?? output + wayToTry(failure, rehearsal.network === true)));
+  const way = whatCopyLacks(change.plan.launch) ?? wayToTry(failure, rehearsal.network === true);
+  return ok(untried(shape.changed, because, advice ?? output + way));
 }

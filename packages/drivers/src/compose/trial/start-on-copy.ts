@@ -1,6 +1,7 @@
 // Tests a backup by starting the project on its data.
 import { ok, refusal, refused } from '@idunn/kernel';
 import { subcode } from '@idunn/kernel/messages';
+import { startProviders } from '../links/provider-copies.ts';
 import type { StartProjectOnCopy } from '../ports.ts';
 import { prepareProject } from '../run/prepare.ts';
 import { yielding } from './attempt.ts';
@@ -13,6 +14,8 @@ import { hasData } from './written.ts';
 
 /** The time limit of the start is long, because a database first recovers, as after a power cut. */
 const START_MS = 300_000;
+
+const WITHOUT_LINKS = 'a copy reaches no linked service';
 
 export const startOnCopy: StartProjectOnCopy = (context, { health, data, whileRunning, ...release }, signal) =>
   onCopy(context, { target: release.target, data }, async (copy) => {
@@ -44,14 +47,19 @@ export const startOnCopy: StartProjectOnCopy = (context, { health, data, whileRu
         timeoutMs: START_MS,
       };
       const tried = await yielding(copy, undefined, signal, async (stop) => {
-        const started = await startIsolated(copy, start, stop);
+        const withoutProvider = copy.providers?.length ? null : await startProviders(copy, start, stop);
+        const started = withoutProvider ?? (await startIsolated(copy, start, stop));
         if (started.ok) await whileRunning?.(project, stop);
         return ok(started.ok ? { ok: true as const, value: null } : started);
       });
       if (!tried.ok) return tried;
       const missing = describeLeftOut(leftOut).join(', ');
       if (tried.value.ok) return ok({ warnings: missing === '' ? [] : [`It was started without ${missing}.`] });
-      const { service, because, lastLines } = tried.value.failure;
+      const { service, provider, because, lastLines } = tried.value.failure;
+      // Without the services that it calls, a failure says nothing about the backup.
+      const lacked = provider === undefined && release.launch.links ? `${because}, and ${WITHOUT_LINKS}` : because;
+      if (provider ?? release.launch.links)
+        return refused(refusal('rehearsal-failed', `It was not started: ${lacked}.`));
       // A container without data, such as a tunnel that needs the network, says nothing about the backup.
       if (service === null || !isDispensable(shape, leftOut, service)) return failed(because, lastLines);
       const fewer = leavingOut(shape, leftOut, [service], 'unfit');

@@ -61,12 +61,17 @@ export const websiteServices = (
 
 /** The project with a model that reaches nothing real (C2). */
 export async function isolated(
-  { context, placement, standIns: directory }: IsolatedCopy,
+  { context, placement, standIns: directory, providers = [], sharesOn }: IsolatedCopy,
   { project, leftOut, hasNetwork }: Pick<CopyStart, 'project' | 'leftOut' | 'hasNetwork'>,
 ): Promise<RunnableProject> {
   const model = withoutServices(project.model, [...leftOut.keys()]);
   const standIns = await makeStandIns(hostPathsOf(model, placement), directory);
-  return { ...project, model: isolateModel(model, { fleet: context.fleet, placement, hasNetwork, standIns }) };
+  const owner = sharesOn ?? (providers.length > 0 ? placement : undefined);
+  return {
+    ...project,
+    model: isolateModel(model, { fleet: context.fleet, placement, hasNetwork, standIns }),
+    ...(owner && { sharesOn: owner }),
+  };
 }
 
 /**
@@ -103,7 +108,9 @@ export async function startIsolated(
   const overdue = new AbortController();
   const withdraw = workTimers(context.timers).after(timeoutMs, () => overdue.abort());
   const idleMs = Math.max(IDLE.leastMs, IDLE.shareOfLimit * timeoutMs);
-  void untilIdle(context, copy.placement.name, idleMs, overdue.signal).then(() => overdue.abort());
+  // An app may be idle while its migration works in a provider's database.
+  const watched = [copy, ...(copy.providers ?? [])].map(({ placement }) => placement.name);
+  void untilIdle(context, watched, idleMs, overdue.signal).then(() => overdue.abort());
   const beganMs = context.clock.monotonicMs();
   const orders: StartOrders = {
     runsOneOffs,

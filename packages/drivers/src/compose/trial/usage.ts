@@ -87,10 +87,10 @@ export function wasIdle(before: CpuSample, after: CpuSample, elapsedMs: number):
   return used.length > 0 && used.reduce((sum, ms) => sum + ms) < IDLE.share * elapsedMs;
 }
 
-/** Resolves once the project's containers have been idle for `idleMs`, or when the signal aborts. */
+/** Resolves once the projects' containers have been idle for `idleMs`, or when the signal aborts. */
 export async function untilIdle(
   context: ComposeContext,
-  project: string,
+  projects: readonly string[],
   idleMs: number,
   signal: AbortSignal,
 ): Promise<void> {
@@ -99,7 +99,7 @@ export async function untilIdle(
   for (let idleSamples = 0; idleSamples < IDLE.samples; ) {
     await pause(timers, idleMs / IDLE.samples, signal);
     if (signal.aborted) return;
-    const after = await usageOf(context, project);
+    const after = (await Promise.all(projects.map((project) => usageOf(context, project)))).flat();
     idleSamples = wasIdle(before, after, idleMs / IDLE.samples) ? idleSamples + 1 : 0;
     before = after;
   }

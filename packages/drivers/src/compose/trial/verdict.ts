@@ -8,6 +8,8 @@ export interface StartFailure {
   /** `ended`: a container exited. `late`: one did not get healthy. `room`: memory or a disk ran short. */
   readonly kind: 'ended' | 'late' | 'room' | 'other';
   readonly service: string | null;
+  /** Set if the copy of this other project failed, so that the version itself was not started. */
+  readonly provider?: string;
   /** A clause, such as `db ended with 1`. Neither this text nor `lastLines` contains secrets. */
   readonly because: string;
   readonly lastLines: readonly string[];

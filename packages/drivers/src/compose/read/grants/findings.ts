@@ -11,6 +11,8 @@ export interface GrantNeed {
   readonly because: string;
   /** Other grants that allow it too. */
   readonly alternatives?: readonly string[];
+  /** The project also runs without the grant. */
+  readonly isOptional?: true;
   /** Set if the grant lets clients reach a container without passing the route (P6). */
   readonly bypassesRoute?: true;
   /** A place where the grant lets containers keep data that is in no backup. */

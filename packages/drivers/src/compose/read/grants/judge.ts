@@ -1,7 +1,8 @@
 // Checks a compose file against the binding's grants, so that a project reaches only what is granted (I11).
+import { privateNetworkGrant, sharedNetworkGrant } from '@idunn/config';
 import { type Refusal, refusal } from '@idunn/kernel';
 import type { ProjectGrant } from '@idunn/release';
-import type { ComposeModel } from '../../model.ts';
+import { type ComposeModel, unescaped } from '../../model.ts';
 import { buildSecretFaults } from './build.ts';
 import type { GrantNeed, TrackedAt } from './findings.ts';
 import { openedBy, type Publication, portNeeds, publicationOf, publicationsOf } from './ports.ts';
@@ -33,7 +34,9 @@ export interface GrantJudgement {
 
 export function judgeModel(written: ComposeModel, { grants, trackedAt, isReplaced }: Terms): GrantJudgement {
   const findings = [ROOT, ...project(written, 'the project', trackedAt), ...buildSecretFaults(written)];
-  const needs = findings.filter((finding) => 'grant' in finding);
+  const needs = findings
+    .filter((finding) => 'grant' in finding)
+    .filter(({ grant, isOptional }) => !isOptional || grants.includes(grant));
   const grantFor = ({ grant, alternatives = [] }: GrantNeed) =>
     [grant, ...alternatives].find((candidate) => grants.includes(candidate));
   const ports = publicationsOf(written)
@@ -66,6 +69,12 @@ const distinct = (texts: readonly (string | undefined)[]): string[] =>
 
 function asGranted(written: ComposeModel, grants: readonly string[]): ComposeModel {
   const model = structuredClone(written);
+  for (const network of Object.values(model.networks ?? {})) {
+    const name = unescaped(network.name ?? '');
+    const isOwn = [sharedNetworkGrant(name), privateNetworkGrant(name)].some((grant) => grants.includes(grant));
+    // The project gets its own network under this key. A shared network is joined beside that one.
+    if (isOwn && name !== 'host') delete network.external;
+  }
   for (const [name, service] of Object.entries(model.services)) {
     // Drop a provider service. It has no image, and Compose would run its program on the machine.
     if (service['provider'] !== undefined) delete model.services[name];
@@ -94,8 +103,12 @@ export function whyRefused(target: string, { faults, missing }: GrantJudgement):
   const narrower = missing.flatMap((need) => need.narrower ?? []);
   const loopbackHint =
     narrower.length === 0 ? '' : `To keep a port on this machine, grant ${narrower.join(' and ')} instead. `;
+  const [network] = missing.flatMap(({ grant }) => /^external-network:(.+)/.exec(grant)?.[1] ?? []);
+  const sharingHint = network
+    ? `If another project creates ${network}, grant ${sharedNetworkGrant(network)} instead. `
+    : '';
   return refusal('compose-not-granted', `The binding of ${target} does not grant this: ${reasons}.`, {
-    remedy: `${loopbackHint}If you trust the compose file, run idunn up ${target} ${options}`,
+    remedy: `${loopbackHint}${sharingHint}If you trust the compose file, run idunn up ${target} ${options}`,
     detail: { grants: missing.map(({ grant }) => grant) },
   });
 }

@@ -1,4 +1,5 @@
 // The keys that the top level of a model may have, and the grants that its volumes, networks and files need.
+import { privateNetworkGrant, sharedNetworkGrant } from '@idunn/config';
 import { escaped } from '../../model.ts';
 import { deviceOf } from '../../run/storage.ts';
 import {
@@ -79,9 +80,13 @@ const networkKeys = byRules(
 );
 
 const networks = entries('network', (value, who, trackedAt, name) => {
-  if (!tableOf(value)['external']) return networkKeys(value, who, trackedAt);
   const because = `the project joins the engine’s network ${name}`;
-  return [{ grant: name === 'host' ? 'host:network' : `external-network:${name}`, because, bypassesRoute: true }];
+  // Other projects write over a shared network while the route is held (P6).
+  const shared = { grant: sharedNetworkGrant(name), because, bypassesRoute: true, isOptional: true } as const;
+  if (!tableOf(value)['external']) return [shared, ...networkKeys(value, who, trackedAt)];
+  if (name === 'host') return [{ grant: 'host:network', because, bypassesRoute: true }];
+  const alternatives = [shared.grant, privateNetworkGrant(name)];
+  return [shared, { grant: `external-network:${name}`, alternatives, because, bypassesRoute: true }];
 });
 
 const files = (kind: string): GrantRule =>

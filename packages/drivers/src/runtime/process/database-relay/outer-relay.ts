@@ -1,5 +1,5 @@
 import { once } from 'node:events';
-import { existsSync, readFileSync } from 'node:fs';
+import { existsSync, readFileSync, rmSync } from 'node:fs';
 import { createServer, type Server } from 'node:net';
 import { type Destinations, linkSocket } from './destinations.ts';
 import { forwardingTo } from './pipe.ts';
@@ -19,11 +19,12 @@ const { host, port, links = [] } = JSON.parse(readFileSync(file, 'utf8')) as Des
 process.on('SIGTERM', () => {});
 setInterval(() => existsSync(file) || process.exit(0), LOOK_MS);
 
-const open = (server: Server, at: string): Promise<unknown> =>
-  once(
-    Object.assign(server, { maxConnections: CONNECTION_LIMIT }).listen({ path: at, writableAll: true }),
-    'listening',
-  );
+function open(server: Server, at: string): Promise<unknown> {
+  // If Docker restarts this program, the sockets of its last run are still there.
+  rmSync(at, { force: true });
+  server.maxConnections = CONNECTION_LIMIT;
+  return once(server.listen({ path: at, writableAll: true }), 'listening');
+}
 
 if (port !== undefined) await open(forwardingTo({ host, port }), path);
 for (const [index, link] of links.entries()) {
@@ -32,5 +33,6 @@ for (const [index, link] of links.entries()) {
   const server = http ? (await import('./through-route.ts')).throughRoute(address, http) : forwardingTo(address);
   await open(server, linkSocket(path, index));
 }
+rmSync(alive, { force: true });
 await once(createServer((daemon) => daemon.on('error', () => {}).resume()).listen(alive), 'listening');
 console.log('listening');

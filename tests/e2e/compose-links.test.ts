@@ -1,0 +1,156 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { docker, enterComposeHost, rebootHost } from './lib/compose-host.ts';
+import { addProject, composeFleet, type Files, inEngine, type Project } from './lib/compose-project.ts';
+import { until } from './lib/until.ts';
+
+const skip = await enterComposeHost();
+
+/** A database of sorts: `/cgi-bin/add?WORD` appends to a file in its volume, and answers with the whole file. */
+const store = (version: string): Files => ({
+  'compose.yaml': `services:
+  database:
+    image: busybox
+    init: true
+    environment: { VERSION: ${version} }
+    volumes: ["rows:/rows", "./www:/www:ro"]
+    command: busybox httpd -f -p 80 -h /www
+volumes: { rows: { name: rows } }
+networks: { default: { name: backend } }
+`,
+  'www/cgi-bin/add': `#!/bin/sh
+[ -z "$QUERY_STRING" ] || echo "$QUERY_STRING" >> /rows/all
+printf 'Content-Type: text/plain\\r\\n\\r\\n'; cat /rows/all
+`,
+});
+
+/** An app that writes to the database at its start, and does not start without it. */
+const shop = (migration: string): Files => ({
+  'compose.yaml': `services:
+  web:
+    image: busybox
+    init: true
+    ports: ["8080:80"]
+    volumes: ["rows:/unused:ro"]
+    command: [sh, -ec, '${migration}; exec busybox httpd -f -p 80 -h /etc']
+volumes: { rows: { name: rows } }
+networks: { default: { name: backend, external: true } }
+`,
+});
+
+const write = (word: string): string => `busybox wget -qO /dev/null "http://database/cgi-bin/add?${word}"`;
+
+async function fetchIn(project: Project, service: string, url: string): Promise<string> {
+  const id = (await project.containers())[service]?.id ?? '';
+  return docker('exec', id, 'busybox', 'wget', '-qO-', url).then(
+    (text) => text.trim().replaceAll('\n', ' '),
+    (error: Error) => error.message,
+  );
+}
+
+const rowsSeenBy = (app: Project): Promise<string> => fetchIn(app, 'web', 'http://database/cgi-bin/add');
+
+test('an app uses the database of a second project, over a network that both name', { skip }, async (t) => {
+  const fleet = await composeFleet(t);
+  await fleet.daemon();
+  const [db, app] = [
+    await addProject(fleet, 'store', store('one')),
+    await addProject(fleet, 'shop', shop(write('first'))),
+  ];
+  await db.must('up', 'store', '--yes', '--allow-root', '--website', 'none');
+  const before = (await db.containers())['database'];
+
+  await t.test('one grant shares it, and the database keeps running', async () => {
+    const refused = await app.idunn('up', 'shop', '--yes', '--allow-root');
+    assert.match(refused.err + refused.out, /--grant shared-network:backend/);
+    const output = await app.must('up', 'shop', '--yes', '--allow-root', '--grant', 'shared-network:backend');
+    assert.match(output, /store now shares the network backend/);
+    assert.match(output, /A backup or a rollback of shop leaves out the data of store/);
+    assert.match(output, /The volume rows is also named by store/);
+    assert.equal(await rowsSeenBy(app), 'first');
+    assert.equal((await db.containers())['database']?.startedAt, before?.startedAt);
+    assert.match(await app.must('graph', 'shop'), /needs +store, over the network backend .* Ready/);
+  });
+
+  await t.test('C2: a broken upgrade is stopped on a copy of both, and a good one has no pause', async () => {
+    await app.commit(shop(`${write('broken')}; exit 7`));
+    assert.match((await app.idunn('up', 'shop')).out, /rehearsal of shop failed: web exited with code 7/);
+    await app.commit(shop(write('second')));
+    assert.doesNotMatch(await app.must('up', 'shop'), /not rehearsed|wait(?:ed)? because/);
+    await app.drained();
+    assert.equal(await rowsSeenBy(app), 'first second');
+  });
+
+  await t.test('the database keeps its address in a deployment, and in a rollback to before the grant', async () => {
+    const [{ database }, { web }] = [await db.containers(), await app.containers()];
+    await db.must('rollback', 'store');
+    assert.equal(await rowsSeenBy(app), 'first second');
+    await db.commit(store('two'));
+    await db.must('up', 'store');
+    assert.deepEqual((await db.containers())['database']?.addresses, database?.addresses);
+    assert.equal(await rowsSeenBy(app), 'first second');
+    assert.equal((await app.containers())['web']?.startedAt, web?.startedAt);
+  });
+
+  await t.test('after a reboot, the app starts after the database', async () => {
+    await rebootHost([fleet.runtime]);
+    await fleet.daemon();
+    await until(
+      () => rowsSeenBy(app),
+      (rows) => rows === 'first second second',
+      { againMs: 500 },
+    );
+    const [{ database }, { web }] = [await db.containers(), await app.containers()];
+    assert.ok(Date.parse(database?.startedAt ?? '') < Date.parse(web?.startedAt ?? ''));
+  });
+
+  await t.test(
+    'the database is not removed while it is needed, and the network goes with the last project',
+    async () => {
+      const refused = await db.idunn('remove', 'store', '--confirm', 'store');
+      assert.match(refused.err + refused.out, /store is needed by shop/);
+      await db.must('down', 'store');
+      await db.must('up', 'store');
+      assert.equal(await rowsSeenBy(app), 'first second second');
+      await app.must('down', 'shop');
+      assert.match(await docker('network', 'ls'), /idunnshared_/);
+      await db.must('down', 'store');
+      await until(
+        () => inEngine(fleet, 'network'),
+        (networks) => networks.length === 0,
+      );
+    },
+  );
+});
+
+const site = (ports: string): Files => ({
+  'compose.yaml': `services:
+  web:
+    image: busybox
+    init: true
+    ports: [${ports}]
+    command: [sh, -c, 'mkdir /a /b; echo site > /a/index.html; echo port > /b/index.html; busybox httpd -p 81 -h /b; exec busybox httpd -f -p 80 -h /a']
+`,
+});
+
+test('a link leads to a website and to a published port on the loopback, and replaces no container', {
+  skip,
+}, async (t) => {
+  const fleet = await composeFleet(t);
+  await fleet.daemon();
+  const api = await addProject(fleet, 'api', site('"8080:80", "127.0.0.1:8181:81"'));
+  const app = await addProject(fleet, 'app', site('"8090:80"'));
+  await api.must('up', 'api', '--yes', '--allow-root', '--website', 'web:80');
+  await app.firstUp();
+  const { web } = await app.containers();
+
+  await app.must('up', 'app', '--link', 'api:80', '--link', 'stats=api:8181');
+  assert.equal(await fetchIn(app, 'web', 'http://api'), 'site');
+  assert.equal(await fetchIn(app, 'web', 'http://stats:8181'), 'port');
+  assert.equal((await app.containers())['web']?.startedAt, web?.startedAt);
+  const cycle = await api.idunn('up', 'api', '--link', 'app');
+  assert.match(cycle.err + cycle.out, /app already needs api/);
+
+  await app.must('up', 'app', '--unlink', 'api', '--unlink', 'stats');
+  assert.doesNotMatch(await docker('ps', '--all'), /\.link/);
+});
