@@ -1,11 +1,13 @@
 import assert from 'node:assert/strict';
-import { readFile, writeFile } from 'node:fs/promises';
+import { appendFile, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { withoutWebsite, withWebsite } from '@idunn/config';
 import { ask, freePort } from '@idunn/router/testing';
 import { docker, enterComposeHost } from './lib/compose-host.ts';
 import { addProject, composeFleet, type Files } from './lib/compose-project.ts';
+import { sitePorts, visit } from './lib/named-sites.ts';
+import { NO_PEBBLE, startPebble } from './lib/pebble.ts';
 import { until } from './lib/until.ts';
 
 const skip = await enterComposeHost();
@@ -79,4 +81,28 @@ test('a published port becomes a website and a port again, and only the changed 
   await project.commit(shop(port, 'three'));
   await project.must('up', 'shop');
   assert.equal(await api(stranger), 'three');
+});
+
+test('a further website gets its certificate by ACME, also if the first has no TLS', {
+  skip: skip || NO_PEBBLE,
+}, async (t) => {
+  const fleet = await composeFleet(t);
+  const { tlsPort, httpPort } = sitePorts(fleet);
+  const pebble = await startPebble(t, { tlsPort, httpPort });
+  await appendFile(join(fleet.directory, 'fleet.toml'), pebble.fleetTable);
+  await fleet.daemon();
+  const port = await freePort();
+  const project = await addProject(fleet, 'shop', shop(port, 'one'));
+  await project.must('up', 'shop', '--yes', '--allow-root', '--website', 'web:80', '--grant', `port:127.0.0.1:${port}`);
+
+  const [file, name] = [join(fleet.directory, 'bindings/shop.toml'), 'api.example.test'];
+  const addresses = { listen: { host: '127.0.0.1', port: tlsPort }, redirect: { host: '127.0.0.1', port: httpPort } };
+  const website = { to: 'api:80', ...addresses, names: [name], tls: { acme: true }, allow: ['127.0.0.1'] };
+  await writeFile(file, withWebsite(await readFile(file, 'utf8'), 'secure', website));
+  const output = await project.must('up', 'shop');
+  assert.match(output, /api\.example\.test has a certificate/);
+  assert.match(output.replace(/\s+/g, ' '), new RegExp(`website secure do not apply at 127.0.0.1:${port}`));
+  assert.equal((await visit(fleet, name, await pebble.root())).body, 'one');
+  assert.match(await project.must('certificate', 'list'), /api\.example\.test/);
+  assert.equal(await (await fetch(await project.url())).text(), 'front');
 });

@@ -4,7 +4,7 @@ import { connect } from 'node:net';
 import { after, test } from 'node:test';
 import { mustSee } from '@idunn/authority/testing';
 import { loginDigest, loginHash } from '@idunn/router';
-import { ask, contractOf } from '@idunn/router/testing';
+import { ask, contractOf, freePort } from '@idunn/router/testing';
 import { machine, service } from './lib/region.ts';
 import { rig } from './lib/rig.ts';
 import { startStreamBackend } from './lib/tcp-backend.ts';
@@ -57,7 +57,8 @@ test('each router of a region judges the visitor, not the router before it', asy
 
 test('no spelling of a protected prefix reaches the same container through an open website', async () => {
   const { member, seen } = await router.backend('app');
-  const first = await contractOf({ name: 'app' });
+  const internal = { host: '127.0.0.1', port: await freePort() };
+  const first = await contractOf({ name: 'app', internal });
   const address = { listen: first.listen, names: [], tls: null, redirect: null };
   const password = { user: 'guest', hash: await loginHash(loginDigest('guest:secret'), 'salt') };
   const websites = [
@@ -73,6 +74,7 @@ test('no spelling of a protected prefix reaches the same container through an op
   for (const path of spellings.split(' ')) assert.equal(await status(path), 400, path);
   for (const path of ['/admin', '/admin/x', '/admin?x']) assert.equal(await status(path), 401, path);
   assert.equal(await status('/metrics'), 403);
+  assert.equal((await ask(internal.port, { path: '/admin' })).status, 401);
   assert.equal(seen.length, 0);
 
   const login = { authorization: `Basic ${btoa('guest:secret')}` };

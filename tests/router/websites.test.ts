@@ -265,7 +265,10 @@ test('a successor and a restarted router serve the same websites', async (t) => 
   await gone(successor);
   await eventually('it runs again', async () => (await newer.read('kept')).kind === 'seen');
   assert.deepEqual([await body('/'), await body('/api')], ['front-k /', 'api-k /']);
+  const { websites: _, ...plain } = contract;
+  value(await newer.publish(value(await newer.stage('kept', plain, [await backend('plain')]))));
   const last = value(await newer.ensure()).pid;
   value(await newer.stop());
   await gone(last);
+  assert.doesNotMatch(await readFile(own.stateFile, 'utf8'), /website|allow/i, 'an older router knows no such field');
 });

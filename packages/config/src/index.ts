@@ -194,7 +194,7 @@ export type { ProjectOutline } from './model/project-outline.ts';
 export type { ArtifactFile, LongList, SealedArtifact, SealedRelease } from './model/sealed-release.ts';
 export { type AnyPlan, isStaticPlan, type StaticPlan, sitePaths } from './model/site.ts';
 export type { FrozenAuthorization, ObjectFormat, SourceFacts } from './model/source-facts.ts';
-export { acmeNamesOf, FIRST_WEBSITE, type Website, websitesOf } from './model/websites.ts';
+export { acmeNamesOf, FIRST_WEBSITE, type RoutedWebsite, websitesOf } from './model/websites.ts';
 export {
   FALLBACK_RECIPE,
   GENERATED_ORIGIN,

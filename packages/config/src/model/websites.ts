@@ -1,16 +1,16 @@
 import type { RouteContract, RouteWebsite } from '@idunn/schemas/plan-types';
 
 /** Where visitors reach one website of a route, and who may. `website` is its name, and is omitted for the first. */
-export type Website = Omit<RouteWebsite, 'name'> & { readonly website?: string };
+export type RoutedWebsite = Omit<RouteWebsite, 'name'> & { readonly website?: string };
 
 /** The first website's key, where a list or a table needs one for each website. No further website has this name. */
 export const FIRST_WEBSITE = '';
 
 /** All websites of a route, beginning with the first. Code that reads a route's addresses, names or TLS uses this. */
-export function websitesOf(route: RouteContract | null | undefined): readonly Website[] {
+export function websitesOf(route: RouteContract | null | undefined): readonly RoutedWebsite[] {
   if (route === null || route === undefined) return [];
   const { listen, names, nameRedirects, prefixes, stripPrefix, tls, redirect, password, allow, websites = [] } = route;
-  const first: Website = {
+  const first: RoutedWebsite = {
     listen,
     names,
     tls,

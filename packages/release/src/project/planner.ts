@@ -14,6 +14,7 @@ import {
 import { ok, refused } from '@idunn/kernel';
 import type { PlanCheck, Planner } from '../service/planner.ts';
 import { commonNameWarnings, whyNoSharedNetwork } from './common-names.ts';
+import { openWayWarnings } from './open-ways.ts';
 import { notTried } from './reader.ts';
 
 const check: PlanCheck = (inputs, live) => {
@@ -48,6 +49,7 @@ export const projectPlanner: Planner = {
       plan: compiled.value,
       warnings: [
         ...outline.warnings,
+        ...openWayWarnings(compiled.value.route, outline.contract),
         ...idleLimitWarnings(binding, outline),
         ...commonNameWarnings(inputs.fleet, binding, outline),
       ],

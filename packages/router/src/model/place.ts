@@ -38,10 +38,18 @@ export function placesOf(contract: RouteContract | null): readonly RouteAddress[
     const kind = protocol === 'http' ? (tls === null ? 'http' : 'https') : tls === null ? 'tcp' : 'tls';
     const places = [placeAt(listen, kind)];
     if (redirect !== null) places.push(placeAt(redirect, 'redirect'));
-    if (internal && website === FIRST_WEBSITE) places.push({ ...placeAt(internal, 'http'), names: [] });
+    if (internal && isAtFirstName(contract, listen, names)) places.push({ ...placeAt(internal, 'http'), names: [] });
     return places;
   });
 }
+
+/**
+ * The internal address stands for the first website's first name. So it also serves the paths that further websites
+ * have under that name, and their protection holds there too.
+ */
+const isAtFirstName = (first: RouteContract, listen: ListenAddress, names: readonly string[]): boolean =>
+  addressText(listen) === addressText(first.listen) &&
+  (first.names[0] === undefined ? names.length === 0 : names.includes(first.names[0]));
 
 /** Whether two routes' addresses conflict. Redirects never do, because they lead to whichever name was requested. */
 export function clashes(one: RouteAddress, other: RouteAddress): boolean {

@@ -1,4 +1,4 @@
-import type { RouteLimits, Website } from '@idunn/config';
+import type { RoutedWebsite, RouteLimits } from '@idunn/config';
 import { FIRST_WEBSITE } from '@idunn/config/model/websites';
 import type { Clock, Timers } from '@idunn/kernel';
 import type { RequestHead } from '../http/request-head.ts';
@@ -44,7 +44,7 @@ export class LiveWebsite implements ServingRoute {
   readonly balancer: Balancer;
   readonly wanted: (() => void) | undefined;
   /** `null` until the route has a contract. */
-  address: Website | null = null;
+  address: RoutedWebsite | null = null;
   gate: PasswordGate | null = null;
   /** Whether a client with this address may enter. `null` if all may. */
   allows: ((address: string) => boolean) | null = null;
@@ -66,7 +66,7 @@ export class LiveWebsite implements ServingRoute {
     this.wanted = route.wanted;
   }
 
-  apply(address: Website): void {
+  apply(address: RoutedWebsite): void {
     const hash = address.password?.hash;
     this.address = address;
     if (hash !== this.gate?.hash) this.gate = hash ? new PasswordGate(hash, (error) => this.faulted(error)) : null;

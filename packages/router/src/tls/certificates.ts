@@ -1,7 +1,7 @@
 import { existsSync, type FSWatcher, watch } from 'node:fs';
 import { dirname } from 'node:path';
 import type { CertificateState } from '@idunn/authority';
-import type { RouteContract, Website } from '@idunn/config';
+import type { RouteContract, RoutedWebsite } from '@idunn/config';
 import { websitesOf } from '@idunn/config/model/websites';
 import { type Clock, type Outcome, ok, type Refusal, refused, type Timers } from '@idunn/kernel';
 import { LIMITS } from '../limits.ts';
@@ -89,7 +89,7 @@ export class Certificates {
   }
 
   /** The certificate for a client that requests `name`: the first that matches, or else the first of all. */
-  pairFor(website: Website, name: string): Pair | null {
+  pairFor(website: RoutedWebsite, name: string): Pair | null {
     if (website.tls?.acme === true) {
       const wildcard = this.#wildcards.get(wildcardOver(name));
       const pair = website.names.includes(name)
@@ -139,7 +139,7 @@ export class Certificates {
     return [...new Map(sources.map((files) => [idOf(files), files])).values()];
   }
 
-  #sourcesOf({ tls, names }: Website): readonly Source[] {
+  #sourcesOf({ tls, names }: RoutedWebsite): readonly Source[] {
     if (tls?.acme !== true) return tls?.certificates ?? [];
     return names.map((name) => {
       const { certificate } = acmeFiles(this.#state, name);

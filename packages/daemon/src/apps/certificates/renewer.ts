@@ -1,5 +1,5 @@
 import { MachineSilent } from '@idunn/authority';
-import type { AcmeAuthority, Website } from '@idunn/config';
+import type { AcmeAuthority, RoutedWebsite } from '@idunn/config';
 import {
   type IssuedCertificate,
   type NameRecord,
@@ -17,7 +17,7 @@ const LOOK_AGAIN_MS = 600_000;
 const AFTER_FAULT_MS = 10_000;
 
 /** A website that may need certificates. A wildcard is treated as one, without an address to listen on. */
-export type CertifiedRoute = Pick<Website, 'names' | 'tls' | 'redirect'> & Partial<Pick<Website, 'listen'>>;
+export type CertifiedRoute = Pick<RoutedWebsite, 'names' | 'tls' | 'redirect'> & Partial<Pick<RoutedWebsite, 'listen'>>;
 
 export interface KeeperDeps {
   /** Each call throws `MachineSilent` while the machine is silent. */
