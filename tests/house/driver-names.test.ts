@@ -80,7 +80,7 @@ const ALLOWED: Readonly<Record<string, Readonly<Record<string, number>>>> = {
     'client/format.ts': 1,
     'daemon/hosts/move/view.ts': 1,
     'config/compatibility/changes.ts': 8,
-    'config/fleet/fleet.ts': 1,
+    'config/fleet/claims.ts': 1,
     'config/plan/graph.ts': 1,
   },
 };

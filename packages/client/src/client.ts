@@ -175,6 +175,7 @@ function methodsOver(socket: DaemonAddress, choice: MemberChoice) {
     listLinks: call('listLinks'),
     changeLinks: call('changeLinks'),
     setPassword: call('setPassword'),
+    setAllowed: call('setAllowed'),
     /** With the `version` of an earlier answer, waits up to 20 seconds for a change. */
     previews: (target: string, after?: string, signal?: AbortSignal) =>
       ask('listPreviews', { of: target, query: { after }, signal }),

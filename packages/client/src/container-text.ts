@@ -1,4 +1,4 @@
-import type { BackupAnswer, ContainerStatus, ProjectStatus } from '@idunn/schemas';
+import type { BackupAnswer, ContainerStatus, ProjectStatus, WebsiteStatus } from '@idunn/schemas';
 import type { DeepReadonly } from '@idunn/schemas/answer';
 
 type Container = DeepReadonly<ContainerStatus>;
@@ -19,6 +19,13 @@ export const containerPorts = ({ isWebsite, ports }: Container): string =>
     ...(isWebsite ? ['website'] : []),
     ...ports.map(({ listen, port, protocol }) => `${listen}->${port}${protocol === 'tcp' ? '' : `/${protocol}`}`),
   ].join(', ');
+
+/** What keeps visitors out of a website, as in `password, only 10.0.0.0/8`. */
+export const websiteProtection = ({
+  hasPassword,
+  allow,
+}: Pick<DeepReadonly<WebsiteStatus>, 'hasPassword' | 'allow'>): string =>
+  [...(hasPassword ? ['password'] : []), ...(allow ? [`only ${allow.join(', ')}`] : [])].join(', ') || 'open';
 
 export const unprotectedText = (paths: readonly string[]): string =>
   `No backup holds ${paths.join(', ')}: host paths and external volumes are not copied.`;

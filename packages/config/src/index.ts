@@ -295,6 +295,7 @@ export {
   type TemplateRequest,
   templateRequestIn,
 } from './project/coolify-variables.ts';
+export { unservedWebsiteWarnings } from './project/current-websites.ts';
 export { hasWebsite } from './project/health.ts';
 export { withCurrentNetworks } from './project/links.ts';
 export { idleLimitWarnings, outlineIn } from './project/outline.ts';

@@ -6,10 +6,23 @@ const typedNames = z.array(z.string().max(2_048)).max(16).optional();
 /** With `deploys: false`, the change is only saved. */
 const change = { ...reasonShape, deploys: z.boolean().optional() };
 
+/** A website's name, its service or one of its addresses. */
+const websiteName = z.string().min(1).max(2_048);
+
 export const changeDomainsRequest = z.strictObject({
   ...change,
   add: typedNames,
+  /** Addresses, or the names of whole websites. */
   remove: typedNames,
+  /**
+   * For a Compose project: where the added addresses lead, as `SERVICE:PORT`, a service or a website. An address may
+   * then have a path, or be a port such as `:8080`. By default they lead to the first website.
+   */
+  to: websiteName.optional(),
+  /** With `to`: the container gets the requests without the address's path. */
+  stripPrefix: z.boolean().optional(),
+  /** With `to`: the path that must answer before the website gets requests. */
+  health: z.string().max(1_024).optional(),
   /** Redirects `www.NAME` to each added name, or the bare name to an added `www.NAME`. */
   redirect: z.boolean().optional(),
   /** Consents to the terms of Let's Encrypt, if the fleet has no certificate authority. */
@@ -21,6 +34,8 @@ export type ChangeDomainsRequest = z.infer<typeof changeDomainsRequest>;
 
 export const setPasswordRequest = z.strictObject({
   ...change,
+  /** By default the first website. */
+  website: websiteName.optional(),
   /** `null` removes the password. */
   login: z
     .strictObject({
@@ -34,12 +49,56 @@ export const setPasswordRequest = z.strictObject({
 });
 export type SetPasswordRequest = z.infer<typeof setPasswordRequest>;
 
+export const setAllowedRequest = z.strictObject({
+  ...change,
+  /** By default the first website. */
+  website: websiteName.optional(),
+  /** The whole list of those who may visit. `null` admits everybody. */
+  allow: z
+    .array(z.union([z.ipv4(), z.ipv6(), z.cidrv4(), z.cidrv6()], 'an IP address, or a range such as 10.0.0.0/8'))
+    .min(1)
+    .max(256)
+    .nullable(),
+});
+export type SetAllowedRequest = z.infer<typeof setAllowedRequest>;
+
 /** `pending`: saved, and not live yet. `leaving`: removed, and still live. */
 const state = z.enum(['live', 'pending', 'leaving']);
 const dns = z.object({
   verdict: z.enum(['here', 'missing', 'unknown']),
   addresses: z.array(z.string()).readonly(),
   detail: z.string(),
+});
+
+const protection = {
+  password: z.object({ user: z.string(), state }).nullable(),
+  /** The addresses and ranges that may visit. Omitted if all may. */
+  allow: z.exactOptional(z.object({ addresses: z.array(z.string()), state })),
+};
+
+/** A live website. */
+export const websiteStatus = z.object({
+  name: z.string(),
+  /** `SERVICE:PORT`, or only the service if Idunn finds the port in the container. `null` without containers. */
+  to: z.string().nullable(),
+  urls: z.array(z.string()),
+  hasPassword: z.boolean(),
+  /** The addresses and ranges that may visit. `null` if all may. */
+  allow: z.array(z.string()).nullable(),
+});
+export type WebsiteStatus = z.infer<typeof websiteStatus>;
+
+const listedWebsite = z.object({
+  name: z.string(),
+  /** Its domains have no field `website`. */
+  isFirst: z.boolean(),
+  /** `SERVICE:PORT`, or only the service if Idunn finds the port in the container. */
+  to: z.string().nullable(),
+  urls: z.array(z.string()),
+  stripsPrefix: z.boolean(),
+  health: z.string().nullable(),
+  state,
+  ...protection,
 });
 
 export const domainList = z.object({
@@ -49,6 +108,10 @@ export const domainList = z.object({
     z.object({
       name: z.string(),
       url: z.string(),
+      /** The further website that has the name. Omitted for the first. */
+      website: z.exactOptional(z.string()),
+      /** The paths that this website serves under the name. Omitted if it serves all. */
+      prefixes: z.exactOptional(z.array(z.string())),
       redirectsTo: z.string().nullable(),
       state,
       dns,
@@ -56,7 +119,12 @@ export const domainList = z.object({
       certificate: certificateAnswer.nullable(),
     }),
   ),
-  password: z.object({ user: z.string(), state }).nullable(),
+  // These are the first website's.
+  ...protection,
+  /** Only for a Compose project: all its websites, beginning with the first. */
+  websites: z.exactOptional(z.array(listedWebsite)),
+  /** Only for a Compose project: the live services to which a website can lead. */
+  containers: z.exactOptional(z.array(z.string())),
   hasAuthority: z.boolean(),
   /** What a new name needs, such as "an A record that points to 192.0.2.1". */
   dnsRecord: z.string(),

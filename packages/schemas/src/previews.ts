@@ -25,6 +25,8 @@ export const preview = z.object({
   branch: z.string().nullable(),
   pull: z.number().nullable(),
   url: z.string(),
+  /** The further websites of a Compose project. `url` is that of the first. */
+  websites: z.exactOptional(z.array(z.object({ name: z.string(), url: z.string() }))),
   state: z.enum(['deploying', 'live', 'asleep', 'unhealthy', 'down', 'failed', 'removing']),
   /** `commit` is the commit that the preview should serve, and `liveCommit` the one that it serves now. */
   commit: z.string(),

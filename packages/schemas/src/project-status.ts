@@ -1,5 +1,6 @@
 import { z } from 'zod';
 import { instant } from './common.ts';
+import { websiteStatus } from './domains.ts';
 
 export const containerStatus = z.object({
   /** The container's service in the compose file. A scaled service has `SERVICE-1`, `SERVICE-2` and so on. */
@@ -34,6 +35,8 @@ export const containerStatus = z.object({
 
 export const projectStatus = z.object({
   containers: z.array(containerStatus),
+  /** The websites of the release that serves, or that served last, beginning with the first. */
+  websites: z.exactOptional(z.array(websiteStatus)),
   /** Why Docker could not be asked about the containers. */
   unknownBecause: z.exactOptional(z.string()),
   /** The writable host paths and external volumes. No backup holds them. */

@@ -47,6 +47,11 @@ export const NOT_RUN: readonly (Listed & { readonly because: string })[] = [
   },
   { page: 'docs/guides/compose-questions.md', begins: 'idunn up', because: 'the proof grow does the same' },
   { page: 'docs/guides/compose-updates.md', begins: 'idunn status', because: 'the proof compose-life does the same' },
+  ...['idunn domain add', 'idunn password set'].map((begins) => ({
+    page: 'docs/guides/compose-websites.md',
+    begins,
+    because: 'tests/e2e/compose-websites.test.ts does the same',
+  })),
   { page: 'docs/guides/containers.md', begins: 'idunn up', because: 'tests/e2e/image-source.test.ts does the same' },
   { page: 'docs/guides/contracts.md', begins: 'idunn up', because: 'it needs oasdiff' },
   { page: 'docs/guides/health.md', begins: 'idunn up', because: 'the proof grow does the same' },

@@ -59,8 +59,12 @@ export interface PreviewedProject extends Project {
   visit(branch: string, password?: string): Promise<string>;
 }
 
-/** Deploys the project as `shop`. Its previews, and so their users, are removed with the scope. */
-export async function previewedProject(scope: Scope, files: Files): Promise<PreviewedProject> {
+/** Deploys the project as `shop`, with further `flags`. Its previews, and so their users, are removed with the scope. */
+export async function previewedProject(
+  scope: Scope,
+  files: Files,
+  ...flags: readonly string[]
+): Promise<PreviewedProject> {
   const removingPreviews: Scope = {
     get passed() {
       return scope.passed;
@@ -79,7 +83,7 @@ export async function previewedProject(scope: Scope, files: Files): Promise<Prev
   const preview = async (branch: string): Promise<Preview> =>
     (await list()).previews.find((one) => one.branch === branch) ?? assert.fail(`no preview of ${branch}`);
   const daemonPid = await fleet.daemon();
-  await project.firstUp();
+  await project.must('up', 'shop', '--yes', '--allow-root', ...flags);
   const file = join(fleet.directory, 'bindings/shop.toml');
   const source = `[source]\norigin = "${repository}"\nref = "refs/heads/main"\n`;
   const binding = (await readFile(file, 'utf8')).replace('[source]\n', source);

@@ -11,7 +11,7 @@ import type { Style } from '../render/style.ts';
 import { table } from '../render/table.ts';
 import { policyRows } from '../rollouts/render.ts';
 import { credentialOf, secretOf } from '../secrets/render.ts';
-import { projectRows } from './render-project.ts';
+import { projectRows, websitePlanRows } from './render-project.ts';
 
 /** The origin of a commit that was pushed with `--from`. */
 export const PUSHED = 'idunn:pushed';
@@ -69,6 +69,7 @@ function projectRunRows(plan: PlanAnswer): [string, string][] {
     ...upcomingRows(plan),
     ...(plan.stateChange?.refusal ? stateChangeRows(plan) : []),
     ['route', route === null ? 'none' : routeText(route, plan.waits?.holdMs ?? route.holdMs)],
+    ...websitePlanRows(plan),
     ['health', healthOf(plan)],
     ...(rehearsal === null ? [] : [['rehearsal', rehearsalText(rehearsal, plan)] satisfies [string, string]]),
     ['rollout', `only the containers that change are replaced; ${openRequestsOf(plan)}`],
@@ -347,6 +348,7 @@ function routeText(route: NonNullable<PlanAnswer['route']>, holdMs = route.holdM
     `${name} on ${listen.host}:${listen.port}`,
     ...(prefixes === undefined ? [] : [`under ${prefixes.join(' and ')}${stripPrefix ? ' (stripped)' : ''}`]),
     ...(route.password === undefined ? [] : ['with a password']),
+    ...(route.allow === undefined ? [] : [`only for ${route.allow.join(' and ')}`]),
     ...(sticky === undefined ? [] : [`sticky by ${sticky}`]),
     `requests wait at most ${duration(holdMs)}`,
     ...(tls?.acme === true ? ['certificates by ACME'] : []),

@@ -1,5 +1,7 @@
 import type { PlanAnswer } from '@idunn/client';
+import { websiteProtection } from '@idunn/client/words';
 import type { ProjectContract } from '@idunn/schemas/plan-types';
+import { projectOf } from '@idunn/schemas/traits';
 
 type Row = [string, string];
 
@@ -14,7 +16,7 @@ export function projectRows(project: ProjectContract, state: PlanAnswer['state']
       const port = website?.port ? `port ${website.port}` : 'the port that it listens on';
       const roles = [
         isOneOff && 'runs once in each deployment',
-        website?.service === name && `the website, at ${port}`,
+        website?.service === name && `the ${project.websites ? 'first ' : ''}website, at ${port}`,
       ];
       return ['container', `${name}: ${[image ?? 'built', ...roles].filter(Boolean).join('; ')}`];
     }),
@@ -31,4 +33,23 @@ export function projectRows(project: ProjectContract, state: PlanAnswer['state']
     ...grants.map((grant): Row => ['grant', grant]),
     ...changes.map((change): Row => ['change', change]),
   ];
+}
+
+/** A row for each website of a project that has several: its addresses, its container and its protection. */
+export function websitePlanRows({ route, launch }: PlanAnswer): Row[] {
+  const project = projectOf(launch);
+  if (route?.websites === undefined || project === null) return [];
+  const first = { ...route, container: { ...project.website, health: undefined } };
+  const further = route.websites.map((website) => ({ ...website, container: project.websites?.[website.name] }));
+  return [first, ...further].map(({ names, listen, prefixes = [''], stripPrefix, password, allow, container }) => {
+    const hosts = names.length > 0 ? names : [`${listen.host}:${listen.port}`];
+    const addresses = hosts.flatMap((host) => prefixes.map((prefix) => host + prefix));
+    const facts = [
+      `${addresses.join(', ')} to ${[container?.service, container?.port].filter(Boolean).join(':')}`,
+      stripPrefix && 'without the path',
+      container?.health && `health path ${container.health}`,
+      websiteProtection({ hasPassword: password !== undefined, allow: allow ?? null }),
+    ];
+    return ['website', facts.filter(Boolean).join('; ')];
+  });
 }

@@ -3,6 +3,7 @@ import type { Context } from '../context.ts';
 import { printLines } from '../render/print.ts';
 import { signsOf } from '../render/style.ts';
 import { table } from '../render/table.ts';
+import { websiteRows } from '../status/render-websites.ts';
 import { writeLines } from '../status/target-notes.ts';
 
 /** A route on all addresses has no host name of its own. Use the host by which the user reaches its machine. */
@@ -34,11 +35,13 @@ export async function printUrls(
       hasWarned || !targets.includes(view.target) ? [] : writeLines(view, style),
     ),
   );
-  const rows = status.value.targets.flatMap(({ target, url, maintenance, pods }) => {
+  const rows = status.value.targets.flatMap((view) => {
+    const { target, url, maintenance, pods } = view;
     if (url === undefined || !targets.includes(target)) return [];
     const closed = maintenance === undefined ? '' : `  ${style.note(`503 until idunn maintenance off ${target}`)}`;
     const shown = style.bold(reachable(url, context)) + closed + (pods ? style.dim(`  ${podsText(pods)}`) : '');
-    return [isNamed ? [target, shown] : [shown]];
+    const websites = websiteRows(view, (address) => style.bold(reachable(address, context)) + closed);
+    return (websites.length > 0 ? websites : [[shown]]).map((cells) => (isNamed ? [target, ...cells] : cells));
   });
   printLines(
     environment.out,

@@ -15,6 +15,7 @@ interface ChangeOptions extends CommonOptions, FollowOptions, Pick<ChangeDomains
   readonly restart: boolean;
   /** The visitors' user name. Only `password set` has this option, so without it the password is removed. */
   readonly user?: string;
+  readonly website?: string;
 }
 
 const commonOf = ({ restart, reason }: ChangeOptions) => ({
@@ -56,7 +57,7 @@ export async function saveDomains(
 
 export const changePassword = (environment: Environment, target: string, options: ChangeOptions): Promise<number> =>
   inFleet(environment, options, async (context) => {
-    const [{ client, json }, { user }] = [context, options];
+    const [{ client, json }, { user, website }] = [context, options];
     let login = null;
     if (user !== undefined) {
       // Check first, so that the user does not type a password for an unreachable daemon or a misspelled service.
@@ -66,11 +67,27 @@ export const changePassword = (environment: Environment, target: string, options
       if (!typed.ok) return refuse(environment, json, { ...plain(typed.refusal), remedy: 'Type it, or pipe it in.' });
       login = { user, password: typed.value.toString() };
     }
-    const saved = await client.setPassword(target, { login, ...commonOf(options) });
+    const saved = await client.setPassword(target, { login, website, ...commonOf(options) });
     if (saved.ok || json || saved.refusal.code !== 'request-invalid') return follow(context, saved, options);
     const reason = saved.refusal.reason.replaceAll(/login\.\w+: /g, '');
+    if (reason === saved.refusal.reason) return follow(context, saved, options);
     return refuse(environment, json, { ...saved.refusal, reason, detail: {}, remedy: 'Choose another one.' });
   });
+
+/** `allow` is `null` to admit everybody. */
+export const changeAllowed = (
+  environment: Environment,
+  target: string,
+  allow: string[] | null,
+  options: ChangeOptions,
+): Promise<number> =>
+  inFleet(environment, options, async (context) =>
+    follow(
+      context,
+      await context.client.setAllowed(target, { allow, website: options.website, ...commonOf(options) }),
+      options,
+    ),
+  );
 
 /** Follows the deployment that applies a saved change. */
 export async function followSaved(

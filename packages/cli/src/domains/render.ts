@@ -15,15 +15,38 @@ const certificateLines = (certificate: CertificateAnswer, style: Style): string[
   ...(certificate.failure ? [printable(certificate.failure.reason), certificate.failure.remedy] : []),
 ];
 
-export const renderDomains = ({ target, domains, password, warnings }: DomainList, style: Style): string[] => [
-  ...(domains.length === 0 ? [`${target} has no domain. Add one: idunn domain add ${target} NAME`] : []),
-  ...domains.flatMap(({ url, redirectsTo, state, dns, certificate }) => [
-    `${style.bold(url)}  ${STATES[state]}${redirectsTo === null ? '' : `; redirects to ${redirectsTo}`}`,
+type Listed = Pick<DomainList, 'domains' | 'password' | 'allow'>;
+
+const listedLines = ({ domains, password, allow }: Listed, style: Style): string[] => [
+  ...domains.flatMap(({ url, prefixes = [], redirectsTo, state, dns, certificate }) => [
+    `${style.bold([url, ...prefixes.slice(1)].join(', '))}  ${STATES[state]}${redirectsTo === null ? '' : `; redirects to ${redirectsTo}`}`,
     ...[dnsLine(dns, style), ...(certificate ? certificateLines(certificate, style) : [])].map((line) => `  ${line}`),
   ]),
   ...(password === null ? [] : [`The password for the user ${printable(password.user)} is ${STATES[password.state]}.`]),
-  ...warnings,
+  ...(allow ? [`The list of allowed addresses is ${STATES[allow.state]}: ${allow.addresses.join(', ')}.`] : []),
 ];
+
+function websiteLines(website: NonNullable<DomainList['websites']>[number], all: DomainList, style: Style): string[] {
+  const { name, isFirst, to, urls, state, stripsPrefix, health } = website;
+  const domains = all.domains.filter((domain) => domain.website === (isFirst ? undefined : name));
+  const traits = [stripsPrefix && 'without the path', health && `health path ${health}`].filter(Boolean);
+  const lines = [
+    ...(domains.length === 0 ? urls.map((url) => `${style.bold(url)}  ${STATES[state]}`) : []),
+    ...listedLines({ ...website, domains }, style),
+  ];
+  return [[`${name} ${signsOf(style).arrow} ${to ?? name}`, ...traits].join(', '), ...lines.map((line) => `  ${line}`)];
+}
+
+export function renderDomains(list: DomainList, style: Style): string[] {
+  const { target, domains, websites = [], warnings } = list;
+  return [
+    ...(domains.length === 0 ? [`${target} has no domain. Add one: idunn domain add ${target} NAME`] : []),
+    ...(websites.length > 1
+      ? websites.flatMap((website) => websiteLines(website, list, style))
+      : listedLines(list, style)),
+    ...warnings,
+  ];
+}
 
 export const renderDns = ({ dns }: RouteChange, style: Style): string[] => dns.map((check) => dnsLine(check, style));
 

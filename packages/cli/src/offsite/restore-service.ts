@@ -1,4 +1,5 @@
 // `idunn offsite restore --service`, on the machine of the daemon that is to run the service.
+
 import { join } from 'node:path';
 import { type Answer, answered, declined, FLEET_FILE, type FoundService, type ImportedService } from '@idunn/client';
 import { exists, maintain } from '@idunn/install/system';
@@ -12,6 +13,7 @@ import { setup } from '../setup/setup.ts';
 import { createUsers, setUpFleet } from '../setup/target-users.ts';
 import { bringBack } from './bring-back.ts';
 import { withDaemon } from './bucket-access.ts';
+import { dnsAdvice } from './dns-advice.ts';
 import { lossWarning, printRestore } from './render.ts';
 import { isOwnMachine, restoreInFleet } from './restore-in-fleet.ts';
 import { confirmOff, type OffsiteRestoreOptions, type RestoreAccess, resumeUploads } from './restore-input.ts';
@@ -97,7 +99,7 @@ async function fromOtherFleet(
     prepareServer: (target) => setUpAgain(context, target, socketDirectory === undefined ? {} : { socketDirectory }),
   });
   const code = printRestore(context, source, results);
-  if (code === EXIT.done) say(`If ${service} has a domain, point it at this server now.`);
+  if (code === EXIT.done) say(...(await dnsAdvice(context, targets)));
   return answered(code);
 }
 

@@ -14,6 +14,7 @@ import { setup } from '../setup/setup.ts';
 import { createUsers } from '../setup/target-users.ts';
 import { bringBack } from './bring-back.ts';
 import { withDaemon } from './bucket-access.ts';
+import { dnsAdvice } from './dns-advice.ts';
 import { checkKeyPlace } from './key-file.ts';
 import { printRestore, renderRecovered } from './render.ts';
 import {
@@ -111,6 +112,8 @@ async function restoreWholeFleet(
   });
   const code = printRestore(opened.value, recovered.value.source, results);
   await maintain(directory, 'endRecovery', { isDone: code === EXIT.done });
+  const serving = results.flatMap(({ target, outcome }) => (outcome === 'serving' ? target : []));
+  printLines(opened.value.environment.out, await dnsAdvice(opened.value, serving));
   return code;
 }
 

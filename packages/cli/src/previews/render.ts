@@ -8,6 +8,7 @@ function previewLines(preview: Preview, style: Style): string[] {
   const stillServesText =
     liveCommit === null || liveCommit === commit ? '' : `; ${liveCommit.slice(0, 7)} still serves`;
   const details = [
+    ...(preview.websites ?? []).map((website) => `${website.name}: ${website.url}`),
     step,
     ...(failure ? [...failure.reason.split('\n'), failure.remedy] : []),
     liveCommit && describePreviewData(preview),

@@ -12,6 +12,7 @@ import { isWindowWait } from '../rollouts/render.ts';
 import { fleetLines, targetsHere } from './render.ts';
 import { containerLines, projectNoteLines } from './render-containers.ts';
 import { branchLines, isStopping } from './render-target.ts';
+import { websiteLines } from './render-websites.ts';
 import { lastHourLines, lossLines, serverLines, writeLines } from './target-notes.ts';
 
 export interface BriefOptions {
@@ -112,9 +113,13 @@ function serviceLines(
   const room = roomBeside(true);
   const hasUrl = room >= SUBJECT_WIDTH.least;
   const lines = hasUrl ? rows(room, true) : rows(roomBeside(false), false);
+  function addressLines(one: TargetStatus): string[] {
+    const websites = websiteLines(one, reachable);
+    return websites.length > 0 || hasUrl || one.url === undefined ? websites : [urlOf(one)];
+  }
   return targets.flatMap((one, index) => [
     lines[index] ?? '',
-    ...[...(hasUrl || one.url === undefined ? [] : [urlOf(one)]), ...below(one)].map((line) => `  ${line}`),
+    ...[...addressLines(one), ...below(one)].map((line) => `  ${line}`),
   ]);
 }
 

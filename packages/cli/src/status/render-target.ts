@@ -29,6 +29,7 @@ import { containerLines, containerTroubleLines, projectNoteLines } from './rende
 import { truthTable } from './render-incarnations.ts';
 import { podLines } from './render-pods.ts';
 import { siteHead, siteLines } from './render-site.ts';
+import { websiteLines } from './render-websites.ts';
 import {
   closedPortLines,
   dataLines,
@@ -112,6 +113,7 @@ export function branchLines(target: TargetStatus, nowMs: number, style: Style, s
     ...(target.hold === null ? [] : [`${style.note('held')}    ${stopText(target.hold, nowMs)}`]),
     ...detail(siteLines(target.static, style), target.health !== 'healthy' && target.transaction === null),
     ...detail(authorityLines(target, signsOf(style))),
+    ...detail(websiteLines(target).map((line) => `website ${line}`)),
     ...detail(serverLines(target)),
     ...detail(lastHourLines(target)),
     ...detail(closedPortLines(target, style), true),

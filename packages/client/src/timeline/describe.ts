@@ -75,6 +75,8 @@ const TITLES: Readonly<Record<string, string>> = {
   'domain.removed': 'Removed the domain {name}',
   'password.set': 'Put a password in front of the service',
   'password.removed': 'Removed the password',
+  'allow.set': 'Limited the addresses that may visit',
+  'allow.removed': 'Let every address visit again',
   'channel.added': 'Added notifications to {name}',
   'channel.removed': 'Removed notifications to {name}',
   'session.opened': 'Logged in',

@@ -1,4 +1,4 @@
-// Keeps a service's current domains and password when it is rolled back to an older plan.
+// Keeps a service's current websites, with their domains and protection, when it is rolled back to an older plan.
 
 import { type Digest, digestJson } from '@idunn/kernel';
 import { isAlwaysGiven, slotsOfVariable } from '../binding/environment.ts';
@@ -7,7 +7,10 @@ import type { Binding } from '../binding/schema.ts';
 import type { Plan, RouteContract } from '../model/plan.ts';
 import { projectOf } from '../model/project.ts';
 import { type AnyPlan, isStaticPlan } from '../model/site.ts';
+import { websitesOf } from '../model/websites.ts';
 import { addressVariableOf } from '../project/coolify-variables.ts';
+import { withCurrentWebsites, withoutWebsites } from '../project/current-websites.ts';
+import { websiteHeadersOf } from '../project/health.ts';
 import { asThroughRoute } from './health.ts';
 import { compileRoute } from './route.ts';
 
@@ -25,6 +28,8 @@ const DOMAIN_FIELDS = new Set([
   'names',
   'nameRedirects',
   'password',
+  'allow',
+  'websites',
   'listen',
   'internal',
   'tls',
@@ -43,30 +48,35 @@ const hasSameDomains = (one: RouteContract | null, other: RouteContract | null):
  * Whether a variable must change with the route's domains. A URL counts only if it points at the route, which excludes
  * variables such as `DATABASE_URL`.
  */
-function followsDomains(name: string, value: string, { names, listen }: RouteContract): boolean {
+function followsDomains(name: string, value: string, route: RouteContract): boolean {
   const isTemplateVariable = addressVariableOf(name) !== null;
   if (!isTemplateVariable && !HOST_VARIABLES.url.test(name))
     return Object.values(HOST_VARIABLES).some((pattern) => pattern.test(name));
   const { host, hostname = '' } =
     URL.parse(isTemplateVariable && !value.includes('://') ? `http://${value}` : value) ?? {};
-  return names.includes(hostname) || host === `${listen.host}:${listen.port}`;
+  return websitesOf(route).some(
+    ({ names, listen }) => names.includes(hostname) || host === `${listen.host}:${listen.port}`,
+  );
 }
 
 /**
- * Returns the plan for a rollback to `release`: that release's plan, with the binding's current domains and password.
+ * Returns the plan for a rollback to `release`: that release's plan, with the binding's current websites and protection.
  * If that changes the plan, it gets `filesFrom`, and must be sealed before it runs (I2).
  */
 export function withCurrentDomains(plan: AnyPlan, release: Digest, bound: BindingDocument): AnyPlan {
   const [old, current] = [plan.route, compileRoute(bound, undefined)];
-  if (old?.protocol !== 'http' || current?.protocol !== 'http' || hasSameDomains(old, current)) return plan;
-  const changed = { route: { ...otherFields(old), ...domainFields(current) } as RouteContract, filesFrom: release };
-  if (isStaticPlan(plan)) return { ...plan, ...changed };
+  if (old?.protocol !== 'http' || current?.protocol !== 'http') return plan;
+  const route = { ...otherFields(old), ...domainFields(current) } as RouteContract;
+  if (isStaticPlan(plan)) return hasSameDomains(old, current) ? plan : { ...plan, route, filesFrom: release };
+
+  const routed = withCurrentWebsites({ ...plan, route }, current, bound.binding);
+  if (digestJson(routed) === digestJson(plan)) return plan;
   const environment = { ...plan.launch.environment, ...hostVariables(plan, bound.binding, current) };
   return {
-    ...plan,
-    ...changed,
+    ...routed,
+    filesFrom: release,
     health: healthWithCurrentHost(plan, bound.binding),
-    launch: { ...plan.launch, environment },
+    launch: { ...routed.launch, environment },
   };
 }
 
@@ -75,7 +85,9 @@ function hostVariables({ launch }: Plan, binding: Binding, route: RouteContract)
     const literal = typeof bound === 'string' ? bound : 'text' in bound ? bound.text : null;
     if (literal === null || slotsOfVariable(bound).length > 0 || !followsDomains(name, literal, route)) return [];
     if (launch.secrets.some(({ variables }) => variables?.includes(name))) return [];
-    return name in launch.environment || isAlwaysGiven(bound) ? [[name, { literal }] as const] : [];
+    return name in launch.environment || isAlwaysGiven(bound) || (binding.compose && addressVariableOf(name))
+      ? [[name, { literal }] as const]
+      : [];
   });
   return Object.fromEntries(current);
 }
@@ -84,7 +96,8 @@ function healthWithCurrentHost({ health, route }: Plan, binding: Binding): Plan[
   if (health.kind !== 'attended' || health.probe.kind !== 'http') return health;
   const { headers: { host } = {}, ...probe } = health.probe;
   const recipeHost = host === route?.names[0]?.replace('*', 'idunn') ? undefined : host;
-  return { ...health, probe: { ...probe, ...asThroughRoute(recipeHost, binding) } };
+  const { websiteHeaders: _earlier, ...rest } = health;
+  return { ...rest, ...websiteHeadersOf(binding), probe: { ...probe, ...asThroughRoute(recipeHost, binding) } };
 }
 
 /** Whether a rollback from one plan to the other would change nothing, because it keeps the domains and password. */
@@ -98,7 +111,9 @@ export function differsOnlyInDomains(one?: AnyPlan | null, other?: AnyPlan | nul
       route && 'literal' in value && followsDomains(name, value.literal, route) ? name : [],
     ),
   );
-  return digestWithoutDomains(one, variables) === digestWithoutDomains(other, variables);
+  const hasWebsites = [one, other].some(({ route }) => route?.websites !== undefined);
+  const [left, right] = hasWebsites ? [withoutWebsites(one), withoutWebsites(other)] : [one, other];
+  return digestWithoutDomains(left, variables) === digestWithoutDomains(right, variables);
 }
 
 /**

@@ -226,6 +226,11 @@ function routeGrants({ route: used }: AnyPlan, bound: BindingDocument): readonly
     [['route', 'driver'], isEqual(used.proxy, route.proxy), `is carried by ${used.proxy?.driver ?? 'the router'}`],
     [['route', 'firewall'], used.firewall !== true || route.firewall === true, 'is let through the firewall'],
     [['route', 'protocol'], protocol === route.protocol, `is routed as ${protocol}`],
+    [
+      ['route', 'allow'],
+      route.allow === undefined || isEqual(used.allow, route.allow),
+      `admits ${used.allow?.join(', ') ?? 'every address'}`,
+    ],
     [['route', 'names'], hasNames, `answers for ${names.join(', ') || 'every name'}`],
     [['route', 'prefixes'], hasPrefixes, `answers under ${used.prefixes?.join(', ') ?? 'every path'}`],
     [

@@ -5,6 +5,7 @@ import { projectOf } from '@idunn/config';
 import type { LocalHost } from '@idunn/host';
 import type { RecordReader } from '../core/records.ts';
 import { admittedOf, servedLast } from '../deploy/verify/dossier.ts';
+import { websiteViews } from './domains/website-views.ts';
 
 type Containers = LocalHost['containers'];
 
@@ -21,7 +22,8 @@ export const projectReader =
     const plan = (await servedLast(store, target))?.plan ?? null;
     if (plan !== null && projectOf(plan.launch) === null) return undefined;
     const admittedMs = (await admittedOf(store, target))?.admittedAt.wallMs ?? 0;
-    return containers.status(target, { plan, isSettled, admittedMs, withImages });
+    const status = await containers.status(target, { plan, isSettled, admittedMs, withImages });
+    return status && plan?.route ? { ...status, websites: websiteViews(plan) } : status;
   };
 
 export const isSettled = ({ admitted, transaction }: Pick<TargetView, 'admitted' | 'transaction'>): boolean =>

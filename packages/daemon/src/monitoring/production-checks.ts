@@ -1,8 +1,10 @@
 // The lines of `doctor` on what a server in production should have. They are never `bad`: somebody who only tries Idunn
 // out needs none of it.
 import type { DoctorCheck } from '@idunn/client';
-import { type Fleet, isStaticBinding } from '@idunn/config';
+import { websiteProtection } from '@idunn/client/words';
+import { type Binding, boundWebsites, type Fleet, isStaticBinding } from '@idunn/config';
 import { MARKS } from '@idunn/kernel/messages';
+import { addressesAt } from '../apps/domains/address.ts';
 import { backupSettings, scheduledSettings } from '../data/backups/settings.ts';
 import { isCovered } from '../data/offsite/settings.ts';
 
@@ -85,5 +87,17 @@ export function productionChecks(
     backups('backups'),
     offsite('off-site backups'),
     limits('memory limits'),
+    ...bindings.flatMap(websiteChecks),
   ];
+}
+
+/** Lists who can reach each website of a service that has several, so that an open admin tool catches the eye. */
+function websiteChecks(binding: Binding): DoctorCheck[] {
+  const websites = boundWebsites(binding);
+  if (websites.length < 2) return [];
+  return websites.map((website) => {
+    const { to = website.name, password, allow = null } = website;
+    const protection = websiteProtection({ hasPassword: password !== undefined, allow });
+    return good('websites', `${binding.target}: ${named([...addressesAt(website).keys()])} to ${to}; ${protection}`);
+  });
 }

@@ -7,6 +7,7 @@ import {
   isFromGit,
   PUSHED_ORIGIN,
   pinnedRef,
+  unservedWebsiteWarnings,
   withCurrentDomains,
   withCurrentNetworks,
   withdrawnGrants,
@@ -67,7 +68,8 @@ export async function checkRetained(
     const contained = await resolve(sourceRequest(bound.binding, 'pinned-object', source.commit));
     if (!contained.ok) return contained;
   }
-  return accepted(place.value.other, { plan: current, fetchMs: 0 });
+  const warnings = unservedWebsiteWarnings(current, bound.binding);
+  return accepted(place.value.other, { plan: current, fetchMs: 0, ...(warnings.length > 0 && { warnings }) });
 }
 
 /**

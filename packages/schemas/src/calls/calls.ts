@@ -100,6 +100,7 @@ const deployments = {
   listDomains: get('/v1/targets/:target/domains', 'The domains, with DNS records and certificates', 'domainList'),
   changeDomains: post('/v1/targets/:target/domains', 'Add or remove domains', 'changeDomainsRequest', 'routeChange'),
   setPassword: post('/v1/targets/:target/password', 'Set the visitors’ password', 'setPasswordRequest', 'routeChange'),
+  setAllowed: post('/v1/targets/:target/allow', 'Set the addresses that may visit', 'setAllowedRequest', 'routeChange'),
   listLinks: get('/v1/targets/:target/links', 'The links to other services, and the shared networks', 'linkList'),
   changeLinks: post(
     '/v1/targets/:target/links',

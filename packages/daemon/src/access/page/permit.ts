@@ -158,9 +158,10 @@ export const ROUTES: Readonly<Record<string, PageRole | ((request: Routed) => Re
       'commit' in request.body ? 'operate' : pathSteward(request),
     ),
     'GET /v1/targets/:target/domains': 'view',
-    // These two calls decide who reaches a service. Their strict schemas allow only names, flags and a login.
+    // These calls decide who reaches a service. Their strict schemas allow only addresses, flags and a login.
     'POST /v1/targets/:target/domains': 'operate',
     'POST /v1/targets/:target/password': 'operate',
+    'POST /v1/targets/:target/allow': 'operate',
     // A link names other services, and lets one reach another. So a steward of one service gets neither call.
     'GET /v1/targets/:target/links': 'operate',
     'POST /v1/targets/:target/links': only('add remove share reason'),

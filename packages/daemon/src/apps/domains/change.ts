@@ -1,72 +1,21 @@
-import { dirname } from 'node:path';
 import type { Requester } from '@idunn/authority';
-import type { ChangeDomainsRequest, RouteChange, SetPasswordRequest } from '@idunn/client';
-import { type BindingDocument, isClusterBinding, isStaticBinding, placesOfBinding, refusedCell } from '@idunn/config';
-import { tomlOf, withSetting } from '@idunn/config/toml';
-import { loginDigest, loginHash } from '@idunn/drivers';
-import { freePort } from '@idunn/init';
+import type { ChangeDomainsRequest, RouteChange } from '@idunn/client';
+import { type Binding, boundWebsites, isClusterBinding } from '@idunn/config';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { readDomain } from '../../access/page/domain-record.ts';
 import { planAddressMoves, removedBindings } from '../removal/addresses.ts';
+import { addressesOf } from './address.ts';
 import { applyEdit, othersThan, parseEdited } from './apply.ts';
 import { ensureAuthority } from './authority.ts';
-import { callersOf, domainsIn, holderOf, requestedDomains, withDomains } from './edit.ts';
-import { addressOf, withHostVariables } from './host-variables.ts';
-import { type DomainDeps, dnsChecker, openPortNotes, readBound, readLive } from './list.ts';
+import { serverAddressOf } from './dns.ts';
+import { holderOf } from './edit.ts';
+import { requestedEdit } from './edit-request.ts';
+import { withHostVariables } from './host-variables.ts';
+import { type DomainDeps, dnsChecker, openPortNotes, readLive } from './list.ts';
 import { twinOf } from './name.ts';
+import { addressChanges, firstAddressNotes, protectionNotes } from './notes.ts';
 import { setOpenPort } from './open-port.ts';
-
-const refuseUnsupported = (reason: string, remedy: string): Outcome<never> =>
-  refused(refusal('route-feature-unsupported', reason, { remedy }));
-
-/** Reads a binding, and refuses if its route cannot have the feature. */
-async function readRouted(
-  deps: DomainDeps,
-  target: string,
-  feature: 'password' | 'name-redirects' | null,
-): Promise<Outcome<BindingDocument>> {
-  await deps.context.fleet.read();
-  const bound = await readBound(deps, target);
-  if (!bound.ok) return bound;
-  const { binding } = bound.value;
-  // A route must be HTTP. Only a static site may lack one, because its first domain creates it. A password always needs
-  // an existing route.
-  if (binding.route ? binding.route.protocol !== 'http' : feature === 'password' || !isStaticBinding(binding)) {
-    const remedy = `If it is a web app, give it a [route] with protocol = "http": idunn edit ${target}`;
-    return refuseUnsupported(`Idunn routes no HTTP requests to ${target}.`, remedy);
-  }
-  const cell = feature && refusedCell(feature, placesOfBinding(binding));
-  return cell
-    ? refuseUnsupported(`This needs Idunn’s own router, which is not in front of ${target}.`, cell.wayOut)
-    : bound;
-}
-
-const callersIn = (deps: DomainDeps, { binding }: BindingDocument): readonly string[] =>
-  callersOf(
-    binding,
-    othersThan(deps, binding.target).map((other) => other.binding),
-  );
-
-function addressChangeNotes(
-  deps: DomainDeps,
-  before: BindingDocument,
-  after: BindingDocument,
-): { address: string[]; callers: string[] } {
-  const [from, to] = [addressOf(before), addressOf(after)];
-  const { target, route } = after.binding;
-  if (from === to || from === '') return { address: [], callers: [] };
-  const oldAddress = from.replace(/^\w+:\/\/(?:0\.0\.0\.0|\[::\]):(\d+).*/, 'port $1 of the server');
-  const internalAddress = route?.internal ?? before.binding.route?.internal;
-  const reach = to.includes('//127.') ? ', which is not public' : '';
-  return {
-    address: [`The address of ${target} changes from ${oldAddress} to ${to}${reach}.`],
-    callers: callersIn(deps, after).map((caller) =>
-      internalAddress
-        ? `${caller} still reaches it at ${internalAddress.host}:${internalAddress.port}.`
-        : `${caller} has a link to the old address. Run idunn up ${caller} next.`,
-    ),
-  };
-}
+import { readRouted, refuseUnsupported } from './routed.ts';
 
 export async function changeDomains(
   deps: DomainDeps,
@@ -77,67 +26,79 @@ export async function changeDomains(
   const read = await readRouted(deps, target, request.redirect === true ? 'name-redirects' : null);
   if (!read.ok) return read;
   const [bound, { binding, document }] = [read.value, read.value];
-  const { openPort, deploys = true, add = [], remove = [] } = request;
+  const { openPort, deploys = true, add = [], remove = [], to } = request;
   if (openPort !== undefined) {
     if (add.length + remove.length === 0) return setOpenPort(deps, bound, { openPort, deploys }, by);
     return refused(refusal('request-invalid', 'One request changes either the domains or the port.'));
   }
+  if (to !== undefined && binding.compose === undefined) {
+    const remedy = 'Leave out --to. Its domains lead to its main program.';
+    return refused(refusal('request-invalid', `${target} has no containers to choose from.`, { remedy }));
+  }
 
-  const wanted = requestedDomains(binding, (await readLive(deps, target)).plan?.route?.names ?? [], request);
-  if (!wanted.ok) return wanted;
-  const [before, { domains, added }] = [domainsIn(binding), wanted.value];
-
-  const { fleet, store } = deps.context;
-  const dashboardNames = [(await readDomain(store))?.name, URL.parse(fleet.last.fleet.page?.origin ?? '')?.hostname];
   const leftBehind = await removedBindings(deps.context, target);
   const others = othersThan(deps, target).flatMap((other) => (leftBehind.includes(other) ? [] : other.binding));
-  for (const name of added.filter((domain) => !before.has(domain))) {
-    const holder = dashboardNames.includes(name) ? 'the dashboard' : holderOf(name, binding, others);
-    if (holder !== undefined) return refused(refusal('domain-taken', `${name} belongs to ${holder}.`));
-  }
-  if (domains.size === 0 && isClusterBinding(binding) && binding.route?.prefixes !== undefined) {
+  const wanted = await requestedEdit(deps, { bound, others, live: (await readLive(deps, target)).plan }, request);
+  if (!wanted.ok) return wanted;
+  const { added, edited: unplaced } = wanted.value;
+  const { text } = unplaced.document;
+  const taken = await whyTaken(deps, binding, unplaced.binding, others);
+  if (taken !== null) return taken;
+  if (
+    unplaced.binding.route?.names.length === 0 &&
+    isClusterBinding(binding) &&
+    binding.route?.prefixes !== undefined
+  ) {
     return refuseUnsupported(
       `The ingress would serve ${target} under every name.`,
       `Take prefixes out first, with idunn edit ${target}.`,
     );
   }
 
-  const localPort = domains.size === 0 ? await freePort(dirname(document.file)) : 0;
-  const text = withDomains(bound, domains, others, localPort);
   const moves = await planAddressMoves(deps.context, document.file, text);
   const edited = parseEdited(deps, bound, text, moves);
   if (!edited.ok) return edited;
-  const hasAcme = edited.value.binding.route?.tls?.acme === true;
-  if (added.length > 0 && hasAcme && !isClusterBinding(binding)) {
-    const authority = await ensureAuthority(fleet, request.agreeToTerms === true);
+  const after = edited.value.binding;
+  const websites = boundWebsites(after);
+  const hasAcme = (name: string): boolean => websites.some(({ names, tls }) => names.includes(name) && tls?.acme);
+  if (added.some(hasAcme) && !isClusterBinding(binding)) {
+    const authority = await ensureAuthority(deps.context.fleet, request.agreeToTerms === true);
     if (!authority.ok) return authority;
   }
 
-  const changed = [...domains].filter(([name, to]) => before.get(name) !== to);
-  const removed = [...before.keys()].filter((name) => !domains.has(name));
-  const history = [
-    ...changed.map(([name, to]) => ({ kind: 'domain.added', body: { name, ...(to !== null && { redirectsTo: to }) } })),
-    ...removed.map((name) => ({ kind: 'domain.removed', body: { name } })),
-  ];
-
-  const variables = withHostVariables(bound, edited.value);
-  const additions = changed.map(([name, to]) => `Added ${name}${to === null ? '' : `, which redirects to ${to}`}.`);
-  const { address, callers } = addressChangeNotes(deps, bound, edited.value);
+  const isDetailed = to !== undefined || websites.length > 1 || boundWebsites(binding).length > 1;
+  const { history, additions, removals } = addressChanges(binding, after, isDetailed);
+  const server = to === undefined ? undefined : await serverAddressOf(deps.hosts, binding);
+  const variables = withHostVariables(bound, edited.value, server?.address);
+  const { address, callers } = firstAddressNotes(
+    bound,
+    edited.value,
+    othersThan(deps, target).map((other) => other.binding),
+  );
+  const addresses = addressesOf(after);
+  const lacksTwin = (name: string): boolean =>
+    /^www\.|^[^.]+\.[^.]+$/.test(name) &&
+    (!isDetailed || add.includes(name)) &&
+    !websites.some(({ names }) => names.includes(twinOf(name)));
   const notes = [
     ...additions,
-    ...removed.map((name) => `Removed ${name}.`),
+    ...removals,
+    ...protectionNotes(binding, after),
     ...address,
     ...moves.map(({ note }) => note),
     ...callers,
-    ...openPortNotes(edited.value.binding.route),
+    ...openPortNotes(after.route),
     ...variables.notes,
+    ...added.filter(lacksTwin).map((name) => {
+      const flag = addresses.get(name)?.website.key ? ` --to ${to}` : '';
+      return `To redirect ${twinOf(name)} to it too: idunn domain add ${target} ${name}${flag} --redirect`;
+    }),
     ...added
-      .filter((name) => /^www\.|^[^.]+\.[^.]+$/.test(name) && !domains.has(twinOf(name)))
-      .map((name) => `To redirect ${twinOf(name)} to it too: idunn domain add ${target} ${name} --redirect`),
-    ...(hasAcme ? [] : added.map((name) => `Idunn orders no certificate for ${target}. Yours must cover ${name}.`)),
+      .filter((name) => !hasAcme(name))
+      .map((name) => `Idunn orders no certificate for ${target}. Yours must cover ${name}.`),
   ];
 
-  const { check } = await dnsChecker(deps, edited.value.binding);
+  const { check } = await dnsChecker(deps, after);
   const dns = await Promise.all(added.map((name) => check(name)));
   const applied = await applyEdit(deps, bound, { text: variables.text, history, deploys, by, moves });
   if (!applied.ok) return applied;
@@ -145,39 +106,19 @@ export async function changeDomains(
   return ok({ schema: 'idunn.route-change/v1', target, notes, addressNotes, dns, deployment: applied.value });
 }
 
-export async function setPassword(
-  deps: DomainDeps,
-  target: string,
-  { login, deploys = true }: SetPasswordRequest,
-  by: Requester,
-): Promise<Outcome<RouteChange>> {
-  const bound = await readRouted(deps, target, login && 'password');
-  if (!bound.ok) return bound;
-  const {
-    binding: { route },
-    document,
-  } = bound.value;
-
-  const salt = deps.context.machine.ids.fresh('salt').slice('salt-'.length);
-  const hash = login && (await loginHash(loginDigest(`${login.user}:${login.password}`), salt));
-  const text = withSetting(document.text, 'route', 'password', login && tomlOf({ user: login.user, hash }));
-  const entry = login ? { kind: 'password.set', body: { user: login.user } } : { kind: 'password.removed', body: {} };
-  const notes = login
-    ? [
-        `Saved the password of ${target}. The user name is ${login.user}.`,
-        ...(route?.tls ? [] : ['Without HTTPS, browsers send it unencrypted.']),
-        ...callersIn(deps, bound.value).map(
-          (caller) => `${caller} has a link to ${target}, and needs the password too.`,
-        ),
-      ]
-    : [route?.password ? `Removed the password of ${target}.` : `No password is saved for ${target}.`];
-
-  const applied = await applyEdit(deps, bound.value, {
-    text,
-    history: text === document.text ? [] : [entry],
-    deploys,
-    by,
-  });
-  if (!applied.ok) return applied;
-  return ok({ schema: 'idunn.route-change/v1', target, notes, dns: [], deployment: applied.value });
+/** Refuses a new address that the dashboard or another service has. */
+async function whyTaken(
+  { context: { fleet, store } }: DomainDeps,
+  before: Binding,
+  after: Binding,
+  others: readonly Binding[],
+): Promise<Outcome<never> | null> {
+  const dashboardNames = [(await readDomain(store))?.name, URL.parse(fleet.last.fleet.page?.origin ?? '')?.hostname];
+  const old = addressesOf(before);
+  for (const [address, { name, website }] of addressesOf(after)) {
+    if (name === null || old.has(address)) continue;
+    const holder = dashboardNames.includes(name) ? 'the dashboard' : holderOf(name, website, others);
+    if (holder !== undefined) return refused(refusal('domain-taken', `${name} belongs to ${holder}.`));
+  }
+  return null;
 }

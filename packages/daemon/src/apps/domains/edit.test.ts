@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import type { ChangeDomainsRequest } from '@idunn/client';
 import { type BindingDocument, parseBinding } from '@idunn/config';
 import type { Outcome } from '@idunn/kernel';
-import { requestedDomains, withDomains } from './edit.ts';
+import { domainsIn, withDomains, withName, withoutName } from './edit.ts';
 import { withHostVariables } from './host-variables.ts';
 
 const valueOf = <T>(outcome: Outcome<T>): T => (outcome.ok ? outcome.value : assert.fail(outcome.refusal.reason));
@@ -12,8 +12,12 @@ const bindingWith = (lines: string): BindingDocument =>
   parsed(`schema = "idunn.binding/v1"\ntarget = "shop"\n${lines}
 [source]\norigin = "/srv/shop"\nref = "refs/heads/main"\nminimum_revision = "${'a'.repeat(40)}"\n[endpoint]\n`);
 
-function changed(bound: BindingDocument, request: ChangeDomainsRequest): BindingDocument {
-  const { domains } = valueOf(requestedDomains(bound.binding, [], request));
+function changed(
+  bound: BindingDocument,
+  { add = [], remove = [], redirect = false }: ChangeDomainsRequest,
+): BindingDocument {
+  const kept = remove.reduce(withoutName, domainsIn(bound.binding.route));
+  const domains = add.reduce((all, name) => withName(all, name, redirect), kept);
   return parsed(withHostVariables(bound, parsed(withDomains(bound, domains, [], 8100))).text);
 }
 
@@ -30,7 +34,7 @@ test('each spelling of a route goes to HTTPS and back to loopback, and keeps its
     assert.partialDeepStrictEqual(turned.binding.route, { listen: { port: 443 }, tls: { acme: true }, hold_ms: 7 });
     assert.deepEqual(turned.binding.route?.names, ['www.a.org', 'a.org']);
     assert.deepEqual(turned.binding.route.name_redirects, { 'a.org': 'www.a.org' });
-    const back = changed(turned, { remove: ['WWW.a.org.'] });
+    const back = changed(turned, { remove: ['www.a.org'] });
     assert.deepEqual(back.binding, local.binding);
     assert.match(back.document.text, /# mine/);
   }

@@ -6,22 +6,57 @@ import {
   addressVariableOf,
   type BindingDocument,
   type BoundVariable,
+  boundWebsites,
   compileRoute,
   HOST_VARIABLES,
   isClusterBinding,
+  websitesOf,
 } from '@idunn/config';
 import { tomlOf, withSetting } from '@idunn/config/toml';
 import { boundTo, settingOf } from '../variables/settings.ts';
 
-export function addressOf(bound: BindingDocument, name?: string): string {
+/** The URL of a service's first website, or of the one with this key. Empty if there is none. */
+export function addressOf(bound: BindingDocument, name?: string, key: string | null = null): string {
   const route = compileRoute(bound, undefined);
-  return route === null ? '' : urlOf({ ...route, ...(name && { names: [name] }) }, isClusterBinding(bound.binding));
+  const website = websitesOf(route).find((one) => (one.website ?? null) === key);
+  if (route === null || website === undefined) return '';
+  return urlOf(
+    { ...website, protocol: route.protocol, ...(name && { names: [name] }) },
+    isClusterBinding(bound.binding),
+  );
 }
 
-/** The service's address as it is written into a variable. Nobody can visit 0.0.0.0, so `server` takes its place. */
-export const visitedAddressOf = (bound: BindingDocument, server = '0.0.0.0'): string =>
-  addressOf(bound).replace('//0.0.0.0', `//${server}`);
+/** A website's address as it is written into a variable. Nobody can visit 0.0.0.0, so `server` takes its place. */
+export const visitedAddressOf = (bound: BindingDocument, server = '0.0.0.0', key: string | null = null): string =>
+  addressOf(bound, undefined, key).replace('//0.0.0.0', `//${server}`);
 
+/**
+ * The website whose address a variable holds, and the rest of the value. A template's variable may go on with a path,
+ * so the longest address wins.
+ */
+function websiteIn(
+  bound: BindingDocument,
+  name: string,
+  value: string,
+): { key: string | null; rest: string } | undefined {
+  const isTemplate = bound.binding.compose !== undefined && addressVariableOf(name) !== null;
+  if (!isTemplate && !HOST_VARIABLES.url.test(name)) return undefined;
+  const text = isTemplate ? value : value.replace('//localhost:', '//127.0.0.1:');
+  const found = boundWebsites(bound.binding).flatMap(({ key }) => {
+    const address = addressValue(name, visitedAddressOf(bound, /\d+(?:\.\d+){3}/.exec(value)?.[0], key));
+    const rest = text.slice(address.length);
+    return `${text}/`.startsWith(`${address}/`) && (isTemplate || rest.length <= 1) ? { key, rest } : [];
+  });
+  return found.toSorted((one, other) => one.rest.length - other.rest.length)[0];
+}
+
+export const isNamedByVariable = (bound: BindingDocument, key: string | null): boolean =>
+  Object.entries(bound.binding.environment).some(
+    ([name, variable]) => websiteIn(bound, name, settingOf(variable)?.value ?? '')?.key === key,
+  );
+
+const allNamesOf = ({ binding }: BindingDocument): readonly string[] =>
+  boundWebsites(binding).flatMap(({ names }) => names);
 const namesOf = ({ binding }: BindingDocument): readonly string[] => binding.route?.names ?? [];
 const originsOf = (bound: BindingDocument): readonly string[] =>
   namesOf(bound).map((name) => addressOf(bound, name).split('/', 3).join('/'));
@@ -44,14 +79,18 @@ function updatedValue(
   after: BindingDocument,
   server?: string,
 ): string {
-  const [from, to] = [visitedAddressOf(before, /\d+(?:\.\d+){3}/.exec(value)?.[0]), visitedAddressOf(after, server)];
-  if (after.binding.compose !== undefined && addressVariableOf(name) !== null) {
-    const oldAddress = addressValue(name, from);
-    const leadsHere = oldAddress !== '' && `${value}/`.startsWith(`${oldAddress}/`);
-    return leadsHere ? addressValue(name, to) + value.slice(oldAddress.length) : value;
+  const held = websiteIn(before, name, value);
+  if (held !== undefined) {
+    const to = visitedAddressOf(after, server, held.key);
+    return to === '' || addressOf(before, undefined, held.key) === addressOf(after, undefined, held.key)
+      ? value
+      : addressValue(name, to) + held.rest;
   }
 
+  // The other kinds of variable do not say which website they are for, so they follow the first.
   const [oldNames, newNames] = [namesOf(before), namesOf(after)];
+  if (addressOf(before) === addressOf(after) && oldNames.join() === newNames.join()) return value;
+  if (after.binding.compose !== undefined && addressVariableOf(name) !== null) return value;
   if (HOST_VARIABLES.hosts.test(name)) {
     if (oldNames.length + newNames.length === 0) return server === undefined ? value : changedList(value, [], [server]);
     // `init` writes a bare "*" while there is no domain, and the first domain replaces it. It stays for a ready-made
@@ -64,8 +103,7 @@ function updatedValue(
   if (HOST_VARIABLES.origins.test(name))
     return changedList(value, originsOf(before), originsOf(after)) || 'http://localhost';
   if (HOST_VARIABLES.host.test(name) && value === (oldNames[0] ?? 'localhost')) return newNames[0] ?? 'localhost';
-  const isOldAddress = value.replace(/\/$/, '').replace('//localhost:', '//127.0.0.1:') === from;
-  return HOST_VARIABLES.url.test(name) && isOldAddress ? to + (value.endsWith('/') ? '/' : '') : value;
+  return value;
 }
 
 /**
@@ -92,13 +130,13 @@ export function withHostVariables(
   const notes: string[] = [];
   if (text === before.document.text) return { text, notes };
 
-  const removed = namesOf(before).filter((name) => !namesOf(after).includes(name));
+  const removed = allNamesOf(before).filter((name) => !allNamesOf(after).includes(name));
+  const needed = [...namesOf(after), ...allNamesOf(after).filter((name) => !allNamesOf(before).includes(name))];
   for (const [name, bound] of Object.entries(before.binding.environment)) {
     const { kind, value = '' } = settingOf(bound) ?? {};
     const next = kind === 'text' ? updatedValue(name, value, before, after, server) : value;
     const words = value.split(/[^\w.*-]+/);
-    const lacksName =
-      HOST_VARIABLES.hosts.test(name) && value !== '*' && namesOf(after).some((one) => !words.includes(one));
+    const lacksName = HOST_VARIABLES.hosts.test(name) && value !== '*' && needed.some((one) => !words.includes(one));
     if (next !== value) {
       text = withSetting(
         text,

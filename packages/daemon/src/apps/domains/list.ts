@@ -4,15 +4,20 @@ import {
   type AnyPlan,
   type Binding,
   type BindingDocument,
+  type BindingWebsite,
+  boundWebsites,
   compileRoute,
   isClusterBinding,
   isLoopback,
   type ListenAddress,
+  type RouteContract,
+  websitesOf,
 } from '@idunn/config';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import type { ApiParts } from '../../access/api/deps.ts';
 import { readRecord } from '../../core/records.ts';
 import { checkDns, type DnsCheck, machineAddresses, provesAddress, recordFor, serverAddressOf } from './dns.ts';
+import { containersOf, listWebsites, protectionOf, stateOf } from './list-websites.ts';
 
 export type DomainDeps = ApiParts['domains'] & { readonly parts: ApiParts; readonly signal: AbortSignal };
 
@@ -38,11 +43,13 @@ export async function dnsChecker(
   binding: Binding,
 ): Promise<{ record: string; check: (name: string, hasCertificate?: boolean) => Promise<DnsCheck> }> {
   const addresses = await machineAddresses(hosts, binding);
+  const websites = boundWebsites(binding);
   // A route on loopback has a proxy in front, which may listen on any address.
-  const listenHost = binding.route?.listen.host.replace(/^(?:127\..*|::1|localhost)$/, '::');
+  const hostOf = (website?: BindingWebsite) => website?.listen.host.replace(/^(?:127\..*|::1|localhost)$/, '::');
+  const websiteOf = (name: string) => websites.find(({ names }) => names.includes(name)) ?? websites[0];
   return {
-    record: recordFor(addresses, binding.route?.tls && listenHost),
-    check: (name, hasCertificate) => checkDns(name, addresses, { listenHost, hasCertificate }),
+    record: recordFor(addresses, hostOf(websites.find(({ tls }) => tls !== undefined))),
+    check: (name, hasCertificate) => checkDns(name, addresses, { listenHost: hostOf(websiteOf(name)), hasCertificate }),
   };
 }
 
@@ -55,44 +62,55 @@ export function openPortNotes(route?: { readonly internal?: ListenAddress | unde
   ];
 }
 
-const stateOf = (saved: unknown, live: unknown): DomainList['domains'][number]['state'] =>
-  saved === undefined ? 'leaving' : saved === live ? 'live' : 'pending';
+/** Each name of each website. Websites may share a name, so the key has both. */
+const namesIn = (route: RouteContract | null | undefined) =>
+  new Map(
+    websitesOf(route).flatMap((site) =>
+      site.names.map(
+        (name) =>
+          [`${site.website ?? ''} ${name}`, { name, site, redirectsTo: site.nameRedirects?.[name] ?? null }] as const,
+      ),
+    ),
+  );
 
 export async function listDomains(deps: DomainDeps, target: string): Promise<Outcome<DomainList>> {
   const bound = await readBound(deps, target);
   if (!bound.ok) return bound;
   const { binding } = bound.value;
-  const [saved, live] = [compileRoute(bound.value, undefined), (await readLive(deps, target)).plan?.route];
+  const { plan } = await readLive(deps, target);
+  const [saved, live] = [compileRoute(bound.value, undefined), plan?.route];
   const [{ certificates, directory }, { record, check }] = await Promise.all([
     deps.parts.certificates.list(target),
     dnsChecker(deps, binding),
   ]);
-  // `saved` comes first to set the order of the names, and last so that its route replaces the live one.
-  const routes = new Map(
-    [saved, live, saved].flatMap((route) => route?.names.map((name) => [name, route] as const) ?? []),
+  const [savedNames, liveNames] = [namesIn(saved), namesIn(live)];
+  // `saved` comes first to set the order of the names, and last so that its website replaces the live one.
+  const domains = [...new Map([...savedNames, ...liveNames, ...savedNames])].map(
+    async ([id, { name, site, redirectsTo }]) => {
+      const certificate = certificates.find((candidate) => candidate.name === name) ?? null;
+      return {
+        name,
+        url: urlOf(
+          { ...site, protocol: (saved ?? live)?.protocol ?? 'http', names: [name] },
+          isClusterBinding(binding),
+        ),
+        ...(site.website !== undefined && { website: site.website }),
+        ...(site.prefixes && { prefixes: [...site.prefixes] }),
+        redirectsTo,
+        state: stateOf(savedNames.get(id)?.redirectsTo, liveNames.get(id)?.redirectsTo),
+        dns: await check(name, provesAddress(certificate)),
+        certificate,
+      };
+    },
   );
-  const domains = [...routes].map(async ([name, route]) => {
-    // Returns `undefined` if the route lacks the name, and `null` if it serves the name without a redirect.
-    const redirectIn = (contract: typeof live) =>
-      contract?.names.includes(name) ? (contract.nameRedirects?.[name] ?? null) : undefined;
-    const certificate = certificates.find((candidate) => candidate.name === name) ?? null;
-    return {
-      name,
-      url: urlOf({ ...route, names: [name] }, isClusterBinding(binding)),
-      redirectsTo: redirectIn(route) ?? null,
-      state: stateOf(redirectIn(saved), redirectIn(live)),
-      dns: await check(name, provesAddress(certificate)),
-      certificate,
-    };
-  });
   const server = await serverAddressOf(deps.hosts, binding);
   const closed = ((await deps.parts.firewall?.(target)) ?? []).filter(({ state }) => state === 'closed');
-  const user = (saved?.password ?? live?.password)?.user;
   return ok({
     schema: 'idunn.domains/v1',
     target,
     domains: await Promise.all(domains),
-    password: user === undefined ? null : { user, state: stateOf(saved?.password?.hash, live?.password?.hash) },
+    ...protectionOf(saved, live),
+    ...(binding.compose && { websites: listWebsites(bound.value, plan), containers: containersOf(plan) }),
     hasAuthority: directory !== null,
     dnsRecord: record,
     ...(server && { server }),

@@ -1,10 +1,10 @@
 import type { Requester } from '@idunn/authority';
 import type { RouteChange } from '@idunn/client';
 import { type BindingDocument, isClusterBinding } from '@idunn/config';
-import { tomlOf, withSetting } from '@idunn/config/toml';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { applyEdit, parseEdited } from './apply.ts';
 import { serverAddressOf } from './dns.ts';
+import { withListen } from './edit.ts';
 import { withHostVariables } from './host-variables.ts';
 import type { DomainDeps } from './list.ts';
 
@@ -24,8 +24,8 @@ export async function setOpenPort(
     return refused(refusal('request-invalid', `${target} has no port of its own on a server.`, { remedy }));
   }
   const { port } = route.listen;
-  const listen = tomlOf({ host: openPort ? '0.0.0.0' : '127.0.0.1', port });
-  const edited = parseEdited(deps, bound, withSetting(bound.document.text, 'route', 'listen', listen));
+  const listen = { host: openPort ? '0.0.0.0' : '127.0.0.1', port };
+  const edited = parseEdited(deps, bound, withListen(bound, null, listen));
   if (!edited.ok) return edited;
   const server = await serverAddressOf(deps.hosts, bound.binding);
   const { text, notes } = withHostVariables(bound, edited.value, server?.address);

@@ -18,7 +18,12 @@ export function domainRoutes(server: FastifyInstance, parts: ApiParts, knows: Kn
   );
   serve('setPassword', { knows }, ({ params, body, by, signal }) =>
     turns.take('routes', async () =>
-      (await import('./change.ts')).setPassword(depsWith(signal), params.target, body, await by()),
+      (await import('./protect.ts')).setPassword(depsWith(signal), params.target, body, await by()),
+    ),
+  );
+  serve('setAllowed', { knows }, ({ params, body, by, signal }) =>
+    turns.take('routes', async () =>
+      (await import('./protect.ts')).setAllowed(depsWith(signal), params.target, body, await by()),
     ),
   );
 }

@@ -1,9 +1,10 @@
 // Where a preview serves, and why it may not serve there.
 import { urlOf } from '@idunn/authority';
-import type { Binding, Fleet, ListenAddress, PreviewSettings } from '@idunn/config';
+import { type Binding, boundWebsites, type Fleet, type ListenAddress, type PreviewSettings } from '@idunn/config';
 import { type Refusal, refusal } from '@idunn/kernel';
 import { getDomain } from 'tldts';
 import type { FollowedRecord } from './record.ts';
+import { hostsOfCopy, previewHostOf } from './websites.ts';
 
 /** The default port of local previews. It lies above the ports that `idunn init` chooses. */
 const LOCAL_PORT = 8_800;
@@ -24,8 +25,8 @@ export interface PreviewAddress {
  * Where a service's previews listen. They share the port of its HTTPS route, unless the settings name another. Under
  * `.localhost` they need no certificate, because browsers trust that domain.
  */
-export function addressOf({ route }: Binding, { domain, listen, certificate, key }: PreviewSettings): PreviewAddress {
-  const routed = route?.driver === 'router' && route.names.length > 0 ? route : undefined;
+export function addressOf(app: Binding, { domain, listen, certificate, key }: PreviewSettings): PreviewAddress {
+  const routed = app.route?.driver === 'router' ? boundWebsites(app).find(({ names }) => names.length > 0) : undefined;
   if (certificate === undefined && /(?:^|\.)localhost$/.test(domain))
     return { listen: listen ?? (routed && !routed.tls ? routed.listen : { host: '127.0.0.1', port: LOCAL_PORT }) };
   const tls = certificate !== undefined && key !== undefined ? { certificate, key } : ({ acme: true } as const);
@@ -35,13 +36,22 @@ export function addressOf({ route }: Binding, { domain, listen, certificate, key
   return { listen: at, redirect: at.port === 443 ? { host: at.host, port: 80 } : undefined, tls };
 }
 
-export const previewUrl = (app: Binding, { listen, tls }: PreviewAddress, host: string): string =>
-  urlOf({ listen, names: [host], protocol: 'http', tls: tls ?? null, prefixes: app.route?.prefixes } as never);
+const urlAt = ({ listen, tls }: PreviewAddress, host: string, prefixes: readonly string[] | undefined): string =>
+  urlOf({ listen, names: [host], protocol: 'http', tls: tls ?? null, prefixes } as never);
+
+export const previewUrl = (app: Binding, address: PreviewAddress, host: string): string =>
+  urlAt(address, host, app.route?.prefixes);
+
+/** The URL of each further website in a preview, by the website's name. */
+export const previewWebsites = (app: Binding, address: PreviewAddress, host: string): { name: string; url: string }[] =>
+  [...hostsOfCopy(app)]
+    .slice(1)
+    .map(([{ name, prefixes }, at]) => ({ name, url: urlAt(address, previewHostOf(host, at), prefixes) }));
 
 /** Refuses a port that has a route without names. That route would answer for any preview that is not live. */
 export function whyCaughtByOther({ bindings }: Pick<Fleet, 'bindings'>, { listen }: PreviewAddress): Refusal | null {
-  const other = [...bindings.values()].find(
-    ({ binding: { route } }) => route?.listen.port === listen.port && route.names.length === 0,
+  const other = [...bindings.values()].find(({ binding }) =>
+    boundWebsites(binding).some((one) => one.listen.port === listen.port && one.names.length === 0),
   );
   if (other === undefined) return null;
   const { target } = other.binding;
@@ -57,7 +67,7 @@ const siteOf = (name: string): string => getDomain(name.replace(/^\*\./, 'x.'), 
 export function whySameSite({ bindings }: Pick<Fleet, 'bindings'>, settings: PreviewSettings): Refusal | null {
   const site = siteOf(`x.${settings.domain}`);
   const names = [...bindings.values()].flatMap(({ binding }) =>
-    binding.preview_of ? [] : (binding.route?.names ?? []),
+    binding.preview_of ? [] : boundWebsites(binding).flatMap((website) => website.names),
   );
   const name = settings.same_site ? undefined : names.find((one) => siteOf(one) === site);
   if (name === undefined) return null;

@@ -34,6 +34,8 @@ export interface PreviewOrder {
   readonly source: Table;
   /** The keys of `[route]` that say where and for whom the app serves. */
   readonly route: Table;
+  /** The app's `[compose.websites]`. */
+  readonly websites?: Table;
   /** The value that stands in for a password of production. */
   readonly standIn: (password: string) => string;
   /** The secrets of a Compose project whose value is only the URL of one of its containers, keyed by variable name. */
@@ -136,6 +138,7 @@ function copyBinding(order: PreviewOrder, member: PreviewMember, { binding, docu
     runner,
     compose: binding.compose && {
       ...pick(written['compose'], COMPOSE_KEYS),
+      websites: binding === app ? unlessEmpty(order.websites ?? {}) : undefined,
       grants: order.settings.private_images?.map((repository) => `private-image:${repository}`),
     },
     retention: { ...pick(written['retention'], 'cache_bytes'), releases: 2 },
@@ -143,7 +146,7 @@ function copyBinding(order: PreviewOrder, member: PreviewMember, { binding, docu
       ...pick(written['route'], ROUTE_KEYS),
       ...(binding === app
         ? {
-            ...pick(written['route'], 'prefixes strip_prefix'),
+            ...pick(written['route'], 'prefixes strip_prefix allow'),
             ...order.route,
             internal: isAppLinkedTo(order) ? memberAddress : undefined,
           }

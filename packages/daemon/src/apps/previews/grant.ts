@@ -19,6 +19,7 @@ import { containerUrls, envFileStandIn, storedText, templateValues } from './pro
 import type { PreviewMember, PreviewRecord } from './record.ts';
 import { standInsInForm } from './template.ts';
 import { isUserName, type SecretSource } from './variables.ts';
+import { copiedWebsites, previewHostOf } from './websites.ts';
 
 const PASSWORD = 'previews.password';
 const IDUNN = { actor: 'idunn', tenant: 'local', reason: 'generated, because it had no value' };
@@ -63,12 +64,12 @@ export async function grant(
   if (!login.ok) return login;
 
   const { user, password } = login.value;
-  const route = {
+  const place = {
     ...addressOf(app.binding, settings),
-    names: [host],
     password: { user, hash: await loginHash(loginDigest(`${user}:${password}`), saltOf(record, password)) },
-    sleep_after: `${Math.ceil(settings.sleep_after / 1_000)}s`,
   };
+  const route = { ...place, names: [host], sleep_after: `${Math.ceil(settings.sleep_after / 1_000)}s` };
+  const websites = copiedWebsites(app.binding, (website) => ({ ...place, names: [previewHostOf(host, website)] }));
 
   const { bindings } = context.fleet.last.fleet;
   const standIn = standInsInForm(
@@ -82,6 +83,7 @@ export async function grant(
     members: progress.members,
     source,
     route,
+    websites,
     standIn,
     containerUrls: await containerUrls(deps, app.binding),
   };

@@ -4,7 +4,7 @@ import type { Preview } from '@idunn/client';
 import { fleetOn } from '@idunn/config';
 import { ok, pause, RoundLoop, Turns } from '@idunn/kernel';
 import { targetStatusOf } from '../../access/api/views.ts';
-import { addressOf, previewUrl, whyCaughtByOther, whySameSite } from './address.ts';
+import { addressOf, previewUrl, previewWebsites, whyCaughtByOther, whySameSite } from './address.ts';
 import type { Previews } from './api.ts';
 import { nextStep } from './decide.ts';
 import type { PreviewDeps } from './deps.ts';
@@ -123,6 +123,8 @@ async function viewOf({ context, parts, runner }: PreviewState, record: PreviewR
     branch: branchOf(ref),
     pull: pullOf(ref),
     url: app?.previews ? previewUrl(app, addressOf(app, app.previews), host) : `https://${host}`,
+    ...(app?.previews &&
+      app.compose?.websites && { websites: previewWebsites(app, addressOf(app, app.previews), host) }),
     state: isStuck ? 'failed' : wish.isRemoved ? 'removing' : isBusy ? 'deploying' : settled,
     commit: wish.commit,
     liveCommit,

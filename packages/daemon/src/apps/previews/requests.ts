@@ -1,4 +1,5 @@
 // Records what operators and pushes ask for. The runner does the work.
+
 import { randomBytes } from 'node:crypto';
 import type { Requester } from '@idunn/authority';
 import type { ChangePreviewRequest } from '@idunn/client';
@@ -15,6 +16,7 @@ import { branchOf, previewName, refOfBranch, refsOfPull, titleOf } from './names
 import { type FollowedRecord, NO_PROGRESS, type PreviewRecord } from './record.ts';
 import type { RecordCache } from './record-cache.ts';
 import { type PreviewRunner, productionOf } from './runner.ts';
+import { previewHosts } from './websites.ts';
 
 const FETCH_MS = 60_000;
 const FOLLOWER = { actor: 'previews', tenant: 'local' };
@@ -116,7 +118,7 @@ async function requestPreview(
   await noteFollowed(state, service, (current) => ({
     orders: [
       ...current.orders.filter((order) => atMs - order.atMs < WEEK_MS),
-      ...(ordersCertificate ? [{ host, atMs }] : []),
+      ...(ordersCertificate ? previewHosts(production.app.binding, host).map((one) => ({ host: one, atMs })) : []),
     ],
     // Mark the commit as seen. If the preview is removed, the next poll must not take it for a new push.
     seen: current.seen && [...new Set([...current.seen, markOf(ref, commit)])],

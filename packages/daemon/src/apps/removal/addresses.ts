@@ -1,8 +1,16 @@
 // A removal leaves the binding, so that `idunn up` can deploy it anew. That binding must not keep a port or a domain
 // from another service. Two bindings cannot name one address, so the removed service's route moves if another wants it.
 import { dirname } from 'node:path';
-import { type Binding, type BindingDocument, bindTogether, isClusterBinding, parseBinding } from '@idunn/config';
-import { tomlOf, withSetting } from '@idunn/config/toml';
+import {
+  type Binding,
+  type BindingDocument,
+  bindTogether,
+  boundWebsites,
+  isClusterBinding,
+  listenAddresses,
+  parseBinding,
+  withWebsite,
+} from '@idunn/config';
 import { freePort } from '@idunn/init';
 import { type Outcome, ok } from '@idunn/kernel';
 import { rewriteBinding } from '@idunn/release';
@@ -21,7 +29,7 @@ export async function removedBindings({ fleet, store }: Context, except: string)
 }
 
 const sharesName = (one: Binding, other: Binding): boolean =>
-  one.route?.names.some((name) => holderOf(name, one, [other]) !== undefined) === true;
+  boundWebsites(one).some((website) => website.names.some((name) => holderOf(name, website, [other]) !== undefined));
 
 const clash = (one: BindingDocument, other: BindingDocument): boolean =>
   sharesName(one.binding, other.binding) || bindTogether([one, other]).faults.length > 0;
@@ -40,18 +48,22 @@ export interface AddressMove {
 export async function planAddressMoves(context: Context, file: string, text: string): Promise<readonly AddressMove[]> {
   const wanted = parseBinding(text, file);
   if (!wanted.ok) return [];
-  const { target, route } = wanted.value.binding;
+  const { target } = wanted.value.binding;
   const moves: AddressMove[] = [];
-  let port = await freePort(dirname(file));
+  const taken = listenAddresses(wanted.value.binding).map(({ port }) => port);
+  async function nextPort(): Promise<number> {
+    let port = await freePort(dirname(file));
+    while (taken.includes(port)) port = await freePort(dirname(file), port + 1);
+    taken.push(port);
+    return port;
+  }
   for (const before of await removedBindings(context, target)) {
     if (isClusterBinding(before.binding) || !clash(wanted.value, before)) continue;
-    if (port === route?.listen.port) port = await freePort(dirname(file), port + 1);
-    const moved = parseBinding(onLoopback(before, port), before.document.file);
+    const moved = await onLoopback(before, nextPort);
     if (!moved.ok || clash(wanted.value, moved.value)) continue;
     const note = `${target} got the address of ${before.binding.target}, which was removed.`;
     const after = parseBinding(`${withHostVariables(before, moved.value).text}\n# ${note}\n`, before.document.file);
     if (after.ok) moves.push({ before, after: after.value, note });
-    port = await freePort(dirname(file), port + 1);
   }
   return moves;
 }
@@ -76,5 +88,14 @@ export async function undoAddressMoves(moves: readonly AddressMove[]): Promise<v
   for (const { before, after } of moves) await rewriteBinding(after, before.document.text);
 }
 
-const onLoopback = (bound: BindingDocument, port: number): string =>
-  withSetting(withDomains(bound, new Map(), [], port), 'route', 'listen', tomlOf({ host: '127.0.0.1', port }));
+/** Takes the domains from each website, and gives it a port of its own on loopback. */
+async function onLoopback(bound: BindingDocument, nextPort: () => Promise<number>): Promise<Outcome<BindingDocument>> {
+  let moved: Outcome<BindingDocument> = ok(bound);
+  for (const { key } of boundWebsites(bound.binding)) {
+    if (!moved.ok) break;
+    const listen = { host: '127.0.0.1', port: await nextPort() };
+    const text = withWebsite(withDomains(moved.value, new Map(), [], listen.port, { key }), key, { listen });
+    moved = parseBinding(text, bound.document.file);
+  }
+  return moved;
+}

@@ -2,7 +2,7 @@
 import { createHmac, randomBytes } from 'node:crypto';
 import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
-import { isClusterBinding, isFromGit, serverStoreOf } from '@idunn/config';
+import { boundWebsites, isClusterBinding, isFromGit, serverStoreOf } from '@idunn/config';
 import { dataDirectoryOf, freePort, stateRootOf, uniqueUser } from '@idunn/init';
 import { type Outcome, ok } from '@idunn/kernel';
 import { serverOfStore } from '../../core/fleet/apps.ts';
@@ -72,6 +72,7 @@ async function writeBindings(work: StagingWork, machine: string): Promise<Outcom
   const order = stagingOrder(
     { app, bindings, members: members.value, standIn, containerUrls: await containerUrls(work, app.binding) },
     { node: isHere ? undefined : machine, isRoot: context.machine.user.uid === 0 },
+    await chooseWebsitePorts(work, members.value),
   );
   const generated = previewBindings(order, (name) => bindingFileOf(work, name));
   if (!generated.ok) return generated;
@@ -122,10 +123,22 @@ async function chooseMembers(work: StagingWork): Promise<Outcome<readonly Previe
   return ok(members);
 }
 
+/** A free port for each further website, after that of the staging's first. */
+async function chooseWebsitePorts({ app, context }: StagingWork, members: readonly PreviewMember[]) {
+  const ports = new Map<string, number>();
+  let port = members[0]?.port ?? FIRST_PART_PORT;
+  for (const name of Object.keys(app.binding.compose?.websites ?? {})) {
+    port = await freePort(join(context.fleet.directory, 'bindings'), port + 1);
+    ports.set(name, port);
+  }
+  return ports;
+}
+
 function notesOn({ app, target }: StagingWork, generated: readonly GeneratedBinding[]): readonly string[] {
   const names = (kind: 'random' | 'missing'): string => [...new Set(generated.flatMap((one) => one[kind]))].join(', ');
   const withheld = withheldGrants(app.binding).join(', ');
-  const domains = app.binding.route?.names ?? [];
+  const websites = boundWebsites(app.binding);
+  const domains = websites.flatMap((website) => website.names);
   const withDomain = generated
     .flatMap(({ bound }) => Object.entries(bound.binding.environment))
     .flatMap(([name, bound]) => (domains.some((domain) => settingOf(bound)?.value.includes(domain)) ? name : []))
@@ -139,6 +152,7 @@ function notesOn({ app, target }: StagingWork, generated: readonly GeneratedBind
     app.binding.source.poll !== undefined && isFromGit(app.binding.source)
       ? 'Production still deploys each new commit. To end that, delete poll and deploy_on_push with idunn edit.'
       : '',
-    app.binding.route?.password ? 'Visitors need the same password as in production.' : '',
+    websites.some(({ password }) => password) ? 'Visitors need the same password as in production.' : '',
+    websites.some(({ allow }) => allow) ? 'It admits the same IP addresses as production.' : '',
   ].filter(Boolean);
 }

@@ -4,6 +4,8 @@
 import {
   type Binding,
   type BindingDocument,
+  type BindingWebsite,
+  boundWebsites,
   isStaticBinding,
   privateNetworkGrant,
   serverStoreOf,
@@ -13,6 +15,7 @@ import { digestJson } from '@idunn/kernel';
 import { type BindingCopy, mapValues, type PreviewOrder, pick, unlessEmpty } from '../previews/bindings.ts';
 import type { PreviewMember } from '../previews/record.ts';
 import type { SecretSource } from '../previews/variables.ts';
+import { copiedWebsites } from '../previews/websites.ts';
 import { stagingText } from './text.ts';
 import { withoutProduction } from './variables.ts';
 
@@ -27,7 +30,7 @@ export interface StagingPlace {
   readonly isRoot: boolean;
 }
 
-type Production = Omit<PreviewOrder, 'settings' | 'source' | 'route' | 'variant'>;
+type Production = Omit<PreviewOrder, 'settings' | 'source' | 'route' | 'websites' | 'variant'>;
 
 export const withheldGrants = ({ compose, workload }: Binding): readonly string[] => [
   ...(compose?.grants.filter((grant) => !HARMLESS_GRANT.test(grant)) ?? []),
@@ -35,16 +38,26 @@ export const withheldGrants = ({ compose, workload }: Binding): readonly string[
   ...workload.devices,
 ];
 
-export function stagingOrder(production: Production, place: StagingPlace): PreviewOrder {
-  const { target, route } = production.app.binding;
-  // If production is reached by a domain, staging listens on loopback, so that its port is not open to everybody.
-  const isPrivate = route === undefined || route.names.length > 0 || route.tls !== undefined;
-  const host = isPrivate ? '127.0.0.1' : route.listen.host;
+/** `ports` has a free port for each further website, by its name. */
+export function stagingOrder(
+  production: Production,
+  place: StagingPlace,
+  ports: ReadonlyMap<string, number> = new Map(),
+): PreviewOrder {
+  const { binding } = production.app;
+  const { target, route } = binding;
+  function listenOf(website: BindingWebsite | undefined): object {
+    // If production is reached by a domain, staging listens on loopback, so that its port is not open to everybody.
+    const isPrivate = website === undefined || website.names.length > 0 || website.tls !== undefined;
+    const port = website?.key ? ports.get(website.key) : production.members[0]?.port;
+    return { listen: { host: isPrivate ? '127.0.0.1' : website.listen.host, port } };
+  }
   return {
     ...production,
     settings: { environment: {}, workers: true },
     source: {},
-    route: { listen: { host, port: production.members[0]?.port }, password: route?.password },
+    route: { ...listenOf(boundWebsites(binding)[0]), password: route?.password },
+    websites: copiedWebsites(binding, listenOf),
     variant: {
       textOf: (table) => stagingText(target, table),
       adapt: (copy, member, from) => adapted(copy, member, from, { ...place, app: target }),

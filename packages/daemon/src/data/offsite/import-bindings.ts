@@ -1,7 +1,17 @@
 // Reads an app's bindings from another fleet's backup, and fits them to this machine.
 import { readdir, readFile } from 'node:fs/promises';
 import { basename, join } from 'node:path';
-import { type Binding, type BindingDocument, bindTogether, fleetOn, parseBinding } from '@idunn/config';
+import {
+  addressName,
+  type Binding,
+  type BindingDocument,
+  bindTogether,
+  boundWebsites,
+  fleetOn,
+  listenAddresses,
+  parseBinding,
+  websiteTable,
+} from '@idunn/config';
 import { tomlOf, withoutTopLevel, withSetting } from '@idunn/config/toml';
 import { dataDirectoryOf, freePort, isFreePort, stateRootOf } from '@idunn/init';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
@@ -65,17 +75,14 @@ export async function fitBindings(
       changes.push(`${binding.state?.root} is in use here, so ${binding.target} keeps its data in ${root}.`);
     }
     const takenPorts = others.flatMap(portsOf);
-    for (const key of ['listen', 'internal'] as const) {
-      const address = binding.route?.[key];
-      const isShared = key === 'listen' && Boolean(binding.route?.names.length || binding.route?.prefixes);
-      if (address === undefined || isShared) continue;
+    for (const { address, uses } of ownAddresses(binding)) {
       if (!takenPorts.includes(address.port) && (await isFreePort(address.port))) continue;
       const port = await portAfter(context, address.port, [
         ...takenPorts,
         ...arriving.flatMap((bound) => portsOf(bound.binding)),
       ]);
       takenPorts.push(port);
-      text = withSetting(text, 'route', key, tomlOf({ ...address, port }));
+      for (const [table, key] of uses) text = withSetting(text, table, key, tomlOf({ ...address, port }));
       changes.push(`Port ${address.port} is in use here, so ${binding.target} listens on ${port}.`);
     }
     const fitted = parseBinding(text, document.file);
@@ -100,8 +107,25 @@ export function withDataDirectory(text: string, { state, compose, environment }:
   return changed;
 }
 
-const portsOf = ({ route }: Binding): number[] =>
-  [route?.listen, route?.internal, route?.redirect].flatMap((address) => address?.port ?? []);
+const portsOf = (binding: Binding): number[] => listenAddresses(binding).map(({ port }) => port);
+
+/** The addresses that a service cannot share with another, each with the tables and keys that name it. */
+function ownAddresses(binding: Binding) {
+  const websites = boundWebsites(binding);
+  const listeners = websites
+    .filter(({ names, prefixes }) => names.length === 0 && prefixes === undefined)
+    .map(({ listen }) => ({
+      address: listen,
+      // The websites that are paths on this port move with it.
+      uses: websites.flatMap((one) =>
+        addressName(one.listen) === addressName(listen) ? [[websiteTable(one.key), 'listen'] as const] : [],
+      ),
+    }));
+  const { internal } = binding.route ?? {};
+  return internal === undefined
+    ? listeners
+    : [...listeners, { address: internal, uses: [[['route'], 'internal'] as const] }];
+}
 
 async function portAfter(context: DaemonContext, port: number, taken: readonly number[]): Promise<number> {
   const next = await freePort(join(context.fleet.directory, 'bindings'), port + 1);

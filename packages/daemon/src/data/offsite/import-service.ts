@@ -4,7 +4,7 @@ import { cp, mkdir, readFile } from 'node:fs/promises';
 import { dirname, join, relative } from 'node:path';
 import { blankTarget, keyOf, type Requester } from '@idunn/authority';
 import type { ImportedService, ImportServiceRequest } from '@idunn/client';
-import { type Binding, type BindingDocument, parseFleet } from '@idunn/config';
+import { type Binding, type BindingDocument, boundWebsites, parseFleet } from '@idunn/config';
 import { tableText } from '@idunn/config/toml';
 import { acmeDirectory } from '@idunn/drivers';
 import { digestBytes, type Outcome, ok, type RecordValue, refusal, refused, replaceFile } from '@idunn/kernel';
@@ -125,10 +125,10 @@ async function addTarget(
  * ready before its domain points here.
  */
 async function copyFiles({ directories, fleet }: DaemonContext, binding: Binding, old: Unpacked): Promise<void> {
-  const { target, route, policy } = binding;
+  const { target, policy } = binding;
   for (const name of [join('pushes', target), bundleOf('', target)])
     await copy(join(old.state, name), join(directories.state, name), true);
-  for (const name of route?.names ?? [])
+  for (const name of boundWebsites(binding).flatMap(({ names }) => names))
     await copy(join(acmeDirectory(old.state), name), join(acmeDirectory(directories.state), name), false);
   await copyNamedFiles(
     fleet.directory,
@@ -156,8 +156,9 @@ async function copy(from: string, to: string, force: boolean): Promise<void> {
  * Takes over the old fleet's `[acme]` if this fleet has none. The operator has already agreed to that authority's
  * terms.
  */
-async function copyAuthority({ fleet }: DaemonContext, { route }: Binding, old: Unpacked): Promise<Outcome<unknown>> {
-  if (route?.tls?.acme !== true || fleet.last.fleet.acme !== undefined) return ok(null);
+async function copyAuthority({ fleet }: DaemonContext, binding: Binding, old: Unpacked): Promise<Outcome<unknown>> {
+  const hasAcme = boundWebsites(binding).some(({ tls }) => tls?.acme === true);
+  if (!hasAcme || fleet.last.fleet.acme !== undefined) return ok(null);
   const file = join(old.configuration, 'fleet.toml');
   const parsed = parseFleet(await readFile(file), file);
   if (!parsed.ok || parsed.value.fleet.acme === undefined) return parsed;

@@ -1,5 +1,5 @@
 // What the operator must know before a move.
-import { type AnyPlan, isStaticPlan } from '@idunn/config';
+import { type AnyPlan, acmeNamesOf, addressName, isStaticPlan, websitesOf } from '@idunn/config';
 import { recordFor } from '../../apps/domains/dns.ts';
 import type { MoveMember, ServiceMoveRecord } from './record.ts';
 import { shownName } from './view.ts';
@@ -13,14 +13,18 @@ export function visitorNotes(
   const to = shownName(move.to);
   const record = recordFor(addresses, undefined, `the public address of ${to}`);
   return plans.flatMap(({ target, route }) => {
-    if (route === null) return [];
-    const { names, listen, tls } = route;
-    if (names.length === 0)
-      return target === move.service
-        ? `Send its clients to ${to}, where it listens on ${listen.host}:${listen.port}.`
-        : [];
-    const certificate = tls?.acme === true && !move.isRecovery ? ' The certificate moves with it.' : '';
-    return `In DNS, replace the records of ${names.join(' and ')} with ${record}.${certificate}`;
+    const websites = websitesOf(route);
+    const names = [...new Set(websites.flatMap((website) => website.names))];
+    const ports = new Set(websites.flatMap((one) => (one.names.length === 0 ? addressName(one.listen) : [])));
+    const certificate = acmeNamesOf(route).length > 0 && !move.isRecovery ? ' The certificate moves with it.' : '';
+    return [
+      ...(names.length > 0
+        ? [`In DNS, replace the records of ${names.join(' and ')} with ${record}.${certificate}`]
+        : []),
+      ...(ports.size > 0 && target === move.service
+        ? [`Send its clients to ${to}, where it listens on ${[...ports].join(' and ')}.`]
+        : []),
+    ];
   });
 }
 

@@ -1,6 +1,13 @@
 // The steps of a move that run while the app still serves (I7).
 
-import { awaitsCarriedBuild, type Binding, type BuildChoices, codeVersionOfPlan, whyIncomplete } from '@idunn/config';
+import {
+  acmeNamesOf,
+  awaitsCarriedBuild,
+  type Binding,
+  type BuildChoices,
+  codeVersionOfPlan,
+  whyIncomplete,
+} from '@idunn/config';
 import { manifestAt } from '@idunn/host';
 import { type Outcome, ok, refused } from '@idunn/kernel';
 import { type BackupManifest, pulledImages } from '@idunn/stores';
@@ -42,7 +49,7 @@ export async function build(work: MoveWork): Promise<Outcome<MoveStepSuccess>> {
   const sealed = await drivers.hosts.on(machine).release.seal(plan, signal, () => {});
   const permitted = sealed.ok ? engine.releases.permit(sealed.value.build) : sealed;
   if (!permitted.ok) return permitted;
-  const names = plan.route?.tls?.acme === true && !move.isRecovery ? plan.route.names : [];
+  const names = move.isRecovery ? [] : acmeNamesOf(plan.route);
   return copyCertificates(work, names).catch(asRefused);
 }
 

@@ -24,7 +24,14 @@ export function outlinePreview(
   // Choose the website first, because its port is found from the published ports, which are removed below.
   const website = websiteOf(asked, written);
   if (!website.ok) return website;
-  const order = { ...asked, website: website.value, grants: PREVIEW_GRANTS };
+  // A branch may be older than a website's service. That website then answers 503, and the others work.
+  const websites = Object.entries(asked.websites ?? {}).filter(([, { service }]) => service in written.services);
+  const order = {
+    ...asked,
+    ...(asked.websites && { websites: Object.fromEntries(websites) }),
+    website: website.value,
+    grants: PREVIEW_GRANTS,
+  };
   const model = withoutGrants(written);
   const { missing } = judgeFor(order, model, website.value, trackedAt);
   if (missing.length > 0) {

@@ -6,17 +6,13 @@ import { Empty } from '../../components/empty.tsx';
 import { Section, useSubmit } from '../../components/form.tsx';
 import { Refusal } from '../../components/refusal.tsx';
 import { mayOperate, useSession } from '../../session.ts';
-import { Facts, type TabProps, Tag } from '../service/bits.tsx';
+import { Facts, type TabProps } from '../service/bits.tsx';
 import { AGAIN_MS, certificateText } from './certificate-text.ts';
-import { AddDomain, RemoveDomain, RemovePassword, SetPassword } from './dialogs.tsx';
+import { AddDomain, addressOf, RemoveDomain } from './dialogs.tsx';
 import { Reach } from './reach.tsx';
+import { STATES, Websites } from './websites.tsx';
 import { Wildcards } from './wildcards.tsx';
 
-const STATES = {
-  live: <Tag tone="good">Live</Tag>,
-  pending: <Tag tone="warn">Saved, not live yet</Tag>,
-  leaving: <Tag tone="warn">Removed, still live</Tag>,
-};
 const DNS_TONES = { here: 'good', missing: 'bad', unknown: '' };
 
 export default function Domains({ status, version }: TabProps) {
@@ -35,7 +31,8 @@ export default function Domains({ status, version }: TabProps) {
   if (answer === null) return <p className="muted">Checking the domains…</p>;
   if (!answer.ok) return <Refusal refusal={answer.refusal} />;
 
-  const { domains, password, dnsRecord, warnings } = answer.value;
+  const { domains, dnsRecord, warnings } = answer.value;
+  const hasSeveral = (answer.value.websites?.length ?? 0) > 1;
   const onDone = (done: RouteChange): void => {
     setChange(done);
     refresh();
@@ -48,6 +45,7 @@ export default function Domains({ status, version }: TabProps) {
       </button>
     );
   const add = button('Add a domain', () => setDialog(<AddDomain {...props} />), 'primary');
+  const websites = <Websites {...props} open={setDialog} />;
   const renew = (name: string) => void order.submit(() => post('/v1/certificates/renew', { name })).then(refresh);
   return (
     <div className="stack">
@@ -72,16 +70,25 @@ export default function Domains({ status, version }: TabProps) {
         )}
         {domains.map((domain) => {
           const { name, url, state, redirectsTo, dns, certificate } = domain;
+          const address = addressOf(domain, answer.value);
+          const website = hasSeveral && (domain.website ?? answer.value.websites?.[0]?.name);
           const records = <span className={DNS_TONES[dns.verdict]}>{dns.detail}</span>;
           return (
-            <section key={name} className="card" aria-label={name}>
+            <section key={`${website} ${name}`} className="card" aria-label={address}>
               <div className="card-head">
                 <h3>
-                  <a href={url}>{name}</a> {STATES[state]}
+                  <a href={url}>{address}</a> {STATES[state]}
                 </h3>
-                {button('Remove', () => setDialog(<RemoveDomain {...props} name={name} />))}
+                {button('Remove', () => setDialog(<RemoveDomain {...props} name={address} />))}
               </div>
-              <Facts of={{ 'Redirects to': redirectsTo, DNS: records, Certificate: certificateText(certificate) }} />
+              <Facts
+                of={{
+                  Website: website,
+                  'Redirects to': redirectsTo,
+                  DNS: records,
+                  Certificate: certificateText(certificate),
+                }}
+              />
               {certificate?.failure && <Refusal refusal={certificate.failure} />}
               {certificate?.failure &&
                 !certificate.ordering &&
@@ -90,24 +97,14 @@ export default function Domains({ status, version }: TabProps) {
           );
         })}
       </Section>
-      {domains.length === 0 && status.url && (
+      {hasSeveral && websites}
+      {domains.every(({ website }) => website !== undefined) && status.url && (
         <Section title="Address">
-          <Reach status={status} list={answer.value} onDone={onDone} />
+          <Reach status={status} list={{ ...answer.value, domains: [] }} onDone={onDone} />
         </Section>
       )}
       {may && <Wildcards dnsRecord={dnsRecord} onChange={refresh} />}
-      <Section title="Password" hint="Keeps a site private: browsers ask for it before they show anything.">
-        {password && (
-          <p>
-            User name: <strong>{password.user}</strong> {STATES[password.state]}
-          </p>
-        )}
-        {!password && <p>Visitors need no password.</p>}
-        <div className="row">
-          {button(password ? 'Change the password' : 'Set a password', () => setDialog(<SetPassword {...props} />))}
-          {password && button('Remove the password', () => setDialog(<RemovePassword {...props} />))}
-        </div>
-      </Section>
+      {!hasSeveral && websites}
       {dialog}
     </div>
   );

@@ -74,12 +74,15 @@ export default function Previews({ status: { target: service } }: TabProps) {
 function Card({ preview, onChange }: { preview: Preview; onChange: (action: keyof typeof CHANGES) => void }) {
   const { target, url, state, step, commit, liveCommit, migration, expiresAt, notes, failure } = preview;
   const isShown = useTarget(target) !== null;
-  const facts = {
-    Address: liveCommit && (
-      <a href={url} target="_blank" rel="noreferrer">
-        {url}
+  const linkTo = (address: string) =>
+    liveCommit && (
+      <a href={address} target="_blank" rel="noreferrer">
+        {address}
       </a>
-    ),
+    );
+  const facts = {
+    Address: linkTo(url),
+    ...Object.fromEntries((preview.websites ?? []).map((one) => [`Website ${one.name}`, linkTo(one.url)])),
     Commit: <Digest value={commit} />,
     'Serves now': liveCommit !== null && liveCommit !== commit && <Digest value={liveCommit} />,
     Now: step,

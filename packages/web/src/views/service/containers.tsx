@@ -1,5 +1,12 @@
 import type { ContainerStatus } from '@idunn/client';
-import { containerImage, containerPorts, containerState, imageNotes, unprotectedText } from '@idunn/client/words';
+import {
+  containerImage,
+  containerPorts,
+  containerState,
+  imageNotes,
+  unprotectedText,
+  websiteProtection,
+} from '@idunn/client/words';
 import { Link } from 'wouter';
 import { Ago } from '../../components/index.ts';
 import { mayOperate, useSession } from '../../session.ts';
@@ -17,6 +24,16 @@ export function Containers({ status: { target, project } }: TabProps) {
   return (
     <>
       {project?.unknownBecause && <p className="notice warn">{project.unknownBecause}</p>}
+      <Table
+        title="Websites"
+        rows={(project?.websites?.length ?? 0) > 1 ? project?.websites : undefined}
+        columns={{
+          Name: ({ name }) => name,
+          Address: ({ urls }) => urls.join(', '),
+          Container: ({ to }) => <code>{to}</code>,
+          Protection: websiteProtection,
+        }}
+      />
       <Table
         title="Containers"
         rows={project?.containers}

@@ -1,0 +1,81 @@
+// Gives an earlier plan of a project the websites that its binding has today.
+import type { Binding } from '../binding/schema.ts';
+import { serviceOf } from '../binding/websites.ts';
+import type { Plan, ProjectContract, RouteContract } from '../model/plan.ts';
+import { projectOf } from '../model/project.ts';
+import { type AnyPlan, isStaticPlan } from '../model/site.ts';
+import { listenAddresses } from '../plan/host-facts.ts';
+
+type Containers = NonNullable<ProjectContract['websites']>;
+
+/**
+ * Leads each of today's further websites to its container in `plan`. A rollback is the way out of trouble, so a website
+ * whose service the plan lacks is left out, and does not stop it.
+ */
+export function withCurrentWebsites(plan: Plan, today: RouteContract, binding: Binding): Plan {
+  const project = projectOf(plan.launch);
+  if (project === null || plan.route === null) return plan;
+  const containers = containersOf(project, binding);
+  const websites = today.websites?.filter(({ name }) => Object.hasOwn(containers, name)) ?? [];
+
+  // The router cannot listen twice on a published port that has become a website's address.
+  const addresses = listenAddresses(binding);
+  const ports = project.ports.filter(({ listen }) =>
+    addresses.every(
+      ({ host, port }) => port !== listen.port || (![host, listen.host].includes('0.0.0.0') && host !== listen.host),
+    ),
+  );
+
+  const { websites: _route, prefixes: _prefixes, stripPrefix: _strip, ...route } = plan.route;
+  const { websites: _containers, ...manager } = project;
+  const { prefixes, stripPrefix } = today;
+  const hasWebsites = websites.length > 0;
+  return {
+    ...plan,
+    route: {
+      ...route,
+      ...(prefixes && { prefixes }),
+      ...(stripPrefix && { stripPrefix }),
+      ...(hasWebsites && { websites }),
+    },
+    launch: { ...plan.launch, manager: { ...manager, ports, ...(hasWebsites && { websites: containers }) } },
+  };
+}
+
+function containersOf({ services, websites: earlier }: ProjectContract, { compose }: Binding): Containers {
+  const entries = Object.entries(compose?.websites ?? {}).flatMap(([name, { to, health }]) => {
+    const service = serviceOf(to);
+    if (!services.some((one) => one.name === service && !one.isOneOff)) return [];
+    // The earlier code answers on the earlier port and health path.
+    const known = earlier?.[name]?.service === service ? earlier[name] : undefined;
+    return [
+      [
+        name,
+        known ?? { service, port: Number(to.slice(service.length + 1)), ...(health !== undefined && { health }) },
+      ] as const,
+    ];
+  });
+  return Object.fromEntries(entries);
+}
+
+/** Warns about each website of the binding that a rollback's plan does not serve. */
+export const unservedWebsiteWarnings = ({ route }: AnyPlan, { compose }: Binding): string[] =>
+  Object.entries(compose?.websites ?? {})
+    .filter(([key]) => !route?.websites?.some(({ name }) => name === key))
+    .map(
+      ([key, { to }]) =>
+        `This release has no service ${serviceOf(to)}, so it does not serve the website ${key}. ` +
+        'The website stays in the binding, and returns with a release that has the service.',
+    );
+
+/** A plan without what its further websites decide, for a comparison: their containers, and the ports that they replace. */
+export function withoutWebsites(plan: AnyPlan): AnyPlan {
+  const project = projectOf(plan.launch);
+  if (project === null || isStaticPlan(plan) || plan.state?.project === undefined) return plan;
+  const { bypassesRoute: _, ...data } = plan.state.project;
+  return {
+    ...plan,
+    launch: { ...plan.launch, manager: { ...project, websites: {}, ports: [], grants: [], changes: [] } },
+    state: { ...plan.state, project: data },
+  };
+}

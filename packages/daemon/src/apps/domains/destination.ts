@@ -1,0 +1,81 @@
+// Finds the container and port that `idunn domain add --to` means.
+
+import {
+  type AnyPlan,
+  type Binding,
+  type BindingWebsite,
+  boundWebsites,
+  pinnedRef,
+  projectOf,
+  serviceOf,
+} from '@idunn/config';
+import { portsOf } from '@idunn/init';
+import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { websitesNamed } from './find-website.ts';
+import type { DomainDeps } from './list.ts';
+
+export interface Destination {
+  /** `SERVICE:PORT`. It lacks the port only if that is the first website's, which Idunn finds in the container. */
+  readonly to: string;
+  /** Whether a website of the binding leads there. */
+  readonly isOf: (website: BindingWebsite) => boolean;
+}
+
+const invalid = (reason: string, remedy: string): Outcome<never> =>
+  refused(refusal('request-invalid', reason, { remedy }));
+
+/** Where a website leads. A binding need not name the first website's service or port, but the live plan may. */
+export function destinationOf({ key, to }: BindingWebsite, live: AnyPlan | undefined): string | undefined {
+  const planned = key === null && live ? projectOf(live.launch)?.website : null;
+  if (!planned || (to !== undefined && to !== planned.service)) return to;
+  return planned.port === null ? planned.service : `${planned.service}:${planned.port}`;
+}
+
+/** `typed` is `SERVICE:PORT`, a service whose port is clear, or a website. If it is missing, only one must be possible. */
+export async function findDestination(
+  deps: DomainDeps,
+  binding: Binding,
+  live: AnyPlan | undefined,
+  typed: string | undefined,
+): Promise<Outcome<Destination>> {
+  const leadingTo = (to: string): Outcome<Destination> =>
+    ok({ to, isOf: (website) => destinationOf(website, live) === to });
+  const [, service = typed, port] = /^(.+):(\d+)$/.exec(typed ?? '') ?? [];
+  const running = (live && projectOf(live.launch)?.services.map(({ name }) => name)) ?? [];
+  if (port !== undefined && running.includes(service ?? '')) return leadingTo(`${service}:${Number(port)}`);
+
+  const ofService = boundWebsites(binding).filter((one) => serviceOf(destinationOf(one, live) ?? '') === typed);
+  const named = typed === undefined || port !== undefined ? [] : [...websitesNamed(binding, typed), ...ofService];
+  const [known, ...others] = new Set(named.map((website) => destinationOf(website, live)));
+  if (known !== undefined && others.length === 0) return leadingTo(known);
+  if (known !== undefined)
+    return invalid(`${typed} has websites on several ports.`, `Name one: ${toFlags([known, ...others])}`);
+
+  const order = { target: binding.target, ...(live && { ref: pinnedRef(live) }) };
+  const survey = await deps.hosts.local.release.surveyProject(order, deps.signal);
+  const services = survey.ok ? survey.value.services.filter(({ isOneOff }) => !isOneOff) : [];
+  // If the files cannot be read yet, planning checks the service later.
+  if (services.length === 0 && port !== undefined) return leadingTo(`${service}:${Number(port)}`);
+  if (!survey.ok) return survey;
+
+  const names = services.map(({ name }) => name);
+  const choices = portsOf(services).map((choice) => `${choice.service}:${choice.port}`);
+  const chosen = service ?? (names.length === 1 ? names[0] : undefined);
+  if (chosen === undefined) {
+    const remedy = `Say which container gets the requests: ${toFlags(choices.length > 0 ? choices : ['SERVICE:PORT'])}`;
+    return invalid(`${binding.target} has no website yet.`, remedy);
+  }
+  if (!names.includes(chosen) && names.length > 0)
+    return invalid(
+      `${binding.target} has no service ${chosen} that keeps running.`,
+      `Name one of ${names.join(', ')}.`,
+    );
+  const ports = port === undefined ? choices.filter((one) => serviceOf(one) === chosen) : [`${chosen}:${Number(port)}`];
+  if (ports[0] !== undefined && ports.length === 1) return leadingTo(ports[0]);
+  return invalid(
+    `The compose file names ${ports.length === 0 ? 'no port' : 'several ports'} of ${chosen}.`,
+    `Name the port on which it listens in its container: ${toFlags(ports.length === 0 ? [`${chosen}:PORT`] : ports)}`,
+  );
+}
+
+const toFlags = (choices: readonly (string | undefined)[]): string => choices.map((to) => `--to ${to}`).join(' or ');

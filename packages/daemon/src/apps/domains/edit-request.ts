@@ -1,0 +1,138 @@
+// Turns a request to add or remove addresses into the binding's new text.
+
+import { dirname } from 'node:path';
+import type { ChangeDomainsRequest } from '@idunn/client';
+import {
+  type AnyPlan,
+  type Binding,
+  type BindingDocument,
+  boundWebsites,
+  parseBinding,
+  websitesOf,
+  withoutWebsite,
+} from '@idunn/config';
+import { freePort } from '@idunn/init';
+import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
+import { type Address, addressesOf, hasAddress, parseAddress } from './address.ts';
+import { findDestination } from './destination.ts';
+import { domainsIn, withDomains, withName } from './edit.ts';
+import { findWebsite, websitesNamed } from './find-website.ts';
+import type { DomainDeps } from './list.ts';
+import { domainOf, twinOf } from './name.ts';
+import { type EditSetting, withAddress, withoutAddress } from './website-edit.ts';
+
+export interface RequestedEdit {
+  readonly edited: BindingDocument;
+  /** The domains that the request names, with the ones that redirect to them. The binding may have had them before. */
+  readonly added: readonly string[];
+}
+
+type Step = (setting: EditSetting) => Outcome<string>;
+
+const invalid = (reason: string, remedy: string): Outcome<never> =>
+  refused(refusal('request-invalid', reason, { remedy }));
+
+export async function requestedEdit(
+  deps: DomainDeps,
+  { bound, others, live }: { bound: BindingDocument; others: readonly Binding[]; live: AnyPlan | undefined },
+  request: ChangeDomainsRequest,
+): Promise<Outcome<RequestedEdit>> {
+  const { binding } = bound;
+  const { add = [], remove = [], redirect = false, stripPrefix, health, to } = request;
+  const needsDestination = add.length > 0 && (to !== undefined || (binding.compose !== undefined && !binding.route));
+  if (!needsDestination && (stripPrefix || health !== undefined))
+    return invalid('A prefix or a health path needs the container that it is for.', 'Add --to SERVICE:PORT.');
+  const destination = needsDestination ? await findDestination(deps, binding, live, to) : ok(null);
+  if (!destination.ok) return destination;
+
+  const liveNames = websitesOf(live?.route).flatMap(({ names }) => names);
+  const steps: Step[] = remove.map((typed) => (setting) => removal(setting, typed, binding, liveNames));
+  const added = new Set<string>();
+  for (const typed of add) {
+    const address = to === undefined ? firstWebsiteAddress(binding, typed) : parseAddress(typed);
+    if (!address.ok) return address;
+    const { value } = address;
+    // With `redirect`, the first of two twins decides which one redirects.
+    if ('name' in value && value.prefix === '' && added.has(value.name)) continue;
+    if ('name' in value) for (const name of redirect ? [value.name, twinOf(value.name)] : [value.name]) added.add(name);
+    const addition = destination.value && { ...destination.value, redirect, stripPrefix, health };
+    steps.push((setting) =>
+      addition ? withAddress(setting, value, addition) : withFirstDomain(setting, value, redirect),
+    );
+  }
+
+  // If a request replaces a website's only domain, the addition runs first, so that the website keeps its port and TLS.
+  const isReplacement = remove.length > 0 && add.length > 0 && !remove.some((typed) => add.includes(typed));
+  let edited = bound;
+  const directory = dirname(bound.document.file);
+  let localPort = await freePort(directory);
+  for (const step of isReplacement ? [...steps.slice(remove.length), ...steps.slice(0, remove.length)] : steps) {
+    const isTaken = boundWebsites(edited.binding).some(({ listen }) => listen.port === localPort);
+    if (isTaken) localPort = await freePort(directory, localPort + 1);
+    const text = step({ bound: edited, others, localPort });
+    const parsed = text.ok ? parseBinding(text.value, bound.document.file) : text;
+    if (!parsed.ok) return parsed;
+    edited = parsed.value;
+  }
+  return ok({ edited, added: [...added] });
+}
+
+/** Without a destination, a path is dropped, because it is part of a pasted URL. */
+function firstWebsiteAddress({ compose }: Binding, typed: string): Outcome<Address> {
+  const [name, address] = [domainOf(typed), parseAddress(typed)];
+  if (compose !== undefined && address.ok && 'listen' in address.value)
+    return invalid('A port needs the container that it leads to.', 'Add --to SERVICE:PORT.');
+  return name.ok ? ok({ name: name.value, prefix: '' }) : name;
+}
+
+function withFirstDomain({ bound, others }: EditSetting, address: Address, redirect: boolean): Outcome<string> {
+  const { target, route } = bound.binding;
+  if ('listen' in address) return ok(bound.document.text);
+  const holder = addressesOf(bound.binding).get(address.name + (route?.prefixes?.[0] ?? ''))?.website;
+  if (holder !== undefined && holder.key !== null) {
+    const remedy = `To lead it to another container, add --to SERVICE:PORT.`;
+    return refused(
+      refusal('domain-taken', `${address.name} belongs to the website ${holder.name} of ${target}.`, { remedy }),
+    );
+  }
+  return ok(withDomains(bound, withName(domainsIn(route), address.name, redirect), others, 0));
+}
+
+/** `typed` is an address, or a website. `before` is the binding as the request found it. */
+function removal(setting: EditSetting, typed: string, before: Binding, liveNames: readonly string[]): Outcome<string> {
+  const { binding, document } = setting.bound;
+  const websites = boundWebsites(binding);
+  const known = [...new Set([...boundWebsites(before).flatMap(({ names }) => names), ...liveNames])];
+  const parsed = parseAddress(typed, known);
+  if (!parsed.ok) {
+    if (binding.compose === undefined || websitesNamed(binding, typed).length === 0) return parsed;
+    const website = findWebsite(binding, typed);
+    if (!website.ok) return website;
+    const { key } = website.value;
+    return ok(
+      key === null
+        ? withDomains(setting.bound, new Map(), setting.others, setting.localPort, { movesPaths: false })
+        : withoutWebsite(document.text, key),
+    );
+  }
+
+  // With one website, a path is only part of a pasted URL, unless it is one of several prefixes.
+  const isPasted = websites.length === 1 && !(binding.compose && websites.some((one) => hasAddress(one, parsed.value)));
+  const address = 'name' in parsed.value && isPasted ? { ...parsed.value, prefix: '' } : parsed.value;
+  const holders = websites.filter((website) => hasAddress(website, address));
+  const isBare = 'name' in address && address.prefix === '';
+  const [holder, ...more] =
+    holders.length === 0 && isBare ? websites.filter(({ names }) => names.includes(address.name)) : holders;
+  if (holder !== undefined && more.length === 0) return withoutAddress(setting, holder, address);
+  // It may have been removed before, by an earlier request that is not live yet, or with the name that it redirects to.
+  const isGone =
+    'name' in address && known.includes(address.name) && !websites.some(({ names }) => names.includes(address.name));
+  if (isGone) return ok(document.text);
+
+  const choices = websites.length > 1 ? [...addressesOf(binding).keys()] : known;
+  const shown = 'name' in address ? address.name + address.prefix : typed;
+  return invalid(
+    holder === undefined ? `${shown} is not a domain of ${binding.target}.` : `${shown} has several paths.`,
+    choices.length === 0 ? 'It has none, so nothing is left to do.' : `Name one of ${choices.join(', ')}.`,
+  );
+}

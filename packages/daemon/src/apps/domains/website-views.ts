@@ -1,0 +1,29 @@
+// Describes a plan's websites for the status and the list of domains. Pure.
+
+import { urlOf } from '@idunn/authority';
+import type { WebsiteStatus } from '@idunn/client';
+import { type AnyPlan, freeWebsiteName, projectOf, type RouteContract, type Website, websitesOf } from '@idunn/config';
+
+/** The URL of each path of a website, under each name that does not redirect. */
+export function urlsOf(website: Website, protocol: RouteContract['protocol'] = 'http'): string[] {
+  const served = website.names.filter((name) => website.nameRedirects?.[name] === undefined).map((name) => [name]);
+  return (served.length === 0 ? [[]] : served).flatMap((names) =>
+    (website.prefixes ?? ['']).map((prefix) => urlOf({ ...website, protocol, names, prefixes: [prefix] })),
+  );
+}
+
+/** The websites of a plan, in the order of `websitesOf`. */
+export function websiteViews({ target, route, launch }: AnyPlan): WebsiteStatus[] {
+  const project = projectOf(launch);
+  return websitesOf(route).map((site) => {
+    const container = site.website === undefined ? project?.website : project?.websites?.[site.website];
+    const to = container ? [container.service, container.port ?? []].flat().join(':') : null;
+    return {
+      name: site.website ?? freeWebsiteName(to ?? target, route?.websites?.map(({ name }) => name) ?? []),
+      to,
+      urls: urlsOf(site, route?.protocol),
+      hasPassword: site.password !== undefined,
+      allow: site.allow ? [...site.allow] : null,
+    };
+  });
+}
