@@ -145,7 +145,7 @@ function methodsOver(socket: DaemonAddress, choice: MemberChoice) {
     /** Reports what fills a machine's disks. Repeat the call while the answer has `isMeasuring`. */
     machineDisks: call('getMachineDisks'),
     /** A service's history: by default the last hour. `until` is a time in ISO 8601. */
-    usage: (target: string, query: { rangeMs?: number; stepMs?: number; until?: string } = {}) =>
+    usage: (target: string, query: { rangeMs?: number; stepMs?: number; until?: string; website?: string } = {}) =>
       ask('getUsage', { of: target, query }),
     jobs: call('listJobs'),
     /** Resolves once the run is recorded. `jobs` shows its result. */

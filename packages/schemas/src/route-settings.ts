@@ -32,6 +32,8 @@ export const accessLine = z.discriminatedUnion('schema', [
     /** The size of the response body. */
     bytes: z.int(),
     durationMs: z.number(),
+    /** The further website that got the request. Omitted for the first. */
+    website: z.string().optional(),
   }),
   /** The number of requests missing from the log because its disk was too slow or full. */
   z.object({ schema: z.literal('idunn.access-gap/v1'), at: z.string(), dropped: z.int() }),

@@ -53,6 +53,9 @@ function formatEntry(entry: Entry): string {
   if (entry.schema === 'idunn.access-gap/v1') {
     return `${entry.at} (${entry.dropped} requests are missing: the disk of the log was too slow or full)`;
   }
-  const { at, client, method, host, path, status, bytes, durationMs } = entry;
-  return [at, client || '-', method, host || '-', path, status, `${bytes}B`, `${durationMs.toFixed(1)}ms`].join(' ');
+  const { at, client, method, host, path, status, bytes, durationMs, website } = entry;
+  const figures = [status, `${bytes}B`, `${durationMs.toFixed(1)}ms`];
+  return [at, client || '-', method, host || '-', path, ...figures, ...(website ? [`website=${website}`] : [])].join(
+    ' ',
+  );
 }

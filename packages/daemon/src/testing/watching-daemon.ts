@@ -45,6 +45,7 @@ export function watchingDaemon(around: SimulatedService): WatchingDaemon {
     clock,
     timers,
     onFault,
+    ranWithOtherSecrets: async () => false,
     durationMs: () => WATCH_MS,
     run: (watch, changes, signal) =>
       watchDeployment({ ...worldOf(context, drivers, api, watch), ...changes }, watch, signal),

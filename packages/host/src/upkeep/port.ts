@@ -60,22 +60,27 @@ export interface TargetFiles {
   readonly state?: StateContract;
 }
 
+interface RequestCounts {
+  readonly requests: number;
+  /** The router's own failures, and the service's answers of 500 or more. */
+  readonly failed: number;
+  readonly serverErrors: number;
+  /** The sum and the histogram of the answers' times. There are no buckets until the first answer. */
+  readonly latencyMs: number;
+  readonly buckets: readonly number[];
+}
+
 /** The counters of a machine. Each counts from the start of its process. */
 export interface MachineUsage {
   /** `null` if no router answers. */
   readonly router: {
     readonly pid: number;
-    readonly routes: readonly {
+    readonly routes: readonly (RequestCounts & {
       readonly route: string;
       readonly target: string;
-      readonly requests: number;
-      /** The router's own failures, and the service's answers of 500 or more. */
-      readonly failed: number;
-      readonly serverErrors: number;
-      /** The sum and the histogram of the answers' times. There are no buckets until the first answer. */
-      readonly latencyMs: number;
-      readonly buckets: readonly number[];
-    }[];
+      /** Only for a route with further websites: the part of each. `website` is omitted for the first. */
+      readonly websites?: readonly (RequestCounts & { readonly website?: string })[];
+    })[];
   } | null;
   readonly trees: readonly TreeUsage[];
 }

@@ -39,9 +39,17 @@ export async function removeTargetBuilds(
 async function routerUsage({ router }: TrafficDrivers): Promise<MachineUsage['router']> {
   const metrics = await router.driver.metrics();
   if (metrics.kind !== 'seen') return null;
-  const routes = metrics.value.routes.map(({ route, target, requests, failed, answers }) => {
+  type Counted = Pick<(typeof metrics.value.routes)[number], 'requests' | 'failed' | 'answers'>;
+  const countsOf = ({ requests, failed, answers }: Counted) => {
     const { serverErrors = 0, sumMs: latencyMs = 0, buckets = [] } = answers ?? {};
-    return { route, target, requests, failed, serverErrors, latencyMs, buckets };
+    return { requests, failed, serverErrors, latencyMs, buckets };
+  };
+  const routes = metrics.value.routes.map(({ route, target, ...counted }) => {
+    const websites = counted.websites?.map(({ website, ...own }) => ({
+      ...(website && { website }),
+      ...countsOf(own),
+    }));
+    return { route, target, ...countsOf(counted), ...(websites && { websites }) };
   });
   return { pid: metrics.value.pid, routes };
 }

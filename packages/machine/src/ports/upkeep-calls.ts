@@ -25,6 +25,8 @@ const logs = list(object(log));
 const line = z.union([object({ ...log, line: text, fromMs: ms, toMs: ms }), z.literal('end')]);
 const probed = { good: z.boolean(), said: text, status: z.int().nullable(), body: text.nullable() };
 const counted = { requests: count, failed: count, serverErrors: count, latencyMs: ms, buckets: list(count) };
+const websiteCounts = list(object({ website: text.exactOptional(), ...counted }));
+const routeCounts = object({ route: text, target: text, ...counted, websites: websiteCounts.exactOptional() });
 const observed = evidence(observedRuntimeSchema.extend({ launchedArgv: digest }));
 const filled = object({ usedBytes: z.number(), totalBytes: z.number() }).nullable();
 const content = object({
@@ -102,7 +104,7 @@ export const upkeep: CallRows<UpkeepPort> = {
   usage: {
     args: z.tuple([list(name)]),
     answer: object({
-      router: object({ pid: count, routes: list(object({ route: text, target: text, ...counted })) }).nullable(),
+      router: object({ pid: count, routes: list(routeCounts) }).nullable(),
       trees: list(object({ activation: name, pid: count, cpuMs: ms, memoryBytes: count })),
     }),
     about: () => ({}),

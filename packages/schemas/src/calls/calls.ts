@@ -20,7 +20,7 @@ const status = {
   getLadder: get('/v1/ladder', 'Observe the ladder that fleet.toml names', 'ladderAnswer'),
   getTraffic: get('/v1/traffic', 'Requests of each service since this machine’s router started', 'requestCounts'),
   getUsage: get('/v1/targets/:target/usage', 'Requests, latency, CPU, memory and data over time', 'usage', {
-    query: 'usageQuery',
+    query: 'serviceUsageQuery',
   }),
   getSummaries: get('/v1/summaries', 'The last hour and the last deployment of several services', 'summaries', {
     query: 'summariesQuery',

@@ -83,6 +83,14 @@ export const usageQuery = z.object({
   until: logsQuery.shape.since,
 });
 
+export const serviceUsageQuery = usageQuery.extend({
+  /** Only the requests of this website. The empty name is that of the first. */
+  website: z
+    .string()
+    .regex(/^(?:\w[\w.-]{0,127})?$/, 'the name of a website, or nothing for the first')
+    .optional(),
+});
+
 export const summariesQuery = z.object({
   targets: z.string().regex(/^[a-z0-9-]{1,63}(?:,[a-z0-9-]{1,63}){0,63}$/, 'up to 64 services, with commas between'),
 });

@@ -41,8 +41,8 @@ export function usageRoutes(server: FastifyInstance, parts: ApiParts, knows: Kno
     return services;
   }
 
-  serve('getUsage', { knows }, async ({ params: { target }, query: { until, ...range } }) =>
-    ok(await parts.usage.history(target, { ...range, untilMs: until ?? parts.clock.wallMs() })),
+  serve('getUsage', { knows }, async ({ params: { target }, query: { until, website, ...range } }) =>
+    ok(await parts.usage.history(target, { ...range, untilMs: until ?? parts.clock.wallMs() }, website)),
   );
   serve('getSummaries', {}, async ({ query, request: { raw } }) => {
     const seen = [...new Set(query.targets.split(','))].filter((one) => visitors.get(raw)?.sees?.(one) ?? true);

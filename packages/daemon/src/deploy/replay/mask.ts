@@ -48,6 +48,19 @@ export const maskPath = (path: string): string =>
     .map((segment, at, all) => (isShown(segment, at, all) ? segment : MASK))
     .join('/');
 
+/** A request as messages name it: with its masked path, and its website if that is a further one. */
+export const requestText = ({
+  method,
+  path,
+  website,
+}: {
+  method: string;
+  path: string;
+  website?: string | undefined;
+}): string => `${method} ${maskPath(path)}${onWebsite(website)}`;
+
+export const onWebsite = (website: string | undefined): string => (website ? ` on the website ${website}` : '');
+
 /**
  * A pattern for `skip_paths` that covers this path, with `*` for everything from its first id or token on. It is `null`
  * if the pattern would cover every page.

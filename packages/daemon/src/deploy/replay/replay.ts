@@ -8,7 +8,7 @@ import type {
   ReplayOrders,
   ReplayPort,
 } from '@idunn/authority';
-import { type Binding, type Plan, replayStartMs } from '@idunn/config';
+import { type Binding, healthOfWebsite, type Plan, projectWebsites, replayStartMs, websitesOf } from '@idunn/config';
 import { type Clock, type Outcome, ok, type Refusal, refusal, refused } from '@idunn/kernel';
 import type { RouteParts } from '../../access/api/deps.ts';
 import { outputMask } from './mask.ts';
@@ -45,7 +45,7 @@ export async function sampleFor(
   { candidate, live }: ReplayedBuilds,
   signal: AbortSignal,
 ): Promise<readonly SampledRequest[] | string> {
-  const { target, health } = candidate.plan;
+  const { target } = candidate.plan;
   const { skip_paths: skipped = [] } = deps.settings;
   const why = whyNoReplay(deps, { candidate, live });
   if (why !== null) return why;
@@ -57,10 +57,23 @@ export async function sampleFor(
   if (!log.ok) return clauseOf(log.refusal);
   const pages: VisitedPages = new Map();
   for await (const batch of log.value) if (batch !== 'end') countVisits(batch, pages);
-  // Leave the health path out: it has been tried already, and a monitor's requests are not visits.
-  const healthPath = health.kind === 'attended' && health.probe.kind === 'http' ? health.probe.path : '/';
-  const sample = chooseSample(pages, healthPath === '/' ? skipped : [...skipped, healthPath]);
+  const isWanted = wantedOf(candidate.plan);
+  const sample = chooseSample(new Map([...pages].filter(([, { visit }]) => isWanted(visit))), skipped);
   return sample.length === 0 ? 'the access log has none that the live version answered well' : sample;
+}
+
+/**
+ * Returns the test of whether a logged request is worth a replay. Its website must still exist. A health path is left
+ * out: it has been tried already, and a monitor's requests are not visits.
+ */
+function wantedOf(plan: Plan): (visit: SampledRequest) => boolean {
+  const checks = new Map(projectWebsites(plan.launch).map((one) => [one.name, healthOfWebsite(plan.health, one)]));
+  checks.set(undefined, plan.health);
+  return (visit) => {
+    const health = checks.get(visit.website);
+    const healthPath = health?.kind === 'attended' && health.probe.kind === 'http' ? health.probe.path : '/';
+    return health !== undefined && (healthPath === '/' || requestOf(visit, plan).path !== healthPath);
+  };
 }
 
 /** Replays recent requests against the new version, and repeats those that fail against the live version. */
@@ -125,10 +138,11 @@ function whyUnfit({ health, rehearsal, route, machine }: Plan, live: Plan): stri
 
 /** Builds the request with the router's forwarding headers. Without them, an app that forces HTTPS would redirect. */
 export function requestOf(
-  { method, host, path, durationMs }: SampledRequest,
+  { method, host, path, durationMs, website }: SampledRequest,
   { route }: Plan,
 ): ReplayOrders['requests'][number] {
-  const prefixes = route?.stripPrefix === true ? (route.prefixes ?? []) : [];
+  const address = websitesOf(route).find((one) => one.website === website);
+  const prefixes = address?.stripPrefix === true ? (address.prefixes ?? []) : [];
   const [prefix] = prefixes
     .filter((candidate) => `${path}/`.startsWith(`${candidate}/`))
     .toSorted((a, b) => b.length - a.length);
@@ -143,7 +157,13 @@ export function requestOf(
     ...(prefix !== undefined && { 'X-Forwarded-Prefix': prefix }),
   };
   const timeoutMs = Math.ceil(REQUEST_TIMEOUT.leastMs + REQUEST_TIMEOUT.timesLive * durationMs);
-  return { method, path: path.slice(prefix?.length) || '/', headers, timeoutMs };
+  return {
+    method,
+    path: path.slice(prefix?.length) || '/',
+    headers,
+    timeoutMs,
+    ...(website !== undefined && { website }),
+  };
 }
 
 /** Shortens a refusal to one masked clause. A phase's notes share one line, and a reason may quote the app's output. */

@@ -46,3 +46,10 @@ test('the operator skips a path, or all below one', () => {
   const log = ['/a', '/ab', '/b/1', '/c'].map((path) => visit(path));
   assert.deepEqual(paths(log, ['/a', '/b/*']).toSorted(), ['/ab', '/c']);
 });
+
+test('a busy website does not crowd out a quiet one, also where both have the same path', () => {
+  const api = ['/', '/v1/books', '/v1/orders', '/v1/users'].map((path) => visit(path, { website: 'api' }));
+  const sample = chooseSample(countVisits([...many((n) => `/page-${n}`), visit('/'), ...api]), []);
+  assert.equal(sample.length, SAMPLE_LIMITS.requests);
+  assert.deepEqual(new Set(sample.slice(0, 8).filter(({ website }) => website === 'api')), new Set(api));
+});

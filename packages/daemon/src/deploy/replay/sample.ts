@@ -21,13 +21,13 @@ const CUT_PATH = 1_024;
 const ID = /^\d+(?:\.\w+)?$|^\d+-|^[\da-f-]{8,}$/i;
 const ASSET = /\.(?:[cm]?js|css|map|png|jpe?g|gif|svg|webp|avif|ico|woff2?|ttf|mp[34]|webm|pdf)$/i;
 
-/** The pages that were answered well, by host and path: the best visit, the number of visits and the latest time. */
+/** The pages that were answered well, by website, host and path: the best visit, the number of visits and the latest time. */
 export type VisitedPages = Map<string, { visit: SampledRequest; count: number; lastMs: number }>;
 
 /** Adds the next part of an access log to `pages`. Keeping all records instead would cost more than reading them. */
 export function countVisits(log: readonly AccessRecord[], pages: VisitedPages = new Map()): VisitedPages {
   for (const visit of log.filter(wentWell)) {
-    const key = `${visit.host}${visit.path}`;
+    const key = `${visit.website ?? ''} ${visit.host}${visit.path}`;
     const page = pages.get(key) ?? { visit, count: 0 };
     // Prefer a visit that got the page to a redirect, such as to a login, and a GET to a HEAD.
     const best = visitScore(visit) >= visitScore(page.visit) ? visit : page.visit;
@@ -36,12 +36,15 @@ export function countVisits(log: readonly AccessRecord[], pages: VisitedPages = 
   return pages;
 }
 
-/** Chooses pages that are as varied as possible. Every prefix of the result is varied too. */
+/**
+ * Chooses pages that are as varied as possible. Every prefix of the result is varied too. The websites take turns, so
+ * that a busy one does not crowd out a quiet one.
+ */
 export function chooseSample(pages: VisitedPages, skipped: readonly string[]): readonly SampledRequest[] {
   const shaped = [...pages.values()]
     .filter(({ visit }) => !isSkipped(skipped, visit.path))
     .toSorted((a, b) => visitScore(b.visit) - visitScore(a.visit) || b.count - a.count || b.lastMs - a.lastMs)
-    .map(({ visit }) => ({ visit, shape: shapeOfPath(visit.path) }));
+    .map(({ visit }) => ({ visit, shape: [visit.website ?? '', ...shapeOfPath(visit.path)] }));
   return interleaveBranches(shaped, 0).slice(0, SAMPLE_LIMITS.requests);
 }
 

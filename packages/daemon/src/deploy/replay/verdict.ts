@@ -3,7 +3,7 @@
 import type { ReplayedPage, ReplaySummary } from '@idunn/authority';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { MARKS, replayNote } from '@idunn/kernel/messages';
-import { maskPath, outputMask, patternFor } from './mask.ts';
+import { maskPath, outputMask, patternFor, requestText } from './mask.ts';
 import { isRedirect, type SampledRequest } from './sample.ts';
 
 /** One request, with the new version's response and, if it was asked, the old one's. */
@@ -39,6 +39,7 @@ export const isSuspect = ({ fault, tries }: ReplayedPage): boolean => fault !== 
 
 function classifyPage({ visit, candidate, live }: PageComparison) {
   const { fault, status, location, tries } = candidate;
+  if (tries === 0) return 'unreached';
   if (fault === null) {
     if (tries > 1) return 'flaky';
     if (isRedirect(status ?? 0))
@@ -84,7 +85,14 @@ export function judgeReplay(
       `Fix the page and deploy again. To deploy anyway, add skip_paths = [${patterns}] ` +
       `under [rehearsal] in the binding of ${target}.${hint}`;
     const pages = broken.map(describe);
-    const detail = { page, status: shown.candidate.status, ...(pages.length > NAMED_PAGES && { pages }), lastLines };
+    const { website } = shown.visit;
+    const detail = {
+      page,
+      ...(website !== undefined && { website }),
+      status: shown.candidate.status,
+      ...(pages.length > NAMED_PAGES && { pages }),
+      lastLines,
+    };
     const requests = { tried: count, failed: broken.length };
     if (stops) return refused(refusal('rehearsal-failed', reason, { remedy, detail: { ...detail, requests } }));
     const advice = `To stop such a deployment, set replay = "stop" under [rehearsal] in the binding.${hint}`;
@@ -96,6 +104,7 @@ export function judgeReplay(
   const others = [
     ...counted(turnedAway, 'needed a login, a query or data that the copy lacks'),
     ...counted(alike, 'failed there with the live version too'),
+    ...counted(byFinding.unreached ?? [], 'were for a website that did not run there, or found no time'),
     ...counted(flaky, 'failed only at times'),
     ...counted([...offline, ...unsure], 'failed for an unknown cause'),
   ].join(', ');
@@ -111,7 +120,7 @@ const whereToFind = ({ path, atMs }: SampledRequest, target: string): string =>
     ? ''
     : ` For the whole path, see the request of ${new Date(atMs).toISOString()} in idunn logs ${target} --access.`;
 
-function describe({ visit: { method, path }, candidate: { fault, status } }: PageComparison): string {
+function describe({ visit, candidate: { fault, status } }: PageComparison): string {
   const how = { error: `answered ${status}`, hang: 'hung', drop: 'dropped the connection' };
-  return `${method} ${maskPath(path)} ${how[fault ?? 'error']}`;
+  return `${requestText(visit)} ${how[fault ?? 'error']}`;
 }

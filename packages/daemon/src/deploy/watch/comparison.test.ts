@@ -93,3 +93,22 @@ test('a report shows no short token', () => {
     assert.equal(says, `7 of 7 requests for GET ${page} failed, and 0 of 20 before the deployment`);
   }
 });
+
+test('each website is judged by itself, also where a busy one has the same pages', () => {
+  const api = { website: 'api' };
+  const before = [visits(950, '/', 200), visits(50, '/', 200, api)];
+  assert.partialDeepStrictEqual(judged(before, [visits(950, '/', 200), visits(5, '/', 500, api)]), {
+    kind: 'rise',
+    says: '5 of 5 requests for GET / on the website api failed, and 0 of 50 before the deployment',
+  });
+  assert.deepEqual(judged(before, [visits(95, '/', 200), visits(5, '/', 200, api)]), {
+    kind: 'no-rise',
+    says: '0 of 100 requests failed, and 0 of 1000 before the deployment',
+  });
+  assert.equal(judged(before, [visits(950, '/', 200), visits(2, '/', 500, api)]).kind, 'too-few');
+});
+
+test('a website that had no requests before is compared with the others', () => {
+  const after = [visits(950, '/', 200), visits(7, '/pageNx', 500, { website: 'api' })];
+  assert.match(judged([visits(950, '/', 200)], after).says, /^7 of 7 requests on the website api failed/);
+});

@@ -1,5 +1,5 @@
 import { hasRisen } from '@idunn/authority';
-import { maskPath } from '../replay/mask.ts';
+import { maskPath, onWebsite } from '../replay/mask.ts';
 import {
   type ErrorCount,
   errorShare,
@@ -10,6 +10,7 @@ import {
   mostlyFails,
   type PageCounts,
   pageOf,
+  splitPage,
 } from './pages.ts';
 
 /** The fewest requests needed before and after the switch of versions. Fewer prove nothing. */
@@ -17,11 +18,10 @@ const LEAST = { before: 5, after: 10 } as const;
 /**
  * How far the share of errors must rise. The bar is higher for a page, because one of many pages may rise by chance.
  */
-const RISE = { service: 0.05, page: 0.25 } as const;
+const RISE = { website: 0.05, page: 0.25 } as const;
 /** Another version counts as failing alike if it reaches this fraction of the rise, with at least this many errors. */
 const ALIKE = { part: 0.6, errors: 5 } as const;
 const LIMITS = { groups: 2_000, clients: 64, reported: 20 } as const;
-const SERVICE = '';
 
 interface Count {
   bad: number;
@@ -33,7 +33,7 @@ interface Count {
   lastFailure?: LoggedRequest;
 }
 
-/** A page, all pages with one first path segment, or the whole service, and the share of its requests that failed. */
+/** A page, all pages with one first path segment, or a whole website, and the share of its requests that failed. */
 export interface RisenGroup {
   readonly group: string;
   readonly share: number;
@@ -49,9 +49,11 @@ export interface Rise {
 
 export type WatchFinding = Rise | { readonly kind: 'no-rise' | 'too-few'; readonly says: string };
 
-/** Compares a new version's errors with those of good versions: overall, by first path segment, and by page. */
+/** Compares a new version's errors with those of good versions: by website, by first path segment, and by page. */
 export class ErrorComparison {
   readonly #before = new Map<string, ErrorCount>();
+  /** The earlier count of all websites together. */
+  readonly #allBefore: ErrorCount;
   #after = new Map<string, Count>();
   /** The counts before the last reset. They are reported, but not judged. */
   #earlier = new Map<string, Count>();
@@ -69,11 +71,12 @@ export class ErrorComparison {
         this.#before.set(group, { bad: bad + count.bad, of: of + count.of });
       }
     }
+    this.#allBefore = sumOfWebsites(this.#before);
   }
 
   /** Why nothing can be compared, or `null`. */
   get whyNoBasis(): string | null {
-    const { of } = this.#beforeIn(SERVICE);
+    const { of } = this.#allBefore;
     return of < LEAST.before ? `the version before had too few requests to compare (${of})` : null;
   }
 
@@ -82,9 +85,9 @@ export class ErrorComparison {
     if (!isJudged(request) || this.#broken.has(page)) return;
     for (const group of groupsOf(page)) {
       const count = this.#after.get(group) ?? noCount();
-      if (this.#after.size < LIMITS.groups) this.#after.set(group, count);
+      if (this.#after.size < LIMITS.groups || isWebsite(group)) this.#after.set(group, count);
       count.of += 1;
-      count.expected += errorShare(this.#before.get(page) ?? this.#beforeIn(group));
+      count.expected += errorShare(this.#before.get(page) ?? this.#basisOf(group));
       if (!isBad(request)) continue;
       count.bad += 1;
       if (group === page) count.lastFailure = request;
@@ -118,11 +121,13 @@ export class ErrorComparison {
       (a, b) => +a.isOneClient - +b.isOneClient || depthOf(b.group) - depthOf(a.group),
     );
     if (found !== undefined) return found;
-    const now = this.#after.get(SERVICE) ?? noCount();
-    if (now.of < LEAST.after) return { kind: 'too-few', says: `the new version had too few requests (${now.of})` };
-    const says = sentence(SERVICE, now, this.#beforeIn(SERVICE));
-    const isDoubtful = errorShare(now) > errorShare(this.#usual(SERVICE, now)) + RISE.page;
-    return isDoubtful ? { kind: 'too-few', says: `${says}; that may be chance` } : { kind: 'no-rise', says };
+    const all = sumOfWebsites(this.#after);
+    if (all.of < LEAST.after) return { kind: 'too-few', says: `the new version had too few requests (${all.of})` };
+    for (const [group, now] of [...this.#after].filter(([one]) => isWebsite(one))) {
+      if (errorShare(now) > errorShare(this.#usual(group, now)) + RISE.page)
+        return { kind: 'too-few', says: `${sentence(group, now, this.#beforeIn(group))}; that may be chance` };
+    }
+    return { kind: 'no-rise', says: sentence('', all, this.#allBefore) };
   }
 
   /** The narrowest groups that have a rise. */
@@ -165,7 +170,7 @@ export class ErrorComparison {
   #rises(): Rise[] {
     return [...this.#after].flatMap(([group, now]): Rise[] => {
       const usual = this.#usual(group, now);
-      const rise = group === SERVICE ? RISE.service : RISE.page;
+      const rise = isWebsite(group) ? RISE.website : RISE.page;
       if (usual.of < LEAST_OF_PAGE || !hasRisen(now, usual, rise)) return [];
       const most = Math.max(...now.clients.values());
       const isOneClient = most * 2 > now.bad && !hasRisen({ bad: now.bad - most, of: now.of - most }, usual, rise);
@@ -179,22 +184,36 @@ export class ErrorComparison {
     return this.#before.get(group) ?? { bad: 0, of: 0 };
   }
 
+  /** What a group is compared with. A website that had almost no requests must do as well as all websites did. */
+  #basisOf(group: string): ErrorCount {
+    const own = this.#beforeIn(group);
+    return isWebsite(group) && own.of < LEAST_OF_PAGE ? this.#allBefore : own;
+  }
+
   /** The earlier count, weighted by today's mix of pages. More visits to an unreliable page are then no rise. */
   #usual(group: string, now: Count): ErrorCount {
-    const { bad, of } = this.#beforeIn(group);
+    const { bad, of } = this.#basisOf(group);
     return { bad: Math.max(bad, (of * now.expected) / Math.max(1, now.of)), of };
   }
 }
 
 const noCount = (): Count => ({ bad: 0, of: 0, expected: 0, clients: new Map() });
-const depthOf = (group: string): number => (group === SERVICE ? 0 : group.endsWith('…') ? 1 : 2);
+const isWebsite = (group: string): boolean => splitPage(group)[1] === '';
+const depthOf = (group: string): number => (isWebsite(group) ? 0 : group.endsWith('…') ? 1 : 2);
+
+function sumOfWebsites(groups: ReadonlyMap<string, ErrorCount>): ErrorCount {
+  const websites = [...groups].filter(([group]) => isWebsite(group));
+  return websites.reduce((sum, [, { bad, of }]) => ({ bad: sum.bad + bad, of: sum.of + of }), { bad: 0, of: 0 });
+}
 
 function groupsOf(page: string): ReadonlySet<string> {
   const [method, first, second] = page.split('/');
-  return new Set([SERVICE, second === undefined ? page : `${method}/${first}/…`, page]);
+  return new Set([splitPage(page)[0], second === undefined ? page : `${method}/${first}/…`, page]);
 }
 
 function sentence(group: string, now: ErrorCount, before: ErrorCount): string {
-  const requests = group === SERVICE ? 'requests' : `requests for ${group.replace(/(?<= ).*/, maskPath).slice(0, 200)}`;
+  const [website, pages] = splitPage(group);
+  const which = pages === '' ? '' : ` for ${pages.replace(/(?<= ).*/, maskPath).slice(0, 200)}`;
+  const requests = `requests${which}${onWebsite(website.slice(0, -1))}`;
   return `${now.bad} of ${now.of} ${requests} failed, and ${before.bad} of ${before.of} before the deployment`;
 }

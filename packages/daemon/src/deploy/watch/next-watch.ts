@@ -1,29 +1,17 @@
 // Works out which versions a service has served, and creates the watch for its latest deployment.
 
 import { type Admission, admissionsOf, type TargetRecord } from '@idunn/authority';
-import { codeVersionOf, differsOnlyInDomains } from '@idunn/config';
-import { readPlans, readRecord } from '../../core/records.ts';
+import { codeVersionOf } from '@idunn/config';
+import { readRecord } from '../../core/records.ts';
 import { NO_FINDINGS, type ServedVersion, type Watch } from './record.ts';
+import { isSameVersion, type VersionSources } from './same-version.ts';
 import { withNextVersion } from './versions.ts';
-
-type Store = Parameters<typeof readPlans>[0];
-
-export type RanWithOtherSecrets = (one: Admission, other: Admission) => Promise<boolean>;
-
-/** Whether a deployment changed only domains or the password. A rollback keeps those, so this is not a new version. */
-const changesOnlyDomains = async (
-  store: Store,
-  admission: Admission,
-  before: Admission | undefined,
-): Promise<boolean> =>
-  before !== undefined && differsOnlyInDomains(...Object.values(await readPlans(store, [admission, before])));
 
 /** Adds the versions that went live after the known ones. Some had no watch, such as that of an automatic rollback. */
 export async function versionsNow(
-  store: Store,
+  sources: VersionSources,
   record: TargetRecord,
   known: readonly ServedVersion[],
-  ranWithOtherSecrets?: RanWithOtherSecrets,
 ): Promise<readonly ServedVersion[]> {
   const admissions = admissionsOf(record);
   // Admissions are newest first. If no version is known yet, take the live one and its predecessor.
@@ -36,13 +24,11 @@ export async function versionsNow(
     if (!isNew(admission, at) || admission.beforeMove) continue;
     const before = admissions[at + 1];
     if (before?.beforeMove) versions = [];
-    const hasSamePlan = versions.length > 0 && (await changesOnlyDomains(store, admission, before));
-    // A plan holds no secret's value, so equal plans may still be two versions.
-    if (hasSamePlan && !(before && (await ranWithOtherSecrets?.(before, admission)))) continue;
+    if (versions.length > 0 && before && (await isSameVersion(sources, before, admission))) continue;
 
     const { transaction, release, revision, imagesMark, admittedAt } = admission;
     const code = { revision, ...(imagesMark && { imagesMark }) };
-    const tx = await readRecord(store, 'transaction', transaction);
+    const tx = await readRecord(sources.store, 'transaction', transaction);
     // The new version gets its first requests during the handover, a moment before its admission.
     const switchMs = (tx?.log.find(({ phase }) => phase === 'incumbent-fenced')?.at ?? admittedAt).wallMs;
     const next = { transaction, release, ...code, sinceMs: admittedAt.wallMs, verdict: 'unproven' } as const;

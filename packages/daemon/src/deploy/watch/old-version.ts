@@ -1,6 +1,6 @@
 // Starts the last good version on a copy of today's data, and sends it requests.
 import type { ReplayedBuilds } from '@idunn/authority';
-import { maskPath } from '../replay/mask.ts';
+import { requestText } from '../replay/mask.ts';
 import { askOnCopy, type ReplayDeps, replay, whyNoReplay } from '../replay/replay.ts';
 import { isRepeatable, isSkipped } from '../replay/sample.ts';
 import { isSuspect, lacksNetwork } from '../replay/verdict.ts';
@@ -30,8 +30,7 @@ export async function tryOldVersion(
   const { tried, note, warnings, hasFailedAlike } = replayed.value;
   // A replay overlooks a page that both versions fail, but a migration may have broken it for both.
   const [failing] = hasFailedAlike ? await failingInOldVersion(old, broken, signal) : [];
-  if (failing !== undefined)
-    return { kind: 'failed', because: `${failing.method} ${maskPath(failing.path)} fails too` };
+  if (failing !== undefined) return { kind: 'failed', because: `${requestText(failing)} fails too` };
   return tried !== undefined && warnings.length === 0 ? PASSED : { kind: 'not-tried', because: warnings[0] ?? note };
 }
 

@@ -11,7 +11,7 @@ export interface ErrorCount {
   readonly of: number;
 }
 
-/** The error counts by page. A key looks like `GET /orders/*`. */
+/** The error counts by page. A key looks like `GET /orders/*`, or on a further website like `api:GET /orders/*`. */
 export type PageCounts = ReadonlyMap<string, ErrorCount>;
 
 /** The fewest requests from which a page is judged. */
@@ -19,7 +19,14 @@ export const LEAST_OF_PAGE = 3;
 /** The status that the log gives a request whose client left. If the client waited `afterMs`, the page hung. */
 const CLIENT_LEFT = { status: 499, afterMs: 10_000 } as const;
 
-export const pageOf = ({ method, path }: LoggedRequest): string => `${method} ${shapeOfPath(path).join('/')}`;
+export const pageOf = ({ website, method, path }: LoggedRequest): string =>
+  `${website === undefined ? '' : `${website}:`}${method} ${shapeOfPath(path).join('/')}`;
+
+/** Splits a page's key into the part that names its website, which is empty for the first, and the rest. */
+export function splitPage(page: string): readonly [website: string, request: string] {
+  const [website = ''] = /^[^ :]+:/.exec(page) ?? [];
+  return [website, page.slice(website.length)];
+}
 
 export const isBad = ({ status, durationMs }: LoggedRequest): boolean =>
   status >= 500 || (status === CLIENT_LEFT.status && durationMs >= CLIENT_LEFT.afterMs);

@@ -6,6 +6,7 @@ import type { SecretsStanding } from '@idunn/system';
 import { replicaRecords } from '../../apps/secret-users.ts';
 import type { DaemonContext } from '../../core/context.ts';
 import { readRecord, readServicePlan } from '../../core/records.ts';
+import type { VersionSources } from './same-version.ts';
 
 interface WatchFacts {
   readonly isWatched: boolean;
@@ -30,7 +31,7 @@ export function standingOf(
 }
 
 /** Whether two admitted versions started with different values of a secret, as far as previous values show that. */
-export async function ranWithOtherSecrets(
+async function ranWithOtherSecrets(
   { store, secrets: { previous } }: Pick<DaemonContext, 'store' | 'secrets'>,
   one: Admission,
   other: Admission,
@@ -40,6 +41,11 @@ export async function ranWithOtherSecrets(
   const [first, second] = await Promise.all([one, other].map(({ transaction }) => previous.planFor(plan, transaction)));
   return !isDeepStrictEqual(first, second);
 }
+
+export const versionSources = (context: Pick<DaemonContext, 'store' | 'secrets'>): VersionSources => ({
+  store: context.store,
+  ranWithOtherSecrets: (earlier, later) => ranWithOtherSecrets(context, earlier, later),
+});
 
 /** Deletes the previous values that are no longer needed. Returns whether others only wait for a verdict. */
 export async function tidyPreviousSecrets(

@@ -1,7 +1,7 @@
 import { admissionsOf, recordsOf, type TargetRecord } from '@idunn/authority';
 import { type Clock, type RecordStore, StoreFault, type Timers, Turns } from '@idunn/kernel';
 import { listRecords, readRecord } from '../../core/records.ts';
-import { nextWatch, type RanWithOtherSecrets, versionsNow } from './next-watch.ts';
+import { nextWatch, versionsNow } from './next-watch.ts';
 import {
   FINDINGS_KIND,
   type FindingsRecord,
@@ -14,7 +14,7 @@ import {
   type WatchRecord,
 } from './record.ts';
 import { causeOf, correctionOf } from './report.ts';
-import { isStillLive } from './still-live.ts';
+import { isStillLive, type VersionSources } from './same-version.ts';
 import { versionToRetain } from './versions.ts';
 import type { Watched } from './watched.ts';
 
@@ -26,11 +26,10 @@ const ACTS_MS = { suspected: 90_000, rolledBack: 15_000 } as const;
 
 const TIDY_AGAIN_MS = 5_000;
 
-export interface WatchesDeps {
+export interface WatchesDeps extends VersionSources {
   readonly store: Pick<RecordStore, 'get' | 'getCached' | 'list' | 'commit'>;
   readonly clock: Pick<Clock, 'wallMs'>;
   readonly timers: Timers;
-  readonly ranWithOtherSecrets?: RanWithOtherSecrets;
   durationMs(target: string): number;
   /** Takes one watch to its end. */
   run(watch: Watch, changes: Pick<Watched, 'keep' | 'suspect'>, signal: AbortSignal): Promise<void>;
@@ -88,7 +87,7 @@ export class DeploymentWatches {
     const isOpen = record !== null && (shown.state === 'watching' || shown.state === 'errors');
     return {
       ...NO_FINDINGS,
-      versions: isOpen ? await versionsNow(store, record, [], this.#deps.ranWithOtherSecrets) : [],
+      versions: isOpen ? await versionsNow(this.#deps, record, []) : [],
     };
   }
 
@@ -179,21 +178,20 @@ export class DeploymentWatches {
 
   /** The record that the target should have now. */
   async #due(target: string, current: Watch | null): Promise<Watch | null> {
-    const { store, ranWithOtherSecrets } = this.#deps;
+    const { store } = this.#deps;
     const record = await readRecord(store, 'target', target);
     // Forget the versions of a removed service, because a new service may get its name.
     if (record === null || admissionsOf(record).length === 0) this.#versions.delete(target);
     const [latest] = record?.admitted ? admissionsOf(record) : [];
     if (record === null || latest === undefined) return null;
-    if (current !== null && (await isStillLive(store, record, current.shown.transaction, ranWithOtherSecrets)))
-      return current;
+    if (current !== null && (await isStillLive(this.#deps, record, current.shown.transaction))) return current;
     const tx = await readRecord(store, 'transaction', latest.transaction);
     // The watch's own rollback starts no new watch.
     if (tx !== null && tx.operation === current?.operationId) return current;
     const kind = tx?.request.kind;
     if (tx === null || (kind !== 'up' && kind !== 'rollback') || !this.#isRecent(record)) return null;
     const known = this.#versions.get(target) ?? [];
-    const [newest, ...earlier] = await versionsNow(store, record, known, ranWithOtherSecrets);
+    const [newest, ...earlier] = await versionsNow(this.#deps, record, known);
     if (newest?.transaction !== latest.transaction) return null;
     const watchMs = this.#deps.durationMs(target);
     return nextWatch(target, [newest, ...earlier], { before: current, watchMs, isRollback: kind === 'rollback' });

@@ -6,7 +6,7 @@ import type { Drivers } from '../../core/drivers.ts';
 import type { PollRetry } from '../polling/poll-once.ts';
 import type { TriedCommits } from '../tried-commits.ts';
 import { UnseenFailures } from './failures.ts';
-import { ranWithOtherSecrets, tidyPreviousSecrets } from './previous-secrets.ts';
+import { tidyPreviousSecrets, versionSources } from './previous-secrets.ts';
 import type { Watch } from './record.ts';
 import { causeOf, isOfWatch, remedyOf, retryOf, statusOf } from './report.ts';
 import { type ShortagesDeps, watchShortages } from './shortages.ts';
@@ -58,7 +58,7 @@ export function wireWatching(
   const watches: DeploymentWatches = new DeploymentWatches({
     ...shared,
     durationMs,
-    ranWithOtherSecrets: (...admissions) => ranWithOtherSecrets(context, ...admissions),
+    ...versionSources(context),
     tidy: (target, isWatched) => tidyPreviousSecrets(context, target, { isWatched, watchMs: durationMs(target) }),
     async run(record, changes, signal) {
       const [{ watchDeployment }, { worldOf }] = await Promise.all([import('./watch.ts'), import('./world.ts')]);

@@ -11,9 +11,9 @@ import { readRecord } from '../../core/records.ts';
 import { admittedDossier } from '../verify/dossier.ts';
 import type { OldVersionTrial } from './obstacles.ts';
 import { failingInOldVersion, type OldVersion, tryOldVersion } from './old-version.ts';
-import { ranWithOtherSecrets } from './previous-secrets.ts';
+import { versionSources } from './previous-secrets.ts';
 import type { ServedVersion, Watch } from './record.ts';
-import { isStillLive } from './still-live.ts';
+import { isStillLive } from './same-version.ts';
 import type { Watched } from './watched.ts';
 import { plansOf, wayBackReader } from './way-back.ts';
 
@@ -89,10 +89,7 @@ export function worldOf(
       const isRepeat = (await readRecord(store, 'operation', command.operationId)) !== null;
       // An operator's command comes first. If it deploys or stops the service, this watch is withdrawn.
       const isFree =
-        record?.queue.length === 0 &&
-        (await isStillLive(store, record, shown.transaction, (...admissions) =>
-          ranWithOtherSecrets(context, ...admissions),
-        ));
+        record?.queue.length === 0 && (await isStillLive(versionSources(context), record, shown.transaction));
       if (!isRepeat && (!isFree || record.admitted === null)) return 'later';
       const checked = await checkCommand(api, command, ok('known'));
       if (!checked.ok) return checked.refusal.code === 'fleet-ending' ? 'later' : checked;

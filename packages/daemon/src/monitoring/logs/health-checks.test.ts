@@ -81,3 +81,15 @@ test('a new line waits for the access log', async () => {
   time.pass(1_000);
   assert.equal(await isHidden, false);
 });
+
+test('the passed checks of a further website are hidden too, unless a visitor asked for that path', async () => {
+  const websites = { api: { service: 'api', port: 8000, health: '/up' } };
+  const manager = { driver: 'compose', website: { service: 'web', port: 80 }, websites, ports: [], grants: [] };
+  const route = { websites: [{ name: 'api', prefixes: ['/api'] }] };
+  const { hides } = service([visit(30, '/api/up')], { launch: { manager }, route });
+  const line = 'GET /up 200';
+  assert.deepEqual(
+    [await hides(line, 10, 'api'), await hides(line, 10, 'web'), await hides(line, 30, 'api')],
+    [true, false, false],
+  );
+});

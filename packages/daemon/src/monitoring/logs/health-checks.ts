@@ -1,6 +1,6 @@
 // Recognizes Idunn's passed health checks in an app's own output. A line that may be anything else stays visible.
 
-import { type Plan, projectOf } from '@idunn/config';
+import { healthOfWebsite, type Plan, type ProjectWebsite, projectOf, projectWebsites, websitesOf } from '@idunn/config';
 import type { TimedLine } from '@idunn/drivers';
 import { pause } from '@idunn/kernel';
 import type { ApiParts } from '../../access/api/deps.ts';
@@ -27,30 +27,27 @@ export function healthChecksOf(
   { routes, clock, timers }: Pick<ApiParts, 'clock' | 'timers'> & { routes: Pick<ApiParts['routes'], 'accessLog'> },
   signal: AbortSignal,
 ): IsHealthCheck | null {
-  const probe = plan.health.kind === 'attended' ? plan.health.probe : null;
-  // If the check expects a text in the body, a good status in the log does not prove that it passed.
-  if (probe?.kind !== 'http' || probe.body !== null) return null;
-  const probed = projectOf(plan.launch)?.website?.service ?? 'main';
+  const probes = probesOf(plan);
+  if (probes.length === 0) return null;
   const earliestOf = bufferedSince();
 
   let reading: Promise<Visits | null> | undefined;
   const readVisits = async (): Promise<Visits | null> => {
     const log = await routes.accessLog(plan.target, { lines: VISITS_LIMIT, follow: true }, signal);
     if (!log.ok) return null;
-    const prefixes = plan.route?.prefixes ?? [];
-    const visits = new Visits(['', ...prefixes].map((prefix) => prefix.replace(/\/$/, '') + probe.path));
+    const visits = new Visits(probes.flatMap(({ visitedAs }) => visitedAs));
     await visits.follow(log.value);
     return visits;
   };
 
   return async (line, { method, path, status }) => {
-    if (method !== probe.method || path !== probe.path) return false;
-    if (!probe.statuses.includes(status)) return false;
+    const passed = probes.filter((one) => one.method === method && one.path === path && one.statuses.includes(status));
+    if (passed.length === 0) return false;
+    const isProbed = passed.some(({ process }) => process === line.process);
     const hasOwnAgent = line.line.includes(OWN_AGENT);
     // A line with our user agent may come from any container, because a website may pass the check on. Any other line
     // must be from the probed process and name no user agent, and visitors must be unable to bypass the router.
-    if (!hasOwnAgent && (line.process !== probed || NAMES_AGENT.test(line.line) || hasOtherEntrance(plan)))
-      return false;
+    if (!hasOwnAgent && (!isProbed || NAMES_AGENT.test(line.line) || hasOtherEntrance(plan))) return false;
 
     // Many formats have no user agent, and a visitor can send ours. So check the access log for a visit at that time.
     const visits = await (reading ??= readVisits().catch(() => null));
@@ -62,6 +59,20 @@ export function healthChecksOf(
     const visited = visits.between(fromMs, toMs);
     return visited === 'none' || (visited === 'unknown' && hasOwnAgent);
   };
+}
+
+/** The probe of each website, with the process that gets it and the paths by which visitors can send the same. */
+function probesOf({ health, launch, route }: Plan) {
+  const websites = projectWebsites(launch);
+  return (websites.length > 0 ? websites : [{ service: 'main', port: null }]).flatMap((website: ProjectWebsite) => {
+    const check = healthOfWebsite(health, website);
+    const probe = check.kind === 'attended' ? check.probe : null;
+    // If the check expects a text in the body, a good status in the log does not prove that it passed.
+    if (probe?.kind !== 'http' || probe.body !== null) return [];
+    const { prefixes = [] } = websitesOf(route).find((one) => one.website === website.name) ?? {};
+    const visitedAs = ['', ...prefixes].map((prefix) => prefix.replace(/\/$/, '') + probe.path);
+    return { ...probe, process: website.service, visitedAs };
+  });
 }
 
 /** Whether a visitor can reach the app without passing the router. */

@@ -22,7 +22,7 @@ export interface MetricSources {
   readonly attendant: Pick<AttendantDriver, 'metrics'>;
   readonly router: Pick<RouterDriver, 'metrics'>;
   readonly certificates: Pick<CertificateParts, 'list'>;
-  readonly sampler: Pick<Sampler, 'current'>;
+  readonly sampler: Pick<Sampler, 'current' | 'currentOfWebsites'>;
   readonly region: Pick<RegionSlot, 'membership'>;
   readonly listMachines: () => Promise<MachineList> | undefined;
 }

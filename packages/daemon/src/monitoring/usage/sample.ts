@@ -1,6 +1,7 @@
 // Computes a service's usage samples from two readings of the router's or the processes' counters.
 
 import type { UsageFigures } from '@idunn/client';
+import { FIRST_WEBSITE } from '@idunn/config';
 import type { MachineUsage } from '@idunn/host';
 
 /** The upper bounds of the buckets in the router's latency histogram. One more bucket counts everything above. */
@@ -56,25 +57,54 @@ export type RouterReading = NonNullable<MachineUsage['router']>;
 /** `ended` counts the requests whose result is known. Requests in maintenance mode are not among them. */
 export type CountedTraffic = Sample & { readonly ended: number };
 
-/** Each target's traffic between two readings. A new router counts from 0, and so does a route that was made again. */
-export function trafficBetween(before: RouterReading, now: RouterReading): Map<string, CountedTraffic> {
+type RouteReading = RouterReading['routes'][number];
+type Counters = Omit<RouteReading, 'route' | 'target' | 'websites'>;
+
+function countedBetween(previous: Counters | undefined, now: Counters): CountedTraffic {
+  const fields = ['requests', 'failed', 'serverErrors', 'latencyMs'] as const;
+  const base = previous && fields.every((field) => previous[field] <= now[field]) ? previous : undefined;
+  const since = (field: (typeof fields)[number]): number => now[field] - (base?.[field] ?? 0);
+  const buckets = now.buckets.map((count, at) => Math.max(0, count - (base?.buckets[at] ?? 0)));
+  const sample = {
+    requests: since('requests'),
+    errors: since('failed') + since('serverErrors'),
+    ...(buckets.some((count) => count > 0) && { latencyMs: since('latencyMs'), buckets }),
+  };
+  // A TCP route has no answers: a connection that did not fail went well.
+  const ended = buckets.length === 0 ? Math.max(sample.requests, sample.errors) : answersIn(sample) + since('failed');
+  return { ...sample, ended };
+}
+
+/** Each route with its earlier reading. A new router counts from 0, and so does a route that was made again. */
+function paired(before: RouterReading, now: RouterReading): (readonly [RouteReading | undefined, RouteReading])[] {
   const earlier = new Map(before.pid === now.pid ? before.routes.map((one) => [one.route, one]) : []);
+  return now.routes.map((route) => [earlier.get(route.route), route]);
+}
+
+/** Each target's traffic between two readings. */
+export function trafficBetween(before: RouterReading, now: RouterReading): Map<string, CountedTraffic> {
   const byTarget = new Map<string, CountedTraffic>();
-  for (const route of now.routes) {
-    const previous = earlier.get(route.route);
-    const fields = ['requests', 'failed', 'serverErrors', 'latencyMs'] as const;
-    const base = previous && fields.every((field) => previous[field] <= route[field]) ? previous : undefined;
-    const since = (field: (typeof fields)[number]): number => route[field] - (base?.[field] ?? 0);
-    const buckets = route.buckets.map((count, at) => Math.max(0, count - (base?.buckets[at] ?? 0)));
-    const sample = {
-      requests: since('requests'),
-      errors: since('failed') + since('serverErrors'),
-      ...(buckets.some((count) => count > 0) && { latencyMs: since('latencyMs'), buckets }),
-    };
-    // A TCP route has no answers: a connection that did not fail went well.
-    const ended = buckets.length === 0 ? Math.max(sample.requests, sample.errors) : answersIn(sample) + since('failed');
-    const other = byTarget.get(route.target);
+  for (const [previous, route] of paired(before, now)) {
+    const [{ ended, ...sample }, other] = [countedBetween(previous, route), byTarget.get(route.target)];
     byTarget.set(route.target, { ...merged(other ?? {}, sample), ended: ended + (other?.ended ?? 0) });
+  }
+  return byTarget;
+}
+
+/** The same by target and website, for the targets that have further websites. */
+export function websiteTrafficBetween(
+  before: RouterReading,
+  now: RouterReading,
+): Map<string, Map<string, CountedTraffic>> {
+  const byTarget = new Map<string, Map<string, CountedTraffic>>();
+  for (const [previous, { target, websites }] of paired(before, now)) {
+    // Until a route gets further websites, all its requests are those of the first.
+    const earlier: RouteReading['websites'] = previous && (previous.websites ?? [previous]);
+    const counted = websites?.map((one) => {
+      const base = earlier?.find(({ website }) => website === one.website);
+      return [one.website ?? FIRST_WEBSITE, countedBetween(base, one)] as const;
+    });
+    if (counted !== undefined) byTarget.set(target, new Map(counted));
   }
   return byTarget;
 }

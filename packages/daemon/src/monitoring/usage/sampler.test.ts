@@ -126,3 +126,30 @@ test('data that has grown shows within five minutes', async () => {
   await look({}, 31);
   assert.equal((await sampler.lastHour('web'))?.dataBytes, 8_192);
 });
+
+test('a quiet website that fails is reported and charted, although the service has few errors', async () => {
+  const { sampler, seen, look } = bench();
+  await look();
+  for (let step = 1; step <= 5; step++) {
+    const [all, first, api] = [
+      router(1, 500 + 105 * step, 5 * step),
+      router(1, 500 + 100 * step),
+      router(1, 5 * step, 5 * step),
+    ].map((reading) => reading?.routes[0] ?? assert.fail());
+    assert.ok(all && first && api);
+    await look({ router: { pid: 1, routes: [{ ...all, websites: [first, { ...api, website: 'api' }] }] } });
+  }
+  assert.deepEqual(seen.causes, ['many-errors']);
+  const detail = 'on the website api, 10 of its last 10 requests got a server error';
+  assert.deepEqual(sampler.symptomOf('web'), { health: 'degraded', detail });
+
+  const range = { untilMs: 1_800_000_060_000, rangeMs: 3_600_000 };
+  const charts = await Promise.all([undefined, '', 'api'].map((website) => sampler.history('web', range, website)));
+  assert.deepEqual(
+    charts.map(({ total }) => `${total.errors} of ${total.requests}`),
+    ['25 of 525', '0 of 500', '25 of 25'],
+  );
+  assert.deepEqual(charts[0]?.websites, ['api']);
+  await look({ inMaintenance: true });
+  assert.deepEqual([seen.causes, sampler.symptomOf('web')], [[], undefined]);
+});

@@ -1,11 +1,11 @@
 import { type EngineApi, type IncidentCode, MachineSilent, type ServingTarget } from '@idunn/authority';
 import type { TargetStatus, Usage, UsageFigures } from '@idunn/client';
-import type { StateContract } from '@idunn/config';
+import { FIRST_WEBSITE, type StateContract } from '@idunn/config';
 import type { HostUpkeep } from '@idunn/host';
 import { type Clock, type Digest, type Evidence, RoundLoop, type Timers } from '@idunn/kernel';
 import type { RedisWrites } from '@idunn/stores';
 import type { DiskSurveys } from './disk-surveys.ts';
-import { causesOf, firstJudgement, type Judgement, judge } from './judge.ts';
+import { firstJudgement, type Judgement, judge } from './judge.ts';
 import type { MachineSampler } from './machine-sampler.ts';
 import { availabilityIn } from './outage.ts';
 import { type RefusedWrites, type ServerSettings, whyWritesRefused } from './refused-writes.ts';
@@ -17,8 +17,10 @@ import {
   type Sample,
   trafficBetween,
   usedBetween,
+  websiteTrafficBetween,
 } from './sample.ts';
-import type { UsageRange, UsageStore } from './store.ts';
+import { type UsageRange, type UsageStore, websiteKey } from './store.ts';
+import { causesWithWebsites, type SampledWebsites, symptomWithWebsites, websitesAfter } from './websites.ts';
 
 const EVERY_MS = 10_000;
 /** Deployments cause at most one further look in this time. */
@@ -67,6 +69,7 @@ export interface SamplerDeps {
 
 interface Sampled {
   judgement: Judgement;
+  websites: SampledWebsites;
   /** The counts since this daemon first saw the service, with the newest reading of each level. */
   current: Sample;
   processes?: ProcessReading;
@@ -137,7 +140,8 @@ export class Sampler {
   }
 
   symptomOf(target: string): TargetStatus['symptom'] {
-    return this.#services.get(target)?.judgement.symptom;
+    const service = this.#services.get(target);
+    return service && symptomWithWebsites(service);
   }
 
   remedyOf(target: string, code: string): string | undefined {
@@ -148,10 +152,21 @@ export class Sampler {
     return [...this.#services].map(([target, { current }]) => [target, current]);
   }
 
-  async history(target: string, range: UsageRange): Promise<Usage> {
-    const { fromMs, stepMs, samples } = await this.#deps.store.read(target, range, this.#deps.clock.wallMs());
+  /** The same for each website of the services that have several. */
+  currentOfWebsites(): (readonly [target: string, website: string, current: Sample])[] {
+    return [...this.#services].flatMap(([target, { websites }]) =>
+      [...websites].map(([website, { current }]) => [target, website, current] as const),
+    );
+  }
+
+  /** With `website`, only that website's requests. */
+  async history(target: string, range: UsageRange, website?: string): Promise<Usage> {
+    const key = website === undefined ? target : websiteKey(target, website);
+    const { fromMs, stepMs, samples } = await this.#deps.store.read(key, range, this.#deps.clock.wallMs());
     const points = samples.map((one, at) => ({ at: new Date(fromMs + at * stepMs).toISOString(), ...figuresOf(one) }));
-    return { schema: 'idunn.usage/v1', target, stepMs, points, total: figuresOf(samples.reduce(merged)) };
+    const websites = [...(this.#services.get(target)?.websites.keys() ?? [])].filter((name) => name !== FIRST_WEBSITE);
+    const total = figuresOf(samples.reduce(merged));
+    return { schema: 'idunn.usage/v1', target, stepMs, points, total, ...(websites.length > 0 && { websites }) };
   }
 
   /** `undefined` for a service that is not up. The size of the data is the newest known, which may be older. */
@@ -178,8 +193,9 @@ export class Sampler {
         .incidents()
         .flatMap(({ subject, code, detail, calmSince }) => (subject === target && !calmSince ? [[code, detail]] : []));
       const judgement = firstJudgement(clock.monotonicMs(), plan, Object.fromEntries(open));
-      this.#services.set(target, { judgement, current: {}, dataDueMs: 0, servedMs: null });
-      this.#report(target, judgement);
+      const service = { judgement, websites: new Map(), current: {}, dataDueMs: 0, servedMs: null };
+      this.#services.set(target, service);
+      this.#report(target, service);
     }
     return serving;
   }
@@ -198,6 +214,7 @@ export class Sampler {
       .catch((fault: unknown) => this.#failed(fault));
     if (read?.router) this.#routers.set(machine, read.router);
     const traffic = before && read?.router ? trafficBetween(before, read.router) : null;
+    const byWebsite = before && read?.router ? websiteTrafficBetween(before, read.router) : null;
     const failing = targets.filter(({ target }) => traffic?.get(target)?.errors);
     const restores = new Map(
       await Promise.all(failing.map(async ({ target }) => [target, await this.#deps.restoreOf(target)] as const)),
@@ -212,6 +229,10 @@ export class Sampler {
     for (const target of this.#deps.bound()) {
       const { ended: _ended, ...counted } = traffic?.get(target) ?? { requests: 0 };
       if (counted.requests && !up.has(target)) this.#deps.store.add(target, clock.wallMs(), counted);
+    }
+    for (const target of this.#deps.bound()) {
+      for (const [website, { ended: _ended, ...counted }] of byWebsite?.get(target) ?? [])
+        this.#deps.store.add(websiteKey(target, website), clock.wallMs(), counted);
     }
     for (const one of targets) {
       const { target, plan, replicas } = one;
@@ -231,16 +252,25 @@ export class Sampler {
       // The errors of a stop that an operator asked for say nothing about the app.
       const restore = restores.get(target);
       const wasStopped = service.servedMs === null || (restore?.endedMs ?? 0) >= service.servedMs;
-      const answers = wasStopped || restore?.isRunning ? { ended: 0, errors: 0 } : { ended, errors };
+      const isExcused = wasStopped || restore?.isRunning === true;
+      const answers = isExcused ? { ended: 0, errors: 0 } : { ended, errors };
       service.servedMs = restore?.isRunning ? null : clock.wallMs();
-      const isOpen = Object.values(causesOf(service.judgement)).some((detail) => detail !== undefined);
+      const isOpen = Object.values(causesWithWebsites(service)).some((detail) => detail !== undefined);
       const availability = availabilityOf([target, ...(service.needs?.providers ?? [])]);
       const found = { availability, trouble: project?.trouble, refusing: service.refusing && service.refusing.detail };
-      service.judgement =
-        isInMaintenance(target) || (!isOpen && isWatchActing?.(target))
-          ? firstJudgement(atMs, plan)
-          : judge(service.judgement, { atMs, plan, replicas, ...answers, ...found });
-      this.#report(target, service.judgement);
+      const reading = { atMs, plan, replicas, ...answers, ...found };
+      const isAfresh = isInMaintenance(target) || (!isOpen && isWatchActing?.(target));
+      service.judgement = isAfresh ? firstJudgement(atMs, plan) : judge(service.judgement, reading);
+      // Without a reading of the router, the websites had no known requests.
+      const idle = [...service.websites.keys()].map((name) => [name, { ended: 0 }] as const);
+      const websites = byWebsite === null ? new Map(idle) : (byWebsite.get(target) ?? new Map());
+      service.websites = websitesAfter(
+        service.websites,
+        websites,
+        reading,
+        isAfresh ? 'afresh' : isExcused ? 'excused' : 'judged',
+      );
+      this.#report(target, service);
     }
   }
 
@@ -296,8 +326,8 @@ export class Sampler {
     this.#deps.store.add(target, this.#deps.clock.wallMs(), sample);
   }
 
-  #report(target: string, judgement: Judgement): void {
-    const causes = Object.entries(causesOf(judgement)).filter(([, detail]) => detail !== undefined);
+  #report(target: string, service: Sampled): void {
+    const causes = Object.entries(causesWithWebsites(service)).filter(([, detail]) => detail !== undefined);
     this.#deps.engine.reportCauses(target, 'health', new Map(causes as [IncidentCode, string][]));
   }
 

@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { crc32 } from 'node:zlib';
 import { isErrno, Turns } from '@idunn/kernel';
 import { removeTree } from '@idunn/kernel/ownership';
+import { namesIn } from '@idunn/system/files';
 import { BOUNDS_MS, LEVELS, merged, type Sample, SUMS } from './sample.ts';
 
 const MINUTE_MS = 60_000;
@@ -31,6 +32,9 @@ export interface UsageRange {
   readonly rangeMs: number;
   readonly stepMs?: number | undefined;
 }
+
+/** The name under which one website's history is stored. No service has an `@` in its name. */
+export const websiteKey = (target: string, website: string): string => `${target}@${website}`;
 
 /**
  * The history of each service, in one file of a fixed size. Nothing depends on it, so nothing is synced, a damaged slot
@@ -90,9 +94,16 @@ export class UsageStore {
     });
   }
 
-  remove(target: string): Promise<void> {
-    this.#waiting.delete(target);
-    return this.#turns.take(target, () => removeTree(this.#fileOf(target)));
+  /** Also removes the histories of the service's websites. */
+  async remove(target: string): Promise<void> {
+    const remove = (key: string): Promise<void> => {
+      this.#waiting.delete(key);
+      return this.#turns.take(key, () => removeTree(this.#fileOf(key)));
+    };
+    await remove(target);
+    const stored = (await namesIn(this.#directory)).map((file) => file.replace(/\.v1$/, ''));
+    for (const key of [...this.#waiting.keys(), ...stored])
+      if (key.startsWith(websiteKey(target, ''))) await remove(key);
   }
 
   async #write(target: string): Promise<void> {

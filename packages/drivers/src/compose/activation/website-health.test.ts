@@ -2,6 +2,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { hasMoved, WebsiteHealth } from './website-health.ts';
 
+const RULES = { failures: 3, isShared: false, hasHealthPath: true };
+
 /** Fails a probe each second from `fromS`, and returns the second at which a restart is due, or `null` within an hour. */
 function restartSecond(health: WebsiteHealth, startedS: number, fromS: number): number | null {
   for (let second = fromS; second < fromS + 3_600; second++)
@@ -9,24 +11,30 @@ function restartSecond(health: WebsiteHealth, startedS: number, fromS: number): 
   return null;
 }
 
-test('a website that stops answering is down after three probes, and restarted after half a minute', () => {
-  const health = new WebsiteHealth({ failures: 3, isShared: false });
+test('a website that stops answering is down after three probes, and restarted after a minute', () => {
+  const health = new WebsiteHealth(RULES);
   health.note(true, 1_000, 2_000);
   assert.deepEqual(
     [3, 4, 5].map((second) => health.note(false, 1_000, second * 1_000).isDown),
     [false, false, true],
   );
-  assert.equal(restartSecond(health, 1, 6), 33);
+  assert.equal(restartSecond(health, 1, 6), 63);
+});
+
+test('without a health path, a website may be silent for five minutes', () => {
+  const health = new WebsiteHealth({ ...RULES, hasHealthPath: false });
+  health.note(true, 1_000, 2_000);
+  assert.equal(restartSecond(health, 1, 3), 303);
 });
 
 test('a container that has not answered yet gets five minutes, and twice as long after each restart', () => {
-  const health = new WebsiteHealth({ failures: 3, isShared: false });
+  const health = new WebsiteHealth(RULES);
   assert.equal(restartSecond(health, 1, 1), 301);
   assert.equal(restartSecond(health, 400, 400), 1_000);
 });
 
 test('the first website’s container is not restarted for a further website that never worked', () => {
-  assert.equal(restartSecond(new WebsiteHealth({ failures: 3, isShared: true }), 1, 1), null);
+  assert.equal(restartSecond(new WebsiteHealth({ ...RULES, isShared: true }), 1, 1), null);
 });
 
 test('a new address is published at once, and a first one when its container has settled', () => {

@@ -3,7 +3,9 @@ import { backOffMs } from '../run/judge.ts';
 
 export const WEBSITE_LIMITS = {
   /** How long a website may fail before its container is restarted. */
-  failingMs: 30_000,
+  failingMs: 60_000,
+  /** The same without a health path. `/` is only Idunn's guess, and the app may be busy with one long request. */
+  guessedFailingMs: 5 * 60_000,
   /** How long a container may take to pass its first probe. It may be migrating. This doubles with each such run. */
   firstPassMs: 5 * 60_000,
   longestFirstPassMs: 60 * 60_000,
@@ -22,6 +24,7 @@ export interface WebsiteRules {
   readonly failures: number;
   /** Whether the container also serves the first website. It is then restarted only for a website that worked. */
   readonly isShared: boolean;
+  readonly hasHealthPath: boolean;
 }
 
 export class WebsiteHealth {
@@ -48,7 +51,8 @@ export class WebsiteHealth {
     if (isGood) [run.hasPassed, run.failures, this.#runs] = [true, 0, 0];
     else if (run.failures++ === 0) run.failingSinceMs = nowMs;
 
-    const { failingMs, firstPassMs, longestFirstPassMs } = WEBSITE_LIMITS;
+    const { firstPassMs, longestFirstPassMs } = WEBSITE_LIMITS;
+    const failingMs = this.#rules.hasHealthPath ? WEBSITE_LIMITS.failingMs : WEBSITE_LIMITS.guessedFailingMs;
     const isDown = run.failures >= this.#rules.failures;
     const isOverdue = nowMs - startedAtMs >= backOffMs(this.#runs, firstPassMs, longestFirstPassMs);
     const mayRestart = run.hasPassed || (isOverdue && !this.#rules.isShared);

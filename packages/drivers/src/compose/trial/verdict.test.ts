@@ -77,3 +77,16 @@ test('the advice begins with the values that the live version lacks', () => {
   const { remedy } = refusalOf('shop', at('late', 'web'), false, changedSettings(live, next));
   assert.match(remedy, /^Check the new value of B, KEY first/);
 });
+
+test('with less memory, further websites stay longer than other containers, and a changed one stays to the end', () => {
+  const live = new Map(Object.keys(shape.model.services).map((name) => [name, 100 * 2 ** 20]));
+  const leftOutAt = (mib: number, changed: readonly string[]) => {
+    const choice = fitting({ ...shape, further: ['tunnel'], changed }, new Map(), live, mib * 2 ** 20);
+    return typeof choice === 'string' ? 'all' : [...choice.keys()].join(' ');
+  };
+  assert.deepEqual(
+    [600, 500, 400].map((mib) => leftOutAt(mib, ['worker'])),
+    ['stats', 'worker stats', 'worker tunnel stats'],
+  );
+  assert.equal(leftOutAt(400, ['tunnel']), 'all');
+});

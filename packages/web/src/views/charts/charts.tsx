@@ -6,22 +6,33 @@ import { now } from '../../clock.ts';
 import type { TabProps } from '../service/bits.tsx';
 import { useDeployments } from '../timeline/deployments.ts';
 import { ChartGrid } from './chart.tsx';
-import { METRICS, SERVER_METRICS } from './metrics.ts';
+import { METRICS, SERVER_METRICS, WEBSITE_METRICS } from './metrics.ts';
 import { RangeChoice, useRange } from './range.tsx';
+import { useWebsite, WebsiteChoice } from './website-choice.tsx';
 
 export function Charts({ status: { target, server }, version }: TabProps) {
   const { rangeMs, stepMs } = useRange();
   const turn = useReadingTurn();
-  const usage = useAnswer<Usage>(`/v1/targets/${target}/usage?rangeMs=${rangeMs}&stepMs=${stepMs}`, turn);
+  const website = useWebsite();
+  const only = website === null ? '' : `&website=${encodeURIComponent(website)}`;
+  const usage = useAnswer<Usage>(`/v1/targets/${target}/usage?rangeMs=${rangeMs}&stepMs=${stepMs}${only}`, turn);
+  const serviceMetrics = server ? SERVER_METRICS : METRICS;
   const sinceMs = useMemo(() => now() - rangeMs, [rangeMs]);
   const deployments = useDeployments(target, sinceMs, version);
   return (
     <section className="stack" aria-label="Charts">
       <div className="row spread">
-        <RangeChoice />
+        <div className="row">
+          <RangeChoice />
+          <WebsiteChoice further={(usage?.ok && usage.value.websites) || []} />
+        </div>
         <small className="muted legend">deployment</small>
       </div>
-      <ChartGrid metrics={server ? SERVER_METRICS : METRICS} usage={usage} deployments={deployments} />
+      <ChartGrid
+        metrics={website === null ? serviceMetrics : WEBSITE_METRICS}
+        usage={usage}
+        deployments={deployments}
+      />
     </section>
   );
 }

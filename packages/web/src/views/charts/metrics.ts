@@ -54,5 +54,8 @@ export function axisTop({ kind, top }: Pick<Metric, 'kind' | 'top'>, highest: nu
   return Math.ceil(least / power / 2) * 2 * power;
 }
 
+/** The metrics for one website of several. Only requests are measured for each. */
+export const WEBSITE_METRICS = METRICS.filter(({ field }) => ['requests', 'errors', 'p95Ms'].includes(field));
+
 /** The metrics for a database server. It answers no HTTP requests, so the request metrics are left out. */
-export const SERVER_METRICS = METRICS.filter(({ field }) => !['requests', 'errors', 'p95Ms'].includes(field));
+export const SERVER_METRICS = METRICS.filter((metric) => !WEBSITE_METRICS.includes(metric));

@@ -23,8 +23,8 @@ function shown(entry: Entry): ShownLine[] {
   }
   if ('dropped' in entry) return [lineOf(entry.at, '', `(${entry.dropped} requests were not logged)`)];
   if (!('path' in entry)) return [];
-  const { at, status, method, host, path, durationMs, client } = entry;
-  const text = `${path}  ${durationText(durationMs)}  from ${client} to ${host}`;
+  const { at, status, method, host, path, durationMs, client, website } = entry;
+  const text = `${path}  ${durationText(durationMs)}  from ${client} to ${host}${website ? ` (${website})` : ''}`;
   return [lineOf(at, `${status} ${method}`, text, status >= 500 ? 'error' : undefined)];
 }
 
