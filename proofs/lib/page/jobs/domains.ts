@@ -13,6 +13,7 @@ const requests = [
   { path: '/v1/targets/shop/domains', body: { remove: [NAME] } },
   { path: '/v1/targets/ghostlight/domains', body: { add: [NAME] } },
   { path: '/v1/targets/shop/password', body: { login: null } },
+  { path: '/v1/targets/shop/allow', body: { allow: null } },
 ] as const;
 
 export const jobs: PageJobs = async ({ fleet, scope, open, look }) => {
@@ -59,6 +60,14 @@ export const jobs: PageJobs = async ({ fleet, scope, open, look }) => {
   await submit('Removed the password');
   const opened = await statusOf(NAME);
 
+  const allow = async (addresses: string, note: string): Promise<number> => {
+    await click('Allowed addresses');
+    await dialog.getByLabel('IP addresses').fill(addresses);
+    await submit(note);
+    return statusOf(NAME);
+  };
+  const limited = [await allow('192.0.2.0/24', 'Only 192.0.2.0/24'), await allow('', 'Every address')].join();
+
   await region(NAME).getByRole('button', { name: 'Remove' }).click();
   await submit(`Removed ${NAME}`);
   await page.getByText('No domain yet').waitFor();
@@ -68,6 +77,7 @@ export const jobs: PageJobs = async ({ fleet, scope, open, look }) => {
   const claims = [
     { holds: named === '200,308', says: 'a domain from the page has a certificate, and www redirects to it' },
     { holds: closed === '401,200' && opened === 200, says: 'the page sets and removes a password for visitors' },
+    { holds: limited === '403,200', says: 'the page sets and removes a list of allowed addresses' },
     { holds: isPrivate, says: 'without its last domain, a service answers only on loopback' },
   ];
   return { claims, requests };

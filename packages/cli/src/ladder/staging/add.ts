@@ -11,6 +11,7 @@ import { hostOf } from '../../remote/host.ts';
 import { printLines } from '../../render/print.ts';
 import { table } from '../../render/table.ts';
 import { inFleet } from '../../secrets/secret.ts';
+import { stagingDomains } from './domains.ts';
 import { requestStaging, type StagingResult } from './request.ts';
 
 interface AddStagingOptions extends CommonOptions {
@@ -63,8 +64,12 @@ async function prepare(
   }
   const added = await requestStaging(context, service, { action: 'add', name, machine: machine.value.name });
   if (!added.ok) return added;
-  if (domain !== undefined) {
-    const saved = await saveDomains(context, `${service}-${name}`, { add: [domain] }, { ...options, restart: false });
+  const hasSeveral = known.value.targets.some(({ project }) => (project?.websites?.length ?? 0) > 1);
+  const production =
+    domain !== undefined && hasSeveral ? await context.client.domains(service) : answered({ domains: [] });
+  if (!production.ok) return production;
+  for (const request of domain === undefined ? [] : stagingDomains(domain, production.value.domains)) {
+    const saved = await saveDomains(context, `${service}-${name}`, request, { ...options, restart: false });
     if (!saved.ok) return saved;
     const lacking = saved.value.dns.flatMap(({ verdict, detail }) => (verdict === 'here' ? [] : detail));
     if (!context.json) printLines(context.environment.err, [...saved.value.notes, ...lacking]);

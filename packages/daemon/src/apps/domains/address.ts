@@ -11,7 +11,7 @@ export interface DomainAddress {
   readonly prefix: string;
 }
 
-export type Address = DomainAddress | { readonly listen: ListenAddress };
+export type TypedAddress = DomainAddress | { readonly listen: ListenAddress };
 
 const PORT = /^(?:https?:\/\/)?(?:(?:\[([\da-f:.]+)\]|([\d.]+|localhost)|):)?(\d{1,5})\/?$/i;
 
@@ -19,7 +19,7 @@ const PORT = /^(?:https?:\/\/)?(?:(?:\[([\da-f:.]+)\]|([\d.]+|localhost)|):)?(\d
  * Reads a typed address. A port without a host is open to everybody, as in a compose file. A name of `known` is not
  * validated, because a binding may have one that `domainOf` refuses, such as a wildcard.
  */
-export function parseAddress(typed: string, known: readonly string[] = []): Outcome<Address> {
+export function parseAddress(typed: string, known: readonly string[] = []): Outcome<TypedAddress> {
   const text = typed.trim();
   const [, ipv6, ipv4, port] = PORT.exec(text) ?? [];
   if (port !== undefined) {
@@ -35,7 +35,7 @@ export function parseAddress(typed: string, known: readonly string[] = []): Outc
 
 export const prefixesOf = ({ prefixes }: Pick<BindingWebsite, 'prefixes'>): readonly string[] => prefixes ?? [''];
 
-export const hasAddress = (website: BindingWebsite, address: Address): boolean =>
+export const hasAddress = (website: BindingWebsite, address: TypedAddress): boolean =>
   'listen' in address
     ? website.names.length === 0 && website.listen.port === address.listen.port && website.prefixes === undefined
     : website.names.includes(address.name) && prefixesOf(website).includes(address.prefix);

@@ -14,11 +14,13 @@ import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { websitesNamed } from './find-website.ts';
 import type { DomainDeps } from './list.ts';
 
-export interface Destination {
+export interface WebsiteDestination {
   /** `SERVICE:PORT`. It lacks the port only if that is the first website's, which Idunn finds in the container. */
   readonly to: string;
   /** Whether a website of the binding leads there. */
   readonly isOf: (website: BindingWebsite) => boolean;
+  /** The text that the user typed. Among several websites that lead there, the one with this name comes first. */
+  readonly typed: string | undefined;
 }
 
 const invalid = (reason: string, remedy: string): Outcome<never> =>
@@ -37,9 +39,9 @@ export async function findDestination(
   binding: Binding,
   live: AnyPlan | undefined,
   typed: string | undefined,
-): Promise<Outcome<Destination>> {
-  const leadingTo = (to: string): Outcome<Destination> =>
-    ok({ to, isOf: (website) => destinationOf(website, live) === to });
+): Promise<Outcome<WebsiteDestination>> {
+  const leadingTo = (to: string): Outcome<WebsiteDestination> =>
+    ok({ to, typed, isOf: (website) => destinationOf(website, live) === to });
   const [, service = typed, port] = /^(.+):(\d+)$/.exec(typed ?? '') ?? [];
   const running = (live && projectOf(live.launch)?.services.map(({ name }) => name)) ?? [];
   if (port !== undefined && running.includes(service ?? '')) return leadingTo(`${service}:${Number(port)}`);

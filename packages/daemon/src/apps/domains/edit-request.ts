@@ -13,13 +13,13 @@ import {
 } from '@idunn/config';
 import { freePort } from '@idunn/init';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
-import { type Address, addressesOf, hasAddress, parseAddress } from './address.ts';
+import { addressesOf, hasAddress, parseAddress, type TypedAddress } from './address.ts';
 import { findDestination } from './destination.ts';
 import { domainsIn, withDomains, withName } from './edit.ts';
 import { findWebsite, websitesNamed } from './find-website.ts';
 import type { DomainDeps } from './list.ts';
 import { domainOf, twinOf } from './name.ts';
-import { type EditSetting, withAddress, withoutAddress } from './website-edit.ts';
+import { type WebsiteEditContext, withAddress, withoutAddress } from './website-edit.ts';
 
 export interface RequestedEdit {
   readonly edited: BindingDocument;
@@ -27,7 +27,7 @@ export interface RequestedEdit {
   readonly added: readonly string[];
 }
 
-type Step = (setting: EditSetting) => Outcome<string>;
+type Step = (setting: WebsiteEditContext) => Outcome<string>;
 
 const invalid = (reason: string, remedy: string): Outcome<never> =>
   refused(refusal('request-invalid', reason, { remedy }));
@@ -78,14 +78,18 @@ export async function requestedEdit(
 }
 
 /** Without a destination, a path is dropped, because it is part of a pasted URL. */
-function firstWebsiteAddress({ compose }: Binding, typed: string): Outcome<Address> {
+function firstWebsiteAddress({ compose }: Binding, typed: string): Outcome<TypedAddress> {
   const [name, address] = [domainOf(typed), parseAddress(typed)];
   if (compose !== undefined && address.ok && 'listen' in address.value)
     return invalid('A port needs the container that it leads to.', 'Add --to SERVICE:PORT.');
   return name.ok ? ok({ name: name.value, prefix: '' }) : name;
 }
 
-function withFirstDomain({ bound, others }: EditSetting, address: Address, redirect: boolean): Outcome<string> {
+function withFirstDomain(
+  { bound, others }: WebsiteEditContext,
+  address: TypedAddress,
+  redirect: boolean,
+): Outcome<string> {
   const { target, route } = bound.binding;
   if ('listen' in address) return ok(bound.document.text);
   const holder = addressesOf(bound.binding).get(address.name + (route?.prefixes?.[0] ?? ''))?.website;
@@ -99,7 +103,12 @@ function withFirstDomain({ bound, others }: EditSetting, address: Address, redir
 }
 
 /** `typed` is an address, or a website. `before` is the binding as the request found it. */
-function removal(setting: EditSetting, typed: string, before: Binding, liveNames: readonly string[]): Outcome<string> {
+function removal(
+  setting: WebsiteEditContext,
+  typed: string,
+  before: Binding,
+  liveNames: readonly string[],
+): Outcome<string> {
   const { binding, document } = setting.bound;
   const websites = boundWebsites(binding);
   const known = [...new Set([...boundWebsites(before).flatMap(({ names }) => names), ...liveNames])];

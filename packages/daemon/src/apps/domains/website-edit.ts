@@ -17,13 +17,13 @@ import {
 import { valueAt } from '@idunn/config/toml';
 import { type Outcome, ok, refusal, refused } from '@idunn/kernel';
 import { changedText } from '../project-binding/text.ts';
-import { type Address, addressesAt, type DomainAddress, hasAddress, prefixesOf } from './address.ts';
-import type { Destination } from './destination.ts';
+import { addressesAt, type DomainAddress, hasAddress, prefixesOf, type TypedAddress } from './address.ts';
+import type { WebsiteDestination } from './destination.ts';
 import { domainsIn, publicAddresses, withDomains, withListen, withName, withoutName } from './edit.ts';
 import { isProtected } from './find-website.ts';
 import { isNamedByVariable } from './host-variables.ts';
 
-export interface EditSetting {
+export interface WebsiteEditContext {
   readonly bound: BindingDocument;
   /** The bindings of the other services. */
   readonly others: readonly Binding[];
@@ -31,7 +31,7 @@ export interface EditSetting {
   readonly localPort: number;
 }
 
-export interface Addition extends Destination {
+export interface AddressAddition extends WebsiteDestination {
   readonly redirect: boolean;
   /** By default an address that exists keeps its setting. */
   readonly stripPrefix?: boolean | undefined;
@@ -45,7 +45,11 @@ const invalid = (reason: string, remedy: string): Outcome<never> =>
  * Leads an address to a container. The address joins a website that leads there and fits it, or else becomes a new one.
  * An address that leads elsewhere in the project moves. No edit leaves it with less protection than it had.
  */
-export function withAddress(setting: EditSetting, address: Address, addition: Addition): Outcome<string> {
+export function withAddress(
+  setting: WebsiteEditContext,
+  address: TypedAddress,
+  addition: AddressAddition,
+): Outcome<string> {
   const { bound } = setting;
   const websites = boundWebsites(bound.binding);
   const holder = websites.find((website) => hasAddress(website, address));
@@ -70,7 +74,9 @@ export function withAddress(setting: EditSetting, address: Address, addition: Ad
   const freed = holder === undefined ? ok(bound) : reparsed(bound, withoutAddress(setting, holder, address, true));
   if (!freed.ok) return freed;
   const rest = { ...setting, bound: freed.value };
-  const siblings = boundWebsites(freed.value.binding).filter(addition.isOf);
+  const siblings = boundWebsites(freed.value.binding)
+    .filter(addition.isOf)
+    .toSorted((one, other) => Number(other.name === addition.typed) - Number(one.name === addition.typed));
   const fitting = siblings.find(
     (website) =>
       fits(website, address, stripPrefix) && (!guard || isDeepStrictEqual(protectionOf(website), protectionOf(guard))),
@@ -90,7 +96,7 @@ const reparsed = ({ document }: BindingDocument, text: Outcome<string>): Outcome
   text.ok ? parseBinding(text.value, document.file) : text;
 
 /** The website that gets the requests for a path so far: the one with its name and the longest prefix of it. */
-function coverOf(websites: readonly BindingWebsite[], address: Address): BindingWebsite | undefined {
+function coverOf(websites: readonly BindingWebsite[], address: TypedAddress): BindingWebsite | undefined {
   if ('listen' in address) return undefined;
   const covers = websites.flatMap((website) =>
     prefixesOf(website)
@@ -101,7 +107,7 @@ function coverOf(websites: readonly BindingWebsite[], address: Address): Binding
 }
 
 /** Whether a website can take an address. It serves each of its prefixes under each of its names. */
-function fits(website: BindingWebsite, address: Address, stripPrefix: boolean): boolean {
+function fits(website: BindingWebsite, address: TypedAddress, stripPrefix: boolean): boolean {
   if ('listen' in address)
     return website.names.length === 0 && website.prefixes === undefined && website.listen.host === '127.0.0.1';
   const isLocalPath = website.names.length === 0 && website.prefixes?.join() === address.prefix;
@@ -111,10 +117,10 @@ function fits(website: BindingWebsite, address: Address, stripPrefix: boolean): 
 }
 
 function joined(
-  { bound, others }: EditSetting,
+  { bound, others }: WebsiteEditContext,
   website: BindingWebsite,
-  address: Address,
-  { redirect }: Addition,
+  address: TypedAddress,
+  { redirect }: AddressAddition,
 ): string {
   if ('listen' in address) return withListen(bound, website.key, address.listen);
   const text = withDomains(bound, withName(domainsIn(website), address.name, redirect), others, 0, {
@@ -125,9 +131,9 @@ function joined(
 }
 
 function withNewWebsite(
-  setting: EditSetting,
-  address: Address,
-  addition: Addition,
+  setting: WebsiteEditContext,
+  address: TypedAddress,
+  addition: AddressAddition,
   protection: WebsiteSettings,
 ): Outcome<string> {
   const { bound } = setting;
@@ -146,7 +152,11 @@ function withNewWebsite(
 }
 
 /** A new website is served like the project's others: on their port, and with their kind of certificates. */
-function domainSettings({ bound, others }: EditSetting, { name, prefix }: DomainAddress, addition: Addition) {
+function domainSettings(
+  { bound, others }: WebsiteEditContext,
+  { name, prefix }: DomainAddress,
+  addition: AddressAddition,
+) {
   const named = boundWebsites(bound.binding).filter(({ names }) => names.length > 0);
   const model = named.find(({ names }) => names.includes(name)) ?? named[0];
   const { listen, redirect } = model ?? publicAddresses(bound.binding, others);
@@ -170,9 +180,9 @@ function domainSettings({ bound, others }: EditSetting, { name, prefix }: Domain
  * address takes those along.
  */
 export function withoutAddress(
-  setting: EditSetting,
+  setting: WebsiteEditContext,
   website: BindingWebsite,
-  address: Address,
+  address: TypedAddress,
   isMoved = false,
 ): Outcome<string> {
   const { bound, others, localPort } = setting;

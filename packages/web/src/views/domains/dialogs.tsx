@@ -5,7 +5,7 @@ import { post } from '../../api.ts';
 import { Field, FormDialog } from '../../components/form.tsx';
 import { Terms } from './terms.tsx';
 
-export interface Props {
+export interface DomainDialogProps {
   readonly list: DomainList;
   readonly onDone: (change: RouteChange) => void;
   readonly onClose: () => void;
@@ -14,7 +14,7 @@ export interface Props {
 export const change = (target: string, what: string, body: object) =>
   post<RouteChange>(`/v1/targets/${target}/${what}`, body);
 
-export const Consequence = ({ list }: Pick<Props, 'list'>) => (
+export const Consequence = ({ list }: Pick<DomainDialogProps, 'list'>) => (
   <p className="muted">
     {list.websites
       ? 'Idunn replaces a container only if one of its variables holds the address.'
@@ -22,7 +22,7 @@ export const Consequence = ({ list }: Pick<Props, 'list'>) => (
   </p>
 );
 
-export type Website = NonNullable<DomainList['websites']>[number];
+export type ListedWebsite = NonNullable<DomainList['websites']>[number];
 
 /** Where a new address leads. With an empty `service` that is the first website. */
 function useDestination({ containers = [], websites = [] }: DomainList, hasPath: boolean) {
@@ -59,7 +59,7 @@ function useDestination({ containers = [], websites = [] }: DomainList, hasPath:
   return { fields, flags, body: { to, stripPrefix } };
 }
 
-export function AddDomain({ list, ...events }: Props) {
+export function AddDomain({ list, ...events }: DomainDialogProps) {
   const { target, hasAuthority, dnsRecord, containers = [] } = list;
   const [name, setName] = useState('');
   const [redirect, setRedirect] = useState(false);
@@ -94,7 +94,7 @@ export function AddDomain({ list, ...events }: Props) {
 export const addressOf = ({ name, prefixes = [] }: DomainList['domains'][number], { websites }: DomainList): string =>
   websites && prefixes.length === 1 ? `${name}${prefixes[0]}` : name;
 
-export function RemoveDomain({ list, name, ...events }: Props & { readonly name: string }) {
+export function RemoveDomain({ list, name, ...events }: DomainDialogProps & { readonly name: string }) {
   const { target, domains, warnings } = list;
   const gone = domains
     .filter((one) => addressOf(one, list) === name || one.redirectsTo === name)
@@ -116,7 +116,7 @@ export function RemoveWebsite({
   list: { target },
   website: { name, urls },
   ...events
-}: Props & { readonly website: Website }) {
+}: DomainDialogProps & { readonly website: ListedWebsite }) {
   const command = ['domain', 'remove', target, name];
   const send = () => change(target, 'domains', { remove: [name] });
   return (

@@ -1,12 +1,12 @@
 import { useState } from 'react';
 import { Field, FormDialog } from '../../components/form.tsx';
-import { Consequence, change, type Props, type Website } from './dialogs.tsx';
+import { Consequence, change, type DomainDialogProps, type ListedWebsite } from './dialogs.tsx';
 
 /** Without `website`, a dialog is about the service's only website. */
-export type ProtectionProps = Props & { readonly website?: Website | undefined };
+export type ProtectionProps = DomainDialogProps & { readonly website?: ListedWebsite | undefined };
 
-const flagOf = (website: Website | undefined): string[] => (website ? ['--website', website.name] : []);
-const titleOf = (title: string, website: Website | undefined): string =>
+const flagOf = (website: ListedWebsite | undefined): string[] => (website ? ['--website', website.name] : []);
+const titleOf = (title: string, website: ListedWebsite | undefined): string =>
   website ? `${title} for ${website.name}` : title;
 
 export function SetPassword({ list, website, ...events }: ProtectionProps) {

@@ -2,7 +2,7 @@ import type { ReactNode } from 'react';
 import { Section } from '../../components/form.tsx';
 import { mayOperate, useSession } from '../../session.ts';
 import { Facts, Tag } from '../service/bits.tsx';
-import { type Props, RemoveWebsite } from './dialogs.tsx';
+import { type DomainDialogProps, RemoveWebsite } from './dialogs.tsx';
 import { type ProtectionProps, RemovePassword, SetAllowed, SetPassword } from './protection-dialogs.tsx';
 
 export const STATES = {
@@ -16,7 +16,7 @@ interface Opener {
 }
 
 /** The websites of a service that has several. For any other, only what protects its one website. */
-export function Websites({ open, ...props }: Props & Opener) {
+export function Websites({ open, ...props }: DomainDialogProps & Opener) {
   const { websites, password, allow } = props.list;
   const may = mayOperate(useSession());
   if (websites?.length === 0) return null;
